@@ -1,6 +1,6 @@
 import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
-import { startVault } from '../../src/sim/vault-server/start-vault.ts';
+import { startVault } from '../embedded/vault-server/start-vault.ts';
 import { startOpenBaoPersistent } from '../support/real/openbao.ts';
 import { vaultContract } from './vault-contract.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { Fault } from '../../src/sim/faults.ts';
+import type { Fault } from '../embedded/faults.ts';
 import type { Controller } from '../support/installation/controller.ts';
 import { type Installation, startInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';

@@ -1,4 +1,4 @@
-import type { SimRequest } from '../../src/sim/exchange.ts';
+import type { SimRequest } from '../embedded/exchange.ts';
 
 /** A request to an embedded server, without a network. */
 export function simRequest(

@@ -18,9 +18,7 @@ const found = (text: string, pattern: RegExp) =>
  * `word`, has every string of the source.
  */
 export function publicNames(): Set<string> {
-  const source = globSync('src/**/*.ts', { cwd: ROOT, exclude: ['src/sim/**'] })
-    .map(read)
-    .join('\n');
+  const source = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
   const kinds: Readonly<Record<string, readonly string[]>> = {
     key: documentedKeys().map(({ path }) => keyPath(path)),
     flag: flags(),

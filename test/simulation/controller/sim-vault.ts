@@ -1,13 +1,13 @@
 import type { Clock } from '../../../src/base/clock.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { type FaultPlan, faultPlan, withFaults } from '../../../src/sim/faults.ts';
-import { askWhole, type WholeAnswer } from '../../../src/sim/in-memory.ts';
-import { vaultHandler } from '../../../src/sim/vault-server/handler.ts';
-import { createVaultServer, type VaultServer } from '../../../src/sim/vault-server/vault-server.ts';
 import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
 import { checkAnswer } from '../../../src/vault/client/vault-client.ts';
 import { RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
+import { askWhole, type WholeAnswer } from '../../embedded/in-memory.ts';
+import { vaultHandler } from '../../embedded/vault-server/handler.ts';
+import { createVaultServer, type VaultServer } from '../../embedded/vault-server/vault-server.ts';
 import { type SimProcess, toProcess } from '../sim-process.ts';
 
 /** An embedded Vault behind a simulated network. */

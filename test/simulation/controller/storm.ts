@@ -1,4 +1,4 @@
-import type { Fault } from '../../../src/sim/faults.ts';
+import type { Fault } from '../../embedded/faults.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import type { SimController } from './sim-controller.ts';
 

@@ -1,4 +1,4 @@
-import type { Fault } from '../../../src/sim/faults.ts';
+import type { Fault } from '../../embedded/faults.ts';
 import { storm } from '../controller/storm.ts';
 import type { Fleet, Member } from './fleet.ts';
 

@@ -1,7 +1,7 @@
 import type { LeaseReport } from '../../../src/election/lease/messages.ts';
 import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
-import { KINDS } from '../../../src/sim/api-server/kinds.ts';
-import { type FaultPlan, faultPlan, withFaults } from '../../../src/sim/faults.ts';
+import { KINDS } from '../../embedded/api-server/kinds.ts';
+import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
 import { SimCluster } from '../controller/sim-cluster.ts';
 import { simPusher } from '../controller/sim-network.ts';
 import { anyClockError, type SimProcess, startProcess } from '../sim-process.ts';

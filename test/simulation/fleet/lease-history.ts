@@ -1,9 +1,9 @@
 import { decodeLease, type KubeLease } from '../../../src/kube/leader-lease.ts';
-import type { ApiServer } from '../../../src/sim/api-server/api-server.ts';
-import { apiHandler } from '../../../src/sim/api-server/handler.ts';
-import { KINDS } from '../../../src/sim/api-server/kinds.ts';
-import type { WatchEvent } from '../../../src/sim/api-server/watch.ts';
-import type { Handler } from '../../../src/sim/exchange.ts';
+import type { ApiServer } from '../../embedded/api-server/api-server.ts';
+import { apiHandler } from '../../embedded/api-server/handler.ts';
+import { KINDS } from '../../embedded/api-server/kinds.ts';
+import type { WatchEvent } from '../../embedded/api-server/watch.ts';
+import type { Handler } from '../../embedded/exchange.ts';
 import { BY_HAND, type Commit } from '../lease/lease-register.ts';
 
 /** The writer of each version of the Lease, and when the write began. */

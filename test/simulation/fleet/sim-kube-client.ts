@@ -1,6 +1,6 @@
 import type { KubeClient, KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { RetryableKubeError, refusalError } from '../../../src/kube/api/kube-error.ts';
-import type { SimRequest } from '../../../src/sim/exchange.ts';
+import type { SimRequest } from '../../embedded/exchange.ts';
 import { jsonOfStream } from '../../support/kube/json-of-stream.ts';
 import type { SimProcess } from '../sim-process.ts';
 import type { SimLink } from './sim-link.ts';

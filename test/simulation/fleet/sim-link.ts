@@ -1,7 +1,7 @@
 import type { Clock } from '../../../src/base/clock.ts';
 import type { Random } from '../../../src/base/random.ts';
-import type { Handler, SimRequest } from '../../../src/sim/exchange.ts';
-import { ask, type Receiver } from '../../../src/sim/in-memory.ts';
+import type { Handler, SimRequest } from '../../embedded/exchange.ts';
+import { ask, type Receiver } from '../../embedded/in-memory.ts';
 
 /**
  * open · cut: no packet passes in either direction · deaf: requests arrive, but no answers · refused: no process

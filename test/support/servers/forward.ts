@@ -1,6 +1,6 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import type { Handler } from '../../../src/sim/exchange.ts';
+import type { Handler } from '../../embedded/exchange.ts';
 
 /** A handler that forwards to another server, and a function that ends its connections there. */
 export interface Forwarder extends Disposable {

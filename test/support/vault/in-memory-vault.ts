@@ -1,11 +1,5 @@
 import type { Clock } from '../../../src/base/clock.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import type { Handler, SimRequest } from '../../../src/sim/exchange.ts';
-import { type FaultPlan, faultPlan, withFaults } from '../../../src/sim/faults.ts';
-import { ask } from '../../../src/sim/in-memory.ts';
-import type { Fields } from '../../../src/sim/vault-server/call.ts';
-import { vaultHandler } from '../../../src/sim/vault-server/handler.ts';
-import { createVaultServer, type VaultServer } from '../../../src/sim/vault-server/vault-server.ts';
 import type {
   CallOptions,
   VaultClient,
@@ -13,6 +7,12 @@ import type {
 } from '../../../src/vault/client/vault-client.ts';
 import { checkAnswer } from '../../../src/vault/client/vault-client.ts';
 import { RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+import type { Handler, SimRequest } from '../../embedded/exchange.ts';
+import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
+import { ask } from '../../embedded/in-memory.ts';
+import type { Fields } from '../../embedded/vault-server/call.ts';
+import { vaultHandler } from '../../embedded/vault-server/handler.ts';
+import { createVaultServer, type VaultServer } from '../../embedded/vault-server/vault-server.ts';
 import { seededRandom } from '../seeded-random.ts';
 
 const ORIGIN = 'https://vault.test:8200';

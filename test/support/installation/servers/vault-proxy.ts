@@ -1,8 +1,8 @@
 import { systemClock } from '../../../../src/base/clock.ts';
 import { systemRandom } from '../../../../src/base/random.ts';
-import type { Handler, Responder, SimRequest } from '../../../../src/sim/exchange.ts';
-import { type FaultPlan, faultPlan, withFaults } from '../../../../src/sim/faults.ts';
-import { type SimServer, serveHttp } from '../../../../src/sim/http-server.ts';
+import type { Handler, Responder, SimRequest } from '../../../embedded/exchange.ts';
+import { type FaultPlan, faultPlan, withFaults } from '../../../embedded/faults.ts';
+import { type SimServer, serveHttp } from '../../../embedded/http-server.ts';
 import { forwardTo } from '../../servers/forward.ts';
 
 /** A request to Vault, and its answer. */

@@ -1,4 +1,4 @@
-import { parseGoDuration } from '../../base/duration.ts';
+import { parseGoDuration } from '../../../src/base/duration.ts';
 import { plainText } from '../json.ts';
 import { type Fields, VaultRefusal } from './call.ts';
 

@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from '../../base/clock.ts';
-import type { Random } from '../../base/random.ts';
+import type { Cancel, Clock } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/base/random.ts';
 import { notFound } from './api-error.ts';
 import { KINDS, type Kind } from './kinds.ts';
 import { type ListQuery, list, type ObjectList } from './list.ts';

@@ -1,4 +1,4 @@
-import type { Cancel } from '../../base/clock.ts';
+import type { Cancel } from '../../../src/base/clock.ts';
 import { type Change, createHistory } from './history.ts';
 import type { Kind } from './kinds.ts';
 import { type KubeObject, keyOf } from './object.ts';

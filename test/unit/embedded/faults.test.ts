@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createApiServer } from '../../../src/sim/api-server/api-server.ts';
-import { apiHandler } from '../../../src/sim/api-server/handler.ts';
-import { KINDS } from '../../../src/sim/api-server/kinds.ts';
-import { type Handler, send } from '../../../src/sim/exchange.ts';
-import { type Fault, faultPlan, withFaults } from '../../../src/sim/faults.ts';
-import { ask, askWhole } from '../../../src/sim/in-memory.ts';
+import { createApiServer } from '../../embedded/api-server/api-server.ts';
+import { apiHandler } from '../../embedded/api-server/handler.ts';
+import { KINDS } from '../../embedded/api-server/kinds.ts';
+import { type Handler, send } from '../../embedded/exchange.ts';
+import { type Fault, faultPlan, withFaults } from '../../embedded/faults.ts';
+import { ask, askWhole } from '../../embedded/in-memory.ts';
 import { aPod } from '../../support/kube/pods.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { simRequest } from '../../support/sim-requests.ts';

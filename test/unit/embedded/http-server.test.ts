@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
-import { type Handler, send } from '../../../src/sim/exchange.ts';
-import { faultPlan, withFaults } from '../../../src/sim/faults.ts';
-import { serveHttp } from '../../../src/sim/http-server.ts';
+import { type Handler, send } from '../../embedded/exchange.ts';
+import { faultPlan, withFaults } from '../../embedded/faults.ts';
+import { serveHttp } from '../../embedded/http-server.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { call, watch } from '../../support/servers/http-client.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { ApiError } from '../../../src/sim/api-server/api-error.ts';
-import { createApiServer } from '../../../src/sim/api-server/api-server.ts';
-import { KINDS } from '../../../src/sim/api-server/kinds.ts';
-import type { WatchQuery } from '../../../src/sim/api-server/watch.ts';
+import { ApiError } from '../../embedded/api-server/api-error.ts';
+import { createApiServer } from '../../embedded/api-server/api-server.ts';
+import { KINDS } from '../../embedded/api-server/kinds.ts';
+import type { WatchQuery } from '../../embedded/api-server/watch.ts';
 import { aPod } from '../../support/kube/pods.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { type VirtualClock, virtualClock } from '../../support/virtual-clock.ts';

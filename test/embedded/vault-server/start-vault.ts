@@ -1,5 +1,5 @@
-import type { Clock } from '../../base/clock.ts';
-import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/base/random.ts';
 import { type HttpOptions, type SimServer, serveHttp } from '../http-server.ts';
 import { vaultHandler } from './handler.ts';
 import { createVaultServer, type VaultServer } from './vault-server.ts';

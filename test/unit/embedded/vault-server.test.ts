@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createVaultServer, type VaultServer } from '../../../src/sim/vault-server/vault-server.ts';
+import { createVaultServer, type VaultServer } from '../../embedded/vault-server/vault-server.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { type VirtualClock, virtualClock } from '../../support/virtual-clock.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Access } from '../../../src/sim/api-server/access.ts';
-import { createApiServer } from '../../../src/sim/api-server/api-server.ts';
-import { apiHandler } from '../../../src/sim/api-server/handler.ts';
-import { askWhole } from '../../../src/sim/in-memory.ts';
+import type { Access } from '../../embedded/api-server/access.ts';
+import { createApiServer } from '../../embedded/api-server/api-server.ts';
+import { apiHandler } from '../../embedded/api-server/handler.ts';
+import { askWhole } from '../../embedded/in-memory.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { simRequest } from '../../support/sim-requests.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';

@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from '../../base/clock.ts';
-import type { Random } from '../../base/random.ts';
+import type { Cancel, Clock } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/base/random.ts';
 import { type ApiError, expired, type Status } from './api-error.ts';
 import type { Change } from './history.ts';
 import { apiVersionOf, type Kind } from './kinds.ts';
