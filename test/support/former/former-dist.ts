@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { untar } from '../../../tools/images/engine/archive.ts';
 import { cacheFolder, isExecutable } from '../../../tools/servers/cache.ts';
@@ -12,7 +12,7 @@ export const FORMER_VERSION = former.version;
 
 /**
  * The folder with the programs of the previous version. If they are missing, builds them from git with the
- * current libraries.
+ * libraries of its own lock file.
  * @throws Error in one line, if the history is too short, or they cannot be built
  */
 export async function formerDist(): Promise<string> {
@@ -32,7 +32,8 @@ async function buildFormer(content: string, scratch: string): Promise<void> {
   }
   mkdirSync(checkout);
   await untar(archive, checkout);
-  symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'));
+  const installed = await run('npm', ['ci', '--ignore-scripts', '--no-audit'], { cwd: checkout });
+  if (!installed.ok) throw new Error(`npm ci failed for ${version}: ${installed.tail}`);
   const built = await run(process.execPath, ['tools/build.ts', content], { cwd: checkout });
   if (!built.ok) throw new Error(`${version} cannot be built any more: ${built.tail}`);
 }
