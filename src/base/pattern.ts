@@ -13,3 +13,8 @@ export function compileGlob(source: string): Pattern {
     .replaceAll('?', '.');
   return { source, matches: new RegExp(`^${body}$`, 'su') };
 }
+
+/** The setting `kubernetes.watchNamespace`. */
+export type WatchedNamespaces =
+  | { readonly kind: 'one'; readonly name: string }
+  | { readonly kind: 'matching'; readonly regex: RegExp };

@@ -1,16 +1,15 @@
-import type { Pattern } from '../base/pattern.ts';
+import type { Pattern, WatchedNamespaces } from '../base/pattern.ts';
 import type { Secret } from '../base/secret.ts';
 import type { ClientCertificate, ClusterKeys, ConfiguredFiles } from './files.ts';
 import { defaultMetricsPort } from './rules.ts';
 import type { ValidConfiguration } from './schema/configuration.ts';
 import type { BINDINGS, METADATA } from './schema/vault.ts';
-import type { WatchScope } from './values.ts';
 
 /** The complete, validated configuration. */
 export interface Settings {
   readonly vault: VaultSettings;
   readonly kubernetes: {
-    readonly watch: WatchScope;
+    readonly watch: WatchedNamespaces;
     /** In the API server's syntax. */
     readonly podSelector: string | undefined;
     readonly serviceNamespace: string;

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { parseGoDuration } from '../base/duration.ts';
+import type { WatchedNamespaces } from '../base/pattern.ts';
 import { compileGlob, type Pattern } from '../base/pattern.ts';
 import { Secret } from '../base/secret.ts';
 import { credentialProblem, isPem, parseBoolean } from '../base/user-text.ts';
@@ -160,16 +161,11 @@ export const fingerprint = reading(
 
 const REGEX = '~^(staging|default)$';
 
-/** The watched namespaces. */
-export type WatchScope =
-  | { readonly kind: 'one'; readonly name: string }
-  | { readonly kind: 'matching'; readonly regex: RegExp };
-
 /**
  * A name, a glob, or `~` and a regular expression. As in the original kubernetes-vault, the
  * expression is not anchored and ignores case.
  */
-export const watchedNamespace = typed('name', (scalar): Reading<WatchScope> => {
+export const watchedNamespace = typed('name', (scalar): Reading<WatchedNamespaces> => {
   if (scalar.text.startsWith('~')) return unanchoredPattern(scalar);
   if (/[\^$|()\\]/.test(scalar.text)) {
     return bad(`${quoted(scalar)} needs a ~ before it if it is a regular expression`, REGEX);
@@ -183,7 +179,7 @@ export const watchedNamespace = typed('name', (scalar): Reading<WatchScope> => {
   return glob.ok ? good({ kind: 'matching', regex: glob.value.matches }) : glob;
 });
 
-function unanchoredPattern(scalar: Scalar): Reading<WatchScope> {
+function unanchoredPattern(scalar: Scalar): Reading<WatchedNamespaces> {
   const source = scalar.text.slice(1);
   if (source === '') return bad('has no regular expression after the ~', '"~.*"');
   const compiled = compileGoRegex(source);
@@ -193,7 +189,7 @@ function unanchoredPattern(scalar: Scalar): Reading<WatchScope> {
 }
 
 /** Several namespaces are watched as one pattern that matches each of them. */
-export function watchScope(all: readonly WatchScope[]): WatchScope {
+export function watchScope(all: readonly WatchedNamespaces[]): WatchedNamespaces {
   const sources = all.map((one) => (one.kind === 'one' ? `^${one.name}$` : one.regex.source));
   const different = [...new Set(sources)];
   if (different.length === 1 && all[0] !== undefined) return all[0];

@@ -1,23 +1,13 @@
 import type { Clock } from '../base/clock.ts';
 import { type Driver, drive } from '../base/driver.ts';
 import type { Random } from '../base/random.ts';
-import type { PodEvent } from '../kube/reflector/messages.ts';
+import type { Term } from '../base/term.ts';
+import type { PodEvent } from '../kube/pod-events.ts';
 import type { DeliveryCore } from './core/delivery-core.ts';
 import type { Action, Input } from './core/inputs-and-actions.ts';
 import { type CredentialSource, vaultFailure } from './credential-source.ts';
 import type { Pusher } from './pusher.ts';
 import type { Report } from './report.ts';
-
-/** A time in which this controller is the only leader. */
-interface LeadershipTerm {
-  /** Aborts as soon as the term is known to be over. */
-  readonly signal: AbortSignal;
-  /**
-   * Whether the term lasts at `now` (ms, monotonic). After the process was paused, it can be over
-   * before the signal aborts.
-   */
-  isValid(now: number): boolean;
-}
 
 interface RunnerParts {
   readonly core: DeliveryCore;
@@ -39,7 +29,7 @@ export class DeliveryRunner {
   #onIdle: () => void = () => {};
   #isStopping = false;
   /** While leading, or while stopping; otherwise undefined. */
-  #term: Pick<LeadershipTerm, 'isValid'> | undefined;
+  #term: Pick<Term, 'isValid'> | undefined;
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
@@ -60,7 +50,7 @@ export class DeliveryRunner {
   }
 
   /** Leads until the term is over or another one starts. Has no effect after `stop`. */
-  lead(term: LeadershipTerm): void {
+  lead(term: Term): void {
     if (this.#isStopping) return;
     if (this.#term !== undefined) this.#stopLeading(false);
     if (term.signal.aborted || !term.isValid(this.#parts.clock.now())) return;

@@ -4,16 +4,17 @@ import { hostname, networkInterfaces } from 'node:os';
 import { type Clock, every } from '../../base/clock.ts';
 import { hostPort, ownAddresses } from '../../base/ip.ts';
 import { systemRandom as random } from '../../base/random.ts';
+import type { Term } from '../../base/term.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { Election, Term } from '../../election/election.ts';
-import { DEFAULT_TIMES } from '../../election/lease/messages.ts';
+import type { Election } from '../../election/election.ts';
 import {
   type LeaseElection,
   type LeaseHooks,
   startLeaseElection,
-} from '../../election/lease/runner.ts';
-import { tcpTransport, watchPeer } from '../../election/peer/runner.ts';
+} from '../../election/lease/lease-election.ts';
+import { DEFAULT_TIMES } from '../../election/lease/messages.ts';
 import { startPeerServer } from '../../election/peer/server.ts';
+import { tcpTransport, watchPeer } from '../../election/peer/watch-peer.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { createLeasesApi, type LeasesApi } from '../../kube/leader-lease.ts';
 import { followPeers, type Peer } from '../../kube/peers.ts';

@@ -1,4 +1,4 @@
-import type { PodEvent } from '../../kube/reflector/messages.ts';
+import type { PodEvent } from '../../kube/pod-events.ts';
 import type { VaultErrorKind } from '../../vault/client/vault-error.ts';
 import type { Reply } from '../../wire/answer.ts';
 import type { Report, Subject } from '../report.ts';

@@ -1,10 +1,10 @@
+import type { PodEvent } from '../../kube/pod-events.ts';
 import {
   type ContainerStart,
   isStartedSidecar,
   type PodFacts,
   sameStart,
 } from '../../kube/pod-facts.ts';
-import type { PodEvent } from '../../kube/reflector/messages.ts';
 import {
   cleanUpAfterList,
   cleanUpAfterPod,

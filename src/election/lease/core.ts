@@ -1,5 +1,6 @@
 import type { Core } from '../../base/driver.ts';
 import type { Leader } from '../election.ts';
+import { initialState, type LeaseState, type Move, report, type Step } from './candidate.ts';
 import type { Holder, LeaseAction, LeaseInput, LeaseSettings } from './messages.ts';
 import { onAnswer, onSeen, startRequest } from './requests.ts';
 import {
@@ -13,7 +14,6 @@ import {
   onHolderGone,
   stepDown,
 } from './roles.ts';
-import { initialState, type LeaseState, type Move, report, type Step } from './state.ts';
 
 /**
  * Decides when this controller takes, renews and releases the Lease, and until when it leads. Only the

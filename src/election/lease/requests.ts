@@ -1,8 +1,6 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
 import type { LeaseChange, LeaseSight } from '../../kube/leader-lease.ts';
 import { isNewerVersion } from '../../kube/lease-api.ts';
-import type { LeaseInput } from './messages.ts';
-import { endTerm, extendTerm, finishHandOver, isHolderGone } from './roles.ts';
 import {
   type HoldCause,
   isSameLease,
@@ -10,7 +8,9 @@ import {
   type Request,
   report,
   type Step,
-} from './state.ts';
+} from './candidate.ts';
+import type { LeaseInput } from './messages.ts';
+import { endTerm, extendTerm, finishHandOver, isHolderGone } from './roles.ts';
 
 /** How long the watch may take to show the change that a standby's write conflicted with. */
 const WATCH_MS = 250;

@@ -1,4 +1,3 @@
-import type { LeaseSettings, TermEnd } from './messages.ts';
 import {
   type HoldCause,
   type Known,
@@ -9,7 +8,8 @@ import {
   report,
   type Sign,
   type Step,
-} from './state.ts';
+} from './candidate.ts';
+import type { LeaseSettings, TermEnd } from './messages.ts';
 
 /** A holder counts as gone or silent for this long. While it is, the peer watch reports it again. */
 const SIGN_MS = 1_000;

@@ -2,10 +2,10 @@ import type { Clock } from '../../base/clock.ts';
 import { type Driver, drive } from '../../base/driver.ts';
 import type { Random } from '../../base/random.ts';
 import { isKubeError, type KubeError } from '../api/kube-error.ts';
+import type { PodEvent } from '../pod-events.ts';
 import type { PodFacts } from '../pod-facts.ts';
 import type {
   ListQuery,
-  PodEvent,
   PodPage,
   ReflectorAction,
   ReflectorInput,

@@ -1,8 +1,6 @@
 import { isMajority, votersOf } from '../consensus/core/configuration.ts';
 import type { ServerInfo } from '../consensus/messages.ts';
 import type { ClusterName } from './cluster-lease.ts';
-import { isAlive, mayBeThere } from './members.ts';
-import type { ClusterMember } from './messages.ts';
 import {
   type Ask,
   type ClusterState,
@@ -15,7 +13,9 @@ import {
   openFolder,
   type Step,
   soSince,
-} from './state.ts';
+} from './cluster-view.ts';
+import { isAlive, mayBeThere } from './members.ts';
+import type { ClusterMember } from './messages.ts';
 
 /**
  * Whether this process should start a new cluster, with itself as the first server. If the old one may still

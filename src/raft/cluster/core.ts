@@ -1,10 +1,5 @@
 import { bootstrap, readSigns, type Signs } from './bootstrapping.ts';
 import type { ClusterName } from './cluster-lease.ts';
-import { begin, see, takeAnswer } from './lease-requests.ts';
-import { ending, leave } from './leaving.ts';
-import { nextChange } from './members.ts';
-import type { ClusterAction, ClusterInput, ClusterSettings, Description } from './messages.ts';
-import { opened, rememberData, serve, takeStatus } from './serving.ts';
 import {
   type Ask,
   type ClusterState,
@@ -17,7 +12,12 @@ import {
   openFolder,
   report,
   type Step,
-} from './state.ts';
+} from './cluster-view.ts';
+import { begin, see, takeAnswer } from './lease-requests.ts';
+import { ending, leave } from './leaving.ts';
+import { nextChange } from './members.ts';
+import type { ClusterAction, ClusterInput, ClusterSettings, Description } from './messages.ts';
+import { opened, rememberData, serve, takeStatus } from './serving.ts';
 
 /**
  * Decides which Raft cluster this process joins and when a new cluster must start. While its server leads, it

@@ -1,8 +1,15 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
 import { isNewerVersion } from '../../kube/lease-api.ts';
 import type { ClusterLease, ClusterLeaseChange } from './cluster-lease.ts';
+import {
+  type Ask,
+  isSameCluster,
+  type Request,
+  report,
+  type Step,
+  type Write,
+} from './cluster-view.ts';
 import type { ClusterInput, ClusterReport, ClusterSight } from './messages.ts';
-import { type Ask, isSameCluster, type Request, report, type Step, type Write } from './state.ts';
 
 type Answer = Extract<ClusterInput, { request: number }>;
 

@@ -1,6 +1,5 @@
 import { findServer, isVoter, votersOf } from '../consensus/core/configuration.ts';
 import type { RaftStatus } from '../consensus/core/io.ts';
-import { isGoing, memberOf } from './members.ts';
 import {
   type Ask,
   type ClusterState,
@@ -12,7 +11,8 @@ import {
   type OpenFolder,
   openFolder,
   type Step,
-} from './state.ts';
+} from './cluster-view.ts';
+import { isGoing, memberOf } from './members.ts';
 
 /** If no one has taken the lead after this time, it is offered again. */
 const OFFER_MS = 600;

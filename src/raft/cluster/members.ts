@@ -2,7 +2,6 @@ import { parseHostPort } from '../../base/ip.ts';
 import { findServer, isVoter, votersOf } from '../consensus/core/configuration.ts';
 import type { Change, PeerStatus, RaftStatus } from '../consensus/core/io.ts';
 import type { Configuration, ServerInfo } from '../consensus/messages.ts';
-import type { ClusterMember, ClusterSettings } from './messages.ts';
 import {
   type ClusterState,
   isDue,
@@ -10,7 +9,8 @@ import {
   type OpenFolder,
   openFolder,
   type Step,
-} from './state.ts';
+} from './cluster-view.ts';
+import type { ClusterMember, ClusterSettings } from './messages.ts';
 
 /** Whether gossip reaches it. */
 export function isAlive({ status }: ClusterMember): boolean {

@@ -10,7 +10,7 @@ import {
   report,
   type Step,
   soSince,
-} from './state.ts';
+} from './cluster-view.ts';
 
 /** Runs a server of the right cluster. */
 export function serve(step: Step): void {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { WakeTimer } from '../../base/driver.ts';
 import type { Random } from '../../base/random.ts';
-import type { LeaseElection, LeaseHooks } from '../../election/lease/runner.ts';
+import type { LeaseElection, LeaseHooks } from '../../election/lease/lease-election.ts';
 import { requestLease } from '../../kube/lease-api.ts';
 import type { ClusterLeasesApi, ClusterName } from '../cluster/cluster-lease.ts';
 import type { ClusterCore } from '../cluster/core.ts';

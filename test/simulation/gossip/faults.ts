@@ -135,7 +135,7 @@ export const FAULTS: readonly GossipFault[] = [
   },
   {
     title: 'does not advance its clock by that of others',
-    file: 'src/raft/gossip/serf/state.ts',
+    file: 'src/raft/gossip/serf/known-members.ts',
     from: 'time = other + 1;',
     to: 'time = time + 0;',
     shownBy: 'scripts',

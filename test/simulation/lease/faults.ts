@@ -103,7 +103,7 @@ export const FAULTS: readonly FenceFault[] = [
   },
   {
     title: 'considers a term valid that Raft has ended',
-    file: `${LEASE}/runner.ts`,
+    file: `${LEASE}/lease-election.ts`,
     from: ' && mayLead(now)',
     to: '',
     shownBy: 'terms',

@@ -39,13 +39,13 @@ export const FAULTS: readonly RaftFault[] = [
   },
   {
     title: 'keeps its vote in a new term',
-    file: 'src/raft/consensus/core/state.ts',
+    file: 'src/raft/consensus/core/roles.ts',
     from: 'state.votedFor = undefined;',
     to: '',
   },
   {
     title: 'does not write entries to the disk',
-    file: 'src/raft/consensus/core/state.ts',
+    file: 'src/raft/consensus/core/roles.ts',
     from: 'output.persist.append = [...(output.persist.append ?? []), ...entries];',
     to: '',
   },
@@ -75,7 +75,7 @@ export const FAULTS: readonly RaftFault[] = [
   },
   {
     title: 'counts answers to requests of an earlier term',
-    file: 'src/raft/consensus/core/state.ts',
+    file: 'src/raft/consensus/core/roles.ts',
     from: 'state.calls.clear();',
     to: '',
     shownBy: 'scripts',
@@ -107,7 +107,7 @@ export const FAULTS: readonly RaftFault[] = [
   },
   {
     title: 'keeps a configuration that was removed from its log',
-    file: 'src/raft/consensus/core/state.ts',
+    file: 'src/raft/consensus/core/roles.ts',
     from: 'state.configuration = configurationAt(state.log, lastIndexOf(state.log));',
     to: '',
   },
@@ -125,7 +125,7 @@ export const FAULTS: readonly RaftFault[] = [
   },
   {
     title: 'continues to lead after it has heard of a later term',
-    file: 'src/raft/consensus/core/state.ts',
+    file: 'src/raft/consensus/core/roles.ts',
     from: "if (kind === 'follower') return;",
     to: 'if (kind !== "candidate") return;',
   },

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
-import type { Term } from '../../../src/election/election.ts';
+import type { Term } from '../../../src/base/term.ts';
+import {
+  type LeaseElectionParts,
+  startLeaseElection,
+} from '../../../src/election/lease/lease-election.ts';
 import {
   DEFAULT_TIMES,
   type Holder,
   type LeaseReport,
 } from '../../../src/election/lease/messages.ts';
-import { type LeaseElectionParts, startLeaseElection } from '../../../src/election/lease/runner.ts';
 import {
   FinalKubeError,
   type KubeError,

@@ -1,4 +1,4 @@
-import type { LeaseHooks } from '../../../src/election/lease/runner.ts';
+import type { LeaseHooks } from '../../../src/election/lease/lease-election.ts';
 import type {
   ClusterLease,
   ClusterLeaseChange,
@@ -9,9 +9,9 @@ import type { RaftStatus } from '../../../src/raft/consensus/core/io.ts';
 import type { RaftNode } from '../../../src/raft/consensus/node/raft-node.ts';
 import { NOTHING_KEPT } from '../../../src/raft/consensus/storage/kept-state.ts';
 import { type Claim, claimText, parseClaim } from '../../../src/raft/election/claim.ts';
+import { startRaftElection } from '../../../src/raft/election/raft-election.ts';
 import type { NodeRun } from '../../../src/raft/election/raft-host.ts';
 import type { RaftElectionReport } from '../../../src/raft/election/reports.ts';
-import { startRaftElection } from '../../../src/raft/election/runner.ts';
 import type { GossipHooks, RaftElectionParts } from '../../../src/raft/election/running.ts';
 import {
   describedBy,

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { systemClock } from '../../../src/base/clock.ts';
+import type { WatchedNamespaces } from '../../../src/base/pattern.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import {
   type ApiServerFacts,
@@ -23,7 +24,6 @@ import { impersonating } from '../../../src/kube/api/credentials.ts';
 import { fields } from '../../../src/kube/api/json.ts';
 import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { FinalKubeError, type KubeError } from '../../../src/kube/api/kube-error.ts';
-import type { WatchedNamespaces } from '../../../src/kube/pods-api.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
 

@@ -1,7 +1,7 @@
 import type { Response } from '../messages.ts';
 import { takePreVote, takeVote } from './elections.ts';
 import { isHeartbeat, loseTouch, takeAppendAnswer, takeInstallAnswer } from './replicating.ts';
-import { becomeFollower, type Call, type Peer, type Step } from './state.ts';
+import { becomeFollower, type Call, type Peer, type Step } from './roles.ts';
 
 /** Answers to requests from an earlier role are ignored. */
 export function takeAnswer(

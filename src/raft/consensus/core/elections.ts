@@ -15,7 +15,7 @@ import {
   type Step,
   takeRole,
   waitForElection,
-} from './state.ts';
+} from './roles.ts';
 
 /** The election timeout has passed. A server that cannot be elected keeps waiting. */
 export function beginElection(step: Step): void {

@@ -23,7 +23,7 @@ import {
   type RaftState,
   type Step,
   waitForElection,
-} from './state.ts';
+} from './roles.ts';
 
 /** Accepts the sender as the leader. False: its term is over, or another server leads this term. */
 function heed(step: Step, from: string, term: number): boolean {

@@ -11,7 +11,7 @@ import {
   type RaftState,
   type Step,
   takeRole,
-} from './state.ts';
+} from './roles.ts';
 
 const NOTHING = new Uint8Array();
 

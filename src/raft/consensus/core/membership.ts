@@ -4,7 +4,7 @@ import type { Change, Refusal } from './io.ts';
 import { followConfiguration } from './leading.ts';
 import { lastIndexOf } from './log.ts';
 import { replicate } from './replicating.ts';
-import { appendEntries, type Leading, type RaftState, type Step } from './state.ts';
+import { appendEntries, type Leading, type RaftState, type Step } from './roles.ts';
 
 /**
  * Changes one server at a time, so that every majority before and after the change share a server. The change is in

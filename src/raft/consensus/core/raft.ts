@@ -8,7 +8,7 @@ import type { RaftInput, RaftOutput, RaftSettings, RaftStatus } from './io.ts';
 import { beginTransfer, lead, leaderWakesAt, passTime, propose, quorumEndsAt } from './leading.ts';
 import { configurationAt, lastIndexOf, restoreLog } from './log.ts';
 import { change, refusalOf } from './membership.ts';
-import { type Draft, type Leading, type RaftState, type Step, waitForElection } from './state.ts';
+import { type Draft, type Leading, type RaftState, type Step, waitForElection } from './roles.ts';
 
 /**
  * One server of a Raft cluster, with the protocol of hashicorp/raft, version 3. Pure: no I/O, no clock. It takes what

@@ -6,7 +6,7 @@ import type {
 } from '../messages.ts';
 import { isVoter, majorityReach } from './configuration.ts';
 import { entriesBetween, lastIndexOf, termAt } from './log.ts';
-import { ask, becomeFollower, type Leading, type Peer, type Step } from './state.ts';
+import { ask, becomeFollower, type Leading, type Peer, type Step } from './roles.ts';
 
 /** Sends the entries that the peer lacks, or an empty append when one is due. */
 export function replicate(step: Step, peer: Peer): void {

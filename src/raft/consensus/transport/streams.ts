@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { HostPort } from '../../../base/ip.ts';
 
 /** Opens and accepts connections, and authenticates the other end if there are keys. */
 export interface Streams {
@@ -33,11 +34,6 @@ export const SOCKET_OPTIONS = {
   keepAliveInitialDelay: 10_000,
   noDelay: true,
 } as const;
-
-interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
 
 const HOST_PORT = /^(?:\[(?<bracketed>[^\]]+)\]|(?<bare>[^:]+)):(?<port>\d{1,5})$/;
 

@@ -1,6 +1,7 @@
 import type { Random } from '../../../base/random.ts';
 import type { Endpoint, Message, RemoteNode } from '../messages.ts';
 import { exchangeOn, handlePushed, merge, push } from './exchange.ts';
+import { type GossipState, initialState, report, type Step, toRemote } from './member-list.ts';
 import {
   announce,
   endSuspicions,
@@ -25,7 +26,6 @@ import {
 } from './probing.ts';
 import { gossipOn, nextGossip } from './sending.ts';
 import type { GossipSettings } from './settings.ts';
-import { type GossipState, initialState, report, type Step, toRemote } from './state.ts';
 import type { Broadcast, GossipAction, GossipInput } from './surface.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { Endpoint, PushPull, RemoteNode, Versions } from '../messages.ts';
+import { choose, report, type Step, toRemote } from './member-list.ts';
 import { handleAlive, handleDead, handleSuspect, isRefutable } from './membership.ts';
 import { pushPullMs } from './settings.ts';
-import { choose, report, type Step, toRemote } from './state.ts';
 import type { Connection } from './surface.ts';
 
 const NOTHING = new Uint8Array();

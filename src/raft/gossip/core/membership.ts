@@ -1,6 +1,4 @@
 import type { Alive, Dead, Endpoint, Suspect, Versions } from '../messages.ts';
-import { sendAlone } from './sending.ts';
-import { type GossipRules, suspicionMs } from './settings.ts';
 import {
   feelWorse,
   insertAnywhere,
@@ -10,7 +8,9 @@ import {
   type Step,
   spread,
   tellChange,
-} from './state.ts';
+} from './member-list.ts';
+import { sendAlone } from './sending.ts';
+import { type GossipRules, suspicionMs } from './settings.ts';
 import { LEFT } from './surface.ts';
 
 /** A member says that it is alive. Only a higher incarnation is news (memberlist, aliveNode). */

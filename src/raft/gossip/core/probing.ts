@@ -1,6 +1,4 @@
 import type { Ack, Endpoint, IndirectPing, Nack, Ping } from '../messages.ts';
-import { handleSuspect } from './membership.ts';
-import { ownSource, send, sendAlone } from './sending.ts';
 import {
   choose,
   feelWorse,
@@ -10,7 +8,9 @@ import {
   report,
   type Step,
   shuffled,
-} from './state.ts';
+} from './member-list.ts';
+import { handleSuspect } from './membership.ts';
+import { ownSource, send, sendAlone } from './sending.ts';
 import type { Connection } from './surface.ts';
 
 /** The protocol version from which members answer nacks. */

@@ -1,7 +1,7 @@
 import type { Endpoint, Message, Ping } from '../messages.ts';
 import { COMPOUND_BYTES } from './broadcast-queue.ts';
+import { choose, type GossipState, type Member, type Step } from './member-list.ts';
 import { retransmits } from './settings.ts';
-import { choose, type GossipState, type Member, type Step } from './state.ts';
 
 /** The protocol version from which members understand checksums. */
 const CHECKSUM_SINCE = 5;

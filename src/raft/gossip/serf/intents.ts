@@ -1,5 +1,12 @@
 import { LEFT, type Merged } from '../core/surface.ts';
-import { isThere, type Known, type SerfStep, type SerfWorld, say, tellChange } from './state.ts';
+import {
+  isThere,
+  type Known,
+  type SerfStep,
+  type SerfWorld,
+  say,
+  tellChange,
+} from './known-members.ts';
 import type { Join, Leave, SerfState } from './surface.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { MemberChange } from '../core/surface.ts';
 import type { RemoteNode } from '../messages.ts';
 import { applyIntent } from './intents.ts';
-import { isThere, type Known, type SerfStep, type SerfWorld, tellChange } from './state.ts';
+import { isThere, type Known, type SerfStep, type SerfWorld, tellChange } from './known-members.ts';
 import type { SerfRules } from './surface.ts';
 
 /** Takes a change that the layer below reports. */

@@ -12,8 +12,8 @@ import {
   leaveOn,
   ownState,
 } from './intents.ts';
+import { initialSerf, type SerfSettings, type SerfStep, type SerfWorld } from './known-members.ts';
 import { forgottenAt, handleChange, reap, reconnect } from './members.ts';
-import { initialSerf, type SerfSettings, type SerfStep, type SerfWorld } from './state.ts';
 import type { SerfAction, SerfInput, SerfMember } from './surface.ts';
 
 /**

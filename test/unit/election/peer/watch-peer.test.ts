@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConnectionEnd } from '../../../../src/election/peer/core.ts';
-import { type PeerEvents, watchPeer } from '../../../../src/election/peer/runner.ts';
+import { type PeerEvents, watchPeer } from '../../../../src/election/peer/watch-peer.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const HOLDER = { identity: 'controller-0_1', peer: '10.0.0.1:45680' };

@@ -1,6 +1,6 @@
 import { wakeTimer } from '../../base/driver.ts';
 import type { Election } from '../../election/election.ts';
-import type { LeaseElection } from '../../election/lease/runner.ts';
+import type { LeaseElection } from '../../election/lease/lease-election.ts';
 import type { Check, CheckState } from '../../telemetry/health.ts';
 import { createClusterCore } from '../cluster/core.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';

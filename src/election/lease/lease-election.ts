@@ -1,10 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
 import { type Driver, drive } from '../../base/driver.ts';
 import type { Random } from '../../base/random.ts';
+import type { Term } from '../../base/term.ts';
 import type { LeasesApi } from '../../kube/leader-lease.ts';
 import { requestLease } from '../../kube/lease-api.ts';
 import { type SeeingCheck, seeingCheck } from '../../telemetry/health.ts';
-import type { Election, Term } from '../election.ts';
+import type { Election } from '../election.ts';
 import { createLeaseCore } from './core.ts';
 import type {
   Holder,
