@@ -1,6 +1,6 @@
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
+import { nearestName } from '../../base/nearest-name.ts';
 import { whyUnreadable } from '../../config/files.ts';
-import { nearestName } from '../../config/schema/issues.ts';
 import type { DoctorCommand } from '../../doctor/parts.ts';
 import { LOG_LEVELS, type LogLevel } from '../../telemetry/logger.ts';
 import { addDoctorCommand, addMembersCommand, type MembersCommand } from './subcommands.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { nearestName } from '../../../src/config/schema/issues.ts';
+import { nearestName } from '../../../src/base/nearest-name.ts';
 
 const NAMES = ['addr', 'token', 'wrappingTTL', 'watchNamespace', 'serviceNamespace', 'tls'];
 
