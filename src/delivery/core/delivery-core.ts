@@ -1,8 +1,8 @@
 import type { Core } from '../../base/driver.ts';
 import type { RoleName } from '../../wire/role-name.ts';
+import { isNormalAtStart } from '../eligibility.ts';
 import { destroyNow, onDestroyed } from './cleanup.ts';
 import { dispatch } from './dispatch.ts';
-import { isNormalAtStart } from './eligibility.ts';
 import type { Action, Input } from './inputs-and-actions.ts';
 import { onMinted, onMintFailed, onSelfLookedUp, retryRole } from './mint-results.ts';
 import { onNotConfirmed, onPodEvent, reportFailure } from './pod-events.ts';

@@ -1,7 +1,7 @@
+import type { Ticket } from '../fair-queue.ts';
+import { mayLogInAt } from '../limits.ts';
 import { usableUntil, type WrappingToken } from '../wrapping-token.ts';
 import { destroyNow } from './cleanup.ts';
-import type { Ticket } from './fair-queue.ts';
-import { mayLogInAt } from './limits.ts';
 import { type Delivery, type DeliveryState, report, type Slot, subjectOf } from './state.ts';
 import {
   addressOf,

@@ -5,6 +5,7 @@ import {
   type PodFacts,
   sameStart,
 } from '../../kube/pod-facts.ts';
+import { checkEligibility, type Eligibility, type EligiblePod } from '../eligibility.ts';
 import {
   cleanUpAfterList,
   cleanUpAfterPod,
@@ -12,7 +13,6 @@ import {
   destroyUnlessUsed,
   onSuccess,
 } from './cleanup.ts';
-import { checkEligibility, type Eligibility, type EligiblePod } from './eligibility.ts';
 import {
   type Delivery,
   type DeliveryState,
@@ -107,14 +107,15 @@ function add(state: DeliveryState, facts: PodFacts): KnownPod {
 function markIneligible(
   state: DeliveryState,
   pod: KnownPod,
-  { reason, detail }: Extract<Eligibility, { kind: 'ineligible' }>,
+  ineligible: Extract<Eligibility, { kind: 'ineligible' }>,
 ): void {
+  const { reason, detail } = ineligible;
   const { delivery, ineligible: before } = pod;
   if (delivery !== undefined) endDelivery(state, delivery);
   pod.delivery = undefined;
-  pod.ineligible = { reason, detail };
+  pod.ineligible = ineligible;
   if (!state.leading || (before?.reason === reason && before.detail === detail)) return;
-  report(state, { kind: 'ineligible', pod: podRef(pod.facts), reason, detail });
+  report(state, { ...ineligible, pod: podRef(pod.facts) });
 }
 
 /** Continues the delivery, or starts one to another start of the init container. */

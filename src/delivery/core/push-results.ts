@@ -1,9 +1,9 @@
 import { type Reply, saysSecretIdRejected } from '../../wire/answer.ts';
+import { withRejectedLogin } from '../limits.ts';
 import type { Reason } from '../report.ts';
 import { mustStillLive, type WrappingToken } from '../wrapping-token.ts';
 import { cleanUpBeforePush, destroyNow, destroyUnlessUsed } from './cleanup.ts';
 import type { ProbeOutcome, PushOutcome } from './inputs-and-actions.ts';
-import { withRejectedLogin } from './limits.ts';
 import { delivered, onPod } from './pod-events.ts';
 import {
   type Attempt,

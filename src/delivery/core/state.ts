@@ -2,13 +2,13 @@ import TinyQueue from 'tinyqueue';
 import { TokenBucket } from '../../base/token-bucket.ts';
 import type { InitFailure, PodFacts } from '../../kube/pod-facts.ts';
 import type { RoleName } from '../../wire/role-name.ts';
+import type { EligibilityOptions, EligiblePod, IneligibleReason } from '../eligibility.ts';
+import { FairQueue } from '../fair-queue.ts';
+import { FairSemaphore, type Limits, PodMintLimit, type RejectedLogins } from '../limits.ts';
 import type { PodRef, Reason, Report, Subject } from '../report.ts';
 import type { WrappingToken } from '../wrapping-token.ts';
 import { RoleCircuitBreaker, VaultCircuitBreaker } from './circuit-breakers.ts';
-import type { EligibilityOptions, EligiblePod, IneligibleReason } from './eligibility.ts';
-import { FairQueue } from './fair-queue.ts';
 import type { Action } from './inputs-and-actions.ts';
-import { FairSemaphore, type Limits, PodMintLimit, type RejectedLogins } from './limits.ts';
 import { SecretIdsToDestroy } from './secret-ids-to-destroy.ts';
 
 export interface DeliveryOptions extends EligibilityOptions {

@@ -1,10 +1,10 @@
 import { type Backoff, backoffDelay } from '../../base/backoff.ts';
 import { hostPort } from '../../base/ip.ts';
 import type { RoleName } from '../../wire/role-name.ts';
+import type { FairQueue, Ticket } from '../fair-queue.ts';
 import type { Reason } from '../report.ts';
 import type { WrappingToken } from '../wrapping-token.ts';
 import { destroyNow, destroyUnlessUsed } from './cleanup.ts';
-import type { FairQueue, Ticket } from './fair-queue.ts';
 import {
   type Attempt,
   type Delivery,

@@ -1,6 +1,6 @@
 import type { Result } from '../../wire/answer.ts';
+import type { IneligibleReason } from '../eligibility.ts';
 import type { Reason, RoleProblem, VaultProblem } from '../report.ts';
-import type { IneligibleReason } from './eligibility.ts';
 import { type Delivery, type DeliveryState, report, subjectOf } from './state.ts';
 
 /** About 5 s: on a busy node a container takes seconds until it listens. */

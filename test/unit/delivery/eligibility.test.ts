@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { compileGlob } from '../../../../src/base/pattern.ts';
+import { compileGlob } from '../../../src/base/pattern.ts';
 import {
   type AuthorizationRule,
   checkEligibility,
   type IneligibleReason,
-  isAuthorized,
-} from '../../../../src/delivery/core/eligibility.ts';
-import { parseRoleName } from '../../../../src/wire/role-name.ts';
-import { aPod, type PodBuilder } from '../../../support/delivery/pods.ts';
+} from '../../../src/delivery/eligibility.ts';
+import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
+import { ANNOTATION, decodePod, type PodFacts } from '../../../src/kube/pod-facts.ts';
+import { aPod, type PodBuilder } from '../../support/delivery/pods.ts';
 
 const OPTIONS = { authorization: undefined, allowLoopback: false };
 const POD = aPod();
@@ -130,13 +130,16 @@ interface Asked {
   readonly hostNetwork?: boolean;
 }
 
-function applicant({
-  role = 'web',
-  namespace = 'shop',
-  serviceAccount = 'default',
-  hostNetwork = false,
-}: Asked) {
-  return { role: parseRoleName(role) ?? assert.fail(), namespace, serviceAccount, hostNetwork };
+function applicant({ role = 'web', ...others }: Asked): PodFacts {
+  return { ...POD.asking(role).facts(), ...others };
+}
+
+/** The text of the pod's Event; undefined if the pod is eligible. */
+function refusalOf(pod: PodFacts, rules?: readonly Rule[]): string | undefined {
+  const result = checkEligibility(pod, { ...OPTIONS, authorization: rules?.map(rule) });
+  if (result.kind === 'eligible') return undefined;
+  assert.equal(result.kind, 'ineligible');
+  return noticeOf({ ...result, pod })?.message ?? '';
 }
 
 interface Rule {
@@ -197,6 +200,38 @@ const CASES: readonly [
 
 for (const [what, rules, asked, allowed] of CASES) {
   test(`S9 ${allowed ? 'allowed' : 'refused'}: ${what}`, () => {
-    assert.equal(isAuthorized(rules?.map(rule), applicant(asked)), allowed);
+    assert.equal(refusalOf(applicant(asked), rules) === undefined, allowed);
   });
 }
+
+test('S9 a refusal names what the closest rule lacks', () => {
+  const rules = [
+    { ...SHOP, namespaces: ['bank'] },
+    { ...SHOP, serviceAccounts: ['default'] },
+  ];
+  const refusal = (asked: Asked) => refusalOf(applicant(asked), rules) ?? '';
+  assert.match(refusal({ namespace: 'office' }), /add a rule for its namespace under/);
+  assert.match(refusal({ role: 'money' }), /that names this role/);
+  assert.match(refusal({ serviceAccount: 'cron' }), /add "cron" to the serviceAccounts/);
+  assert.match(refusal({ hostNetwork: true }), /set hostNetwork: true/);
+});
+
+test('S5 KEEP_RENEWING without restartPolicy: Always is refused by that name', () => {
+  const refusal = (values: readonly (string | undefined)[], restartPolicy?: string) => {
+    const env = values.map((value) => ({ name: 'KEEP_RENEWING', value }));
+    const annotations = { [ANNOTATION.approle]: 'web', [ANNOTATION.initContainer]: 'init' };
+    const initContainerStatuses = [{ name: 'init', state: { running: {} } }];
+    const pod = decodePod({
+      metadata: { uid: 'u', namespace: 'shop', name: 'web', annotations },
+      spec: { initContainers: [{ name: 'init', env, restartPolicy }] },
+      status: { podIP: '10.0.0.1', initContainerStatuses },
+    });
+    return refusalOf(pod ?? assert.fail());
+  };
+  for (const values of [['true'], [' Yes\n'], ['false', '1']]) {
+    assert.match(refusal(values) ?? '', /"init" sets KEEP_RENEWING.*restartPolicy: Always/);
+  }
+  for (const values of [[], [undefined], ['true', 'false']])
+    assert.equal(refusal(values), undefined);
+  assert.equal(refusal(['true'], 'Always'), undefined);
+});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { FairSemaphore, PodMintLimit } from '../../../../src/delivery/core/limits.ts';
+import { FairSemaphore, PodMintLimit } from '../../../src/delivery/limits.ts';
 
 function takeAllBy(semaphore: FairSemaphore, namespace: string): number {
   let taken = 0;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { FairQueue, type Ticket } from '../../../../src/delivery/core/fair-queue.ts';
+import { FairQueue, type Ticket } from '../../../src/delivery/fair-queue.ts';
 
 const allNamespaces = () => true;
 
