@@ -1,0 +1,25 @@
+# Dependabot proposes updates as pull requests, which the workflow Test checks.
+version: 2
+updates:
+  # This includes Node.js (tools/pinned-node).
+  - package-ecosystem: npm
+    directory: /
+    schedule:
+      interval: weekly
+    # Compromised releases are usually withdrawn within days. Security updates do not wait.
+    cooldown:
+      default-days: 7
+    groups:
+      node:
+        patterns: [node-linux-*, '@types/node']
+      compatible:
+        update-types: [minor, patch]
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly
+    cooldown:
+      default-days: 7
+    groups:
+      actions:
+        patterns: ['*']
