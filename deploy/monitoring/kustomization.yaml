@@ -5,13 +5,5 @@ kind: Component
 resources:
   - service-monitor.yaml
   - prometheus-rule.yaml
-configMapGenerator:
-  - name: kubernetes-vault-dashboard
-    namespace: kubernetes-vault
-    files:
-      - dashboard.json
-    options:
-      disableNameSuffixHash: true
-      labels:
-        app: kubernetes-vault
-        grafana_dashboard: '1'
+components:
+  - ../helm/kubernetes-vault/files

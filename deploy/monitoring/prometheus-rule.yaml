@@ -1,4 +1,4 @@
-# The alerts of alerts.yaml, for the Prometheus Operator.
+# The alerts of alerts.yaml, for the Prometheus Operator. tools/docs/metrics.ts writes `spec`.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -29,9 +29,9 @@ spec:
           annotations:
             summary: kubernetes-vault has no leader
             description: >-
-              New pods get no Vault credential. /readyz?verbose and the log of each controller say
-              why it cannot become the leader: it cannot write the Lease, cannot reach the API
-              server, or has no Vault token.
+              New pods get no Vault credential. /readyz?verbose and the log of each controller say why
+              it cannot become the leader: it cannot write the Lease, cannot reach the API server, or
+              has no Vault token.
 
         - alert: KubernetesVaultLeaderChanging
           expr: sum(increase(kubernetesvault_election_terms_total[15m])) > 5
@@ -40,10 +40,9 @@ spec:
           annotations:
             summary: 'The leader of kubernetes-vault changed {{ $value | humanize }} times in 15 minutes'
             description: >-
-              Controllers crash, do not get enough CPU, or cannot renew their Lease in time. The
-              label cause of kubernetesvault_election_terms_total says why each became the leader,
-              and the label end of kubernetesvault_election_terms_ended_total why it stopped
-              leading.
+              Controllers crash, do not get enough CPU, or cannot renew their Lease in time. The label
+              cause of kubernetesvault_election_terms_total says why each became the leader, and the
+              label end of kubernetesvault_election_terms_ended_total why it stopped leading.
 
         - alert: KubernetesVaultRaftLeaderless
           expr: sum(kubernetesvault_raft_leading) == 0
@@ -53,9 +52,9 @@ spec:
           annotations:
             summary: The Raft cluster of kubernetes-vault has no leader
             description: >-
-              Most voting controllers are gone, or cannot connect to each other on
-              cluster.gossipPort and cluster.raftPort. `kubernetes-vault members` shows what each
-              controller sees of the others, and their logs say why.
+              Most voting controllers are gone, or cannot connect to each other on cluster.gossipPort
+              and cluster.raftPort. `kubernetes-vault members` shows what each controller sees of the
+              others, and their logs say why.
 
         - alert: KubernetesVaultClusterStrangers
           expr: |
@@ -67,9 +66,9 @@ spec:
           annotations:
             summary: 'The controllers receive {{ $labels.protocol }} messages without a valid key ({{ $labels.reason }})'
             description: >-
-              The messages are dropped. Either the controllers have different keys
-              (cluster.keyFile), or something else can connect to their ports, which a network
-              policy should prevent. The controllers' logs name the sender.
+              The messages are dropped. Either the controllers have different keys (cluster.keyFile),
+              or something else can connect to their ports, which a network policy should prevent. The
+              controllers' logs name the sender.
 
         - alert: KubernetesVaultPodsWaiting
           expr: max by (reason) (kubernetesvault_oldest_wait_seconds) > 60
@@ -89,8 +88,8 @@ spec:
           annotations:
             summary: '{{ $value }} pods request an AppRole that no authorization rule allows'
             description: >-
-              A rule is missing, an annotation is wrong, or someone tries to get access that they
-              must not have. The controller's log names the pods and the roles.
+              A rule is missing, an annotation is wrong, or someone tries to get access that they must
+              not have. The controller's log names the pods and the roles.
 
         - alert: KubernetesVaultInterceptionSuspected
           expr: sum(increase(kubernetesvault_interceptions_total{certainty="suspected"}[15m])) > 0
@@ -100,8 +99,7 @@ spec:
             summary: A wrapping token was used by someone other than its init container
             description: >-
               The controller's log names the pod, the role and the accessor of the secret_id. Search
-              for the accessor in Vault's audit log, and revoke the tokens that were created with
-              it.
+              for the accessor in Vault's audit log, and revoke the tokens that were created with it.
 
         - alert: KubernetesVaultMintsFailing
           expr: |
@@ -150,8 +148,8 @@ spec:
           annotations:
             summary: 'The Vault token of {{ $labels.instance }} has less than a quarter of its lifetime left'
             description: >-
-              The controller renews it at half of its lifetime, and the renewal fails. When the
-              token expires, no pod gets a credential. The controller's log has Vault's answer.
+              The controller renews it at half of its lifetime, and the renewal fails. When the token
+              expires, no pod gets a credential. The controller's log has Vault's answer.
 
         - alert: KubernetesVaultCertificateExpiring
           expr: |

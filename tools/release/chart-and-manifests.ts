@@ -21,6 +21,7 @@ const SOURCES = [
   'base',
   'components',
   'examples',
+  'helm/kubernetes-vault/files',
   'monitoring',
   'quick-start',
   'secured-external-ca',
@@ -43,7 +44,7 @@ export async function releaseManifests(place: Place): Promise<void> {
   for (const name of SOURCES) {
     const from = join(place.checkout, 'deploy', name);
     const filter = (path: string) => KINDS.includes(extname(path));
-    cpSync(from, join(sources, 'deploy', name), { recursive: true, filter });
+    cpSync(from, join(sources, 'deploy', name), { recursive: true, dereference: true, filter });
   }
   await packCompressed(sources, join(folder, `deploy-${place.version}.tgz`), place.time);
 }

@@ -20,12 +20,6 @@ test('the chart has the version of the program, and installs that version', () =
   assert.deepEqual([chart.version, chart.appVersion], [version, version]);
 });
 
-test('the chart has the alerts and the dashboard of deploy/monitoring (else copy them to its files/)', () => {
-  for (const file of ['alerts.yaml', 'dashboard.json']) {
-    assert.equal(read(`${CHART}/files/${file}`), read(`deploy/monitoring/${file}`), file);
-  }
-});
-
 test('the schema of the values is up to date (else run tools/chart/write-values-schema.ts)', () => {
   const schema = JSON.parse(read(`${CHART}/values.schema.json`));
   assert.deepEqual(schema, JSON.parse(JSON.stringify(valuesSchema(values))));

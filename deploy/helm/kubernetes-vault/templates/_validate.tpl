@@ -181,7 +181,7 @@ yes
 {{- end -}}
 {{- end -}}
 {{- $known := list -}}
-{{- range (include "kubernetes-vault.alerts" . | fromYaml).groups -}}
+{{- range (.Files.Get "files/alerts.yaml" | fromYaml).groups -}}
 {{- range .rules -}}{{- $known = append $known .alert -}}{{- end -}}
 {{- end -}}
 {{- range $metrics.prometheusRule.disabledAlerts -}}

@@ -10,7 +10,7 @@ metadata:
     {{- include "kubernetes-vault.labelsWith" (list $ .labels) | nindent 4 }}
 spec:
   groups:
-    {{- range (include "kubernetes-vault.alerts" $ | fromYaml).groups }}
+    {{- range ($.Files.Get "files/alerts.yaml" | fromYaml).groups }}
     - name: {{ .name }}
       {{- $rules := list }}
       {{- range .rules }}
