@@ -37,9 +37,10 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   imagePullSecrets: LIST_OF_KUBERNETES,
   'vault.addr': { pattern: '^$|^https?://|\\$' },
   watchNamespace: {
-    type: ['string', 'array'],
+    // `--set watchNamespace=2048` makes a number.
+    type: ['string', 'integer', 'array'],
     pattern: '^$|^~.|^[A-Za-z0-9*?][A-Za-z0-9*?, -]*$',
-    items: { type: 'string', pattern: '^~.|^[A-Za-z0-9*?][A-Za-z0-9*?-]*$' },
+    items: { type: ['string', 'integer'], pattern: '^~.|^[A-Za-z0-9*?][A-Za-z0-9*?-]*$' },
   },
   'authorization.rules': configSchema(['authorization', 'rules']),
   config: configSchema(),

@@ -9,7 +9,8 @@ global:
 
 # Replaces the chart's name in the names of objects.
 nameOverride: ''
-# Replaces the names of the Deployment, the Service, the service account and the Leases.
+# Replaces the names of the Deployment, the Service, the service account and the Leases. Set it if the release's name
+# starts with a digit and the cluster refuses that for a Service.
 fullnameOverride: ''
 # Labels for all objects.
 commonLabels: {}

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { parse } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { loadSettings } from '../../../src/config/load-settings.ts';
 import type { Path } from '../../../src/config/problem.ts';
 import { keyPath } from '../../../src/config/problem.ts';
@@ -36,14 +36,6 @@ for (const [name, file] of VALUES_FILES) {
     assert.doesNotMatch(said, /WARNING|ERROR|Fail/);
   });
 
-  test(`values ${name}: the rendered objects match the golden file (UPDATE_GOLDEN=1 writes it)`, async () => {
-    const golden = new URL(`golden/${name}.yaml`, import.meta.url);
-    const text = goldenPart(await renderedText(name));
-    if (process.env['UPDATE_GOLDEN'] === '1') writeFileSync(golden, text);
-    assert.ok(existsSync(golden), `there is no ${golden.pathname}`);
-    assert.equal(text, readFileSync(golden, 'utf8'));
-  });
-
   test(`values ${name}: the controllers and the doctor accept their configuration, and its files are mounted`, async () => {
     const objects = await renderedObjects(name);
     const pods = [theOnly('Deployment', objects).spec.template.spec, theOnly('Pod', objects).spec];
@@ -54,13 +46,56 @@ for (const [name, file] of VALUES_FILES) {
   });
 }
 
-/** Without the version, and without copies from deploy/monitoring. */
+/** Adds the values for Raft to others, which have their own login. */
+const AND_RAFT = [`--values=${VALUES_FILES.get('raft')}`, '--set=vault.auth.token.existingSecret='];
+const GOLDEN = { everything: [], 'kubernetes-regex': [], 'metrics-tls': AND_RAFT };
+
+for (const [name, args] of Object.entries(GOLDEN)) {
+  test(`values ${name}: the rendered objects match the golden file (UPDATE_GOLDEN=1 writes it)`, async () => {
+    const golden = new URL(`golden/${name}.yaml`, import.meta.url);
+    const text = goldenPart(await renderedText(name, ...args));
+    if (process.env['UPDATE_GOLDEN'] === '1') writeFileSync(golden, text);
+    assert.equal(text, readFileSync(golden, 'utf8'));
+  });
+}
+
+/** Without the version, the alerts, the dashboard, and empty lines, which differ between versions of Helm. */
 function goldenPart(text: string): string {
   const documents = text.split(/^---$/m);
   const copies = /^# Source: .*\/(prometheusrule|dashboard)\.yaml$/m;
   const own = documents.filter((document) => !copies.test(document));
-  return own.join('---').replaceAll(version, 'VERSION');
+  return own.join('---').replace(/\n+/g, '\n').replaceAll(version, 'VERSION');
 }
+
+test('names that look like numbers stay text', async () => {
+  const name = '20240601';
+  const named = [
+    'nameOverride',
+    'fullnameOverride',
+    'priorityClassName',
+    'vault.ca.existingConfigMap',
+    'vault.clientCertificate.existingSecret',
+    'metrics.tls.existingSecret',
+    'metrics.clientCA.existingSecret',
+    'metrics.serviceMonitor.tls.caSecret',
+    'metrics.serviceMonitor.tls.clientSecret',
+    'networkPolicy.apps[0].namespace',
+  ];
+  const monitoring = ['serviceMonitor', 'prometheusRule', 'dashboard'];
+  const args = [
+    `--namespace=${name}`,
+    `--values=${VALUES_FILES.get('kubernetes-regex')}`,
+    `--set-json=watchNamespace=${name}`,
+    ...named.map((value) => `--set-string=${value}=${name}`),
+    ...monitoring.map((part) => `--set=metrics.${part}.enabled=true`),
+  ];
+  const documents = parseAllDocuments(await helmSucceeds('template', name, CHART, ...args));
+  const objects: KubeObject[] = documents.map((document) => document.toJS());
+  assert.deepEqual(JSON.stringify(objects).match(/.{30}[:,[]20240601[,\]}]/g), null);
+  const watching = objects.find(({ metadata }) => metadata.name.endsWith('-pods'));
+  assert.deepEqual([watching.kind, watching.metadata.namespace], ['Role', name]);
+  assert.match(configText(objects), /watchNamespace: 20240601$/m);
+});
 
 test('every key of the configuration can be set by values', async () => {
   const names = [...VALUES_FILES.keys()];

@@ -25,7 +25,8 @@ The controllers' configuration: `config`, merged with the other values. _validat
 
 {{- /* The watched namespace. Empty if there can be several: these take a ClusterRole. */ -}}
 {{- define "kubernetes-vault.watchedNamespace" -}}
-{{- $watched := join "," .Values.watchNamespace | trim | lower -}}
+{{- /* Unlike `join`, `toJson` writes a long number without an exponent. */ -}}
+{{- $watched := toJson .Values.watchNamespace | trimAll "[]\" " | lower -}}
 {{- if regexMatch "^[a-z0-9-]+$" $watched }}{{ $watched }}{{ end -}}
 {{- end -}}
 

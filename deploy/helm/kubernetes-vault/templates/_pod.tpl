@@ -85,14 +85,14 @@
 {{- with .clientCertificate.existingSecret }}
 - name: vault-client
   secret:
-    secretName: {{ . }}
+    secretName: {{ . | quote }}
 {{- end }}
 {{- end }}
 {{- with .Values.metrics }}
 {{- with .tls.existingSecret }}
 - name: metrics
   secret:
-    secretName: {{ . }}
+    secretName: {{ . | quote }}
 {{- end }}
 {{- include "kubernetes-vault.caVolume" (list "metrics-clients" .clientCA) }}
 {{- end }}
@@ -117,7 +117,7 @@
 {{- define "kubernetes-vault.secretVolume" -}}
 - name: {{ index . 0 }}
   secret:
-    secretName: {{ index . 1 }}
+    secretName: {{ index . 1 | quote }}
     items:
       - key: {{ index . 2 | quote }}
         path: {{ index . 3 }}
@@ -129,7 +129,7 @@
 {{- if $ca.existingConfigMap }}
 - name: {{ index . 0 }}
   configMap:
-    name: {{ $ca.existingConfigMap }}
+    name: {{ $ca.existingConfigMap | quote }}
     items:
       - key: {{ $ca.key | quote }}
         path: ca.crt

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "kubernetes-vault.fullname" . | trunc 56 | trimSuffix "-" }}-config
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
 data:

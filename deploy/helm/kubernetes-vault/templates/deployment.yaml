@@ -1,8 +1,8 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "kubernetes-vault.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "kubernetes-vault.fullname" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
 spec:
@@ -27,7 +27,7 @@ spec:
       labels:
         {{- include "kubernetes-vault.labelsWith" (list . .Values.podLabels) | nindent 8 }}
     spec:
-      serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . }}
+      serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
       automountServiceAccountToken: true
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -36,7 +36,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ . | quote }}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector:

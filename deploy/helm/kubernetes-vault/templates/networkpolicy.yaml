@@ -3,19 +3,19 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "kubernetes-vault.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "kubernetes-vault.fullname" $ | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" $ | nindent 4 }}
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/instance: {{ $.Release.Name }}
+      app.kubernetes.io/instance: {{ $.Release.Name | quote }}
     # The doctor of `helm test` can connect to what the controllers can connect to.
     matchExpressions:
       - key: app.kubernetes.io/name
         operator: In
-        values: [{{ index (include "kubernetes-vault.selectorLabels" $ | fromYaml) "app.kubernetes.io/name" }}, kubernetes-vault-doctor]
+        values: [{{ index (include "kubernetes-vault.selectorLabels" $ | fromYaml) "app.kubernetes.io/name" | quote }}, kubernetes-vault-doctor]
   policyTypes: [Ingress{{ if .egress }}, Egress{{ end }}]
   ingress:
     # The other controllers, for the leader election.
@@ -53,8 +53,8 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ printf "%s-%d" (include "kubernetes-vault.fullname" $ | trunc 57 | trimSuffix "-") $port }}
-  namespace: {{ .namespace }}
+  name: {{ printf "%s-%d" (include "kubernetes-vault.fullname" $ | trunc 57 | trimSuffix "-") $port | quote }}
+  namespace: {{ .namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" $ | nindent 4 }}
 spec:
@@ -65,7 +65,7 @@ spec:
     - from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: {{ $.Release.Namespace }}
+              kubernetes.io/metadata.name: {{ $.Release.Namespace | quote }}
           podSelector:
             matchLabels:
               {{- include "kubernetes-vault.selectorLabels" $ | nindent 14 }}

@@ -3,8 +3,8 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "kubernetes-vault.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "kubernetes-vault.fullname" $ | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" $ | nindent 4 }}
 spec:

@@ -2,8 +2,8 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "kubernetes-vault.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "kubernetes-vault.fullname" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
 spec:

@@ -2,8 +2,8 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "kubernetes-vault.serviceAccountName" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}

@@ -3,8 +3,8 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -16,20 +16,20 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/instance: "kv"
     # The doctor of `helm test` can connect to what the controllers can connect to.
     matchExpressions:
       - key: app.kubernetes.io/name
         operator: In
-        values: [vault-controller, kubernetes-vault-doctor]
+        values: ["vault-controller", kubernetes-vault-doctor]
   policyTypes: [Ingress, Egress]
   ingress:
     # The other controllers, for the leader election.
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: vault-controller
-              app.kubernetes.io/instance: kv
+              app.kubernetes.io/name: "vault-controller"
+              app.kubernetes.io/instance: "kv"
       ports:
         - port: 45681
     # Health probes come from the kubelet, which no selector matches.
@@ -47,14 +47,13 @@ spec:
   egress:
     - ports:
       - port: 443
-
 ---
 # Source: kubernetes-vault/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -69,16 +68,15 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: vault-controller
-      app.kubernetes.io/instance: kv
-
+      app.kubernetes.io/name: "vault-controller"
+      app.kubernetes.io/instance: "kv"
 ---
 # Source: kubernetes-vault/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -90,14 +88,13 @@ metadata:
   annotations:
     example/role: vault
 automountServiceAccountToken: false
-
 ---
 # Source: kubernetes-vault/templates/configmap.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: kv-vault-controller-config
-  namespace: kubernetes-vault
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -150,15 +147,14 @@ data:
         - root-ca
       tokenFile: /var/run/secrets/kubernetes-vault/token
       wrappingTTL: 90
-
 ---
 # Source: kubernetes-vault/templates/rbac/election.yaml
 # For the leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -171,7 +167,7 @@ rules:
   # The leader holds the first Lease. The second one identifies the Raft cluster (election: raft).
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [kv-vault-controller, kv-vault-controller-cluster]
+    resourceNames: ["kv-vault-controller", kv-vault-controller-cluster]
     verbs: [get, list, watch, patch]
   # A rule for `create` cannot name the object.
   - apiGroups: [coordination.k8s.io]
@@ -181,15 +177,14 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list, watch]
-
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 # For watching pods, and writing Events about them. There are no rights on Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: kv-vault-controller-pods
-  namespace: shop
+  name: "kv-vault-controller-pods"
+  namespace: "shop"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -206,14 +201,13 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [create, patch]
-
 ---
 # Source: kubernetes-vault/templates/rbac/election.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -224,20 +218,19 @@ metadata:
     team: security
 subjects:
   - kind: ServiceAccount
-    name: kv-vault-controller
-    namespace: kubernetes-vault
+    name: "kv-vault-controller"
+    namespace: "kubernetes-vault"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: kv-vault-controller
-
+  name: "kv-vault-controller"
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: kv-vault-controller-pods
-  namespace: shop
+  name: "kv-vault-controller-pods"
+  namespace: "shop"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -248,21 +241,20 @@ metadata:
     team: security
 subjects:
   - kind: ServiceAccount
-    name: kv-vault-controller
-    namespace: kubernetes-vault
+    name: "kv-vault-controller"
+    namespace: "kubernetes-vault"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: kv-vault-controller-pods
-
+  name: "kv-vault-controller-pods"
 ---
 # Source: kubernetes-vault/templates/service.yaml
 # The controllers find each other by its endpoints, ready or not.
 apiVersion: v1
 kind: Service
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -275,8 +267,8 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    app.kubernetes.io/name: vault-controller
-    app.kubernetes.io/instance: kv
+    app.kubernetes.io/name: "vault-controller"
+    app.kubernetes.io/instance: "kv"
   ports:
     - name: peer
       port: 45681
@@ -284,14 +276,13 @@ spec:
     - name: metrics
       port: 9103
       targetPort: metrics
-
 ---
 # Source: kubernetes-vault/templates/deployment.yaml
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -307,8 +298,8 @@ spec:
     type: Recreate
   selector:
     matchLabels:
-      app.kubernetes.io/name: vault-controller
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/name: "vault-controller"
+      app.kubernetes.io/instance: "kv"
   template:
     metadata:
       annotations:
@@ -326,13 +317,13 @@ spec:
         helm.sh/chart: kubernetes-vault-VERSION
         team: security
     spec:
-      serviceAccountName: kv-vault-controller
+      serviceAccountName: "kv-vault-controller"
       automountServiceAccountToken: true
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       imagePullSecrets:
         - name: registry
-      priorityClassName: system-cluster-critical
+      priorityClassName: "system-cluster-critical"
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
@@ -430,20 +421,19 @@ spec:
             name: kv-vault-controller-config
         - name: token
           secret:
-            secretName: kubernetes-vault-token
+            secretName: "kubernetes-vault-token"
             items:
               - key: "vault-token"
                 path: token
         - emptyDir: {}
           name: extra
-
 ---
 # Source: kubernetes-vault/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: kv-vault-controller
-  namespace: kubernetes-vault
+  name: "kv-vault-controller"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -454,18 +444,18 @@ metadata:
     team: security
 spec:
   namespaceSelector:
-    matchNames: [kubernetes-vault]
+    matchNames: ["kubernetes-vault"]
   selector:
     matchLabels:
-      app.kubernetes.io/name: vault-controller
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/name: "vault-controller"
+      app.kubernetes.io/instance: "kv"
   endpoints:
     - port: metrics
       path: /metrics
       interval: 1m
       scheme: https
       tlsConfig:
-        serverName: metrics
+        serverName: "metrics"
         ca:
           configMap: {"key":"ca.crt","name":"kubernetes-vault-ca"}
         cert:
@@ -481,11 +471,11 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: kv-vault-controller-doctor
-  namespace: kubernetes-vault
+  namespace: "kubernetes-vault"
   labels:
     # Different from the controllers' name, so that the Service does not include this pod.
     app.kubernetes.io/name: kubernetes-vault-doctor
-    app.kubernetes.io/instance: kv
+    app.kubernetes.io/instance: "kv"
     app: kubernetes-vault
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/version: VERSION
@@ -497,7 +487,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   restartPolicy: Never
-  serviceAccountName: kv-vault-controller
+  serviceAccountName: "kv-vault-controller"
   automountServiceAccountToken: true
   enableServiceLinks: false
   imagePullSecrets:
@@ -557,10 +547,9 @@ spec:
         name: kv-vault-controller-config
     - name: token
       secret:
-        secretName: kubernetes-vault-token
+        secretName: "kubernetes-vault-token"
         items:
           - key: "vault-token"
             path: token
     - emptyDir: {}
       name: extra
-

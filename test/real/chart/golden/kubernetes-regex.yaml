@@ -3,8 +3,8 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -15,20 +15,20 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/instance: "kv"
     # The doctor of `helm test` can connect to what the controllers can connect to.
     matchExpressions:
       - key: app.kubernetes.io/name
         operator: In
-        values: [kubernetes-vault, kubernetes-vault-doctor]
+        values: ["kubernetes-vault", kubernetes-vault-doctor]
   policyTypes: [Ingress]
   ingress:
     # The other controllers, for the leader election.
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: kubernetes-vault
-              app.kubernetes.io/instance: kv
+              app.kubernetes.io/name: "kubernetes-vault"
+              app.kubernetes.io/instance: "kv"
       ports:
         - port: 45680
     # Health probes come from the kubelet, which no selector matches.
@@ -41,15 +41,14 @@ spec:
             matchLabels:
               kubernetes.io/metadata.name: monitoring
           podSelector: {}
-
 ---
 # Source: kubernetes-vault/templates/networkpolicy.yaml
 # Only the controllers can connect to the init containers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: kv-kubernetes-vault-50000
-  namespace: shop
+  name: "kv-kubernetes-vault-50000"
+  namespace: "shop"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -65,11 +64,11 @@ spec:
     - from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: kubernetes-vault
+              kubernetes.io/metadata.name: "kubernetes-vault"
           podSelector:
             matchLabels:
-              app.kubernetes.io/name: kubernetes-vault
-              app.kubernetes.io/instance: kv
+              app.kubernetes.io/name: "kubernetes-vault"
+              app.kubernetes.io/instance: "kv"
       ports:
         - port: 50000
     # All other ports stay open for everyone.
@@ -98,15 +97,14 @@ spec:
         - port: 9092
         - port: 9200
         - port: 27017
-
 ---
 # Source: kubernetes-vault/templates/networkpolicy.yaml
 # Only the controllers can connect to the init containers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: kv-kubernetes-vault-50001
-  namespace: web
+  name: "kv-kubernetes-vault-50001"
+  namespace: "web"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -123,21 +121,20 @@ spec:
     - from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: kubernetes-vault
+              kubernetes.io/metadata.name: "kubernetes-vault"
           podSelector:
             matchLabels:
-              app.kubernetes.io/name: kubernetes-vault
-              app.kubernetes.io/instance: kv
+              app.kubernetes.io/name: "kubernetes-vault"
+              app.kubernetes.io/instance: "kv"
       ports:
         - port: 50001
-
 ---
 # Source: kubernetes-vault/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -151,16 +148,15 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: kubernetes-vault
-      app.kubernetes.io/instance: kv
-
+      app.kubernetes.io/name: "kubernetes-vault"
+      app.kubernetes.io/instance: "kv"
 ---
 # Source: kubernetes-vault/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -169,14 +165,13 @@ metadata:
     app.kubernetes.io/version: VERSION
     helm.sh/chart: kubernetes-vault-VERSION
 automountServiceAccountToken: false
-
 ---
 # Source: kubernetes-vault/templates/configmap.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: kv-kubernetes-vault-config
-  namespace: kubernetes-vault
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -222,14 +217,13 @@ data:
         caCert: /var/run/secrets/vault-ca/ca.crt
         clientCert: /var/run/secrets/vault-client/tls.crt
         clientKey: /var/run/secrets/vault-client/tls.key
-
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 # For watching pods, and writing Events about them. There are no rights on Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: kubernetes-vault:kv-kubernetes-vault-pods
+  name: "kubernetes-vault:kv-kubernetes-vault-pods"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -245,13 +239,12 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [create, patch]
-
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: kubernetes-vault:kv-kubernetes-vault-pods
+  name: "kubernetes-vault:kv-kubernetes-vault-pods"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -261,21 +254,20 @@ metadata:
     helm.sh/chart: kubernetes-vault-VERSION
 subjects:
   - kind: ServiceAccount
-    name: kv-kubernetes-vault
-    namespace: kubernetes-vault
+    name: "kv-kubernetes-vault"
+    namespace: "kubernetes-vault"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: kubernetes-vault:kv-kubernetes-vault-pods
-
+  name: "kubernetes-vault:kv-kubernetes-vault-pods"
 ---
 # Source: kubernetes-vault/templates/rbac/election.yaml
 # For the leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -287,7 +279,7 @@ rules:
   # The leader holds the first Lease. The second one identifies the Raft cluster (election: raft).
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [kv-kubernetes-vault, kv-kubernetes-vault-cluster]
+    resourceNames: ["kv-kubernetes-vault", kv-kubernetes-vault-cluster]
     verbs: [get, list, watch, patch]
   # A rule for `create` cannot name the object.
   - apiGroups: [coordination.k8s.io]
@@ -297,14 +289,13 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list, watch]
-
 ---
 # Source: kubernetes-vault/templates/rbac/election.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -314,21 +305,20 @@ metadata:
     helm.sh/chart: kubernetes-vault-VERSION
 subjects:
   - kind: ServiceAccount
-    name: kv-kubernetes-vault
-    namespace: kubernetes-vault
+    name: "kv-kubernetes-vault"
+    namespace: "kubernetes-vault"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: kv-kubernetes-vault
-
+  name: "kv-kubernetes-vault"
 ---
 # Source: kubernetes-vault/templates/service.yaml
 # The controllers find each other by its endpoints, ready or not.
 apiVersion: v1
 kind: Service
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -340,8 +330,8 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    app.kubernetes.io/name: kubernetes-vault
-    app.kubernetes.io/instance: kv
+    app.kubernetes.io/name: "kubernetes-vault"
+    app.kubernetes.io/instance: "kv"
   ports:
     - name: peer
       port: 45680
@@ -349,14 +339,13 @@ spec:
     - name: metrics
       port: 9102
       targetPort: metrics
-
 ---
 # Source: kubernetes-vault/templates/deployment.yaml
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -374,8 +363,8 @@ spec:
     type: RollingUpdate
   selector:
     matchLabels:
-      app.kubernetes.io/name: kubernetes-vault
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/name: "kubernetes-vault"
+      app.kubernetes.io/instance: "kv"
   template:
     metadata:
       annotations:
@@ -390,7 +379,7 @@ spec:
         app.kubernetes.io/version: VERSION
         helm.sh/chart: kubernetes-vault-VERSION
     spec:
-      serviceAccountName: kv-kubernetes-vault
+      serviceAccountName: "kv-kubernetes-vault"
       automountServiceAccountToken: true
       enableServiceLinks: false
       terminationGracePeriodSeconds: 15
@@ -492,19 +481,19 @@ spec:
             name: kv-kubernetes-vault-config
         - name: vault-ca
           configMap:
-            name: vault-ca
+            name: "vault-ca"
             items:
               - key: "ca.crt"
                 path: ca.crt
         - name: vault-client
           secret:
-            secretName: vault-client
+            secretName: "vault-client"
         - name: metrics
           secret:
-            secretName: metrics-tls
+            secretName: "metrics-tls"
         - name: metrics-clients
           secret:
-            secretName: metrics-clients
+            secretName: "metrics-clients"
             items:
               - key: "authorities.pem"
                 path: ca.crt
@@ -515,11 +504,11 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: kv-kubernetes-vault-doctor
-  namespace: kubernetes-vault
+  namespace: "kubernetes-vault"
   labels:
     # Different from the controllers' name, so that the Service does not include this pod.
     app.kubernetes.io/name: kubernetes-vault-doctor
-    app.kubernetes.io/instance: kv
+    app.kubernetes.io/instance: "kv"
     app: kubernetes-vault
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/version: VERSION
@@ -530,7 +519,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   restartPolicy: Never
-  serviceAccountName: kv-kubernetes-vault
+  serviceAccountName: "kv-kubernetes-vault"
   automountServiceAccountToken: true
   enableServiceLinks: false
   nodeSelector:
@@ -587,20 +576,19 @@ spec:
         name: kv-kubernetes-vault-config
     - name: vault-ca
       configMap:
-        name: vault-ca
+        name: "vault-ca"
         items:
           - key: "ca.crt"
             path: ca.crt
     - name: vault-client
       secret:
-        secretName: vault-client
+        secretName: "vault-client"
     - name: metrics
       secret:
-        secretName: metrics-tls
+        secretName: "metrics-tls"
     - name: metrics-clients
       secret:
-        secretName: metrics-clients
+        secretName: "metrics-clients"
         items:
           - key: "authorities.pem"
             path: ca.crt
-

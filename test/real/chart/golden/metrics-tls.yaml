@@ -3,8 +3,8 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -15,35 +15,38 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/instance: "kv"
     # The doctor of `helm test` can connect to what the controllers can connect to.
     matchExpressions:
       - key: app.kubernetes.io/name
         operator: In
-        values: [kubernetes-vault, kubernetes-vault-doctor]
+        values: ["kubernetes-vault", kubernetes-vault-doctor]
   policyTypes: [Ingress]
   ingress:
     # The other controllers, for the leader election.
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: kubernetes-vault
-              app.kubernetes.io/instance: kv
+              app.kubernetes.io/name: "kubernetes-vault"
+              app.kubernetes.io/instance: "kv"
       ports:
         - port: 45680
+        - port: 7946
+          protocol: UDP
+        - port: 7946
+        - port: 8300
     # Health probes come from the kubelet, which no selector matches.
     - ports:
         - port: 8080
     - ports:
         - port: 9443
-
 ---
 # Source: kubernetes-vault/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -57,16 +60,15 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: kubernetes-vault
-      app.kubernetes.io/instance: kv
-
+      app.kubernetes.io/name: "kubernetes-vault"
+      app.kubernetes.io/instance: "kv"
 ---
 # Source: kubernetes-vault/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -75,14 +77,13 @@ metadata:
     app.kubernetes.io/version: VERSION
     helm.sh/chart: kubernetes-vault-VERSION
 automountServiceAccountToken: false
-
 ---
 # Source: kubernetes-vault/templates/configmap.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: kv-kubernetes-vault-config
-  namespace: kubernetes-vault
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -93,7 +94,16 @@ metadata:
 data:
   kubernetes-vault.yml: |
     authorization:
-      rules: []
+      rules:
+      - approles:
+        - web
+        namespaces:
+        - shop
+    cluster:
+      gossipPort: 7946
+      keyFile: /var/run/secrets/cluster/keys
+      raftPort: 8300
+    election: raft
     health:
       port: 8080
     kubernetes:
@@ -116,15 +126,14 @@ data:
           tokenFile: /var/run/secrets/kubernetes-vault/token
       tls:
         caCert: /var/run/secrets/vault-ca/ca.crt
-
 ---
 # Source: kubernetes-vault/templates/rbac/election.yaml
 # For the leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -136,7 +145,7 @@ rules:
   # The leader holds the first Lease. The second one identifies the Raft cluster (election: raft).
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [kv-kubernetes-vault, kv-kubernetes-vault-cluster]
+    resourceNames: ["kv-kubernetes-vault", kv-kubernetes-vault-cluster]
     verbs: [get, list, watch, patch]
   # A rule for `create` cannot name the object.
   - apiGroups: [coordination.k8s.io]
@@ -146,15 +155,14 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list, watch]
-
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 # For watching pods, and writing Events about them. There are no rights on Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: kv-kubernetes-vault-pods
-  namespace: shop
+  name: "kv-kubernetes-vault-pods"
+  namespace: "shop"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -170,14 +178,13 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [create, patch]
-
 ---
 # Source: kubernetes-vault/templates/rbac/election.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -187,20 +194,19 @@ metadata:
     helm.sh/chart: kubernetes-vault-VERSION
 subjects:
   - kind: ServiceAccount
-    name: kv-kubernetes-vault
-    namespace: kubernetes-vault
+    name: "kv-kubernetes-vault"
+    namespace: "kubernetes-vault"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: kv-kubernetes-vault
-
+  name: "kv-kubernetes-vault"
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: kv-kubernetes-vault-pods
-  namespace: shop
+  name: "kv-kubernetes-vault-pods"
+  namespace: "shop"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -210,21 +216,20 @@ metadata:
     helm.sh/chart: kubernetes-vault-VERSION
 subjects:
   - kind: ServiceAccount
-    name: kv-kubernetes-vault
-    namespace: kubernetes-vault
+    name: "kv-kubernetes-vault"
+    namespace: "kubernetes-vault"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: kv-kubernetes-vault-pods
-
+  name: "kv-kubernetes-vault-pods"
 ---
 # Source: kubernetes-vault/templates/service.yaml
 # The controllers find each other by its endpoints, ready or not.
 apiVersion: v1
 kind: Service
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -236,8 +241,8 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    app.kubernetes.io/name: kubernetes-vault
-    app.kubernetes.io/instance: kv
+    app.kubernetes.io/name: "kubernetes-vault"
+    app.kubernetes.io/instance: "kv"
   ports:
     - name: peer
       port: 45680
@@ -245,14 +250,13 @@ spec:
     - name: metrics
       port: 9443
       targetPort: metrics
-
 ---
 # Source: kubernetes-vault/templates/deployment.yaml
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: kv-kubernetes-vault
-  namespace: kubernetes-vault
+  name: "kv-kubernetes-vault"
+  namespace: "kubernetes-vault"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -270,13 +274,13 @@ spec:
     type: RollingUpdate
   selector:
     matchLabels:
-      app.kubernetes.io/name: kubernetes-vault
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/name: "kubernetes-vault"
+      app.kubernetes.io/instance: "kv"
   template:
     metadata:
       annotations:
         # A changed configuration causes a rolling update.
-        checksum/config: ed9c6b33f75753acf2aba5af221de0ca597fe75fd1d653856293f30bbb10dc55
+        checksum/config: 5c8b353250095accc6315a2c627667dce1ce04477a81641af88a461529129b25
         kubectl.kubernetes.io/default-container: kubernetes-vault
       labels:
         app: kubernetes-vault
@@ -286,7 +290,7 @@ spec:
         app.kubernetes.io/version: VERSION
         helm.sh/chart: kubernetes-vault-VERSION
     spec:
-      serviceAccountName: kv-kubernetes-vault
+      serviceAccountName: "kv-kubernetes-vault"
       automountServiceAccountToken: true
       enableServiceLinks: false
       terminationGracePeriodSeconds: 15
@@ -336,6 +340,12 @@ spec:
               containerPort: 8080
             - name: peer
               containerPort: 45680
+            # Also over TCP. Merging patches would drop a second entry with the same number.
+            - name: gossip
+              containerPort: 7946
+              protocol: UDP
+            - name: raft
+              containerPort: 8300
           startupProbe:
             httpGet:
               path: /healthz
@@ -382,6 +392,11 @@ spec:
             - name: metrics-clients
               mountPath: /var/run/secrets/metrics-clients
               readOnly: true
+            - name: cluster
+              mountPath: /var/run/secrets/cluster
+              readOnly: true
+            - name: raft
+              mountPath: /var/lib/kubernetes-vault
       volumes:
         - name: config
           configMap:
@@ -395,27 +410,35 @@ spec:
                   path: token
         - name: vault-ca
           secret:
-            secretName: vault-ca
+            secretName: "vault-ca"
             items:
               - key: "authorities.pem"
                 path: ca.crt
         - name: metrics
           secret:
-            secretName: metrics-tls
+            secretName: "metrics-tls"
         - name: metrics-clients
           configMap:
-            name: metrics-clients
+            name: "metrics-clients"
             items:
               - key: "ca.crt"
                 path: ca.crt
-
+        - name: cluster
+          secret:
+            secretName: "kubernetes-vault-cluster"
+            items:
+              - key: "keyring"
+                path: keys
+        - name: raft
+          emptyDir:
+            sizeLimit: 16Mi
 ---
 # Source: kubernetes-vault/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: kv-kubernetes-vault
-  namespace: monitoring
+  name: "kv-kubernetes-vault"
+  namespace: "monitoring"
   labels:
     app: kubernetes-vault
     app.kubernetes.io/instance: kv
@@ -426,11 +449,11 @@ metadata:
     release: prometheus
 spec:
   namespaceSelector:
-    matchNames: [kubernetes-vault]
+    matchNames: ["kubernetes-vault"]
   selector:
     matchLabels:
-      app.kubernetes.io/name: kubernetes-vault
-      app.kubernetes.io/instance: kv
+      app.kubernetes.io/name: "kubernetes-vault"
+      app.kubernetes.io/instance: "kv"
   endpoints:
     - port: metrics
       path: /metrics
@@ -438,7 +461,7 @@ spec:
       scrapeTimeout: 5s
       scheme: https
       tlsConfig:
-        serverName: kv-kubernetes-vault
+        serverName: "kv-kubernetes-vault"
         ca:
           secret: {"key":"tls-ca.pem","name":"kubernetes-vault-ca"}
         cert:
@@ -454,11 +477,11 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: kv-kubernetes-vault-doctor
-  namespace: kubernetes-vault
+  namespace: "kubernetes-vault"
   labels:
     # Different from the controllers' name, so that the Service does not include this pod.
     app.kubernetes.io/name: kubernetes-vault-doctor
-    app.kubernetes.io/instance: kv
+    app.kubernetes.io/instance: "kv"
     app: kubernetes-vault
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/version: VERSION
@@ -469,7 +492,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   restartPolicy: Never
-  serviceAccountName: kv-kubernetes-vault
+  serviceAccountName: "kv-kubernetes-vault"
   automountServiceAccountToken: true
   enableServiceLinks: false
   nodeSelector:
@@ -520,6 +543,11 @@ spec:
         - name: metrics-clients
           mountPath: /var/run/secrets/metrics-clients
           readOnly: true
+        - name: cluster
+          mountPath: /var/run/secrets/cluster
+          readOnly: true
+        - name: raft
+          mountPath: /var/lib/kubernetes-vault
   volumes:
     - name: config
       configMap:
@@ -533,17 +561,25 @@ spec:
               path: token
     - name: vault-ca
       secret:
-        secretName: vault-ca
+        secretName: "vault-ca"
         items:
           - key: "authorities.pem"
             path: ca.crt
     - name: metrics
       secret:
-        secretName: metrics-tls
+        secretName: "metrics-tls"
     - name: metrics-clients
       configMap:
-        name: metrics-clients
+        name: "metrics-clients"
         items:
           - key: "ca.crt"
             path: ca.crt
-
+    - name: cluster
+      secret:
+        secretName: "kubernetes-vault-cluster"
+        items:
+          - key: "keyring"
+            path: keys
+    - name: raft
+      emptyDir:
+        sizeLimit: 16Mi

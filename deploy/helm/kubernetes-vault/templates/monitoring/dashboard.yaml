@@ -4,7 +4,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "kubernetes-vault.fullname" $ | trunc 53 | trimSuffix "-" }}-dashboard
-  namespace: {{ default $.Release.Namespace .namespace }}
+  namespace: {{ default $.Release.Namespace .namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labelsWith" (list $ .labels) | nindent 4 }}
   {{- with .annotations }}

@@ -4,8 +4,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "kubernetes-vault.fullname" $ }}
-  namespace: {{ default $.Release.Namespace .namespace }}
+  name: {{ include "kubernetes-vault.fullname" $ | quote }}
+  namespace: {{ default $.Release.Namespace .namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labelsWith" (list $ .labels) | nindent 4 }}
 spec:

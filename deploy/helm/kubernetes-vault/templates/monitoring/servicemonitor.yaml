@@ -5,13 +5,13 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "kubernetes-vault.fullname" $ }}
-  namespace: {{ default $.Release.Namespace .namespace }}
+  name: {{ include "kubernetes-vault.fullname" $ | quote }}
+  namespace: {{ default $.Release.Namespace .namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labelsWith" (list $ .labels) | nindent 4 }}
 spec:
   namespaceSelector:
-    matchNames: [{{ $.Release.Namespace }}]
+    matchNames: [{{ $.Release.Namespace | quote }}]
   selector:
     matchLabels:
       {{- include "kubernetes-vault.selectorLabels" $ | nindent 6 }}
@@ -25,7 +25,7 @@ spec:
       {{- if $tls }}
       scheme: https
       tlsConfig:
-        serverName: {{ default (include "kubernetes-vault.fullname" $) .tls.serverName }}
+        serverName: {{ default (include "kubernetes-vault.fullname" $) .tls.serverName | quote }}
         {{- if .tls.caConfigMap }}
         ca:
           configMap: {{ dict "name" .tls.caConfigMap "key" .tls.caKey | toJson }}

@@ -4,15 +4,15 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
 rules:
   # The leader holds the first Lease. The second one identifies the Raft cluster (election: raft).
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [{{ $name }}, {{ $name }}-cluster]
+    resourceNames: [{{ $name | quote }}, {{ $name }}-cluster]
     verbs: [get, list, watch, patch]
   # A rule for `create` cannot name the object.
   - apiGroups: [coordination.k8s.io]
@@ -26,16 +26,16 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "kubernetes-vault.serviceAccountName" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: {{ $name }}
+  name: {{ $name | quote }}
 {{- end }}

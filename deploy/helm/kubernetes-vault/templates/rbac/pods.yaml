@@ -6,9 +6,9 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ ternary "Role" "ClusterRole" $one }}
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- if $one }}
-  namespace: {{ $namespace }}
+  namespace: {{ $namespace | quote }}
   {{- end }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
@@ -24,18 +24,18 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ ternary "RoleBinding" "ClusterRoleBinding" $one }}
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- if $one }}
-  namespace: {{ $namespace }}
+  namespace: {{ $namespace | quote }}
   {{- end }}
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "kubernetes-vault.serviceAccountName" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: {{ ternary "Role" "ClusterRole" $one }}
-  name: {{ $name }}
+  name: {{ $name | quote }}
 {{- end }}

@@ -3,11 +3,11 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "kubernetes-vault.fullname" . | trunc 56 | trimSuffix "-" }}-doctor
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     # Different from the controllers' name, so that the Service does not include this pod.
     app.kubernetes.io/name: kubernetes-vault-doctor
-    app.kubernetes.io/instance: {{ .Release.Name }}
+    app.kubernetes.io/instance: {{ .Release.Name | quote }}
     {{- include "kubernetes-vault.commonLabels" . | nindent 4 }}
   annotations:
     helm.sh/hook: test
@@ -15,7 +15,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   restartPolicy: Never
-  serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . }}
+  serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
   automountServiceAccountToken: true
   enableServiceLinks: false
   {{- with .Values.imagePullSecrets }}
