@@ -44,6 +44,7 @@ test('on macOS, the demo serves every pod, and a standby takes over', () => {
   const { status, stdout, stderr } = run([...enter, ...DEMO], PATH);
   assert.equal(status, 0, `${stdout}\n${stderr}`);
   assert.match(stdout, /✔ 12 of 12 pods have their token/);
+  assert.match(stdout, /"clientToken": ?"\S{6}…"/);
   assert.match(stdout, /app\.env, from secret\/data\/.*\n +DB_PASSWORD=… DB_USER=…\n/);
   assert.match(stdout, /✔ \S+ took over \d+ ms after \S+ was killed/);
 });

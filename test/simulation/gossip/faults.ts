@@ -161,4 +161,11 @@ export const FAULTS: readonly GossipFault[] = [
     to: 'const hasLeft = false;',
     shownBy: 'scripts',
   },
+  {
+    title: 'fills a packet without counting its first message',
+    file: 'src/raft/gossip/core/sending.ts',
+    from: ' - settings.sizeOf(message)',
+    to: '',
+    shownBy: 'scripts',
+  },
 ];
