@@ -19,19 +19,24 @@ export class NoCertificatesError extends Error {
  */
 export function parseCertificates(pem: string): string[] {
   if (ENCODED.test(pem)) return parseCertificates(Buffer.from(pem, 'base64').toString());
-  const bodies = [...pem.matchAll(CERTIFICATE)].map(([, body = '']) => body);
-  if (bodies.length === 0) {
+  const blocks = [...pem.matchAll(CERTIFICATE)];
+  if (blocks.length === 0) {
     const form = DER.test(pem) ? ': it is DER; convert it with `openssl x509 -inform der`' : '';
     throw new NoCertificatesError(`holds no PEM certificate${form}`);
   }
-  try {
-    return bodies.map((body) => {
+  return blocks.map(({ 1: body = '', index }, before) => {
+    try {
       const der = Buffer.from(body.replace(/\\[rn]|\s/g, ''), 'base64');
       return new X509Certificate(der).toString().trimEnd();
-    });
-  } catch (cause) {
-    throw new NoCertificatesError('holds a PEM certificate that cannot be read', { cause });
-  }
+    } catch (cause) {
+      const line = pem.slice(0, index).split('\n').length;
+      const which =
+        blocks.length > 1 ? ` (number ${before + 1} of ${blocks.length}, on line ${line})` : '';
+      throw new NoCertificatesError(`holds a PEM certificate that cannot be read${which}`, {
+        cause,
+      });
+    }
+  });
 }
 
 /** The certificates of a text as one PEM bundle. Throws as `parseCertificates` does. */

@@ -29,7 +29,11 @@ for (const [what, text, message] of [
   ['a key', KEY, /^holds no PEM certificate$/],
   ['DER', decodeText(DER), /^holds no PEM certificate: it is DER; convert it/],
   ['a broken certificate', PEM.replace(/\n.{20}/, `\n${'A'.repeat(20)}`), /that cannot be read$/],
-  ['a broken one behind a good one', `${PEM}${PEM.replace(/\n.{9}/, '\n')}`, /cannot be read$/],
+  [
+    'a broken one between good ones',
+    `${PEM.replaceAll('\n', ' ')}\n\n${PEM.replace(/\n.{9}/, '\n')}${PEM}`,
+    /cannot be read \(number 2 of 3, on line 3\)$/,
+  ],
 ] as const) {
   test(`${what} is refused`, () => {
     assert.throws(() => parseCertificates(text), { name: 'NoCertificatesError', message });
