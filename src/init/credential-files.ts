@@ -74,6 +74,28 @@ export function writeCredential(
   }
 }
 
+/**
+ * Replaces `ca.crt` alone, so that the app can follow a new CA, too.
+ * @throws CredentialFileError
+ */
+export function writeCa(
+  files: Files,
+  { credentialsPath, credentialsMode }: FileSettings,
+  ca: string,
+  randomName: () => string,
+): void {
+  const path = join(credentialsPath, CA_FILE);
+  const temporary = join(credentialsPath, `.${randomName()}`);
+  try {
+    orFail('CREDENTIALS_PATH', path, () => {
+      files.create(temporary, ca, credentialsMode);
+      files.rename(temporary, path);
+    });
+  } finally {
+    removeQuietly(files, temporary);
+  }
+}
+
 const CA_FILE = 'ca.crt';
 
 /** A file to write, and the variable that says where. */

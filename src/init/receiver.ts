@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../wire/answer.ts';
 import { BadPushError, LARGEST_PUSH_BYTES, type Push, parsePush } from '../wire/push.ts';
@@ -12,11 +13,18 @@ const SLOW = { handshakeTimeout: 5_000, headersTimeout: 5_000, requestTimeout: 1
 /** How often the server checks these limits. */
 const LOOK_FOR_SLOW_MS = 1_000;
 
+/** Twice the default period of probes. */
+const FIRST_PROBE_MS = 20_000;
+/** A container cannot see its own restartPolicy, but of all init containers, only native sidecars can have probes. */
+const NOT_PROBED =
+  'KEEP_RENEWING is true, but no probe has asked for /readyz: this init container needs restartPolicy: Always (Kubernetes 1.29 or later) and a startupProbe. Without restartPolicy, the pod stays in Init';
+
 /** Results that are no reason for a warning. */
 const AS_EXPECTED: readonly Result[] = ['exchanged', 'busy', 'done'];
 
 export interface ReceiverParts {
   readonly identity: SelfSigned;
+  readonly clock: Clock;
   readonly log: Log;
   /** @throws BadPushError */
   readonly take: (push: Push) => Promise<Answer>;
@@ -44,7 +52,11 @@ export function createReceiver(parts: ReceiverParts): Receiver {
   const options = { key, cert, ...SLOW, connectionsCheckingInterval: LOOK_FOR_SLOW_MS };
   const limit = idleConnectionLimit(MOST_CONNECTIONS);
   const underWay = new Set<Promise<void>>();
+  const { clock, log, unready } = parts;
+  const cancelWarning =
+    unready && clock.callAt(clock.now() + FIRST_PROBE_MS, () => log.warn({}, NOT_PROBED));
   const serve = async (request: IncomingMessage, response: ServerResponse) => {
+    if (request.url?.startsWith('/readyz')) cancelWarning?.();
     const body = await readBody(request);
     if (body === undefined) return;
     limit.requested(request.socket);
@@ -55,9 +67,10 @@ export function createReceiver(parts: ReceiverParts): Receiver {
   const server = createServer(options, (request, response) => void serve(request, response));
   server.on('connection', (socket) => limit.opened(socket));
   return {
-    listen: (address, port) => listen(server, address, port, parts.log),
+    listen: (address, port) => listen(server, address, port, log),
     drained: async () => void (await Promise.all(underWay)),
     close() {
+      cancelWarning?.();
       server.close();
       server.closeAllConnections();
     },

@@ -10,9 +10,9 @@ import { routesOf } from '../vault/client/vault-route.ts';
 import type { Answer } from '../wire/answer.ts';
 import { EndError, encodeEnd } from '../wire/termination.ts';
 import { checkToken } from './check-token.ts';
-import { CredentialFileError, requireDirectories } from './credential-files.ts';
+import { CredentialFileError, requireDirectories, writeCa } from './credential-files.ts';
 import { type DeliverParts, deliver } from './exchange.ts';
-import type { Files } from './files.ts';
+import { type Files, randomName } from './files.ts';
 import { Intake, type Job } from './intake.ts';
 import { createLog, type Log } from './log.ts';
 import { createReceiver, type Receiver } from './receiver.ts';
@@ -61,12 +61,12 @@ const FLUSH_MS = 2_000;
 export async function run(machine: Machine): Promise<number> {
   const { clock, writeLine, writeTermination } = machine;
   const read = readSettings(machine.environment, machine.readFile, machine.files);
-  if (read.kind === 'problems') return refuse(machine, read.problems);
+  if (read.kind === 'problems') return refuse(machine, read.problems, read.warnings);
   const { settings, warnings } = read;
   const log = createLog(settings.logLevel, clock, writeLine);
   try {
     const secrets = machine.openSecretFiles?.({ ...machine, settings, log });
-    if (secrets !== undefined && 'length' in secrets) return refuse(machine, secrets);
+    if (secrets !== undefined && 'length' in secrets) return refuse(machine, secrets, warnings);
     for (const warning of warnings) log.warn({}, warning);
     requireDirectories(machine.files, settings);
     return await serve(machine, settings, log, secrets);
@@ -78,8 +78,14 @@ export async function run(machine: Machine): Promise<number> {
   }
 }
 
-function refuse({ clock, writeLine, writeTermination }: Machine, problems: readonly Problem[]) {
-  const log = createLog('error', clock, writeLine);
+function refuse(
+  { clock, writeLine, writeTermination }: Machine,
+  problems: readonly Problem[],
+  warnings: readonly string[],
+): number {
+  const log = createLog('warn', clock, writeLine);
+  // A misspelt name often explains the problem.
+  for (const warning of warnings) log.warn({}, warning);
   for (const { variable, problem } of problems) log.error({ variable }, `${variable} ${problem}`);
   const message = problems.map(({ variable, problem }) => `${variable} ${problem}`).join('; ');
   writeTermination(encodeEnd({ reason: 'bad-settings', message }));
@@ -149,6 +155,7 @@ async function serve(
 function receiverOf({ machine, settings, log, sidecar, seen }: Work, intake: Intake): Receiver {
   return createReceiver({
     identity: identityOf(machine, settings),
+    clock: machine.clock,
     log,
     unready: sidecar?.unready,
     async take(push) {
@@ -165,12 +172,19 @@ function intakeOf(work: Work): Intake {
   const { clock, random, files, readFile, environment } = machine;
   const routes = routesOf(environment);
   const written: DeliverParts['written'] = (...what) => sidecar?.begin(...what);
+  const caChanged = (ca: string) => {
+    try {
+      writeCa(files, settings, ca, randomName);
+    } catch (error) {
+      log.warn({ reason: messageOf(error) }, 'could not write the new CAs for the app');
+    }
+  };
   return new Intake({
     clock,
     until,
     random,
     log,
-    targetOf: targets({ settings, routes, readFile, clock, log }),
+    targetOf: targets({ settings, routes, readFile, clock, log, caChanged }),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
     exchange(job, answerEarly) {
       const writeSecrets = (token: Secret) => deliverSecrets(work, job, token, answerEarly);

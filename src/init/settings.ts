@@ -1,13 +1,9 @@
 import { basename, dirname, join } from 'node:path';
-import { Secret } from '../base/secret.ts';
 import { parseBoolean } from '../base/user-text.ts';
-import { parseNamespace } from '../vault/client/vault-settings.ts';
-import type { ClientCertificate } from '../vault/client/vault-tls.ts';
 import { DEFAULT_INIT_PORT } from '../wire/push.ts';
-import type { RoleName } from '../wire/role-name.ts';
-import { endsInApiPath } from '../wire/vault-address.ts';
 import type { Files } from './files.ts';
 import type { LogLevel } from './log.ts';
+import { type ClientCertificateFiles, type Pins, readClientCertificate, readPins } from './pins.ts';
 import type { Environment, EnvironmentReader, Problem, ReadFile } from './variables.ts';
 import * as parse from './variables.ts';
 
@@ -36,16 +32,13 @@ export interface Settings {
   readonly clientCertificate: ClientCertificateFiles | undefined;
 }
 
-export interface ClientCertificateFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-  /** The content at start. */
-  readonly first: ClientCertificate;
-}
-
 export type ReadSettings =
   | { readonly kind: 'settings'; readonly settings: Settings; readonly warnings: readonly string[] }
-  | { readonly kind: 'problems'; readonly problems: readonly Problem[] };
+  | {
+      readonly kind: 'problems';
+      readonly problems: readonly Problem[];
+      readonly warnings: readonly string[];
+    };
 
 const DEFAULT_CREDENTIALS_PATH = '/var/run/secrets/boostport.com';
 const DEFAULT_CREDENTIALS_MODE = 0o444;
@@ -83,9 +76,10 @@ export function readSettings(
     pins: readPins(reader, readFile),
     clientCertificate: readClientCertificate(reader, readFile),
   };
-  reader.warnOfMisspelt();
-  if (reader.problems.length > 0) return { kind: 'problems', problems: reader.problems };
-  return { kind: 'settings', settings, warnings: [...reader.warnings, ...warningsOf(settings)] };
+  reader.warnOfUnknown(['VAULT_SECRETS', 'TEMPLATES_PATH', 'VAULT_PROXY_ADDR']);
+  const { problems, warnings } = reader;
+  if (problems.length > 0) return { kind: 'problems', problems, warnings };
+  return { kind: 'settings', settings, warnings: [...warnings, ...warningsOf(settings)] };
 }
 
 /** Whether the pod wants secrets as files, which `src/secrets` reads. */
@@ -181,74 +175,4 @@ function warningsOf({ pins }: Settings): string[] {
   if (pins === undefined) return [UNPINNED];
   if (!/^http:/i.test(pins.address)) return [];
   return ['VAULT_ADDR is http: anyone between this pod and Vault can read the credential'];
-}
-
-/**
- * The Vault to trust and what to accept from it, set in the pod's manifest. They override every push, since
- * anyone who can reach the port can push.
- */
-export interface Pins {
-  readonly address: string;
-  /** The PEM bundle that alone verifies Vault; without it the system's roots do. */
-  readonly ca: string | undefined;
-  readonly namespace: string | undefined;
-  readonly mount: string;
-  /** The one role whose secret_ids are accepted. */
-  readonly role: RoleName | undefined;
-}
-
-export const DEFAULT_MOUNT = 'approle';
-
-/** The pins; undefined without VAULT_ADDR, and then none of the others may be set. */
-function readPins(reader: EnvironmentReader, readFile: ReadFile): Pins | undefined {
-  const address = reader.parsed('VAULT_ADDR', parse.vaultAddress);
-  const others = {
-    ca: reader.parsed('VAULT_CACERT', (path) => parse.bundle(path, readFile)),
-    namespace: reader.parsed('VAULT_NAMESPACE', parseNamespace),
-    mount: reader.parsed('VAULT_APPROLE_MOUNT', parse.mount) ?? DEFAULT_MOUNT,
-    role: reader.parsed('VAULT_APPROLE', parse.role),
-  };
-  if (address !== undefined) {
-    if (endsInApiPath(address.url)) {
-      reader.warn(
-        'VAULT_ADDR',
-        'ends in /v1, which requests add themselves: remove it, unless a proxy expects it',
-      );
-    }
-    return { address: address.text, ...others };
-  }
-  if (reader.text('VAULT_ADDR') !== undefined) return undefined;
-  for (const variable of [
-    'VAULT_CACERT',
-    'VAULT_NAMESPACE',
-    'VAULT_APPROLE_MOUNT',
-    'VAULT_APPROLE',
-  ]) {
-    if (reader.text(variable) !== undefined) {
-      reader.complain(
-        variable,
-        'is set without VAULT_ADDR: no Vault is pinned without its address',
-      );
-    }
-  }
-  return undefined;
-}
-
-function readClientCertificate(
-  reader: EnvironmentReader,
-  readFile: ReadFile,
-): ClientCertificateFiles | undefined {
-  const [cert, key] = ['VAULT_CLIENT_CERT', 'VAULT_CLIENT_KEY'] as const;
-  const [certFile, keyFile] = [reader.text(cert), reader.text(key)];
-  const chain = reader.parsed(cert, (path) => parse.bundle(path, readFile));
-  const pem = reader.parsed(key, (path) => parse.privateKey(path, chain, readFile));
-  if (certFile !== undefined && keyFile === undefined) {
-    reader.complain(cert, `is set without ${key}: set both, or neither`);
-  }
-  if (certFile === undefined && keyFile !== undefined) {
-    reader.complain(key, `is set without ${cert}: set both, or neither`);
-  }
-  if (certFile === undefined || keyFile === undefined) return undefined;
-  if (chain === undefined || pem === undefined) return undefined;
-  return { certFile, keyFile, first: { chain, key: new Secret(pem) } };
 }

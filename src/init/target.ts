@@ -1,4 +1,5 @@
 import type { Clock } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
 import { certificateBundle, checkPrivateKey } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import { liveAgents } from '../vault/client/vault-agents.ts';
@@ -10,8 +11,9 @@ import { BadPushError, type Push } from '../wire/push.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import { parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
 import type { Log } from './log.ts';
-import { type ClientCertificateFiles, DEFAULT_MOUNT, type Settings } from './settings.ts';
-import type { ReadFile } from './variables.ts';
+import { type ClientCertificateFiles, DEFAULT_MOUNT, type Pins } from './pins.ts';
+import type { Settings } from './settings.ts';
+import { bundle, type ReadFile } from './variables.ts';
 
 /** The Vault that a push is exchanged at. */
 export interface Target {
@@ -29,16 +31,19 @@ export interface Target {
 }
 
 export interface TargetParts {
-  readonly settings: Pick<Settings, 'pins' | 'clientCertificate'>;
+  readonly settings: Pick<Settings, 'pins' | 'clientCertificate' | 'keepRenewing'>;
   readonly routes: FindRoute;
   readonly readFile: ReadFile;
   readonly clock: Clock;
   readonly log: Log;
+  /** Called when the file of VAULT_CACERT has other certificates than before. */
+  readonly caChanged?: (ca: string) => void;
 }
 
 interface VaultPlace {
   readonly address: string;
-  readonly ca: string | undefined;
+  readonly ca: () => string | undefined;
+  readonly serverName?: string | undefined;
   readonly namespace: string | undefined;
 }
 
@@ -50,8 +55,17 @@ export function targets(parts: TargetParts): (push: Push) => Target {
   const { pins } = parts.settings;
   const connect = connector(parts);
   if (pins === undefined) return (push) => pushedTarget(push, connect);
-  const vault = connect(pins);
-  const pinned: Target = { ...pins, vault, release: () => {}, lasting: () => vault };
+  const ca = currentCa(pins, parts);
+  const vault = connect({ ...pins, ca });
+  const pinned: Target = {
+    ...pins,
+    get ca() {
+      return ca();
+    },
+    vault,
+    release: () => {},
+    lasting: () => vault,
+  };
   return () => pinned;
 }
 
@@ -60,13 +74,40 @@ function connector({ settings, routes, readFile, clock, log }: TargetParts) {
   const files = settings.clientCertificate;
   const certificate = files === undefined ? () => undefined : currentCertificate(files, readFile);
   let noticed: string | undefined;
-  return ({ address, ca, namespace }: VaultPlace): VaultClient => {
-    const agents = liveAgents(() => ({ ca, clientCertificate: certificate() }), { routes });
+  return ({ address, ca, serverName, namespace }: VaultPlace): VaultClient => {
+    const tls = () => ({ ca: ca(), clientCertificate: certificate() });
+    const agents = liveAgents(tls, { routes, serverName });
     const client = createVaultClient({ address, namespace, agents }, clock);
     const notice = routes(new URL(address))?.notice;
     if (notice !== undefined && noticed === undefined) log.info({}, notice);
     noticed ??= notice;
     return client;
+  };
+}
+
+/** Reads VAULT_CACERT again for each request, because a native sidecar can outlive Vault's CA. */
+function currentCa(
+  { ca, caFile }: Pins,
+  { settings, readFile, log, caChanged }: TargetParts,
+): () => string | undefined {
+  if (caFile === undefined || !settings.keepRenewing) return () => ca;
+  let trusted = ca;
+  let lastProblem: string | undefined;
+  return () => {
+    try {
+      const found = bundle(caFile, readFile);
+      lastProblem = undefined;
+      if (found === trusted) return trusted;
+      trusted = found;
+    } catch (error) {
+      const problem = `VAULT_CACERT ${messageOf(error)}; the previous CAs stay in use until the file is corrected`;
+      if (problem !== lastProblem) log.warn({ file: caFile }, problem);
+      lastProblem = problem;
+      return trusted;
+    }
+    log.info({ file: caFile }, 'VAULT_CACERT has changed: its new CAs now verify Vault');
+    caChanged?.(trusted);
+    return trusted;
   };
 }
 
@@ -96,7 +137,7 @@ function pushedTarget(push: Push, connect: (place: VaultPlace) => VaultClient): 
   const vaultAddress = readVaultAddress(push.vaultAddr);
   if ('wrong' in vaultAddress) throw new BadPushError(`vaultAddr ${vaultAddress.wrong}`);
   const [address, ca, namespace] = [vaultAddress.text, push.vaultCas, push.vaultNamespace];
-  const lasting = () => connect({ address, ca, namespace });
+  const lasting = () => connect({ address, ca: () => ca, namespace });
   try {
     const vault = lasting();
     const release = () => vault.close();

@@ -21,6 +21,7 @@ Environment:
   VAULT_CLIENT_CERT    file of a PEM certificate for a Vault that requires client certificates (none)
   VAULT_CLIENT_KEY     file of its PEM key
   HTTPS_PROXY          proxy on the way to Vault, with HTTP_PROXY and NO_PROXY as for other programs (none)
+  VAULT_PROXY_ADDR     proxy for Vault that overrides those three (none)
 Secrets as files:
   VAULT_SECRETS        a line for each file, such as db.json = database/creds/shop
   TEMPLATES_PATH       directory of templates, each for a file of its name
@@ -31,6 +32,8 @@ Secrets as files:
 What to trust, whatever a push says (recommended):
   VAULT_ADDR           Vault's address; the ones below need it
   VAULT_CACERT         file of PEM CA certificates that verify Vault (the system's)
+  VAULT_CACERT_BYTES   those certificates themselves, instead of a file
+  VAULT_TLS_SERVER_NAME  the name in Vault's certificate (the host of VAULT_ADDR)
   VAULT_NAMESPACE      Vault's namespace (none)
   VAULT_APPROLE        the only role whose secret_ids are accepted (any)
   VAULT_APPROLE_MOUNT  where the AppRole auth method is mounted (approle)

@@ -2,7 +2,6 @@ import { isIP } from 'node:net';
 import { parseGoDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
 import { certificateBundle, checkPrivateKey } from '../base/pem.ts';
-import { sanitize } from '../base/sanitize.ts';
 import {
   cleanText,
   credentialProblem,
@@ -13,6 +12,7 @@ import {
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
 import { parseAuthMount, readVaultAddress, type VaultAddress } from '../wire/vault-address.ts';
 import { LOG_LEVELS, type LogLevel } from './log.ts';
+import { unknownVariables } from './unknown-variables.ts';
 
 /** The longest duration in Go, in which the original is written: 292 years. */
 const LONGEST_TIMEOUT_MS = 2 ** 63 / 1e6;
@@ -40,26 +40,32 @@ class BadValueError extends Error {
 export interface EnvironmentReader {
   readonly problems: readonly Problem[];
   readonly warnings: readonly string[];
+  /** A value of one line. */
   text(variable: string): string | undefined;
+  /** A value that may be the content of a file. */
+  content(variable: string): string | undefined;
   /** The parsed variable; undefined if it is unset or `parse` throws. */
   parsed<T>(variable: string, parse: (text: string) => T): T | undefined;
   complain(variable: string, problem: string): void;
   warn(variable: string, problem: string): void;
-  /** Warns of variables that are probably meant as unset ones, such as `VAULT_CA_CERT` or `BAO_ADDR`. */
-  warnOfMisspelt(): void;
+  /** Warns of variables that were never asked for, such as `VAULT_APROLE` or `BAO_ADDR`. */
+  warnOfUnknown(readElsewhere: readonly string[]): void;
 }
 
 export function environmentReader(environment: Environment): EnvironmentReader {
   const problems: Problem[] = [];
   const warnings: string[] = [];
   const complain = (variable: string, problem: string) => {
-    if (problems.every((known) => known.variable !== variable))
+    if (problems.every((other) => other.variable !== variable))
       problems.push({ variable, problem });
   };
-  const unset = new Map<string, string>();
-  const letters = (name: string) => name.toUpperCase().replace(/^BAO/, 'VAULT').replaceAll('_', '');
+  const known = new Set<string>();
+  const content = (variable: string) => {
+    known.add(variable);
+    return cleanText(environment[variable] ?? '') || undefined;
+  };
   const text = (variable: string) => {
-    const value = cleanText(environment[variable] ?? '');
+    const value = content(variable) ?? '';
     const unexpanded = unexpandedVariable(value);
     if (unexpanded !== undefined) {
       const missing = `holds ${unexpanded}, which Kubernetes could not expand`;
@@ -69,21 +75,18 @@ export function environmentReader(environment: Environment): EnvironmentReader {
       complain(variable, 'holds the content of a file: mount the file, and write its path');
     }
     if (value.includes('\n')) complain(variable, 'holds several lines: write one value');
-    if (value === '') unset.set(letters(variable), variable);
     return value || undefined;
   };
   return {
     problems,
     warnings,
     text,
+    content,
     complain,
     warn: (variable, problem) => warnings.push(`${variable} ${problem}`),
-    warnOfMisspelt() {
-      for (const name of Object.keys(environment)) {
-        const meant = unset.get(letters(name));
-        if (meant === undefined || meant === name) continue;
-        warnings.push(`${sanitize(name)} has no effect: write ${meant}`);
-      }
+    warnOfUnknown(readElsewhere) {
+      const names = Object.keys(environment).filter((name) => environment[name]);
+      warnings.push(...unknownVariables(names, [...known, ...readElsewhere]));
     },
     parsed(variable, parse) {
       const value = text(variable);
@@ -152,9 +155,16 @@ export function port(text: string): number {
 export function vaultAddress(text: string): VaultAddress {
   const address = readVaultAddress(text);
   if ('wrong' in address) {
-    throw new BadValueError(`${address.wrong}: write it as https://vault.example:8200`);
+    throw new BadValueError(
+      `${address.wrong}: write it as ${address.meant ?? 'https://vault.example:8200'}`,
+    );
   }
   return address;
+}
+
+export function hostName(text: string): string {
+  if (/^[\w.-]+$/.test(text) || isIP(text) !== 0) return text.replace(/\.$/, '');
+  throw new BadValueError('is not a host name without scheme and port, such as vault.example');
 }
 
 export function bundle(path: string, readFile: ReadFile): string {

@@ -1,3 +1,4 @@
+import { isIPv6 } from 'node:net';
 import { cleanText } from '../base/user-text.ts';
 
 /** Vault's address. */
@@ -10,15 +11,23 @@ export interface VaultAddress {
 /** The address of the API or of the web interface, as people copy it from a request or a browser. */
 const COPIED_PATH = /^(https?:\/\/[^/]+)\/(?:v1|ui(?:\/vault(?:\/.*)?)?)\/?$/i;
 
-/** Reads an address that a person wrote. `wrong` continues "the address …". */
-export function readVaultAddress(written: string): VaultAddress | { readonly wrong: string } {
+interface WrongAddress {
+  /** Continues "the address …". */
+  readonly wrong: string;
+  /** The corrected address, where it is clear. */
+  readonly meant?: string;
+}
+
+/** Reads an address that a person wrote. */
+export function readVaultAddress(written: string): VaultAddress | WrongAddress {
   const text = cleanText(written).replace(COPIED_PATH, '$1');
   // URL also accepts https:/vault and https:vault, which other programs do not.
   if (!/^https?:\/\/[^/\\]/i.test(text)) {
     return { wrong: 'is not a URL that starts with https:// or http://' };
   }
   const url = URL.parse(text);
-  if (url === null) return { wrong: 'is not one URL with a valid host and port' };
+  if (url === null)
+    return missingBrackets(text) ?? { wrong: 'is not one URL with a valid host and port' };
   if (url.username !== '' || url.password !== '') {
     return { wrong: 'holds a user name or password, which Vault does not know' };
   }
@@ -27,6 +36,15 @@ export function readVaultAddress(written: string): VaultAddress | { readonly wro
     return { wrong: 'names a host that is neither a DNS name nor an IP address' };
   }
   return { text, url };
+}
+
+function missingBrackets(text: string): WrongAddress | undefined {
+  const [, scheme, authority = '', path] = /^(\w+:\/\/)([^/]+)([^?#\s]*)$/.exec(text) ?? [];
+  // The last group could also belong to the address, but is more likely a port if it looks like one.
+  const [, host = '', port] = /^(.+)(:(?:80|\d{3,5}))$/.exec(authority) ?? [];
+  const wrong = 'has an IPv6 address without brackets';
+  if (isIPv6(host)) return { wrong, meant: `${scheme}[${host}]${port}${path}` };
+  return isIPv6(authority) ? { wrong, meant: `${scheme}[${authority}]${path}` } : undefined;
 }
 
 /** Whether the path ends in `/v1`, which is right only behind a proxy that expects it. */

@@ -1,5 +1,5 @@
-import { type Agent, Agent as HttpAgent, type RequestOptions } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
+import { type Agent, Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import type { FindRoute, Route } from './vault-route.ts';
 import {
   checkVaultIdentity,
@@ -26,6 +26,8 @@ export interface VaultAgents {
 
 export interface AgentOptions extends VaultTls {
   readonly routes?: FindRoute;
+  /** The name in Vault's certificate, if that is not the host of the address. */
+  readonly serverName?: string | undefined;
   /** Keep-alive connections to one host. */
   readonly maxSockets?: number;
   /** Accepts any certificate, and resumes no session, so that no other connection inherits that. */
@@ -39,7 +41,7 @@ interface Pools extends VaultAgents {
 
 /** @throws VaultSettingError if `ca` holds no certificate */
 export function vaultAgents(options: AgentOptions): Pools {
-  const { ca, routes, unverified = false, maxSockets = DEFAULT_MAX_SOCKETS } = options;
+  const { ca, routes, serverName, unverified = false, maxSockets = DEFAULT_MAX_SOCKETS } = options;
   // One context for all connections: parsing the bundle for each would cost more than the handshake.
   let context = ca === undefined ? undefined : secureContextOf(options);
   const pools = new Map<string, Agent>();
@@ -55,7 +57,9 @@ export function vaultAgents(options: AgentOptions): Pools {
     };
     if (protocol === 'http:') return new HttpAgent(common);
     context ??= secureContextOf(options);
-    const verified = { ...common, secureContext: context, checkServerIdentity: checkVaultIdentity };
+    const checkServerIdentity: typeof checkVaultIdentity = (host, shown) =>
+      checkVaultIdentity(serverName ?? host, shown);
+    const verified = { ...common, secureContext: context, checkServerIdentity };
     if (!unverified) return new HttpsAgent(verified);
     return new HttpsAgent({ ...verified, rejectUnauthorized: false, maxCachedSessions: 0 });
   };
@@ -65,10 +69,9 @@ export function vaultAgents(options: AgentOptions): Pools {
       const key = `${url.protocol}${proxy === undefined ? '' : ' through a proxy'}`;
       const agent = pools.get(key) ?? open(url.protocol, proxy);
       pools.set(key, agent);
-      const servername = serverNameOf(url);
       return {
         agent,
-        ...(servername === undefined ? {} : { servername }),
+        servername: serverNameOf(serverName ?? url.hostname),
         ...(proxy === undefined ? {} : { timeout: PROXY_DEADLINE_MS }),
       };
     },
@@ -95,7 +98,7 @@ export function vaultAgents(options: AgentOptions): Pools {
  */
 export function liveAgents(
   tls: () => VaultTls,
-  options: Pick<AgentOptions, 'routes' | 'maxSockets'> = {},
+  options: Pick<AgentOptions, 'routes' | 'maxSockets' | 'serverName'> = {},
 ): VaultAgents {
   let used = tls();
   let agents = vaultAgents({ ...options, ...used });

@@ -1,5 +1,6 @@
 import net, { isIP } from 'node:net';
 import { Secret } from '../../base/secret.ts';
+import { cleanText } from '../../base/user-text.ts';
 
 /** A route to Vault that is not the usual, direct one. */
 export interface Route {
@@ -19,27 +20,30 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /**
  * Follows HTTPS_PROXY, HTTP_PROXY and NO_PROXY as Go's clients do (golang.org/x/net/http/httpproxy).
  * Node's agents connect to a proxy, but their NO_PROXY knows no CIDR ranges.
+ * VAULT_PROXY_ADDR overrides all three, as in Vault's own client.
  */
 export function routesOf(environment: Environment): FindRoute {
+  const forVault = cleanText(environment['VAULT_PROXY_ADDR'] ?? '');
+  if (forVault !== '') return () => routeOver('VAULT_PROXY_ADDR', forVault, 'unset that variable');
   const named = (name: string) =>
-    [name.toLowerCase(), name].find((variable) => Boolean(environment[variable]));
+    [name, name.toLowerCase()].find((variable) => Boolean(environment[variable]));
   const variables = { 'https:': named('HTTPS_PROXY'), 'http:': named('HTTP_PROXY') };
   const direct = environment[named('NO_PROXY') ?? ''] ?? '';
   return (url) => {
     const variable = variables[url.protocol === 'https:' ? 'https:' : 'http:'];
     if (variable === undefined || isExcluded(url, direct)) return undefined;
-    return routeOver(variable, environment[variable] ?? '', url);
+    return routeOver(variable, environment[variable] ?? '', `add ${url.hostname} to NO_PROXY`);
   };
 }
 
-function routeOver(variable: string, text: string, { hostname }: URL): Route {
+function routeOver(variable: string, text: string, toAvoid: string): Route {
   const proxy = URL.parse(text.includes('://') ? text : `http://${text}`);
   if (proxy === null || !isUsable(proxy)) {
     const notice = `${variable} is ignored, and Vault reached directly: it is not the address of an http:// or https:// proxy`;
     return { proxy: undefined, through: '', notice };
   }
   const through = `the proxy ${proxy.origin} (${variable})`;
-  const notice = `Vault is reached through ${through}; to reach it directly, add ${hostname} to NO_PROXY`;
+  const notice = `Vault is reached through ${through}; to reach it directly, ${toAvoid}`;
   return { proxy: new Secret(proxy.href), through, notice };
 }
 

@@ -66,7 +66,7 @@ export function checkVaultIdentity(host: string, shown: PeerCertificate): Error 
   return found === undefined ? refusal : undefined;
 }
 
-/** SNI and the name in a certificate have no dot at their end (RFC 6066, section 3). */
-export function serverNameOf({ hostname }: URL): string | undefined {
-  return hostname.endsWith('.') ? hostname.slice(0, -1) : undefined;
+/** SNI is never an IP address, and has no dot at its end (RFC 6066, section 3). */
+export function serverNameOf(host: string): string | undefined {
+  return host.startsWith('[') || isIP(host) !== 0 ? undefined : host.replace(/\.$/, '');
 }

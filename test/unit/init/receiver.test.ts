@@ -15,16 +15,17 @@ const PUSH = '{"token":"hvs.x","ttl":60,"vaultAddr":"https://vault"}';
 const REFUSED: Answer = { result: 'login-refused', reason: 'invalid role', tokenUsed: true };
 
 async function aReceiver(take: ReceiverParts['take'], unready?: ReceiverParts['unready']) {
-  const log = createLog('error', virtualClock(), () => {});
+  const clock = virtualClock();
+  const lines: string[] = [];
+  const log = createLog('warn', clock, (line) => lines.push(line));
   const identity = selfSignedCertificate({
     addresses: [HOST],
     now: Date.now(),
     validForMs: 60_000,
   });
-  const probed = unready === undefined ? {} : { unready };
-  const receiver = createReceiver({ identity, log, take, ...probed });
+  const receiver = createReceiver({ identity, clock, log, take, unready });
   const { port } = await receiver.listen(HOST, 0);
-  return { receiver, port, identity, [Symbol.dispose]: () => receiver.close() };
+  return { receiver, port, identity, clock, lines, [Symbol.dispose]: () => receiver.close() };
 }
 
 test('S21 the body contains the answer, and the status matches its result', async () => {
@@ -86,4 +87,15 @@ test('S20 an init container that renews nothing has only the path /', async () =
   using it = await aReceiver(async () => REFUSED);
   const probe = { host: HOST, port: it.port, path: '/readyz', method: 'GET' };
   assert.equal((await post(probe)).status, 404);
+});
+
+test('only a sidecar that gets no probe warns that it needs restartPolicy: Always', async () => {
+  const take = async () => REFUSED;
+  using plain = await aReceiver(take);
+  using probed = await aReceiver(take, async () => undefined);
+  using unprobed = await aReceiver(take, async () => undefined);
+  await post({ host: HOST, port: probed.port, path: '/readyz', method: 'GET' });
+  for (const { clock } of [plain, probed, unprobed]) clock.advance(20_000);
+  assert.deepEqual([...plain.lines, ...probed.lines], []);
+  assert.match(unprobed.lines.join(), /needs restartPolicy: Always/);
 });

@@ -85,19 +85,42 @@ for (const [environment, mode] of [
   });
 }
 
-test('a variable that looks like an unset one causes a warning', () => {
-  const known = { VAULT_ADDR: 'https://vault', VAULT_ADDR_: 'x', VAULT_PORT: 'x' };
-  const { warnings } = good({
-    ...known,
-    VAULT_CA_CERT: '/ca.crt',
-    BAO_NAMESPACE: 'a',
-    LOGLEVEL: '',
+for (const [name, advice] of [
+  ['VAULT_CA_CERT', 'write VAULT_CACERT'],
+  ['BAO_NAMESPACE', 'write VAULT_NAMESPACE'],
+  ['LOGLEVEL', 'write LOG_LEVEL'],
+  ['VAULT_APROLE', 'did you mean VAULT_APPROLE?'],
+  ['VAULT_ROLE', 'did you mean VAULT_APPROLE?'],
+  ['VAULT_CACRT', 'did you mean VAULT_CACERT?'],
+  ['VAULT_SECRET', 'did you mean VAULT_SECRETS?'],
+  ['VAULT_CAPATH', 'put the certificates into one file'],
+  ['VAULT_SKIP_VERIFY', 'Vault is always verified'],
+  ['VAULT_FORMAT', '`kubernetes-vault-init --help` lists'],
+] as const) {
+  test(`S24 ${name} gets a warning: ${advice}`, () => {
+    const warnings = good({ ...PINNED, [name]: 'x' }).warnings.join();
+    assert.ok(warnings.startsWith(`${name} has no effect: ${advice}`), warnings);
   });
-  assert.deepEqual(warnings, [
-    'VAULT_CA_CERT has no effect: write VAULT_CACERT',
-    'BAO_NAMESPACE has no effect: write VAULT_NAMESPACE',
-    'LOGLEVEL has no effect: write LOG_LEVEL',
-  ]);
+}
+
+test('the variables that Kubernetes sets for Services get no warning', () => {
+  const ends = ['SERVICE_HOST', 'SERVICE_PORT', 'SERVICE_PORT_HTTPS', 'PORT', 'PORT_8200_TCP_ADDR'];
+  for (const name of ends.flatMap((end) => [`VAULT_${end}`, `VAULT_ACTIVE_${end}`])) {
+    assert.deepEqual(good({ ...PINNED, [name]: 'x' }).warnings, []);
+  }
+});
+
+test('a misspelt name is also reported beside the problem that it causes', () => {
+  const { kind, warnings } = read({ VAULT_ADR: 'https://vault', VAULT_APPROLE: 'web' });
+  assert.deepEqual(
+    [kind, ...warnings],
+    ['problems', 'VAULT_ADR has no effect: did you mean VAULT_ADDR?'],
+  );
+});
+
+test('pins that earlier versions ignored get only a warning without VAULT_ADDR', () => {
+  const { warnings } = good({ VAULT_CACERT_BYTES: 'x', VAULT_TLS_SERVER_NAME: 'vault' });
+  assert.match(warnings.join(), /BYTES is set without VAULT_ADDR.*NAME is set without VAULT_ADDR/);
 });
 
 test('a switch that is neither true nor false causes a warning', () => {
@@ -167,6 +190,10 @@ for (const [environment, problem] of [
     { VAULT_ADDR: 'vault:8200' },
     /^VAULT_ADDR is not a URL that starts with https:.* write it as https:/,
   ],
+  [{ VAULT_ADDR: 'https://fd00::12:8200' }, /without brackets: .* https:\/\/\[fd00::12\]:8200$/],
+  [{ VAULT_ADDR: 'https://fd00::8200/a' }, /without brackets: .* https:\/\/\[fd00::8200\]\/a$/],
+  [{ ...PINNED, VAULT_CACERT_BYTES: '/ca.pem' }, /^VAULT_CACERT_BYTES holds no PEM/],
+  [{ ...PINNED, VAULT_TLS_SERVER_NAME: 'vault:8200' }, /^VAULT_TLS_SERVER_NAME is not a host/],
   [{ VAULT_ADDR: 'https://user:pass@vault' }, /^VAULT_ADDR holds a user name/],
   [
     { ...PINNED, VAULT_CACERT: '/none.pem' },
@@ -214,6 +241,8 @@ test('S24 with VAULT_ADDR alone, there is no namespace, the mount is approle, th
   assert.deepEqual(good(PINNED).settings.pins, {
     address: 'https://vault:8200',
     ca: undefined,
+    caFile: undefined,
+    serverName: undefined,
     namespace: undefined,
     mount: 'approle',
     role: undefined,
@@ -230,6 +259,8 @@ test('S24 every pin is accepted, and the role is spelled as in Vault', () => {
   assert.deepEqual(good({ ...PINNED, ...pins }).settings.pins, {
     address: 'https://vault:8200',
     ca: CA,
+    caFile: '/ca.pem',
+    serverName: undefined,
     namespace: 'team/a',
     mount: 'team/approle',
     role: 'myrole',
@@ -286,6 +317,7 @@ const PINS: readonly [Environment, object][] = [
   [{ VAULT_APPROLE: 'Web\n' }, { role: 'web' }],
   [{ VAULT_NAMESPACE: ' team/a' }, { namespace: 'team/a' }],
   [{ VAULT_CACERT: '/ca.pem\n' }, { ca: CA }],
+  [{ VAULT_CACERT: '/ca.pem', VAULT_CACERT_BYTES: 'x' }, { ca: CA }],
 ];
 
 for (const [environment, expected] of PINS) {
