@@ -18,9 +18,9 @@ export interface DeliverParts extends ExchangeParts {
   readonly settings: Settings;
   readonly files: Files;
   /** Writes the files with secrets, before the credential. */
-  readonly writeSecrets?: ((token: Secret) => Promise<void>) | undefined;
+  readonly writeSecrets?: ((login: ClientToken) => Promise<void>) | undefined;
   /** Called after a credential was written, with the Vault that it came from. */
-  readonly written: (credential: Credential, target: Target) => void;
+  readonly written: (credential: Credential, target: Target, loggedInAt: number) => void;
 }
 
 /** The answer to the push waits no longer than this for the revocation of a token that could not be written. */
@@ -36,9 +36,10 @@ export async function deliver(parts: DeliverParts, job: Job): Promise<Answer> {
     if (error instanceof ExchangeError) return error.answer;
     throw error;
   }
+  const loggedInAt = parts.clock.now();
   const tokenUsed = credential.kind !== 'wrapped-secret-id';
   try {
-    if (credential.kind === 'token') await parts.writeSecrets?.(credential.token.token);
+    if (credential.kind === 'token') await parts.writeSecrets?.(credential.token);
     writeCredential(files, settings, credential, job.target, randomName);
   } catch (error) {
     if (credential.kind === 'token') {
@@ -51,7 +52,7 @@ export async function deliver(parts: DeliverParts, job: Job): Promise<Answer> {
   }
   const vaultAddr = sanitize(job.target.address);
   log.info({ ...accessorOf(credential, job), vaultAddr }, 'the credential is written');
-  parts.written(credential, job.target);
+  parts.written(credential, job.target, loggedInAt);
   return { result: 'exchanged', reason: '', tokenUsed };
 }
 

@@ -1,165 +1,115 @@
-import { type Backoff, backoffDelay } from '../base/backoff.ts';
+import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
-import type { VaultClient } from '../vault/client/vault-client.ts';
+import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
 import type { ClientToken } from '../vault/login.ts';
-import { startTokenKeeper } from '../vault/own-token/keeper.ts';
-import type { TokenFacts } from '../vault/own-token/rules.ts';
-import type { LoginSource } from '../vault/own-token/sources.ts';
-import type { TokenReport } from '../vault/own-token/state.ts';
-import { lookupSelf } from '../vault/token.ts';
-import type { Log } from './log.ts';
-import { type RetryParts, revoke } from './retry.ts';
+import { lookupSelf, renewSelf } from '../vault/token.ts';
+import type { RetryParts } from './retry.ts';
 
-export interface RenewalParts extends RetryParts {
+interface RenewalParts extends RetryParts {
   readonly vault: VaultClient;
   readonly token: ClientToken;
+  /** On the clock. */
+  readonly loggedInAt: number;
   /** Updates the app's file with the token's new TTL. */
   readonly write: (token: ClientToken) => void;
-}
-
-/** Keeps an app's token valid for as long as Vault allows. */
-export interface Renewal {
-  /**
-   * Why the app has no valid token; undefined if it has one. A token that expires while Vault is away counts as
-   * valid: no other one would be of more use to the app.
-   */
-  unready(): string | undefined;
-  /** Checks the token: Vault has refused it. */
-  recheck(): void;
-  /** Resolves when only a new push can help: the token is revoked, or at its max TTL. */
-  readonly spent: Promise<void>;
-  /**
-   * Stops renewing and revokes the token, within 5 s.
-   * @returns whether Vault has revoked it
-   */
-  revoke(): Promise<boolean>;
+  readonly signal: AbortSignal;
 }
 
 /** Well within the pod's grace period, 30 s by default. */
 export const REVOKE_MS = 5_000;
+/** A renewal that gives less than this part of the TTL means that the max TTL is near. */
+export const FULL_TTL = 0.9;
 
-/**
- * Renews the token at half its TTL, as the controller does with its own. At the max TTL, `spent` resolves at half
- * of the time left, so that the next token arrives in time.
- */
-export function startRenewal(parts: RenewalParts): Renewal {
-  const { vault, token, clock, random } = parts;
-  const { source, spent } = onlyToken(parts);
-  const keeper = startTokenKeeper({
-    client: vault,
-    source,
-    skipRoleCheck: true,
-    factsOf: () => tokenFacts(token),
-    clock,
-    random,
-    report: renewalReporter(parts),
-  });
-  return {
-    unready() {
-      const { kind, reason } = keeper.status();
-      return kind === 'invalid' ? reason : undefined;
-    },
-    recheck: () => keeper.recheck(),
-    spent: spent.then(() => keeper.stop()),
-    revoke() {
-      keeper.stop();
-      return revoke(parts, vault, { token: token.token, about: {}, withinMs: REVOKE_MS });
-    },
-  };
-}
+/** Keeps an app's token valid for as long as Vault allows. */
+export class Renewal {
+  /** When the token and its leases expire, on the clock. */
+  endsAt: number;
+  /** Resolves when only a new push can help: the token is revoked, or close to its max TTL. */
+  readonly spent: Promise<void>;
+  readonly #parts: RenewalParts;
+  readonly #lost = Promise.withResolvers<void>();
+  #isChecking = false;
 
-/**
- * A source with a single token. `spent` resolves when another one is requested, which only a new push can bring, and
- * Vault answers: without it, another start of this container would only take the pod out of service.
- */
-function onlyToken(parts: RenewalParts): { source: LoginSource; spent: Promise<void> } {
-  const { promise: spent, resolve: spend } = Promise.withResolvers<void>();
-  let isGiven = false;
-  const logIn = async (signal: AbortSignal) => {
-    if (isGiven) {
-      await vaultAnswers(parts, signal);
-      spend();
-      await new Promise<never>(() => {});
-    }
-    isGiven = true;
-    return parts.token.token;
-  };
-  return { source: { kind: 'login', logIn }, spent };
-}
+  constructor(parts: RenewalParts) {
+    this.#parts = parts;
+    this.endsAt = parts.loggedInAt + parts.token.leaseDurationSeconds * 1_000;
+    this.spent = Promise.race([this.#renewUntilSpent(), this.#lost.promise]);
+  }
 
-const ASK_AGAIN: Backoff = { baseMs: 1_000, capMs: 30_000 };
+  /** Finds out whether the token is revoked, after Vault has refused a request. */
+  recheck(): void {
+    if (!this.#isChecking) this.#check().catch(this.#lost.reject);
+  }
 
-/** Resolves when Vault says anything about the token. */
-async function vaultAnswers({ vault, token, clock, random }: RenewalParts, signal: AbortSignal) {
-  for (let failures = 1; ; failures += 1) {
-    try {
-      await lookupSelf(vault, token.token, { signal });
-      return;
-    } catch (error) {
-      if (!(error instanceof RetryableVaultError)) {
-        if (error instanceof FinalVaultError) return;
-        throw error;
+  async #renewUntilSpent(): Promise<void> {
+    const { vault, clock, log, write, signal } = this.#parts;
+    let { token } = this.#parts;
+    let isNearMaxTtl = false;
+    for (;;) {
+      const before = token.leaseDurationSeconds;
+      await pause(clock, this.endsAt - (before * 1_000) / 2 - clock.now(), signal);
+      if (isNearMaxTtl || !token.renewable) break;
+      const renewed = await this.#ask((options) => renewSelf(vault, token.token, options));
+      if (renewed instanceof FinalVaultError) {
+        log.warn({ reason: renewed.detail }, 'could not renew the token');
+        break;
       }
-      await pause(clock, backoffDelay(ASK_AGAIN, failures, random()), signal);
+      const { ttlSeconds, renewable } = renewed;
+      this.endsAt = clock.now() + ttlSeconds * 1_000;
+      isNearMaxTtl = ttlSeconds === 0 || ttlSeconds < before * FULL_TTL;
+      const ttl = formatDuration(ttlSeconds * 1_000);
+      if (isNearMaxTtl) log.info({ ttl }, 'renewed the token, which is close to its max TTL');
+      else log.debug({ ttl }, 'renewed the token');
+      token = { ...token, leaseDurationSeconds: ttlSeconds, renewable };
+      if (ttlSeconds !== before || !renewable) write(token);
+    }
+    // Until Vault answers, a restart would only take the pod out of service.
+    await this.#check();
+  }
+
+  async #check(): Promise<void> {
+    const { vault, token, clock, log } = this.#parts;
+    this.#isChecking = true;
+    const found = await this.#ask((options) => lookupSelf(vault, token.token, options));
+    this.#isChecking = false;
+    if (!(found instanceof FinalVaultError && found.kind === 'denied')) return;
+    const revoked = 'it was revoked, or may neither renew nor look itself up';
+    const why = clock.now() >= this.endsAt ? 'it has expired' : (limitOf(token) ?? revoked);
+    log.error({ reason: found.detail }, `Vault does not accept the token any more: ${why}`);
+    this.#lost.resolve();
+  }
+
+  /** Repeats a request until Vault grants or refuses it. The waits scale with the TTL, which can be seconds or days. */
+  async #ask<T>(send: (options: CallOptions) => Promise<T>): Promise<T | FinalVaultError> {
+    const { token, clock, random, log, signal } = this.#parts;
+    const ttlMs = Math.max(5_000, token.leaseDurationSeconds * 1_000);
+    const backoff = { baseMs: 500, capMs: Math.min(30_000, ttlMs / 10) };
+    let hasExpired = false;
+    for (let failures = 1; ; failures += 1) {
+      try {
+        return await send({ signal, deadlineMs: Math.min(10_000, ttlMs / 4) });
+      } catch (error) {
+        if (error instanceof FinalVaultError) return error;
+        if (!(error instanceof RetryableVaultError)) throw error;
+        const [reason, leftMs] = [error.detail, this.endsAt - clock.now()];
+        if (leftMs > 0) {
+          log.warn({ reason, left: formatDuration(leftMs) }, 'could not renew the token');
+        } else if (!hasExpired) log.error({ reason }, 'the token has expired');
+        hasExpired = leftMs <= 0;
+      }
+      await pause(clock, backoffDelay(backoff, failures, random()), signal);
     }
   }
 }
 
-/**
- * The result of a login as facts for the token keeper. There is no lookup, since the policy of the app's token
- * may forbid it.
- */
-function tokenFacts({ leaseDurationSeconds, renewable }: ClientToken): TokenFacts {
-  const token = {
-    policies: [],
-    renewable,
-    ttlSeconds: leaseDurationSeconds,
-    creationTtlSeconds: leaseDurationSeconds,
-    periodSeconds: 0,
-    explicitMaxTtlSeconds: 0,
-    usesLeft: 0,
-    role: undefined,
-  };
-  return { token, role: { kind: 'not-asked' } };
-}
-
-/** Logs what happens to the token, and writes it again when its TTL changes. */
-function renewalReporter({ token, log, write }: RenewalParts): (report: TokenReport) => void {
-  let last = token;
-  return (report) => {
-    switch (report.kind) {
-      case 'renewed': {
-        logRenewed(log, report);
-        const { ttlMs, renewable } = report;
-        const leaseDurationSeconds = Math.round(ttlMs / 1_000);
-        const isSame =
-          leaseDurationSeconds === last.leaseDurationSeconds && renewable === last.renewable;
-        last = { ...last, leaseDurationSeconds, renewable };
-        if (!isSame) write(last);
-        break;
-      }
-      case 'renewal-failed': {
-        const { detail: reason } = report.failure;
-        const left = formatDuration(Math.max(0, report.leftMs));
-        log.warn({ reason, left }, 'could not renew the token');
-        break;
-      }
-      case 'lost':
-        log.error({ reason: report.detail }, LOST[report.how]);
-    }
-  };
-}
-
-const LOST = {
-  expired: 'the token has expired',
-  denied:
-    'Vault does not accept the token any more: it was revoked, or may neither renew nor look itself up',
-} as const;
-
-function logRenewed(log: Log, { ttlMs, shrinks }: Extract<TokenReport, { kind: 'renewed' }>): void {
-  const ttl = formatDuration(ttlMs);
-  if (shrinks) log.info({ ttl }, 'renewed the token, which is close to its max TTL');
-  else log.debug({ ttl }, 'renewed the token');
+/** The setting of the AppRole that cuts its tokens short, and how to change it; undefined if there is none. */
+export function limitOf({ uses, accessor }: ClientToken): string | undefined {
+  if (uses > 0) {
+    return `the AppRole has token_num_uses=${uses}, and each secret and renewal takes one use: set token_num_uses=0`;
+  }
+  return accessor === ''
+    ? 'the AppRole issues batch tokens, which cannot be renewed or revoked, or create tokens: set token_type=service'
+    : undefined;
 }

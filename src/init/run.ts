@@ -5,8 +5,8 @@ import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
 import type { Random } from '../base/random.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Secret } from '../base/secret.ts';
 import { routesOf } from '../vault/client/vault-route.ts';
+import type { ClientToken } from '../vault/login.ts';
 import type { Answer } from '../wire/answer.ts';
 import { EndError, encodeEnd } from '../wire/termination.ts';
 import { checkToken } from './check-token.ts';
@@ -187,7 +187,7 @@ function intakeOf(work: Work): Intake {
     targetOf: targets({ settings, routes, readFile, clock, log, caChanged }),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
     exchange(job, answerEarly) {
-      const writeSecrets = (token: Secret) => deliverSecrets(work, job, token, answerEarly);
+      const writeSecrets = (login: ClientToken) => deliverSecrets(work, job, login, answerEarly);
       return deliver({ clock, random, files, settings, log, written, writeSecrets }, job);
     },
   });
@@ -197,7 +197,7 @@ function intakeOf(work: Work): Intake {
 async function deliverSecrets(
   { machine, log, secrets, seen, until }: Work,
   { push, target, deadlineAt }: Job,
-  token: Secret,
+  login: ClientToken,
   answerEarly: (answer: Answer) => void,
 ): Promise<void> {
   if (secrets === undefined) return;
@@ -207,10 +207,10 @@ async function deliverSecrets(
   });
   const role = sanitize(push.role ?? target.role ?? 'of the pod');
   try {
-    const delivered = secrets.deliver({ vault: target.vault, token, role }, until);
+    const delivered = secrets.deliver({ vault: target.vault, login, role }, until);
     const endProcess = await Promise.race([delivered, machine.takeStop()]);
     if (endProcess === undefined) return;
-    const revocation = { token, about: {}, withinMs: REVOKE_MS };
+    const revocation = { token: login.token, about: {}, withinMs: REVOKE_MS };
     await revoke({ ...machine, log }, target.vault, revocation);
     endProcess();
   } catch (error) {

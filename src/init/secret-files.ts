@@ -1,5 +1,6 @@
-import type { Secret } from '../base/secret.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
+import type { ClientToken } from '../vault/login.ts';
+import type { Renewal } from './renewal.ts';
 import type { RetryParts } from './retry.ts';
 import type { Settings } from './settings.ts';
 import type { Environment, Problem } from './variables.ts';
@@ -15,25 +16,34 @@ export interface SecretFilesParts extends RetryParts {
   readonly settings: Settings;
 }
 
+/** A Vault to read from, and the token to read with. */
+export interface Access {
+  readonly vault: VaultClient;
+  readonly login: ClientToken;
+  /** The AppRole, for messages; sanitised. */
+  readonly role: string;
+}
+
+/** What the sidecar provides to keep the files fresh. */
+export interface Upkeep {
+  readonly vault: VaultClient;
+  readonly renewal: Pick<Renewal, 'endsAt' | 'recheck'>;
+  /** Aborts when the sidecar stops. */
+  readonly signal: AbortSignal;
+}
+
 /** The files with secrets that the pod asks for. */
 export interface SecretFiles {
   /**
    * Reads the secrets and writes their files as one set. Repeats what fails until `deadlineAt` (on the clock).
    * @throws EndError, or CredentialFileError
    */
-  deliver(
-    access: { readonly vault: VaultClient; readonly token: Secret; readonly role: string },
-    deadlineAt: number,
-  ): Promise<void>;
-  /**
-   * Renews the secrets, and replaces the files when one of them changes.
-   * @param recheck is called when Vault refuses a request: the token may be revoked
-   */
-  keepFresh(vault: VaultClient, recheck: () => void): SecretRotation;
+  deliver(access: Access, deadlineAt: number): Promise<void>;
+  /** Renews the secrets, and replaces the files when one of them changes. */
+  keepFresh(upkeep: Upkeep): SecretRotation;
 }
 
 export interface SecretRotation {
   /** Why the app cannot work with its files; undefined if it can. */
   unready(): string | undefined;
-  stop(): void;
 }

@@ -1,8 +1,9 @@
 import { pause } from '../base/clock.ts';
+import type { ClientToken } from '../vault/login.ts';
 import { type Credential, CredentialFileError, writeCredential } from './credential-files.ts';
 import { type Files, randomName } from './files.ts';
-import { type Renewal, startRenewal } from './renewal.ts';
-import type { RetryParts } from './retry.ts';
+import { limitOf, REVOKE_MS, Renewal } from './renewal.ts';
+import { type RetryParts, revoke } from './retry.ts';
 import type { SecretFiles, SecretRotation } from './secret-files.ts';
 import type { Settings } from './settings.ts';
 import type { Target } from './target.ts';
@@ -26,11 +27,12 @@ export type SidecarEnd = 'revoked' | 'not-revoked' | 'spent';
 export interface Sidecar {
   /**
    * Why the app has no valid credential; undefined if it has all. Waits for the first token for a moment, since kubelet
-   * would repeat a failed probe only after a second.
+   * would repeat a failed probe only after a second. A token that expires while Vault is away does not count, unless
+   * leases end with it: no other token would be of more use to the app.
    */
   unready(): Promise<string | undefined>;
   /** The credential is written: starts to renew it. */
-  begin(credential: Credential, target: Target): void;
+  begin(credential: Credential, target: Target, loggedInAt: number): void;
   /** Resolves when the sidecar is to exit. */
   readonly ended: Promise<SidecarEnd>;
 }
@@ -40,45 +42,38 @@ export function createSidecar(parts: SidecarParts): Sidecar {
   const { promise: begun, resolve: noteBegun } = Promise.withResolvers<void>();
   let renewal: Renewal | undefined;
   let rotation: SecretRotation | undefined;
+
+  async function keepValid(token: ClientToken, target: Target, loggedInAt: number) {
+    const { log, secrets, takeStop } = parts;
+    const limit = limitOf(token);
+    if (limit !== undefined) log.warn({}, `the sidecar will keep restarting, because ${limit}`);
+    const stop = new AbortController();
+    const { signal } = stop;
+    const vault = target.lasting();
+    const write = (token: ClientToken) => rewrite(parts, { kind: 'token', token }, target);
+    renewal = new Renewal({ ...parts, vault, token, loggedInAt, write, signal });
+    rotation = secrets?.keepFresh({ vault, renewal, signal });
+    noteBegun();
+    const first = await Promise.race([renewal.spent.then(() => 'spent'), takeStop()]);
+    stop.abort();
+    if (first === 'spent') {
+      log.warn({}, 'the token cannot be renewed: exiting, to get another one at the next start');
+      return 'spent';
+    }
+    const revocation = { token: token.token, about: {}, withinMs: REVOKE_MS };
+    return (await revoke(parts, vault, revocation)) ? 'revoked' : 'not-revoked';
+  }
+
   return {
     ended,
     async unready() {
       if (renewal === undefined) await Promise.race([begun, pause(parts.clock, PROBE_WAIT_MS)]);
-      if (renewal === undefined) return 'waiting for a push';
-      return renewal.unready() ?? rotation?.unready();
+      return renewal === undefined ? 'waiting for a push' : rotation?.unready();
     },
-    begin(credential, target) {
-      if (credential.kind !== 'token') return;
-      const vault = target.lasting();
-      const started = startRenewal({
-        ...parts,
-        vault,
-        token: credential.token,
-        write: (token) => rewrite(parts, { kind: 'token', token }, target),
-      });
-      renewal = started;
-      rotation = parts.secrets?.keepFresh(vault, started.recheck);
-      noteBegun();
-      void endOf(parts, started, rotation).then(end);
+    begin(credential, target, loggedInAt) {
+      if (credential.kind === 'token') end(keepValid(credential.token, target, loggedInAt));
     },
   };
-}
-
-async function endOf(
-  { takeStop, log }: SidecarParts,
-  renewal: Renewal,
-  rotation: SecretRotation | undefined,
-): Promise<SidecarEnd> {
-  const first = await Promise.race([
-    renewal.spent.then(() => 'spent' as const),
-    takeStop().then(() => 'stopped' as const),
-  ]);
-  rotation?.stop();
-  if (first === 'spent') {
-    log.warn({}, 'the token cannot be renewed: exiting, to get another one at the next start');
-    return first;
-  }
-  return (await renewal.revoke()) ? 'revoked' : 'not-revoked';
 }
 
 /** A failure does little harm: the existing file contains the same token. */

@@ -1,6 +1,7 @@
 import type { Environment } from '../init/variables.ts';
-import { policyLine, type Wanted } from './gather.ts';
 import { planSecrets, requestsOf } from './plan.ts';
+import type { Wanted } from './read-secret.ts';
+import { policyLine } from './request.ts';
 
 /** The result of `kubernetes-vault-init check`. */
 interface Checked {
@@ -49,5 +50,5 @@ function withVariables(environment: Environment): Environment {
 
 /** Only Vault knows which mounts are of KV version 2. */
 function mayLackData({ request: { path, args } }: Wanted): boolean {
-  return args === undefined && !/\/(?:data|creds)\//.test(path);
+  return args === undefined && !/\/(?:data|creds|static-creds?)\//.test(path);
 }

@@ -9,9 +9,11 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Clock } from '../base/clock.ts';
-import { orFail } from '../init/credential-files.ts';
+import { messageOf } from '../base/errors.ts';
+import { CredentialFileError, orFail } from '../init/credential-files.ts';
 import { createFile, randomName } from '../init/files.ts';
+import type { Log } from '../init/log.ts';
+import type { RetryParts } from '../init/retry.ts';
 import type { RenderedFile } from './formats.ts';
 
 /** Points to the folder with the current set, as in the volumes that the kubelet projects. */
@@ -49,7 +51,7 @@ export function replaceFiles(
     }
     link(root, DATA, folder);
   } catch (error) {
-    removeFolder(root, folder);
+    rmSync(join(root, folder), { recursive: true, force: true });
     throw error;
   } finally {
     process.umask(umask);
@@ -67,30 +69,54 @@ function linkNames(root: string, folder: string): void {
   }
   for (const name of readdirSync(root)) {
     if (linkAt(join(root, name)) === join(DATA, name) && !names.includes(name)) {
-      rmSync(join(root, name));
+      change(join(root, name), rmSync);
     }
   }
 }
 
 /** Removes what a process that was killed has left: every set but the current one. */
-export function removeLeftovers(root: string): void {
+export function removeLeftovers(root: string, log: Log): void {
   const current = currentSet(root);
   for (const name of readdirSync(root)) {
-    if (name.startsWith('..') && name !== DATA && name !== current) removeFolder(root, name);
+    if (name.startsWith('..') && name !== DATA && name !== current) removeSet(root, name, log);
   }
 }
 
-function removeFolder(root: string, folder: string): void {
-  rmSync(join(root, folder), { recursive: true, force: true });
+/** An old set that stays is no reason to keep the app from starting. */
+function removeSet(root: string, folder: string, log: Log): void {
+  try {
+    change(join(root, folder), (path) => rmSync(path, { recursive: true, force: true }));
+  } catch (error) {
+    log.warn({ reason: messageOf(error) }, 'could not remove old secrets from the volume');
+  }
+}
+
+/**
+ * Replaces or removes a file. A volume that outlives its pod can hold those of another user.
+ * @throws CredentialFileError
+ */
+function change(path: string, act: (path: string) => void): void {
+  try {
+    orFail('CREDENTIALS_PATH', path, () => act(path));
+  } catch (cause) {
+    const owner = lstatSync(path, { throwIfNoEntry: false })?.uid;
+    if (owner === undefined || owner === process.geteuid?.()) throw cause;
+    const advice = `delete it, set runAsUser: ${owner}, or use an emptyDir volume`;
+    throw new CredentialFileError(`${path} belongs to user ${owner}: ${advice}`, { cause });
+  }
 }
 
 /** For how long an app may still open the files that it has found in the previous set. */
 const KEEP_PREVIOUS_MS = 60_000;
 
 /** Removes the previous set when no app can be about to read it. */
-export function removePreviousLater(clock: Clock, root: string, { previous }: Replaced): void {
+export function removePreviousLater(
+  { clock, log }: RetryParts,
+  root: string,
+  { previous }: Replaced,
+): void {
   if (previous === undefined) return;
-  clock.callAt(clock.now() + KEEP_PREVIOUS_MS, () => removeFolder(root, previous));
+  clock.callAt(clock.now() + KEEP_PREVIOUS_MS, () => removeSet(root, previous, log));
 }
 
 function newName(): string {
@@ -106,10 +132,10 @@ function currentSet(root: string): string | undefined {
 /** Replaces whatever file or link has that name, in one step. */
 function link(root: string, name: string, target: string): void {
   const temporary = join(root, newName());
-  orFail('CREDENTIALS_PATH', join(root, name), () => {
+  change(join(root, name), (path) => {
     symlinkSync(target, temporary);
     try {
-      renameSync(temporary, join(root, name));
+      renameSync(temporary, path);
     } catch (error) {
       rmSync(temporary, { force: true });
       throw error;

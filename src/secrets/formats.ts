@@ -4,6 +4,10 @@ import { isFileName, type SecretSource } from './grammar.ts';
 /** A secret's fields, as Vault's JSON has them. */
 export type SecretData = Readonly<Record<string, unknown>>;
 
+export function isObject(value: unknown): value is SecretData {
+  return typeof value === 'object' && value !== null;
+}
+
 /** A file to write, below the credentials' folder. */
 export interface RenderedFile {
   readonly path: string;
@@ -27,7 +31,7 @@ export function renderSecret(
   data: SecretData,
 ): RenderedFile[] {
   if (field !== undefined) {
-    const text = bareText(fieldOf(data, field));
+    const text = fileText(fieldOf({ ...fullChainOf(data), ...data }, field));
     return [{ path, mode, content: base64 ? decode(text, field) : text }];
   }
   const fields = only === undefined ? data : pick(data, only);
@@ -37,8 +41,22 @@ export function renderSecret(
   }
   return Object.entries(fields).map(([name, value]) => {
     if (!isFileName(name)) throw unusable(name, 'cannot be the name of a file');
-    return { path: `${path}${name}`, mode, content: bareText(value) };
+    return { path: `${path}${name}`, mode, content: fileText(value) };
   });
+}
+
+/** `#full_chain`: a certificate and then its CAs, as TLS servers read them. */
+function fullChainOf({ certificate, issuing_ca, ca_chain }: SecretData): SecretData {
+  const all = [certificate, ca_chain ?? issuing_ca].flat().join('\n');
+  const pems = all.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+  return pems === null ? {} : { full_chain: [...new Set(pems)] };
+}
+
+/** A value as a whole file. A list of PEM blocks, such as `ca_chain`, becomes a PEM file. */
+function fileText(value: unknown): string {
+  const isPem = (item: unknown) => typeof item === 'string' && item.startsWith('-----BEGIN ');
+  if (!Array.isArray(value) || value.length === 0 || !value.every(isPem)) return bareText(value);
+  return value.map((pem: string) => `${pem.trimEnd()}\n`).join('');
 }
 
 function json(data: SecretData): string {
@@ -60,7 +78,7 @@ const FORMATS: Readonly<Record<string, Format>> = {
 
 /** JSON strings are YAML strings once they are ASCII: YAML has more line breaks than JSON. */
 function yaml(data: SecretData): string {
-  const ascii = (value: unknown) => JSON.stringify(value).replace(NOT_ASCII, unicodeEscape);
+  const ascii = (value: unknown) => JSON.stringify(value).replace(/[^ -~]/gu, unicodeEscape);
   return Object.entries(data)
     .map(([name, value]) => `${ascii(name)}: ${ascii(value)}\n`)
     .join('');
@@ -86,19 +104,22 @@ function environmentLine(name: string, text: string, isChosen: boolean): string 
     throw unusable(name, 'can make the app run other code: choose the fields with [only=A,B]');
   }
   if (/^[\w@%+:,./-]*$/.test(text)) return `${name}=${text}`;
-  if (!/['\r\n\0]/.test(text)) return `${name}='${text}'`;
-  if (!/["$`\\\r\n\0]/.test(text)) return `${name}="${text}"`;
-  throw unusable(name, 'has quotes or a line break that no .env file can hold: write a .json file');
+  if (!/['\r\0]/.test(text)) return `${name}='${text}'`;
+  if (!/["$`\\\r\0]/.test(text)) return `${name}="${text}"`;
+  throw unusable(
+    name,
+    'has quotes or a carriage return that no .env file can hold: write a .json file',
+  );
 }
 
-const NOT_ASCII = /[^\x20-\x7e]/g;
-
+/** Java escapes each half of a surrogate pair, which YAML forbids. */
 function escapeAscii(text: string, special: RegExp): string {
-  return text.replace(special, '\\$&').replace(NOT_ASCII, unicodeEscape);
+  return text.replace(special, '\\$&').replace(/[^ -~]/g, unicodeEscape);
 }
 
 function unicodeEscape(character: string): string {
-  return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const hex = (character.codePointAt(0) ?? 0).toString(16);
+  return hex.length > 4 ? `\\U${hex.padStart(8, '0')}` : `\\u${hex.padStart(4, '0')}`;
 }
 
 /** The value alone, without a line end; JSON for a list or an object. */
@@ -121,10 +142,10 @@ function fieldOf(data: SecretData, field: string): unknown {
     : [field];
   let value: unknown = data;
   for (const step of steps) {
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, step)) {
+    if (!isObject(value) || !Object.hasOwn(value, step)) {
       throw unusable(field, 'is not in the secret');
     }
-    value = (value as SecretData)[step];
+    value = value[step];
   }
   return value;
 }

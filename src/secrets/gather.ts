@@ -2,29 +2,22 @@ import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { limitOf } from '../init/renewal.ts';
 import type { RetryParts } from '../init/retry.ts';
 import { isVaultError, type VaultError } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
-import { keyOf, type SecretRequest } from './grammar.ts';
-import { type Access, dataPath, readSecret, type SecretAnswer } from './read-secret.ts';
-
-/** Answers by the `keyOf` their request. An optional secret that does not exist has none. */
-export type Answers = Map<string, SecretAnswer>;
-
-export interface Wanted {
-  readonly request: SecretRequest;
-  /** Whether the secret may be missing. */
-  readonly optional: boolean;
-}
+import type { SecretAnswer, SecretReader, Wanted } from './read-secret.ts';
+import { keyOf, looksLikeAction, policyLine, type SecretRequest } from './request.ts';
 
 export interface GatherParts extends RetryParts {
-  readonly access: Access;
-  /** On the clock: until then, requests are repeated while Vault is unavailable. */
-  readonly deadlineAt: number;
+  readonly reader: SecretReader;
+  /** By the `keyOf` their request; undefined for an optional secret that does not exist. */
+  readonly answers: Map<string, SecretAnswer | undefined>;
+  /** On the clock: until then, requests are repeated while Vault is unavailable. Without it, they are sent once. */
+  readonly deadlineAt?: number;
 }
 
 const BETWEEN_ATTEMPTS = { baseMs: 100, capMs: 2_000 };
-const ATTEMPT_MS = 10_000;
 /** A standby may not know the token or the secret yet. */
 const REFUSED_FOR_MS = 2_000;
 
@@ -32,18 +25,12 @@ const REFUSED_FOR_MS = 2_000;
  * Adds the answers for all secrets. Those that make a lease come last: each can be another user in a database.
  * @throws EndError if one of them cannot be read
  */
-export async function gather(
-  parts: GatherParts,
-  wanted: readonly Wanted[],
-  answers: Answers,
-): Promise<void> {
+export async function gather(parts: GatherParts, wanted: readonly Wanted[]): Promise<void> {
   const errors: EndError[] = [];
   const one = async (secret: Wanted) => {
-    // After a failure that is final, the others are not repeated any more.
-    const isOver = () => errors.length > 0 || parts.clock.now() >= parts.deadlineAt;
     try {
-      const answer = await readWithRetries(parts, secret, isOver);
-      if (answer !== undefined) answers.set(keyOf(secret.request), answer);
+      const answer = await readWithRetries(parts, secret, () => errors.length > 0);
+      parts.answers.set(keyOf(secret.request), answer);
     } catch (error) {
       if (!(error instanceof EndError)) throw error;
       errors.push(error);
@@ -59,7 +46,7 @@ export async function gather(
 }
 
 function makesLease(request: SecretRequest): boolean {
-  return request.args !== undefined || /\/(?:creds|sts|token)\//.test(request.path);
+  return request.args !== undefined || looksLikeAction(request.path);
 }
 
 /**
@@ -68,33 +55,28 @@ function makesLease(request: SecretRequest): boolean {
  * @throws EndError
  */
 async function readWithRetries(
-  parts: GatherParts,
-  { request: asked, optional }: Wanted,
-  isOver: () => boolean,
+  { clock, random, log, reader, deadlineAt }: GatherParts,
+  wanted: Wanted,
+  hasAnotherFailed: () => boolean,
 ): Promise<SecretAnswer | undefined> {
-  const { clock, random, log, access } = parts;
-  let request = asked;
+  const { token, uses } = reader.access.login;
   let refusedUntil = Number.POSITIVE_INFINITY;
   for (let failures = 1; ; failures += 1) {
     try {
-      return await readSecret(access, request, { deadlineMs: ATTEMPT_MS });
+      return await reader.read(wanted, deadlineAt && deadlineAt - clock.now());
     } catch (error) {
       if (!isVaultError(error)) throw error;
-      const path = request === asked ? await dataPath(access, request, error) : undefined;
-      if (path !== undefined) {
-        request = { ...request, path };
-        continue;
-      }
-      if (optional && error.kind === 'missing') return undefined;
       if (!error.retryable) {
-        const patience = error.kind === 'rejected' ? 0 : REFUSED_FOR_MS;
+        // Retries would use up a limited token, and hide the first reason.
+        const patience = error.kind === 'rejected' || uses > 0 ? 0 : REFUSED_FOR_MS;
         refusedUntil = Math.min(refusedUntil, clock.now() + patience);
       }
-      const reason = sanitize(error.message, [access.token]);
+      const reason = sanitize(error.message, [token]);
+      const isOver = hasAnotherFailed() || clock.now() >= (deadlineAt ?? 0);
       const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
-      if (isOver() || clock.now() + delay >= refusedUntil) {
+      if (isOver || clock.now() + delay >= refusedUntil) {
         log.error({ reason }, 'could not read a secret');
-        throw endOf(error, request, access.role);
+        throw endOf(error, reader.completed(wanted.request), reader);
       }
       log.debug({ reason }, 'could not read a secret: retrying');
       await pause(clock, delay);
@@ -103,8 +85,15 @@ async function readWithRetries(
 }
 
 /** What an operator can do. Contains nothing of Vault's words, which may repeat an argument. */
-function endOf(error: VaultError, request: SecretRequest, role: string): EndError {
+function endOf(error: VaultError, request: SecretRequest, reader: SecretReader): EndError {
+  const { role, login } = reader.access;
   const path = sanitize(request.path);
+  const isRefused = error.kind === 'denied' || error.kind === 'rejected';
+  const limit =
+    reader.isUsedUp || error.detail.includes('batch token') ? limitOf(login) : undefined;
+  if (isRefused && limit !== undefined) {
+    return new EndError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);
+  }
   switch (error.kind) {
     case 'denied':
       return new EndError(
@@ -126,10 +115,4 @@ function endOf(error: VaultError, request: SecretRequest, role: string): EndErro
         `Vault did not deliver ${path} in time (${error.kind}): check Vault, and the network between it and the pod`,
       );
   }
-}
-
-/** A line of a Vault policy that allows the request. */
-export function policyLine(request: SecretRequest): string {
-  const path = sanitize(request.path).replaceAll('"', '\\"');
-  return `path "${path}" { capabilities = ["${request.args === undefined ? 'read' : 'update'}"] }`;
 }

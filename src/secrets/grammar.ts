@@ -1,5 +1,6 @@
 import { sanitize } from '../base/sanitize.ts';
-import { unexpandedVariable } from '../base/user-text.ts';
+import { cleanText, unexpandedVariable } from '../base/user-text.ts';
+import { looksLikeKv, requestProblem, type SecretRequest } from './request.ts';
 
 /** One line of `VAULT_SECRETS`: a file, or a folder of files, and what goes into it. */
 export interface SecretFile {
@@ -29,20 +30,6 @@ export interface TemplateSource {
   readonly text: string;
 }
 
-/** What is asked of Vault. Two requests with the same `key` are sent once. */
-export interface SecretRequest {
-  /** Below `v1/`. */
-  readonly path: string;
-  readonly query: string;
-  /** Makes the request a write. */
-  readonly args: Readonly<Record<string, string>> | undefined;
-}
-
-export function keyOf({ path, query, args }: SecretRequest): string {
-  const sorted = args && Object.entries(args).sort(([a], [b]) => (a < b ? -1 : 1));
-  return JSON.stringify([path, query, sorted]);
-}
-
 /** A line that cannot be used, and why. */
 export interface LineProblem {
   /** Counted from 1. */
@@ -64,6 +51,12 @@ const RESERVED: readonly string[] = [
   'ca.crt',
 ];
 const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\])?\s*=\s*(?<source>.*)$/;
+/** NAME="a value with spaces", or anything up to the next space. */
+const WORD = /\w+=(?:"[^"]*"|'[^']*')(?!\S)|\S+/g;
+/** A path and then another `FILE = `, or `FILE = ` and a path after a template. */
+const NEXT_LINE = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\//;
+const FOLDED =
+  'this looks like several lines in one: give each file its own line, and in YAML write | instead of >';
 
 /**
  * Reads the text of `VAULT_SECRETS`, and reports the problems of all lines.
@@ -96,11 +89,13 @@ class LineError extends Error {
 }
 
 function parseLine(line: string, delimiter: string): SecretFile {
-  const { file = '', options = '', source = '' } = LINE.exec(line)?.groups ?? {};
+  const { file: name = '', options = '', source = '' } = LINE.exec(cleanText(line))?.groups ?? {};
+  const file = cleanText(name);
   if (file === '' || source === '') {
     throw new LineError('write FILE = PATH, such as db.json = database/creds/shop');
   }
-  const problem = fileProblem(file);
+  if (NEXT_LINE.test(source)) throw new LineError(FOLDED);
+  const problem = /^["'`“‘]|["'`”’]$/.test(file) ? 'has a stray quote' : fileProblem(file);
   if (problem !== undefined) throw new LineError(`the file ${sanitize(file)} ${problem}`);
   const { mode, ...rest } = parseOptions(options);
   const unexpanded = source.includes(delimiter) ? undefined : unexpandedVariable(line);
@@ -178,19 +173,21 @@ function parseSource(
   options: Omit<Options, 'mode'>,
   isFolder: boolean,
 ): SecretSource {
-  const [target = '', ...words] = text.split(/\s+/);
+  const [target = '', ...words] = cleanText(text).match(WORD) ?? [];
   const {
     path: written = '',
     query = '',
     field,
-  } = /^(?<path>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/.exec(target)?.groups ?? {};
-  const path = written.replace(/^\/+|\/+$/g, '');
-  const segments = path.split('/');
-  if (segments.length < 2 || segments.some((one) => ['', '.', '..'].includes(one))) {
+  } = /^(?<path>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/.exec(cleanText(target))?.groups ??
+  {};
+  const path = cleanText(written).replace(/^\/+|\/+$/g, '');
+  if (!path.includes('/')) {
     // The text is not repeated: it may be an argument, and so a password.
     throw new LineError('after = comes a path in Vault, such as secret/data/shop');
   }
-  const args = argumentsOf(words);
+  const request = { path, query, args: argumentsOf(path, words) };
+  const problem = requestProblem(request);
+  if (problem !== undefined) throw new LineError(problem);
   if (words.length > 0 && query !== '') throw new LineError('a write has arguments and no query');
   if (field === undefined && options.base64) {
     throw new LineError('base64 decodes a single field: add #FIELD to the path');
@@ -198,15 +195,22 @@ function parseSource(
   if (field !== undefined && (isFolder || options.only !== undefined)) {
     throw new LineError('a folder, and only=, take all fields: leave out #FIELD');
   }
-  return { kind: 'secret', request: { path, query, args }, field, ...options };
+  return { kind: 'secret', request, field: field && cleanText(field), ...options };
 }
 
-function argumentsOf(words: readonly string[]): SecretRequest['args'] {
+function argumentsOf(path: string, words: readonly string[]): SecretRequest['args'] {
   if (words.length === 0) return undefined;
   const pairs = words.map((word) => {
-    const at = word.indexOf('=');
-    if (at > 0) return [word.slice(0, at), word.slice(at + 1)] as const;
-    throw new LineError('after the path come arguments of the form NAME=VALUE, without spaces');
+    const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(word) ?? [];
+    if (name === undefined) {
+      throw new LineError(
+        'after the path come arguments of the form NAME=VALUE; for a space in the name of a field, use a template with index',
+      );
+    }
+    const isFileAndPath = /[./-]/.test(name) && value.includes('/');
+    const isSameMount = value.startsWith(path.slice(0, path.indexOf('/') + 1));
+    if (isFileAndPath || isSameMount || looksLikeKv(value)) throw new LineError(FOLDED);
+    return [name, cleanText(value)];
   });
   return Object.fromEntries(pairs);
 }

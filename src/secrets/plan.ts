@@ -12,17 +12,16 @@ import {
 } from '../init/variables.ts';
 import { EndError } from '../wire/termination.ts';
 import { type RenderedFile, renderSecret, UnusableSecretError } from './formats.ts';
-import { type Answers, type GatherParts, gather, type Wanted } from './gather.ts';
+import { type GatherParts, gather } from './gather.ts';
 import {
   fileProblem,
-  keyOf,
   overlap,
   parseSecrets,
   type SecretFile,
-  type SecretRequest,
   type SecretSource,
 } from './grammar.ts';
-import { fieldsOf, type SecretAnswer } from './read-secret.ts';
+import { fieldsOf, type SecretAnswer, type Wanted } from './read-secret.ts';
+import { keyOf, type SecretRequest } from './request.ts';
 import { parseTemplate, renderTemplate, TemplateError } from './template/template.ts';
 
 /** What Vault has for a request; undefined if the secret is optional and does not exist. */
@@ -86,6 +85,7 @@ function ownUrl(text: string): URL {
   const url = URL.parse(text);
   const isOwn = ['localhost', '127.0.0.1', '[::1]'].includes(url?.hostname ?? '');
   if (url?.protocol === 'http:' && isOwn) return url;
+  if (isOwn) throw new Error('supports only http, not https: use a plain port on localhost');
   throw new Error('is not an address in this pod, such as http://localhost:8080/reload');
 }
 
@@ -191,24 +191,24 @@ export function requestsOf({ files }: SecretPlan): Wanted[] {
   return [...requests.values()];
 }
 
-/**
- * The content of all files.
- * @throws EndError
- */
-export async function renderFiles(
-  { files }: SecretPlan,
-  parts: GatherParts,
-  answers: Answers,
-): Promise<RenderedFile[]> {
-  const rendered: RenderedFile[] = [];
-  for (const file of files) {
-    const some = await file.render(async (wanted) => {
-      const key = keyOf(wanted.request);
-      // A template can ask for more, by what is in another secret.
-      if (!answers.has(key) && !wanted.optional) await gather(parts, [wanted], answers);
-      return answers.get(key);
-    });
-    rendered.push(...some);
-  }
-  return rendered;
+/** The content of all files, and the secrets that went into them, by the `keyOf` their request. */
+export interface Rendering {
+  readonly files: RenderedFile[];
+  readonly sources: Map<string, Wanted & { readonly answer: SecretAnswer | undefined }>;
+}
+
+/** @throws EndError */
+export async function renderFiles(plan: SecretPlan, parts: GatherParts): Promise<Rendering> {
+  const { files, sources }: Rendering = { files: [], sources: new Map() };
+  const read: Read = async (wanted) => {
+    const key = keyOf(wanted.request);
+    // A template can ask for more, by what is in another secret.
+    if (parts.answers.get(key) === undefined && !wanted.optional) await gather(parts, [wanted]);
+    // All files get the same answer, even if its successor arrives in between.
+    const { answer = parts.answers.get(key), optional = true } = sources.get(key) ?? {};
+    sources.set(key, { ...wanted, optional: optional && wanted.optional, answer });
+    return answer;
+  };
+  for (const file of plan.files) files.push(...(await file.render(read)));
+  return { files, sources };
 }

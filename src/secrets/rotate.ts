@@ -1,214 +1,229 @@
-import { X509Certificate } from 'node:crypto';
-import { keepFresh } from '../base/backoff.ts';
-import type { Cancel } from '../base/clock.ts';
+import { setMaxListeners } from 'node:events';
+import { backoffDelay } from '../base/backoff.ts';
+import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { CredentialFileError } from '../init/credential-files.ts';
-import type { SecretFilesParts, SecretRotation } from '../init/secret-files.ts';
+import { FULL_TTL } from '../init/renewal.ts';
+import type { SecretFilesParts, SecretRotation, Upkeep } from '../init/secret-files.ts';
 import { roundTrip } from '../vault/client/http-round-trip.ts';
 import { vaultAgents } from '../vault/client/vault-agents.ts';
-import { FinalVaultError } from '../vault/client/vault-error.ts';
+import { isVaultError } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
 import { removePreviousLater, replaceFiles } from './file-set.ts';
-import type { Answers, Wanted } from './gather.ts';
-import { keyOf } from './grammar.ts';
-import { renderFiles, requestsOf, type SecretPlan } from './plan.ts';
-import { type Access, dataPath, readSecret, renewLease, type SecretAnswer } from './read-secret.ts';
+import type { GatherParts } from './gather.ts';
+import { type Rendering, renderFiles, type SecretPlan } from './plan.ts';
+import { fieldsOf, type SecretAnswer, type Wanted } from './read-secret.ts';
 
-interface RotationParts extends SecretFilesParts {
+interface RotationParts extends SecretFilesParts, GatherParts, Upkeep {
   readonly plan: SecretPlan;
-  readonly access: Access;
-  /** To be called when Vault refuses a request: the token may be revoked. */
-  readonly recheck: () => void;
-  /** What the files were made from. */
-  readonly answers: Answers;
-  /** Whether the files have changed while the app runs, and it has not been notified. */
-  readonly changed: boolean;
 }
 
-/** A renewal that gives less than this part of the TTL means that the max TTL is near. */
-const FULL = 0.9;
 const RETRY = { baseMs: 1_000, capMs: 30_000 };
-const REQUEST_MS = 10_000;
-const WRITE_AGAIN_MS = 30_000;
-
-/** A secret, and for how long it is good; undefined if it is optional and does not exist. */
-type Fresh = { readonly answer: SecretAnswer; readonly lifeMs: number } | undefined;
+const NOTIFY_MS = 10_000;
+/** After files that could not be written, and after a secret that had expired when it arrived. */
+const TRY_LATER_MS = 30_000;
+/** For how long the password of a static role counts as valid after its `ttl`: Vault rotates it seconds late. */
+const ROTATION_GRACE_MS = 30_000;
 
 /** Renews leases, reads secrets again, and replaces the files when a secret has changed. */
 export class Rotation implements SecretRotation {
   readonly #parts: RotationParts;
-  readonly #kept = new Map<string, Cancel>();
-  /** When the secrets end, on the clock. */
-  readonly #ends = new Map<string, number>();
-  /** The same for what the files contain. */
-  #endsInFiles: ReadonlyMap<string, number> = new Map();
-  #writing: Promise<void> = Promise.resolve();
-  #isWriteDue = false;
-  #cancelRetry: Cancel = () => {};
-  #cancelNotice: Cancel = () => {};
+  /** The keys of the secrets for which `#keep` runs. */
+  readonly #kept = new Set<string>();
+  readonly #reportedExpired = new WeakSet<SecretAnswer>();
+  /** What the files were made from. */
+  #sources: Rendering['sources'];
+  #writing: Promise<unknown> = Promise.resolve();
+  #changes = 0;
 
-  constructor(parts: RotationParts) {
+  /** @param changed whether the files have changed while the app runs, and it has not been notified */
+  constructor(parts: RotationParts, { sources }: Rendering, changed: boolean) {
     this.#parts = parts;
+    this.#sources = sources;
+    // Each secret waits on the signal, and Node warns of a leak from 11 on.
+    setMaxListeners(0, parts.signal);
     this.#keepAll();
-    if (parts.changed) this.#notify();
+    if (changed) this.#start(this.#notify());
   }
 
   unready(): string | undefined {
-    const now = this.#parts.clock.now();
-    const hasEnded = [...this.#endsInFiles.values()].some((at) => at <= now);
-    return hasEnded ? 'a credential in the files has expired' : undefined;
+    return this.#reportExpired() ? 'a credential in the files has expired' : undefined;
   }
 
-  stop(): void {
-    for (const cancel of this.#kept.values()) cancel();
-    this.#cancelRetry();
-    this.#cancelNotice();
+  /** Logs each expired secret in the files once, and returns whether there is any. */
+  #reportExpired(): boolean {
+    const { clock, log, renewal } = this.#parts;
+    const answers = [...this.#sources.values()].flatMap(({ answer }) => answer ?? []);
+    const expired = answers.filter(({ lifetime: { kind }, endsAt }) => {
+      if (kind === 'leased') return Math.min(endsAt, renewal.endsAt) <= clock.now();
+      return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0) <= clock.now();
+    });
+    for (const answer of expired.filter((one) => !this.#reportedExpired.has(one))) {
+      this.#reportedExpired.add(answer);
+      const path = sanitize(answer.request.path);
+      log.error({ path }, 'a secret has expired: the pod is not ready until it is replaced');
+    }
+    return expired.length > 0;
   }
 
   #keepAll(): void {
-    const { plan, answers } = this.#parts;
-    for (const wanted of requestsOf(plan)) this.#keep(keyOf(wanted.request), wanted);
-    // Templates can ask for more, by what is in other secrets.
-    for (const [key, { request }] of answers) this.#keep(key, { request, optional: false });
-  }
-
-  #keep(key: string, wanted: Wanted): void {
-    if (this.#kept.has(key)) return;
-    const { clock, random, log, access, answers, recheck } = this.#parts;
-    let isRead = true;
-    let reported = '';
-    const cancel = keepFresh({
-      load: async (): Promise<Fresh> => {
-        const held = answers.get(key);
-        if (!isRead) return await this.#next(wanted, held);
-        isRead = false;
-        return held && { answer: held, lifeMs: lifeOf(held, clock.wallClock()) };
-      },
-      onLoaded: (fresh) => {
-        reported = '';
-        return this.#take(key, wanted, fresh);
-      },
-      onFailed(error) {
-        const reason = sanitize(messageOf(error), [access.token]);
-        if (reason !== reported) log.warn({ reason }, 'could not renew a secret: its files stay');
-        reported = reason;
-        if (error instanceof FinalVaultError && error.kind === 'denied') recheck();
-      },
-      backoff: RETRY,
-      clock,
-      random,
-    });
-    this.#kept.set(key, cancel);
-  }
-
-  /** Renews the lease for as long as Vault lets it live, and then gets a successor while it is still good. */
-  async #next({ request, optional }: Wanted, held: SecretAnswer | undefined): Promise<Fresh> {
-    const { access, clock } = this.#parts;
-    const options = { deadlineMs: REQUEST_MS };
-    try {
-      if (held?.lease?.renewable) {
-        const ttlMs = await renewLease(access, held.lease, options).catch(zeroIfRefused);
-        if (ttlMs >= held.lease.ttlMs * FULL) return { answer: held, lifeMs: ttlMs };
-      }
-      const answer = await readSecret(access, held?.request ?? request, options);
-      return { answer, lifeMs: lifeOf(answer, clock.wallClock()) };
-    } catch (error) {
-      if (!(optional && error instanceof FinalVaultError && error.kind === 'missing')) throw error;
-      const path = held === undefined ? await dataPath(access, request, error) : undefined;
-      if (path === undefined) return undefined;
-      return await this.#next({ request: { ...request, path }, optional }, undefined);
+    for (const [key, wanted] of this.#sources) {
+      if (!this.#kept.has(key)) this.#start(this.#keep(key, wanted));
     }
   }
 
-  /** @returns in how many ms it is due again */
-  #take(key: string, { request }: Wanted, fresh: Fresh): number {
-    const { clock, random, plan, answers } = this.#parts;
-    if (fresh === undefined) answers.delete(key);
-    else answers.set(key, fresh.answer);
-    const lifeMs = fresh?.lifeMs ?? Number.POSITIVE_INFINITY;
-    this.#ends.set(key, clock.now() + lifeMs);
-    this.#writeSoon();
-    if (lifeMs !== Number.POSITIVE_INFINITY) return Math.max(1_000, lifeMs / 2);
-    // Pods that started together should not ask together.
-    return request.args === undefined ? plan.refreshMs * (0.9 + random() * 0.2) : lifeMs;
+  /** Keeps one secret fresh for as long as a file uses it. */
+  async #keep(key: string, wanted: Wanted): Promise<void> {
+    const { clock, answers, signal } = this.#parts;
+    const about = { path: sanitize(wanted.request.path) };
+    let changedAt = clock.now();
+    this.#kept.add(key);
+    while (this.#sources.has(key)) {
+      const held = answers.get(key);
+      await pause(clock, this.#dueInMs(wanted, held, changedAt), signal);
+      const next = await this.#persist(
+        about,
+        'could not renew a secret: its files stay',
+        async () => (this.#sources.has(key) ? await this.#refresh(wanted, held) : held),
+      );
+      if (next === held) continue;
+      changedAt = clock.now();
+      answers.set(key, next);
+      this.#start(this.#writeUntilDone());
+    }
+    this.#kept.delete(key);
+    answers.delete(key);
   }
 
-  /** Secrets that change together are written together. */
-  #writeSoon(): void {
-    if (this.#isWriteDue) return;
-    this.#isWriteDue = true;
-    this.#writing = this.#writing.then(() => this.#write());
+  #dueInMs({ request }: Wanted, held: SecretAnswer | undefined, changedAt: number): number {
+    const { clock, random, log, plan } = this.#parts;
+    // Requests that create something are repeated only when it ends. Pods that started together should not ask together.
+    const creates = request.args !== undefined || held?.lifetime.kind === 'leased';
+    const refreshMs = creates ? Number.POSITIVE_INFINITY : plan.refreshMs * (0.9 + random() * 0.2);
+    if (held === undefined) return refreshMs;
+    const leftMs = held.endsAt - clock.now();
+    if (held.lifetime.kind === 'rotated') {
+      // The longer Vault fails to rotate, the less often it is asked.
+      const lateMs = clock.now() - changedAt - held.lifetime.ms;
+      return Math.min(
+        refreshMs,
+        Math.max(500, leftMs, Math.min(lateMs / 10, ROTATION_GRACE_MS / 2)),
+      );
+    }
+    if (held.lifetime.ms > 0 && (creates || leftMs > 0)) {
+      return Math.min(refreshMs, Math.max(1_000, leftMs / 2));
+    }
+    const path = sanitize(request.path);
+    log.warn(
+      { path },
+      'a secret had expired when it arrived: check the clocks of this node and of Vault',
+    );
+    return TRY_LATER_MS;
   }
 
-  async #write(): Promise<void> {
-    const { clock, log, plan, answers, settings } = this.#parts;
+  /**
+   * Renews a lease for as long as Vault grants its full TTL, and otherwise reads the secret again.
+   * @returns `held` itself if no value has changed
+   */
+  async #refresh(
+    wanted: Wanted,
+    held: SecretAnswer | undefined,
+  ): Promise<SecretAnswer | undefined> {
+    const { reader, clock } = this.#parts;
+    if (held === undefined) return await reader.read(wanted);
+    const ttlMs = await reader.renew(held);
+    if (ttlMs !== undefined) {
+      held.endsAt = clock.now() + ttlMs;
+      if (ttlMs >= held.lifetime.ms * FULL_TTL) return held;
+    }
+    const next = await reader.read(wanted);
+    if (next === undefined || valuesOf(next) !== valuesOf(held)) return next;
+    held.endsAt = next.endsAt;
+    return held;
+  }
+
+  /** Repeats an attempt until it succeeds, and logs each new reason for its failure. */
+  async #persist<T>(about: object, warning: string, attempt: () => Promise<T>): Promise<T> {
+    const { clock, random, log, reader, renewal, signal } = this.#parts;
+    let reported = '';
+    for (let failures = 1; ; failures += 1) {
+      try {
+        return await attempt();
+      } catch (error) {
+        signal.throwIfAborted();
+        const reason = sanitize(messageOf(error), [reader.access.login.token]);
+        if (reason !== reported) log.warn({ ...about, reason }, warning);
+        reported = reason;
+        if (isVaultError(error) && error.kind === 'denied') renewal.recheck();
+        this.#reportExpired();
+      }
+      await pause(clock, backoffDelay(RETRY, failures, random()), signal);
+    }
+  }
+
+  /** Writes the files after the write that is under way, and retries until a later change takes over. */
+  async #writeUntilDone(): Promise<void> {
+    const { clock, signal } = this.#parts;
+    for (;;) {
+      const written = this.#writing.then(() => this.#write());
+      this.#writing = written;
+      if (await written) return;
+      await pause(clock, TRY_LATER_MS, signal);
+      if (this.#writing !== written) return;
+    }
+  }
+
+  async #write(): Promise<boolean> {
+    const { log, plan, settings, signal } = this.#parts;
     const { credentialsPath: root, credentialsMode } = settings;
-    this.#isWriteDue = false;
-    this.#cancelRetry();
-    const ends = new Map(this.#ends);
     try {
-      const gathering = { ...this.#parts, deadlineAt: clock.now() };
-      const files = await renderFiles(plan, gathering, answers);
+      const { files, sources } = await renderFiles(plan, this.#parts);
+      signal.throwIfAborted();
       const replaced = replaceFiles(root, files, credentialsMode);
-      this.#endsInFiles = ends;
-      if (replaced === undefined) return;
-      log.info({}, 'replaced the files: a secret has changed');
-      removePreviousLater(clock, root, replaced);
+      this.#sources = sources;
       this.#keepAll();
-      this.#notify();
+      if (replaced === undefined) return true;
+      log.info({}, 'replaced the files: a secret has changed');
+      removePreviousLater(this.#parts, root, replaced);
+      this.#start(this.#notify());
+      return true;
     } catch (error) {
       if (!(error instanceof EndError || error instanceof CredentialFileError)) throw error;
       log.error({ reason: error.message }, 'could not replace the files: the old ones stay');
-      this.#cancelRetry = clock.callAt(clock.now() + WRITE_AGAIN_MS, () => this.#writeSoon());
+      this.#reportExpired();
+      return false;
     }
   }
 
-  /** Notifies the app, until it answers with 2xx or the next change. */
-  #notify(): void {
-    const { plan, clock, random, log } = this.#parts;
+  /** Notifies the app, until it answers with 2xx or the files change again. */
+  async #notify(): Promise<void> {
+    const { plan, clock, log, signal } = this.#parts;
     const url = plan.notifyUrl;
     if (url === undefined) return;
+    const change = ++this.#changes;
     const agents = vaultAgents({});
-    const call = { method: 'POST', url, headers: {}, body: undefined, signal: undefined } as const;
-    this.#cancelNotice();
-    const cancel = keepFresh({
-      async load() {
-        const deadlineAt = clock.now() + REQUEST_MS;
-        const { status } = await roundTrip(clock, agents, { ...call, deadlineAt });
-        if (status < 200 || status > 299) throw new Error(`HTTP ${status}`);
-      },
-      onLoaded() {
-        cancel();
-        agents.destroy();
-        log.info({}, 'told the app about its new files');
-        return 0;
-      },
-      onFailed: (error) =>
-        log.warn({ reason: sanitize(messageOf(error)) }, 'could not tell the app (NOTIFY_URL)'),
-      backoff: RETRY,
-      clock,
-      random,
+    const call = { method: 'POST', url, headers: {}, body: undefined, signal } as const;
+    await this.#persist({}, 'could not tell the app (NOTIFY_URL)', async () => {
+      if (change !== this.#changes) return;
+      const deadlineAt = clock.now() + NOTIFY_MS;
+      const { status } = await roundTrip(clock, agents, { ...call, deadlineAt });
+      if (status < 200 || status > 299) throw new Error(`HTTP ${status}`);
+      log.info({}, 'told the app about its new files');
+    }).finally(() => agents.destroy());
+  }
+
+  /** Lets work run until the sidecar stops. Any other error is a bug, and ends the process. */
+  #start(work: Promise<void>): void {
+    work.catch((error: unknown) => {
+      if (!this.#parts.signal.aborted) throw error;
     });
-    this.#cancelNotice = cancel;
   }
 }
 
-function zeroIfRefused(error: unknown): number {
-  if (error instanceof FinalVaultError) return 0;
-  throw error;
-}
-
-/** For how long a secret is good: until its lease or its certificate ends. */
-function lifeOf({ lease, request, json }: SecretAnswer, now: number): number {
-  if (lease !== undefined) return lease.ttlMs;
-  const { certificate } = json.data;
-  if (request.args === undefined || typeof certificate !== 'string') {
-    return Number.POSITIVE_INFINITY;
-  }
-  try {
-    return Date.parse(new X509Certificate(certificate).validTo) - now;
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
+/** An answer without what differs at each reading: its ID, and the `ttl` of a static role. */
+function valuesOf(answer: SecretAnswer): string {
+  const { lease_id, data, auth } = answer.json;
+  const isRotated = answer.lifetime.kind === 'rotated';
+  return JSON.stringify([lease_id, auth, isRotated ? { ...fieldsOf(answer), ttl: 0 } : data]);
 }

@@ -2,9 +2,9 @@ import { sanitize } from '../base/sanitize.ts';
 import type { SecretFiles, SecretFilesParts } from '../init/secret-files.ts';
 import type { Problem } from '../init/variables.ts';
 import { removeLeftovers, removePreviousLater, replaceFiles } from './file-set.ts';
-import { type Answers, gather } from './gather.ts';
-import { planSecrets, renderFiles, requestsOf, type SecretPlan } from './plan.ts';
-import type { Access } from './read-secret.ts';
+import { type GatherParts, gather } from './gather.ts';
+import { planSecrets, type Rendering, renderFiles, requestsOf, type SecretPlan } from './plan.ts';
+import { SecretReader } from './read-secret.ts';
 import { Rotation } from './rotate.ts';
 
 /** Reads which files the pod asks for in VAULT_SECRETS and TEMPLATES_PATH, and reports all problems at once. */
@@ -14,37 +14,32 @@ export function openSecretFiles(parts: SecretFilesParts): SecretFiles | readonly
 }
 
 function secretFiles(parts: SecretFilesParts, plan: SecretPlan): SecretFiles {
-  const { clock, log, settings } = parts;
+  const { log, settings } = parts;
   const { credentialsPath: root, credentialsMode: mode, keepRenewing } = settings;
-  const answers: Answers = new Map();
-  let access: Access | undefined;
-  let changed = false;
+  let delivered: { gathered: GatherParts; rendering: Rendering; changed: boolean } | undefined;
   return {
-    async deliver(given, deadlineAt) {
-      access = given;
-      const gathering = { ...parts, access, deadlineAt };
-      await gather(gathering, requestsOf(plan), answers);
-      const files = await renderFiles(plan, gathering, answers);
-      removeLeftovers(root);
-      const replaced = replaceFiles(root, files, mode);
-      changed = replaced?.previous !== undefined;
+    async deliver(access, deadlineAt) {
+      const gathered = { ...parts, reader: new SecretReader(parts, access), answers: new Map() };
+      await gather({ ...gathered, deadlineAt }, requestsOf(plan));
+      const rendering = await renderFiles(plan, { ...gathered, deadlineAt });
+      removeLeftovers(root, log);
+      const replaced = replaceFiles(root, rendering.files, mode);
+      delivered = { gathered, rendering, changed: replaced?.previous !== undefined };
       // Only beside a sidecar can an app be reading the previous files.
-      if (!keepRenewing) removeLeftovers(root);
-      else if (replaced !== undefined) removePreviousLater(clock, root, replaced);
-      log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
-      const leased = [...answers.values()].filter(({ lease }) => lease !== undefined);
-      if (leased.length > 0 && !keepRenewing) {
-        const paths = leased.map(({ request }) => sanitize(request.path));
-        log.warn(
-          { paths },
-          'these secrets expire, and nothing renews them: set KEEP_RENEWING=true',
-        );
-      }
+      if (!keepRenewing) removeLeftovers(root, log);
+      else if (replaced !== undefined) removePreviousLater(parts, root, replaced);
+      log.info({ files: rendering.files.map(({ path }) => path) }, 'the secrets are written');
+      const paths = [...rendering.sources.values()]
+        .filter(({ answer }) => answer !== undefined && answer.lifetime.kind !== 'lasting')
+        .map(({ request }) => sanitize(request.path));
+      if (paths.length === 0 || keepRenewing) return;
+      log.warn({ paths }, 'these secrets expire, and nothing renews them: set KEEP_RENEWING=true');
     },
-    keepFresh(vault, recheck) {
-      if (access === undefined) throw new Error('there are no files yet to keep fresh');
-      const now = { ...access, vault };
-      return new Rotation({ ...parts, plan, access: now, recheck, answers, changed });
+    keepFresh(upkeep) {
+      if (delivered === undefined) throw new Error('there are no files yet to keep fresh');
+      const { gathered, rendering, changed } = delivered;
+      gathered.reader.access = { ...gathered.reader.access, vault: upkeep.vault };
+      return new Rotation({ ...parts, ...gathered, ...upkeep, plan }, rendering, changed);
     },
   };
 }

@@ -4,6 +4,7 @@ import {
   booleanField,
   numberField,
   objectField,
+  optionalNumberField,
   optionalTextField,
   parseFields,
   textField,
@@ -76,6 +77,8 @@ export interface ClientToken {
   readonly accessor: string;
   readonly leaseDurationSeconds: number;
   readonly renewable: boolean;
+  /** How many requests it allows; 0 for any number. */
+  readonly uses: number;
 }
 
 /**
@@ -107,5 +110,6 @@ async function logIn(
     accessor: optionalTextField(auth, 'accessor') ?? '',
     leaseDurationSeconds: numberField(auth, 'lease_duration'),
     renewable: booleanField(auth, 'renewable'),
+    uses: optionalNumberField(auth, 'num_uses'),
   };
 }

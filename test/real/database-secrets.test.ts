@@ -8,7 +8,7 @@ import { until } from '../support/until.ts';
 
 const ROTATIONS = 3;
 const TTL_SECONDS = 12;
-const POLICY = 'path "database/creds/*" { capabilities = ["read"] }';
+const POLICY = 'path "database/+/*" { capabilities = ["read"] }';
 const CREATE = `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}'`;
 const QUERY = 'SELECT count(*) FROM orders;';
 
@@ -24,7 +24,7 @@ async function makeUsers(vault: OpenBao, { port, admin, run }: Postgres): Promis
   await vault.request('POST', 'sys/mounts/database', { type: 'database' });
   await vault.request('POST', 'database/config/shop', {
     plugin_name: 'postgresql-database-plugin',
-    allowed_roles: Object.keys(ROLES),
+    allowed_roles: ['*'],
     connection_url: `postgresql://{{username}}:{{password}}@127.0.0.1:${port}/postgres?sslmode=disable`,
     ...admin,
   });
@@ -77,4 +77,28 @@ test('while a database password is replaced three times, only connections that o
       () => true,
     ),
   );
+});
+
+test('the password of a static role follows its rotation, long before SECRETS_REFRESH', async () => {
+  await using database = await startPostgres();
+  await using vault = await startOpenBao();
+  await makeUsers(vault, database);
+  await database.run("CREATE ROLE fixed LOGIN PASSWORD 'x';");
+  const role = { db_name: 'shop', username: 'fixed', rotation_period: '6s' };
+  await vault.request('POST', 'database/static-roles/fixed', role);
+  const approle = await appRoleOn(vault, { roles: ['shop'] });
+  await vault.request('POST', 'auth/approle/role/shop', { token_policies: ['default', 'shop'] });
+  await using container = await InitContainer.listening({
+    environment: {
+      VAULT_ROLE_ID: approle.roleId('shop'),
+      VAULT_SECRETS: 'db.json = database/static-creds/fixed',
+      KEEP_RENEWING: 'true',
+    },
+  });
+  await container.push(await approle.push('shop'));
+  const first = container.file('db.json');
+  await until('the file changes', () => container.file('db.json') !== first);
+  const login: Login = JSON.parse(container.file('db.json'));
+  assert.ok(!first.includes(login.password));
+  await database.query(login, 'SELECT 1;', 1);
 });

@@ -1,4 +1,4 @@
-import { keyOf, type SecretRequest } from '../grammar.ts';
+import { keyOf, requestProblem, type SecretRequest } from '../request.ts';
 import { evaluate } from './evaluate.ts';
 import { type Node, type Operand, type Pipe, parse } from './parse.ts';
 import type { Delimiters } from './scan.ts';
@@ -121,13 +121,15 @@ function requestOf(values: readonly Value[]): SecretRequest {
   // Such as `secret/data/shop?version=3`.
   const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(trim('/', target)) ?? [];
   if (path === '') throw new Problem('needs the path of a secret');
-  if (pairs.length === 0) return { path, query, args: undefined };
   const args = pairs.filter(Boolean).map((pair): [string, string] => {
     const at = pair.indexOf('=');
     if (at > 0) return [pair.slice(0, at).trim(), pair.slice(at + 1).trim()];
     throw new Problem('takes "NAME=VALUE" after the path');
   });
-  return { path, query, args: Object.fromEntries(args) };
+  const request = { path, query, args: pairs.length === 0 ? undefined : Object.fromEntries(args) };
+  const problem = requestProblem(request);
+  if (problem !== undefined) throw new Problem(`is refused, because ${problem}`);
+  return request;
 }
 
 /** Vault Agent gives what is around `data` the names of Go's fields: `lease_id` is `.LeaseID`. */

@@ -25,6 +25,7 @@ export interface HttpAnswer {
   readonly location: string | undefined;
   /** X-Vault-Index: the state of Vault's storage that the answer is from. */
   readonly index?: string | undefined;
+  readonly date?: string | undefined;
   readonly body: string;
 }
 
@@ -121,7 +122,7 @@ function read(
     const { statusCode: status = 0, headers } = response;
     const body = Buffer.concat(chunks).toString('utf8');
     const index = headers['x-vault-index']?.toString();
-    done({ origin, status, location: headers.location, index, body });
+    done({ origin, status, location: headers.location, index, date: headers.date, body });
   });
   response.on('error', fail);
 }

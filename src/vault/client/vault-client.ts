@@ -43,6 +43,8 @@ export interface CallOptions {
   /** For the whole call, a redirect included; 10,000 by default. */
   readonly deadlineMs?: number;
   readonly signal?: AbortSignal;
+  /** Gets the Date header of the answer: the time by Vault's clock. */
+  readonly onDate?: (date: string) => void;
 }
 
 /** Sends requests to one Vault; the functions beside it make and read them. */
@@ -63,7 +65,7 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
   const agents = options.agents ?? vaultAgents(options);
   let last = { index: '', until: 0 };
   return {
-    async send(request, { deadlineMs = DEFAULT_DEADLINE_MS, signal } = {}) {
+    async send(request, { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate } = {}) {
       const sentToken = request.token === 'none' ? undefined : (request.token ?? options.token?.());
       requireHeaderText(request.name, sentToken);
       const call: HttpCall = {
@@ -79,7 +81,8 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
       };
       const sent = { name: request.name, secrets: secretsOf(request, sentToken) };
       const answer = await exchange(clock, agents, sent, call);
-      const { index } = answer;
+      const { index, date } = answer;
+      if (date !== undefined) onDate?.(date);
       if (index !== undefined) last = { index, until: clock.now() + INDEX_MS };
       return checkAnswer(sent.name, answer, sent.secrets, request.path);
     },

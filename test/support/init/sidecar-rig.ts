@@ -72,7 +72,7 @@ export async function sidecarRig({
   void sidecar.ended.then((it) => {
     end = it;
   });
-  const begin = () => sidecar.begin({ kind: 'token', token }, targetOn(vault));
+  const begin = () => sidecar.begin({ kind: 'token', token }, targetOn(vault), startedAt);
   if (begun) begin();
   await clock.advanceAsync(0);
   const body = { token: token.token.reveal() };
@@ -124,6 +124,7 @@ function tokenOf({ asRoot }: InMemoryVault, but: object): ClientToken {
     accessor: 'accessor',
     leaseDurationSeconds: auth.lease_duration,
     renewable: auth.renewable,
+    uses: 0,
   };
 }
 

@@ -30,6 +30,7 @@ const TOKEN: Credential = {
     token: new Secret('hvs.client'),
     accessor: 'acc-2',
     leaseDurationSeconds: 60,
+    uses: 0,
     renewable: true,
   },
 };

@@ -59,9 +59,10 @@ SECRETS_REFRESH is not a duration above 0, such as 5m or 1m30s
 });
 
 test('NOTIFY_URL can only be an address in the pod itself', async () => {
-  for (const url of ['http://other/x', 'https://localhost/x', 'http://169.254.169.254/', 'x']) {
+  for (const url of ['http://other/x', 'http://169.254.169.254/', 'x']) {
     assert.match(await problems({ NOTIFY_URL: url }), /^NOTIFY_URL is not an address in this pod/);
   }
+  assert.match(await problems({ NOTIFY_URL: 'https://localhost/x' }), /only http, not https/);
   for (const url of ['http://localhost:8080/x', 'http://127.0.0.1/', 'http://[::1]:1/']) {
     const environment = { VAULT_SECRETS: 'a = b/data/c', NOTIFY_URL: url };
     assert.equal(checkSecrets(environment).isGood, true);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import {
+  chmodSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -14,7 +15,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { CredentialFileError } from '../../../src/init/credential-files.ts';
+import { createLog } from '../../../src/init/log.ts';
 import { removeLeftovers, replaceFiles } from '../../../src/secrets/file-set.ts';
+import { virtualClock } from '../../support/virtual-clock.ts';
+
+const SILENT = createLog('warn', virtualClock(0), assert.fail);
 
 interface Volume extends Disposable {
   readonly root: string;
@@ -63,7 +68,7 @@ test('another set replaces it through one link, and removes missing files', () =
   assert.equal(volume.read('a'), '2');
   // A program that has opened the folder before can continue.
   assert.equal(volume.read(`${first}/b`), '1');
-  removeLeftovers(volume.root);
+  removeLeftovers(volume.root, SILENT);
   assert.equal(readdirSync(volume.root).length, 4);
 });
 
@@ -73,7 +78,7 @@ test('a link from an app does not change what is read or removed', () => {
   other.write({ a: '1' });
   symlinkSync(other.root, join(volume.root, '..data'));
   assert.deepEqual(volume.write({ a: '1' }), { previous: undefined });
-  removeLeftovers(volume.root);
+  removeLeftovers(volume.root, SILENT);
   assert.deepEqual([volume.read('a'), other.read('a')], ['1', '1']);
 });
 
@@ -102,3 +107,32 @@ test('a file is replaced by the new one, but not a folder with files in it', () 
   mkdirSync(join(volume.root, 'b'));
   assert.throws(() => volume.write({ b: '1' }), /b .*: it is a directory: remove it \(EISDIR\)$/);
 });
+
+// Only root can act as two users.
+if (process.geteuid?.() === 0) {
+  test('files of another user are named with their owner, and stop the pod only if they cannot be replaced', () => {
+    using volume = aVolume();
+    const lines: string[] = [];
+    const asUser = (id: number, act: () => unknown) => {
+      process.seteuid?.(id);
+      using _ = { [Symbol.dispose]: () => process.seteuid?.(0) };
+      act();
+    };
+    chmodSync(volume.root, 0o777);
+    asUser(1001, () => volume.write({ a: '1' }));
+    asUser(1002, () => {
+      volume.write({ a: '2' });
+      removeLeftovers(
+        volume.root,
+        createLog('warn', virtualClock(0), (line) => void lines.push(line)),
+      );
+    });
+    assert.equal(volume.read('a'), '2');
+    assert.match(lines.join(), /belongs to user 1001: delete it, set runAsUser: 1001/);
+    chmodSync(volume.root, 0o1777);
+    assert.throws(
+      () => asUser(1003, () => volume.write({ a: '3' })),
+      /\.\.data belongs to user 1002/,
+    );
+  });
+}

@@ -89,7 +89,7 @@ test('a shell and Node read the same values from an .env file as Vault has', () 
         written.push(value);
       } catch (error) {
         if (!(error instanceof UnusableSecretError)) throw error;
-        assert.match(value, /[\r\n]|'.*["$`\\]|["$`\\].*'/);
+        assert.match(value, /\r|'.*["$`\\]|["$`\\].*'/s);
       }
     }),
     { numRuns: 3_000 },
@@ -119,5 +119,12 @@ test('a .properties file escapes what Java would read differently', () => {
   const data = { 'a b:c': ' x=y\\z', line: 'one\ntwo', ü: 'ß' };
   assert.deepEqual(render('f.properties = a/b', data), {
     'f.properties': 'a\\ b\\:c=\\ x=y\\\\z\nline=one\\u000atwo\n\\u00fc=\\u00df\n',
+  });
+});
+
+test('an emoji is one escape in YAML, and two in .properties', () => {
+  assert.deepEqual(render('f.yaml = a/b', { a: '😀' }), { 'f.yaml': '"a": "\\U0001f600"\n' });
+  assert.deepEqual(render('f.properties = a/b', { a: '😀' }), {
+    'f.properties': 'a=\\ud83d\\ude00\n',
   });
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { keyOf, parseSecrets, type SecretFile } from '../../../src/secrets/grammar.ts';
+import { parseSecrets, type SecretFile } from '../../../src/secrets/grammar.ts';
+import { keyOf } from '../../../src/secrets/request.ts';
 
 function only(line: string): SecretFile {
   const { files, problems } = parseSecrets(line, '{{');
@@ -101,6 +102,19 @@ test('lines for a certificate and its key share one request', () => {
   assert.equal(requests[0], requests[1]);
 });
 
+test('quotes around a line, a file, a path, a field or a value are removed', () => {
+  for (const line of ['"a = b/c#d"', `'a' = "b/c#d"`, 'a = “b/c”#"d"']) {
+    assert.deepEqual(only(line), only('a = b/c#d'));
+  }
+  const { source } = only(`a = "ssh/sign/job" public_key="ssh-rsa a/b=" x=it's`);
+  assert.ok(source.kind === 'secret');
+  assert.deepEqual(source.request.args, { public_key: 'ssh-rsa a/b=', x: "it's" });
+});
+
+test('arguments are accepted for an engine that is mounted below secret/', () => {
+  only('a = secret/pki/issue/web common_name=a.test');
+});
+
 const REFUSED: Readonly<Record<string, RegExp>> = {
   'just words': /^write FILE = PATH/,
   'a =': /^write FILE = PATH/,
@@ -119,7 +133,23 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   'a [only=] = a/b': /names no field/,
   'a = secret': /after = comes a path in Vault/,
   'a = password=x': /^after = comes a path in Vault, such as secret\/data\/shop$/,
-  'a = secret/../x': /after = comes a path in Vault/,
+  'a = secret/../x': /has an empty part, "." or ".."/,
+  'a = old/shop/db version=1': /would overwrite this KV secret.*PATH\?version=3/,
+  'a = old/shop/db -field=password': /would overwrite/,
+  'a = team/data/shop b=c': /would overwrite/,
+  'a = old/shop/db b = old/shop/api': /several lines in one/,
+  'a=old/shop/db b=old/shop/api': /several lines in one/,
+  'a=database/creds/shop b.json=old/api': /several lines in one/,
+  'a = old/shop/db b [0400] = {{"x"}}': /several lines in one/,
+  'a = {{"x"}} b = secret/data/b': /several lines in one/,
+  'a = /v1/secret/data/a': /v1\/ of the HTTP API/,
+  'a = https://vault.test/v1/secret/a': /is a URL/,
+  'a = vault:secret/data/a#b': /prefix of another tool/,
+  'a = <path:secret/data/a#b>': /prefix of another tool/,
+  'a = ref+vault://secret/a#/b': /prefix of another tool/,
+  'a = "secret/a': /stray quote/,
+  '"a = secret/a': /stray quote/,
+  'a = secret/a#Client Secret': /space in the name of a field/,
   'a = a/b word': /arguments of the form NAME=VALUE/,
   'a = a/b?version=1 c=d': /arguments and no query/,
   'a [base64] = a/b': /add #FIELD/,

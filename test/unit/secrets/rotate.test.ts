@@ -20,20 +20,28 @@ type Answer = object | 'away' | 'denied' | 'missing';
 /** The files of a sidecar on virtual time, with a Vault that gives the answers in `answer`. */
 async function aRig(
   secrets: string,
-  answer: (request: VaultRequest, nth: number) => Answer,
+  answer: (request: VaultRequest, nth: number, wallClock: number) => Answer,
   environment: Readonly<Record<string, string>> = {},
 ) {
   const root = mkdtempSync(join(tmpdir(), 'rotate-'));
   const clock = virtualClock(1_000_000);
   const requests: { path: string; at: number }[] = [];
+  const deadlines = new Map<string, number | undefined>();
   const lines: string[] = [];
   const vault: VaultClient = {
-    async send(request) {
+    async send(request, options) {
       const { name, path } = request;
+      if (path.startsWith('sys/internal/ui/mounts/')) return '{"data":{"type":"pki"}}';
+      deadlines.set(path, options?.deadlineMs);
       requests.push({ path, at: clock.now() - 1_000_000 });
-      const given = answer(request, requests.filter((one) => one.path === path).length);
+      const given = answer(
+        request,
+        requests.filter((one) => one.path === path).length,
+        clock.wallClock(),
+      );
       if (given === 'away') throw new RetryableVaultError('unreachable', name, 'no answer');
       if (typeof given === 'string') throw new FinalVaultError(given, name, 'HTTP 4xx');
+      if ('date' in given) options?.onDate?.(new Date(Number(given.date)).toUTCString());
       return JSON.stringify(given);
     },
     close() {},
@@ -56,16 +64,20 @@ async function aRig(
   });
   assert.ok('deliver' in opened, JSON.stringify(opened));
   const files: SecretFiles = opened;
-  await files.deliver({ vault, token: new Secret('hvs.test'), role: 'shop' }, clock.now());
+  const token = new Secret('hvs.test');
+  const login = { token, accessor: 'a', leaseDurationSeconds: 60, renewable: true, uses: 0 };
+  await files.deliver({ vault, login, role: 'shop' }, clock.now() + 300_000);
   let doubts = 0;
-  const rotation = files.keepFresh(vault, () => {
-    doubts += 1;
-  });
+  const renewal = { endsAt: Number.POSITIVE_INFINITY, recheck: () => void doubts++ };
+  const stop = new AbortController();
+  const rotation = files.keepFresh({ vault, renewal, signal: stop.signal });
   await clock.advanceAsync(0);
   return {
     clock,
     rotation,
-    lines,
+    renewal,
+    deadlines,
+    said: (text: string) => lines.filter((line) => line.includes(text)).length,
     doubts: () => doubts,
     file: (name: string) => readFileSync(join(root, name), 'utf8'),
     /** The times of the requests for a path, in seconds. */
@@ -73,7 +85,7 @@ async function aRig(
       requests.filter((one) => one.path === path).map(({ at }) => Math.round(at / 1_000)),
     passes: (seconds: number) => clock.advanceAsync(seconds * 1_000),
     [Symbol.dispose]() {
-      rotation.stop();
+      stop.abort();
       rmSync(root, { recursive: true });
     },
   };
@@ -125,7 +137,7 @@ test('while Vault is unavailable, the files stay, and the pod is ready until a c
   await rig.passes(30);
   assert.equal(rig.rotation.unready(), undefined);
   assert.notEqual(rig.file('db/username'), 'u1');
-  assert.equal(rig.lines.filter((line) => line.includes('could not renew a secret')).length, 2);
+  assert.equal(rig.said('could not renew a secret'), 2);
 });
 
 test('secrets without a lease are read again every SECRETS_REFRESH, but writes are not repeated', async () => {
@@ -181,4 +193,86 @@ test('an app is told about new files until it answers with 2xx', async () => {
   assert.deepEqual([app.requests[0]?.method, app.requests[0]?.path], ['POST', '/reload']);
   await rig.passes(100);
   assert.equal(told, 3);
+});
+
+test('a lease ends with its token, and the log names it once', async () => {
+  using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => lease(nth, 3_600));
+  rig.renewal.endsAt = rig.clock.now() + 6_000;
+  await rig.passes(5);
+  assert.equal(rig.rotation.unready(), undefined);
+  await rig.passes(1);
+  assert.ok(rig.rotation.unready() && rig.rotation.unready());
+  assert.equal(rig.said(`"path":"${CREDS}","msg":"a secret has expired`), 1);
+});
+
+test('a static role is read when its ttl ends, and its file changes only with the password', async () => {
+  const path = 'database/static-creds/app';
+  const ttls = [400, 100, 0, 0, 400];
+  using rig = await aRig(`db.json = ${path}`, (_, nth) => ({
+    data: { password: nth < 5 ? 'old' : 'new', ttl: ttls[nth - 1] ?? 0, last_vault_rotation: '' },
+  }));
+  await rig.passes(400);
+  assert.deepEqual([rig.asked(path), rig.said('replaced the files')], [[0, 300, 400], 0]);
+  await rig.passes(1);
+  assert.match(rig.file('db.json'), /"new"/);
+  // From now on, Vault fails to rotate it.
+  await rig.passes(3_600);
+  assert.ok(rig.asked(path).length < 3_600 / 5);
+  assert.deepEqual([rig.rotation.unready(), rig.said('replaced the files')], [undefined, 1]);
+});
+
+test('whatever names its end is replaced at half of its life', async () => {
+  const answers: ((end: number) => object)[] = [
+    (end) => ({ data: { expiration: end / 1_000 } }),
+    (end) => ({ data: { expiration: new Date(end).toISOString() } }),
+    (end) => ({ data: { expires_at_seconds: end / 1_000 } }),
+    (end) => ({ data: { token: end, ttl: 100 } }),
+    (end) => ({ data: { secret_id: end, secret_id_ttl: 100 } }),
+    (end) => ({ data: null, auth: { client_token: end, lease_duration: 100 } }),
+  ];
+  for (const answer of answers) {
+    using rig = await aRig('a = x/y b=c', (_, _nth, now) => answer(now + 100_000));
+    await rig.passes(101);
+    assert.deepEqual(rig.asked('x/y'), [0, 50, 100], String(answer));
+  }
+});
+
+test('with a clock that is 90 minutes off, certificates are replaced by the time of Vault', async () => {
+  for (const [off, word] of [
+    [-5_400_000, 'ahead of'],
+    [5_400_000, 'behind'],
+  ] as const) {
+    using rig = await aRig('a = pki/issue/web b=c', (_, _nth, now) => ({
+      date: now + off,
+      data: { expiration: (now + off) / 1_000 + 3_600 },
+    }));
+    await rig.passes(3_000);
+    assert.deepEqual([rig.asked('pki/issue/web'), rig.rotation.unready()], [[0, 1_800], undefined]);
+    assert.equal(rig.said(`${word} Vault's`), 1);
+  }
+});
+
+test('a secret that has expired when it arrives is requested twice a minute', async () => {
+  using rig = await aRig('a = pki/issue/web b=c', (_, nth) => ({ data: { expiration: nth } }));
+  await rig.passes(60);
+  assert.deepEqual(rig.asked('pki/issue/web'), [0, 30, 60]);
+  assert.ok(rig.rotation.unready() && rig.said('check the clocks'));
+});
+
+test('an engine that creates something gets 90 s, at the start and later', async () => {
+  using rig = await aRig('a = azure/creds/a\nb = secret/data/b', () => ({ data: {} }));
+  const expected = { 'azure/creds/a': 90_000, 'secret/data/b': 10_000 };
+  assert.deepEqual(Object.fromEntries(rig.deadlines), expected);
+  await rig.passes(300);
+  assert.deepEqual(Object.fromEntries(rig.deadlines), expected);
+});
+
+test('a secret that a template no longer uses is not kept fresh', async () => {
+  const line = 'a = {{(secret (secret "kv/which").Data.path).Data.v}}';
+  using rig = await aRig(line, ({ path }, nth) => ({
+    data: { path: nth > 1 ? 'kv/b' : 'kv/a', v: path },
+  }));
+  await rig.passes(900);
+  assert.deepEqual([rig.file('a'), rig.asked('kv/b')], ['kv/b', [300, 600, 900]]);
+  assert.ok(rig.asked('kv/a').every((at) => at <= 300));
 });

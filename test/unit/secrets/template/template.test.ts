@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SecretRequest } from '../../../../src/secrets/grammar.ts';
+import type { SecretRequest } from '../../../../src/secrets/request.ts';
 import {
   parseTemplate,
   type ReadSecret,
@@ -146,8 +146,7 @@ test('an error from Vault is passed on unchanged', async () => {
 });
 
 test('numbers keep the digits that JavaScript would lose', async () => {
-  const { rawJSON } = JSON as unknown as { rawJSON: (text: string) => unknown };
-  const data = { id: rawJSON('12345678901234567891'), price: rawJSON('1.50') };
+  const data = { id: JSON.rawJSON('12345678901234567891'), price: JSON.rawJSON('1.50') };
   const template = parseTemplate('{{with secret "a"}}{{.Data.id}} {{.Data | toJSON}}{{end}}');
   const text = await renderTemplate(template, async () => ({ data }));
   assert.equal(text.toString(), '12345678901234567891 {"id":12345678901234567891,"price":1.50}');

@@ -25,6 +25,7 @@ test('a login with role_id and secret_id returns a client token', async () => {
       accessor: LOGGED_IN.auth.accessor,
       leaseDurationSeconds: 2_764_800,
       renewable: true,
+      uses: 0,
     },
   );
 });

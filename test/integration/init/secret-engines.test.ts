@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { after, before, test } from 'node:test';
+import { InitContainer } from '../../support/init/init-container.ts';
+import { type SecretsVault, secretsVault } from '../../support/init/secrets-vault.ts';
+import { startVaultProxy } from '../../support/installation/servers/vault-proxy.ts';
+import { until } from '../../support/until.ts';
+
+const SIDECAR = { KEEP_RENEWING: 'true' };
+const CERTIFICATE = 'a = pki/issue/web#certificate common_name=a.test';
+const STORED = { password: 'p', expiration: 1 };
+
+let it: SecretsVault;
+
+before(async () => {
+  it = await secretsVault();
+  const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
+  await it.vault.request('POST', 'sys/policies/acl/shop', { policy });
+  await it.vault.request('POST', 'old/db', STORED);
+});
+
+after(() => it[Symbol.asyncDispose]());
+
+/** An init container after its push, whose policy allows everything. */
+async function served(lines: string, environment = {}, role = {}): Promise<InitContainer> {
+  const usual = { token_num_uses: 0, token_type: 'service' };
+  await it.vault.request('POST', 'auth/approle/role/shop', { ...usual, ...role });
+  const container = await InitContainer.listening({
+    environment: { VAULT_ROLE_ID: it.approle.roleId('shop'), VAULT_SECRETS: lines, ...environment },
+  });
+  await container.push(await it.approle.push('shop'));
+  return container;
+}
+
+/** The log of an init container that exits with 1. */
+async function failure(...how: Parameters<typeof served>): Promise<string> {
+  await using container = await served(...how);
+  assert.equal(await container.ended(), 1);
+  return container.printed;
+}
+
+test('neither a line nor a template writes to a KV engine', async () => {
+  await it.vault.request('POST', 'sys/mounts/older', { type: 'generic' });
+  const lines = ['a = old/db b=c', 'a = older/db b=c', 'a = {{secret (print "old/" "db") ""}}'];
+  for (const line of lines) assert.match(await failure(line), /would overwrite this KV secret/);
+  assert.deepEqual((await it.vault.request<{ data: object }>('GET', 'old/db')).data, STORED);
+  await assert.rejects(it.vault.request('GET', 'older/db'));
+});
+
+test('nothing is written to an engine of an unknown type', async () => {
+  await using proxy = await startVaultProxy(it.vault.addr);
+  const fault = { kind: 'answer', status: 404, body: '{"errors":[]}' } as const;
+  proxy.faults.order({ url: /ui\/mounts/, fault });
+  assert.match(await failure('a = old/db b=c', { VAULT_ADDR: proxy.url }), /engine is unknown/);
+  assert.deepEqual((await it.vault.request<{ data: object }>('GET', 'old/db')).data, STORED);
+});
+
+test('a field of a KV secret does not make it expire', async () => {
+  await using container = await served('a = old/db');
+  assert.equal(await container.ended(), 0);
+  assert.doesNotMatch(container.printed, /these secrets expire/);
+});
+
+test('a line and a template share one new token', async () => {
+  const tokens = await it.tokens();
+  await using container = await served(`a = auth/token/create#client_token policies=default
+    b = {{with secret "auth/token/create" "policies=default"}}{{.Auth.ClientToken}}{{end}}`);
+  assert.equal(await container.ended(), 0);
+  assert.equal(container.file('a'), container.file('b'));
+  assert.equal(await it.tokens(), tokens + 2);
+});
+
+test('a write that returns no secret is not repeated', async () => {
+  assert.match(await failure('a = auth/token/roles/x orphan=true'), /returned no secret/);
+});
+
+test('SSH certificates and certificates in DER are replaced', async () => {
+  await it.vault.request('POST', 'sys/mounts/ssh', { type: 'ssh' });
+  await it.vault.request('POST', 'ssh/config/ca', { key_type: 'ed25519' });
+  const role = { key_type: 'ca', allow_user_certificates: true, default_user: 'job' };
+  await it.vault.request('POST', 'ssh/roles/job', { ...role, allowed_users: 'job', ttl: '6s' });
+  const lines = {
+    der: 'pki/issue/web#certificate common_name=a.test format=der ttl=6s',
+    ed25519: 'ssh/issue/job#signed_key key_type=ed25519',
+    ec: 'ssh/issue/job#signed_key key_type=ec',
+    rsa: 'ssh/issue/job#signed_key key_type=rsa key_bits=2048',
+  };
+  const text = Object.entries(lines).map((line) => line.join(' = '));
+  await using container = await served(text.join('\n'), SIDECAR);
+  const files = () => Object.keys(lines).map((name) => container.file(name));
+  const first = files();
+  await until('all are replaced', () => files().every((file) => !first.includes(file)));
+  assert.doesNotMatch(container.printed, /expired when it arrived/);
+});
+
+test('a sidecar says that its clock is ahead, and keeps its certificate', async () => {
+  const ahead = encodeURIComponent('const{now}=Date;Date.now=()=>now()+5400e3');
+  const NODE_OPTIONS = `--import=data:text/javascript,${ahead}`;
+  await using container = await served(CERTIFICATE, { ...SIDECAR, NODE_OPTIONS });
+  container.signal('SIGTERM');
+  await container.ended();
+  assert.match(container.printed, /clock is 1h30m ahead of Vault's/);
+  assert.doesNotMatch(container.printed, /expired/);
+});
+
+test('#full_chain is the certificate and then #ca_chain, as PEM without the key', async () => {
+  const args = 'common_name=a.test format=pem_bundle';
+  await using container = await served(`full = pki/issue/web#full_chain ${args}
+    chain = pki/issue/web#ca_chain ${args}`);
+  const [full, chain] = [container.file('full'), container.file('chain')];
+  const leaf = new X509Certificate(full);
+  assert.equal(full, leaf.toString() + chain);
+  assert.ok(leaf.checkIssued(new X509Certificate(chain)));
+});
+
+test('a refusal by PKI keeps the common name readable', async () => {
+  assert.match(
+    await failure('a = pki/issue/web common_name=shop.example'),
+    /name shop\.example not allowed/,
+  );
+});
+
+test('a token that is used up, or a batch token, is named instead of the policy', async () => {
+  const usedUp = await failure(`b = old/db\n${CERTIFICATE}`, {}, { token_num_uses: 1 });
+  assert.match(usedUp, /has token_num_uses=1, .* set token_num_uses=0/);
+  const batch = { token_type: 'batch' };
+  const refused = await failure('a = auth/token/create policies=default', {}, batch);
+  assert.match(refused, /issues batch tokens, .* set token_type=service/);
+  assert.doesNotMatch(usedUp + refused, /policy of the AppRole/);
+  await using sidecar = await served('b = old/db', SIDECAR, batch);
+  await until('the sidecar warns', () => sidecar.says(/keep restarting, .* batch tokens/));
+});
