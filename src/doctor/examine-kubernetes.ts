@@ -3,7 +3,7 @@ import type { Settings } from '../config/settings.ts';
 import { impersonating } from '../kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../kube/api/kube-client.ts';
 import { about, type Finding, hasFailed } from './finding.ts';
-import { checkApiServer, gatherApiServer } from './kubernetes/api-server.ts';
+import { examineApiServer } from './kubernetes/api-server.ts';
 import { checkElection, gatherElection } from './kubernetes/election.ts';
 import {
   checkIdentity,
@@ -39,7 +39,7 @@ export async function examineKubernetes(parts: DoctorParts): Promise<Kubernetes>
   const own = open.adopt(createKubeClient(credentials, clock), (client) => client.close());
   const impersonated = as === undefined ? credentials : impersonating(credentials, as);
   const controller = open.adopt(createKubeClient(impersonated, clock), (client) => client.close());
-  const server = checkApiServer(await gatherApiServer(credentials, clock), clock.wallClock());
+  const server = await examineApiServer(credentials, clock);
   const rest = isUsable(server) ? await examineUser(parts, as, controller) : [];
   const findings = [...server, ...rest];
   const kept = open.move();

@@ -6,6 +6,7 @@ import {
   findCredentials,
   type KubeCredentials,
   serviceAccountDir,
+  usesServiceAccount,
 } from '../kube/api/credentials.ts';
 import { examine } from './examine.ts';
 import { examinePod } from './examine-pod.ts';
@@ -57,7 +58,6 @@ function examined(
   settings: Settings,
   variables: DoctorEnvironment['variables'],
 ): Promise<Finding[]> {
-  const { KUBERNETES_SERVICE_HOST: host, KUBECONFIG: kubeconfig } = variables;
   const parts = {
     command,
     settings,
@@ -66,7 +66,7 @@ function examined(
       authorization: settings.authorization,
       allowLoopback: variables['KUBERNETES_VAULT_ALLOW_LOOPBACK_PODS'] === 'true',
     },
-    inPod: Boolean(host) && !kubeconfig,
+    inPod: usesServiceAccount(variables),
     credentials: credentialsFrom(variables),
     clock: systemClock,
   };

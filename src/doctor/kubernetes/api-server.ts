@@ -1,51 +1,59 @@
+import http from 'node:http';
+import https from 'node:https';
 import type { Clock } from '../../base/clock.ts';
 import { CONNECTION_REMEDY } from '../../base/connection-problem.ts';
 import { messageOf } from '../../base/errors.ts';
+import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import type { KubeAccess, KubeCredentials } from '../../kube/api/credentials.ts';
-import { fields, text } from '../../kube/api/json.ts';
+import type { KubeCredentials } from '../../kube/api/credentials.ts';
+import { fieldsIn, text } from '../../kube/api/json.ts';
+import type { KubeAccess } from '../../kube/api/kubeconfig.ts';
+import { KubeconfigError } from '../../kube/api/kubeconfig-user.ts';
 import { about, type Finding } from '../finding.ts';
 import { checkCertificate, type SeenCertificate } from '../net/certificate.ts';
 import { checkClock, type HttpProbe, httpProbe } from '../net/probe.ts';
 
-/** What a request without credentials shows. */
-export type ApiServerFacts =
-  | { readonly kind: 'no-credentials'; readonly detail: string }
-  | {
-      readonly kind: 'probed';
-      readonly origin: string;
-      readonly probe: HttpProbe;
-      /** Whether the kubeconfig has `insecure-skip-tls-verify`. */
-      readonly unverified: boolean;
-    };
+const API = 'kubernetes.api';
 
-export async function gatherApiServer(
+/** Checks that the API server responds, its certificate and its clock. Sends no credentials. */
+export async function examineApiServer(
   credentials: KubeCredentials,
   clock: Clock,
-): Promise<ApiServerFacts> {
+): Promise<Finding[]> {
   let access: KubeAccess;
   try {
     access = await credentials.access();
   } catch (error) {
-    return { kind: 'no-credentials', detail: sanitize(messageOf(error)) };
+    const usual = 'set KUBECONFIG, or run this in the pod of the controller';
+    const { problem, remedy } =
+      error instanceof KubeconfigError ? error : { problem: messageOf(error), remedy: usual };
+    const reason = `there are no credentials for it: ${sanitize(problem)}`;
+    return [about(API).failed(reason, sanitize(remedy))];
   }
-  const { ca, servername, rejectUnauthorized } = access.tls;
-  const tls = { ...(ca !== undefined && { ca }), ...(servername !== undefined && { servername }) };
-  const url = new URL(`${access.server.href.replace(/\/$/, '')}/version`);
-  const probe = await httpProbe(url, tls, clock);
-  return { kind: 'probed', origin: url.origin, probe, unverified: rejectUnauthorized === false };
+  const { server, proxy, tls } = access;
+  const url = new URL(`${server.href.replace(/\/$/, '')}/version`);
+  const { Agent } = url.protocol === 'https:' ? https : http;
+  const agent = new Agent({ ...throughProxy(proxy), timeout: PROXY_DEADLINE_MS });
+  const probe = await httpProbe(url, { agent, ca: tls.ca, servername: tls.servername }, clock);
+  const origin = proxy === undefined ? url.origin : `${url.origin} through ${proxy.name}`;
+  return checkApiServer(
+    { origin, probe, unverified: tls.rejectUnauthorized === false },
+    clock.wallClock(),
+  );
 }
 
-const API = 'kubernetes.api';
+export interface ApiServerFacts {
+  readonly origin: string;
+  readonly probe: HttpProbe;
+  /** Whether the kubeconfig has `insecure-skip-tls-verify`. */
+  readonly unverified: boolean;
+}
 
-/** Checks that it responds, its certificate and its clock. */
-export function checkApiServer(facts: ApiServerFacts, now: number): Finding[] {
+export function checkApiServer(
+  { origin, probe, unverified }: ApiServerFacts,
+  now: number,
+): Finding[] {
   const it = about(API);
-  if (facts.kind === 'no-credentials') {
-    const remedy = 'set KUBECONFIG, or run this in the pod of the controller';
-    return [it.failed(`there are no credentials for it: ${facts.detail}`, remedy)];
-  }
-  const { origin, probe, unverified } = facts;
   if (probe.kind === 'failed') {
     const { problem, detail } = probe;
     return [it.failed(`${origin} cannot be reached: ${detail}`, CONNECTION_REMEDY[problem])];
@@ -72,18 +80,10 @@ function checkShown(certificate: SeenCertificate, unverified: boolean, now: numb
 
 function checkVersion(origin: string, status: number, body: string): Finding {
   const it = about(API);
-  const version = versionIn(body);
+  const version = text(fieldsIn(body)['gitVersion']);
   if (version !== undefined) return it.ok(`${origin} serves Kubernetes ${sanitize(version)}`);
   // A server that refuses anonymous requests does not tell its version.
   if (status === 401 || status === 403) return it.ok(`${origin} answers`);
   const remedy = 'check what runs at that address: it is not an API server, or it does not work';
   return it.failed(`${origin} answers with HTTP ${status}, and without a version`, remedy);
-}
-
-function versionIn(body: string): string | undefined {
-  try {
-    return text(fields(JSON.parse(body))['gitVersion']);
-  } catch {
-    return undefined;
-  }
 }

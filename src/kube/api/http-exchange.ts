@@ -1,28 +1,22 @@
+import { addAbortListener } from 'node:events';
 import http, { type ClientRequest, type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
-import type { KubeTls } from './credentials.ts';
+import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
+import type { KubeAccess } from './kubeconfig.ts';
 
-export interface HttpRequest {
+export interface HttpRequest extends Pick<KubeAccess, 'tls' | 'proxy'> {
   readonly url: URL;
   readonly method: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly tls: KubeTls;
+  readonly headers: http.OutgoingHttpHeaders;
   readonly body: Buffer | undefined;
-  readonly signal: AbortSignal | undefined;
-}
-
-export interface HttpAnswer {
-  readonly status: number;
-  readonly retryAfter: string | undefined;
-  /** Throws if the connection breaks before the end of the body. */
-  readonly body: AsyncIterable<Buffer>;
+  readonly signal: AbortSignal;
 }
 
 interface HttpExchange {
   /** Resolves when the response headers have arrived. Does not follow redirects. */
-  send(request: HttpRequest): Promise<HttpAnswer>;
+  send(request: HttpRequest): Promise<IncomingMessage>;
   close(): void;
 }
 
@@ -42,49 +36,45 @@ const IDLE_SOCKET_MS = 60_000;
 /** HTTP/1.1 over a pool of keep-alive connections. Changed TLS settings open new connections. */
 export function httpExchange(clock: Clock): HttpExchange {
   const options = { keepAlive: true, timeout: IDLE_SOCKET_MS, maxFreeSockets: 4 };
-  const [plain, secure] = [new http.Agent(options), new https.Agent(options)];
+  const agents = new Map<string, http.Agent>();
 
-  const start = ({ url, method, headers, tls, signal }: HttpRequest): ClientRequest => {
-    const options = { method, headers, ...(signal && { signal }) };
-    return url.protocol === 'https:'
-      ? https.request(url, { ...options, ...tls, agent: secure })
-      : http.request(url, { ...options, agent: plain });
+  const start = ({ url, method, headers, tls, proxy, signal }: HttpRequest): ClientRequest => {
+    const { Agent, request } = url.protocol === 'https:' ? https : http;
+    const route = `${url.protocol} ${proxy?.url.reveal()}`;
+    const agent = agents.get(route) ?? new Agent({ ...options, ...throughProxy(proxy) });
+    agents.set(route, agent);
+    const timeout = proxy && PROXY_DEADLINE_MS;
+    return request(url, { method, headers, signal, agent, timeout, ...tls });
   };
   // If one connection failed, the idle ones may be dead too, and a request on them would hang.
   const dropIdle = () => {
-    for (const agent of [plain, secure]) {
+    for (const agent of agents.values()) {
       for (const sockets of Object.values(agent.freeSockets)) {
         for (const socket of sockets ?? []) socket.destroy();
       }
     }
   };
   const send = (request: HttpRequest) =>
-    new Promise<HttpAnswer>((resolve, reject) => {
+    new Promise<IncomingMessage>((resolve, reject) => {
       const outgoing = start(request);
       outgoing.on('response', (answer) => {
         answer.once('error', dropIdle);
-        resolve(httpAnswer(answer));
+        resolve(answer);
       });
       outgoing.on('error', (error) => {
         dropIdle();
         reject(error);
       });
       outgoing.once('socket', (socket) => watchOver(outgoing, socket, clock));
+      // Node reports an abort only after a proxy has answered.
+      const waiting = addAbortListener(request.signal, () => reject(request.signal.reason));
+      outgoing.once('close', () => waiting[Symbol.dispose]());
       outgoing.end(request.body);
     });
   const close = () => {
-    plain.destroy();
-    secure.destroy();
+    for (const agent of agents.values()) agent.destroy();
   };
   return { send, close };
-}
-
-function httpAnswer(answer: IncomingMessage): HttpAnswer {
-  return {
-    status: answer.statusCode ?? 0,
-    retryAfter: answer.headers['retry-after'],
-    body: answer,
-  };
 }
 
 /** Limits the time to connect, and turns on TCP keepalive. */

@@ -8,6 +8,15 @@ export function fields(value: unknown): Fields {
   return isObject(value) ? value : NONE;
 }
 
+/** The fields of the JSON object in a text; no fields for any other text. */
+export function fieldsIn(json: string): Fields {
+  try {
+    return fields(JSON.parse(json));
+  } catch {
+    return NONE;
+  }
+}
+
 function isObject(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

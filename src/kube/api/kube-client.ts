@@ -1,7 +1,8 @@
+import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../base/clock.ts';
 import { failedConnection } from '../../base/connection-problem.ts';
-import type { KubeAccess, KubeCredentials } from './credentials.ts';
-import { type HttpAnswer, type HttpRequest, httpExchange } from './http-exchange.ts';
+import type { KubeCredentials } from './credentials.ts';
+import { type HttpRequest, httpExchange } from './http-exchange.ts';
 import { MalformedJsonError, parseJson } from './json-stream.ts';
 import {
   FinalKubeError,
@@ -10,6 +11,7 @@ import {
   RetryableKubeError,
   refusalError,
 } from './kube-error.ts';
+import type { KubeAccess } from './kubeconfig.ts';
 
 export interface KubeRequest {
   /** Names the request in errors, such as `list pods`. */
@@ -55,11 +57,11 @@ export function createKubeClient(credentials: KubeCredentials, clock: Clock): Ku
     try {
       const access = await readAccess(credentials, request);
       const answer = await exchange.send(httpRequest(access, request, limit.signal));
-      if (answer.status === 401) credentials.refused();
-      if (answer.status >= 300) throw await refusal(request, access, answer);
+      if (answer.statusCode === 401) credentials.refused();
+      if (Number(answer.statusCode) >= 300) throw await refusal(request, access, answer);
       limit.heard();
       request.onAccepted?.();
-      for await (const chunk of answer.body) {
+      for await (const chunk of answer) {
         limit.heard();
         yield chunk;
       }
@@ -148,7 +150,7 @@ async function readAccess(credentials: KubeCredentials, request: KubeRequest) {
 function httpRequest(
   access: KubeAccess,
   { method = 'GET', path, query = {}, body }: KubeRequest,
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
 ): HttpRequest {
   const url = new URL(access.server.href.replace(/\/$/, '') + path);
   url.search = new URLSearchParams(query).toString();
@@ -158,6 +160,7 @@ function httpRequest(
     url,
     method,
     tls: access.tls,
+    proxy: access.proxy,
     headers: {
       accept: 'application/json',
       'user-agent': 'kubernetes-vault',
@@ -176,9 +179,10 @@ function httpRequest(
 async function refusal(
   request: KubeRequest,
   access: KubeAccess,
-  { status: code, retryAfter, body }: HttpAnswer,
+  answer: IncomingMessage,
 ): Promise<KubeError> {
-  const bytes = await whole(body, LARGEST_REFUSAL_BYTES);
+  const [code = 0, retryAfter] = [answer.statusCode, answer.headers['retry-after']];
+  const bytes = await whole(answer, LARGEST_REFUSAL_BYTES);
   const secrets = access.token === undefined ? [] : [access.token];
   return refusalError(request.name, { code, retryAfter, status: statusObject(bytes) }, secrets);
 }

@@ -1,6 +1,7 @@
 import { type Agent, Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
-import type { FindRoute, Route } from './vault-route.ts';
+import { PROXY_DEADLINE_MS, throughProxy, type WebProxy } from '../../base/proxy.ts';
+import type { FindRoute } from './vault-route.ts';
 import {
   checkVaultIdentity,
   loadRootsForProxy,
@@ -11,8 +12,6 @@ import {
 
 /** A firewall or load balancer in between may have dropped a connection that was idle for longer. */
 const LONGEST_IDLE_MS = 30_000;
-/** For a proxy to connect. Node waits for it even after the request has ended. */
-const PROXY_DEADLINE_MS = 10_000;
 const DEFAULT_MAX_SOCKETS = 32;
 
 /** The connections of one Vault client, made when they are first needed. */
@@ -46,14 +45,13 @@ export function vaultAgents(options: AgentOptions): Pools {
   let context = ca === undefined ? undefined : secureContextOf(options);
   const pools = new Map<string, Agent>();
 
-  const open = (protocol: string, proxy: Route['proxy']): Agent => {
-    const url = proxy?.reveal();
-    if (url?.startsWith('https:')) loadRootsForProxy();
+  const open = (protocol: string, proxy: WebProxy | undefined): Agent => {
+    if (proxy?.url.reveal().startsWith('https:')) loadRootsForProxy();
     const common = {
       keepAlive: true,
       maxSockets,
       timeout: LONGEST_IDLE_MS,
-      ...(url === undefined ? {} : { proxyEnv: { HTTP_PROXY: url, HTTPS_PROXY: url } }),
+      ...throughProxy(proxy),
     };
     if (protocol === 'http:') return new HttpAgent(common);
     context ??= secureContextOf(options);
@@ -75,7 +73,7 @@ export function vaultAgents(options: AgentOptions): Pools {
         ...(proxy === undefined ? {} : { timeout: PROXY_DEADLINE_MS }),
       };
     },
-    through: (url) => routes?.(url)?.through || undefined,
+    through: (url) => routes?.(url)?.proxy?.name,
     closeIdle() {
       for (const { freeSockets } of pools.values()) {
         for (const socket of Object.values(freeSockets).flat()) socket?.destroy();

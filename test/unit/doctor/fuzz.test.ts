@@ -64,7 +64,7 @@ test('S18 any answer of Vault about its health and version becomes readable', ()
     fc.property(anyBody, fc.nat(599), (body, status) => {
       const probe = { kind: 'answered', status, body, certificate: undefined, skewMs: 0 } as const;
       checkHealth('https://vault', probe, undefined, 0).forEach(isFit);
-      const facts = { kind: 'probed', origin: 'https://api', probe, unverified: false } as const;
+      const facts = { origin: 'https://api', probe, unverified: false } as const;
       checkApiServer(facts, 0).forEach(isFit);
     }),
   );

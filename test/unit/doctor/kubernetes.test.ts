@@ -8,7 +8,7 @@ import { Secret } from '../../../src/base/secret.ts';
 import {
   type ApiServerFacts,
   checkApiServer,
-  gatherApiServer,
+  examineApiServer,
 } from '../../../src/doctor/kubernetes/api-server.ts';
 import {
   checkIdentity,
@@ -30,7 +30,6 @@ import { answeringServer, json } from '../../support/servers/answering-server.ts
 function answered(status: number, body: string): ApiServerFacts {
   const seen = { certificate: undefined, skewMs: 0 };
   return {
-    kind: 'probed',
     origin: 'https://api',
     unverified: false,
     probe: { kind: 'answered', status, body, ...seen },
@@ -39,7 +38,6 @@ function answered(status: number, body: string): ApiServerFacts {
 
 function failed(problem: Extract<HttpProbe, { kind: 'failed' }>['problem']): ApiServerFacts {
   return {
-    kind: 'probed',
     origin: 'https://api',
     unverified: false,
     probe: { kind: 'failed', problem, detail: 'detail' },
@@ -68,11 +66,6 @@ const SERVERS: readonly [what: string, ApiServerFacts, says: RegExp][] = [
     /^failed .* cannot be reached: detail → check that the server runs/,
   ],
   ['a wrong name', failed('no-such-name'), /→ correct the name/],
-  [
-    'no way to any',
-    { kind: 'no-credentials', detail: 'cannot find the API server' },
-    /^failed .* no credentials for it: cannot find the API server → set KUBECONFIG/,
-  ],
 ];
 
 for (const [what, facts, says] of SERVERS) {
@@ -89,7 +82,7 @@ test('the API server is asked for its version without credentials', async () => 
   const access = { server: new URL(`${origin}/k8s/`), tls: { ca }, headers: {} };
   const token = new Secret('a-bearer-token');
   const credentials = { access: async () => ({ ...access, token }), refused: () => {} };
-  const found = checkApiServer(await gatherApiServer(credentials, systemClock), Date.now());
+  const found = await examineApiServer(credentials, systemClock);
   assert.deepEqual(
     found.map(({ check, result }) => [check, result]),
     [
@@ -108,7 +101,7 @@ test('credentials that cannot verify the server cause a warning', async () => {
   const tls = { rejectUnauthorized: false };
   const access = { server: new URL(server.origin), tls, headers: {}, token: undefined };
   const credentials = { access: async () => access, refused: () => {} };
-  const found = checkApiServer(await gatherApiServer(credentials, systemClock), Date.now());
+  const found = await examineApiServer(credentials, systemClock);
   assert.match(
     inShort(found[1] ?? assert.fail()),
     /^warning kubernetes\.certificate: .* → remove insecure/,
@@ -271,7 +264,7 @@ test('a right is checked where it is needed: in one namespace or in all, for one
 });
 
 test('requests that impersonate a service account still authenticate as the user', async () => {
-  const access = { server: new URL('https://api'), tls: {}, headers: { a: 'b' } };
+  const access = { server: new URL('https://api'), tls: {}, headers: { 'Impersonate-Group': 'a' } };
   const token = new Secret('a-bearer-token');
   let refused = 0;
   const own = { access: async () => ({ ...access, token }), refused: () => void refused++ };
@@ -279,7 +272,7 @@ test('requests that impersonate a service account still authenticate as the user
   assert.deepEqual(await speaking.access(), {
     ...access,
     token,
-    headers: { a: 'b', 'Impersonate-User': 'system:serviceaccount:kv:kv' },
+    headers: { 'Impersonate-User': 'system:serviceaccount:kv:kv' },
   });
   speaking.refused();
   assert.equal(refused, 1);

@@ -11,7 +11,7 @@ import { webProxyTo } from '../../support/servers/web-proxy.ts';
 /** The variable with the proxy for this address. */
 function variableFor(address: string, environment: Record<string, string>): string | undefined {
   const route = routesOf(environment)(new URL(address));
-  return /\((\w+)\)$/.exec(route?.through ?? '')?.[1];
+  return /\((\w+)\)$/.exec(route?.proxy?.name ?? '')?.[1];
 }
 
 const BOTH = { HTTPS_PROXY: 'secure.example:3128', HTTP_PROXY: 'http://plain.example:3128' };
@@ -66,14 +66,14 @@ for (const [noProxy, direct, proxied] of EXCLUDED) {
 }
 
 test('the notice has the proxy, the variable and what to do, but no password', () => {
-  const { notice, through } =
+  const { notice, proxy } =
     routesOf({ HTTPS_PROXY: 'http://me:pa%40ss@proxy.example:3128' })(new URL('https://vault')) ??
     {};
   assert.equal(
     notice,
     'Vault is reached through the proxy http://proxy.example:3128 (HTTPS_PROXY); to reach it directly, add vault to NO_PROXY',
   );
-  assert.equal(through, 'the proxy http://proxy.example:3128 (HTTPS_PROXY)');
+  assert.equal(proxy?.name, 'the proxy http://proxy.example:3128 (HTTPS_PROXY)');
 });
 
 test('a proxy that cannot be used is reported as ignored', () => {

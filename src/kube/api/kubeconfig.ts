@@ -1,0 +1,153 @@
+/** Reads kubeconfig files as kubectl does (k8s.io/client-go/tools/clientcmd). */
+import { existsSync } from 'node:fs';
+import type { RequestOptions } from 'node:https';
+import { delimiter, dirname, join } from 'node:path';
+import { parse, YAMLError } from 'yaml';
+import { messageOf } from '../../base/errors.ts';
+import { parseProxy, proxyVariable, type WebProxy } from '../../base/proxy.ts';
+import { Secret } from '../../base/secret.ts';
+import { parseBoolean, readTextSync } from '../../base/user-text.ts';
+import { elements, type Fields, fields, text } from './json.ts';
+import {
+  type Entry,
+  KubeconfigError,
+  type LoginPlugins,
+  loginOf,
+  pemOf,
+} from './kubeconfig-user.ts';
+
+/** The API server's address, and the credentials for it. */
+export interface KubeAccess {
+  /** A path in the URL is prepended to the path of each request. */
+  readonly server: URL;
+  readonly proxy?: WebProxy | undefined;
+  readonly tls: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
+  /** Undefined with other credentials, such as a client certificate. */
+  readonly token: Secret | undefined;
+  /** The `Impersonate-…` headers for each request. */
+  readonly headers: Readonly<Record<string, string | string[]>>;
+}
+
+/** Whether a kubeconfig selects a context. A broken one counts, so that its error is reported. */
+export function hasKubeconfig(environment: NodeJS.ProcessEnv): boolean {
+  try {
+    return currentContext(pathsOf(environment).filter(existsSync).map(readConfig)) !== undefined;
+  } catch {
+    return true;
+  }
+}
+
+/**
+ * The access of the current context. Missing files are skipped, and the first file that defines a name wins.
+ * @throws Error that says what could not be read
+ */
+export async function readKubeconfig(
+  environment: NodeJS.ProcessEnv,
+  plugins: LoginPlugins,
+): Promise<KubeAccess> {
+  const { cluster, user } = currentEntries(pathsOf(environment));
+  const server = URL.parse(text(cluster.values['server']) ?? '');
+  if (server === null || !/^https?:$/.test(server.protocol)) {
+    throw new KubeconfigError(
+      "the kubeconfig's server is not a URL",
+      'write it as https://kube.example:6443',
+    );
+  }
+  const proxy = proxyOf(cluster.values, server, environment);
+  const insecure = parseBoolean(String(cluster.values['insecure-skip-tls-verify'])) === true;
+  // Credentials travel unencrypted only on request. `kubectl proxy` needs none.
+  const mayLogIn = server.protocol === 'https:' || insecure;
+  const { token, ...certificate } = mayLogIn ? await loginOf(user, cluster, plugins) : {};
+  return {
+    server,
+    proxy,
+    tls: {
+      ...certificate,
+      ca: pemOf(cluster, 'certificate-authority'),
+      servername: text(cluster.values['tls-server-name']),
+      ...(insecure && { rejectUnauthorized: false }),
+    },
+    token: token === undefined ? undefined : new Secret(token.trim()),
+    headers: impersonationOf(user.values),
+  };
+}
+
+function pathsOf({ KUBECONFIG = '', HOME }: NodeJS.ProcessEnv): string[] {
+  const named = KUBECONFIG.split(delimiter).filter((path) => path !== '');
+  return named.length === 0 && HOME ? [join(HOME, '.kube', 'config')] : named;
+}
+
+function readConfig(path: string): Entry {
+  try {
+    const options = { merge: true, uniqueKeys: false, logLevel: 'error' } as const;
+    return { values: fields(parse(readTextSync(path), options)), directory: dirname(path) };
+  } catch (error) {
+    // The parser's own message quotes the file, which can hold a token.
+    const reason =
+      error instanceof YAMLError
+        ? `line ${error.linePos?.[0].line} is not valid YAML (${error.code})`
+        : messageOf(error);
+    throw new KubeconfigError(
+      `cannot read the kubeconfig '${path}': ${reason}`,
+      'correct that file',
+    );
+  }
+}
+
+function currentContext(configs: readonly Entry[]): unknown {
+  return configs.map(({ values }) => values['current-context']).find(Boolean);
+}
+
+function currentEntries(paths: readonly string[]): { cluster: Entry; user: Entry } {
+  const configs = paths.filter(existsSync).map(readConfig);
+  if (configs.length === 0) {
+    throw new Error(`there is no kubeconfig: '${paths.join("' or '")}' does not exist`);
+  }
+  const named = (kind: 'context' | 'cluster' | 'user', name: unknown): Entry | undefined => {
+    for (const { values, directory } of configs) {
+      const entries = elements(values[`${kind}s`]).map(fields);
+      const found = entries.find((entry) => entry['name'] === name);
+      if (found !== undefined) return { values: fields(found[kind]), directory };
+    }
+    return undefined;
+  };
+  const context = named('context', currentContext(configs))?.values ?? {};
+  const cluster = named('cluster', context['cluster']);
+  if (cluster === undefined) {
+    throw new KubeconfigError(
+      'the kubeconfig has no current context, or no cluster in it',
+      'choose one with kubectl config use-context',
+    );
+  }
+  return { cluster, user: named('user', context['user']) ?? { values: {}, directory: '' } };
+}
+
+function proxyOf(
+  cluster: Fields,
+  server: URL,
+  environment: NodeJS.ProcessEnv,
+): WebProxy | undefined {
+  const url = text(cluster['proxy-url']);
+  if (url === undefined) {
+    const variable = proxyVariable(environment, server);
+    return variable === undefined ? undefined : parseProxy(variable, environment[variable]);
+  }
+  const proxy = parseProxy('proxy-url', url);
+  if (proxy !== undefined) return proxy;
+  throw new KubeconfigError(
+    "the kubeconfig's proxy-url is not an http:// or https:// proxy",
+    'for SOCKS, run kubectl proxy, and use its address as the server',
+  );
+}
+
+function impersonationOf(user: Fields): KubeAccess['headers'] {
+  const [name, uid] = [text(user['as']), text(user['as-uid'])];
+  if (name === undefined) return {};
+  const headers: Record<string, string | string[]> = { 'Impersonate-User': name };
+  if (uid !== undefined) headers['Impersonate-Uid'] = uid;
+  if (user['as-groups']) headers['Impersonate-Group'] = elements(user['as-groups']).map(String);
+  for (const [key, values] of Object.entries(fields(user['as-user-extra']))) {
+    headers[`Impersonate-Extra-${encodeURIComponent(key)}`] = elements(values).map(String);
+  }
+  return headers;
+}

@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { after, test } from 'node:test';
+import { systemClock } from '../../src/base/clock.ts';
+import { examineApiServer } from '../../src/doctor/kubernetes/api-server.ts';
+import { findCredentials } from '../../src/kube/api/credentials.ts';
+import { fields, fieldsIn } from '../../src/kube/api/json.ts';
+import { createKubeClient } from '../../src/kube/api/kube-client.ts';
+import { startControlPlane } from '../support/real/control-plane.ts';
+import { ScratchFolder } from '../support/real/scratch-folder.ts';
+import { webProxyTo } from '../support/servers/web-proxy.ts';
+import { kubectl } from './manifests/kubectl.ts';
+
+const running = new AsyncDisposableStack();
+after(() => running.disposeAsync());
+const plane = running.use(await startControlPlane());
+const proxy = running.use(await webProxyTo(plane.url));
+const folder = running.adopt(new ScratchFolder('kubeconfig'), (made) => made.remove());
+const environment = { KUBECONFIG: folder.file('config') };
+const credentials = () => findCredentials(environment, folder.path, systemClock);
+const token = plane.adminToken;
+const PLUGIN = { apiVersion: 'client.authentication.k8s.io/v1', interactiveMode: 'Never' };
+
+function configure(user: object, more: object = {}): void {
+  const cluster = { server: plane.url, 'certificate-authority': plane.caFile, ...more };
+  const config = {
+    'current-context': 'c',
+    contexts: [{ name: 'c', context: { cluster: 'k', user: 'u' } }],
+    clusters: [{ name: 'k', cluster }],
+    users: [{ name: 'u', user }],
+  };
+  writeFileSync(environment.KUBECONFIG, JSON.stringify(config));
+}
+
+async function ourIdentity(): Promise<unknown> {
+  const client = running.adopt(createKubeClient(credentials(), systemClock), (it) => it.close());
+  const review = await client.json({
+    name: 'ask who we are',
+    method: 'POST',
+    path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',
+    body: { contentType: 'application/json', value: {} },
+    deadlineMs: 30_000,
+  });
+  return fields(review)['status'];
+}
+
+async function kubectlIdentity(): Promise<unknown> {
+  const { stdout } = await kubectl(['auth', 'whoami', '--output=json'], environment);
+  return fieldsIn(stdout)['status'];
+}
+
+test('through a proxy-url and with impersonation, we are the same user as kubectl', async () => {
+  const as = {
+    as: 'ann',
+    'as-uid': '7',
+    'as-groups': ['a', 'b'],
+    'as-user-extra': { 'a.test/b': ['c'] },
+  };
+  configure({ token, ...as }, { 'proxy-url': `http://${proxy.host}` });
+  const [api] = await examineApiServer(credentials(), systemClock);
+  const ours = await ourIdentity();
+  assert.deepEqual([api?.result, proxy.asked.length], ['ok', 2]);
+  assert.deepEqual(ours, await kubectlIdentity());
+});
+
+test('a login plugin gets the same request as from kubectl', async () => {
+  const answer = { apiVersion: PLUGIN.apiVersion, kind: 'ExecCredential', status: { token } };
+  const file = folder.file('request');
+  const exec = {
+    ...PLUGIN,
+    command: '/bin/sh',
+    args: ['-c', `echo "$KUBERNETES_EXEC_INFO" > ${file}; echo "$ANSWER"`],
+    env: [{ name: 'ANSWER', value: JSON.stringify(answer) }],
+    provideClusterInfo: true,
+  };
+  const extension = { name: 'client.authentication.k8s.io/exec', extension: { audience: 'a' } };
+  configure({ exec }, { extensions: [extension] });
+  const request = () => fieldsIn(readFileSync(file, 'utf8'));
+  assert.deepEqual([await ourIdentity(), request()], [await kubectlIdentity(), request()]);
+});
+
+test('without its login plugin, the doctor fails with the installHint, as kubectl does', async () => {
+  configure({ exec: { ...PLUGIN, command: 'no-such-plugin', installHint: 'See the wiki' } });
+  await assert.rejects(kubectlIdentity(), /See the wiki/);
+  assert.deepEqual(await examineApiServer(credentials(), systemClock), [
+    {
+      check: 'kubernetes.api',
+      result: 'failed',
+      reason: 'there are no credentials for it: the login plugin no-such-plugin is not installed',
+      remedy: 'See the wiki',
+    },
+  ]);
+});
