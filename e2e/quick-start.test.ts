@@ -1,24 +1,31 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { NAMESPACES } from '../quick-start/plan/names.ts';
+import { NAMESPACES } from '../quick-start/namespaces.ts';
+import { blocksIn } from '../test/support/docs/markdown.ts';
 import { eventsOf, messagesOf, readyApps, servedEach, tokensWork } from './support/apps.ts';
 import { readyControllers } from './support/controllers.ts';
 import { diagnosed } from './support/diagnostics.ts';
+import { kubectl } from './support/kubectl.ts';
 import { nothingLeft, objectsOfCluster } from './support/leftovers.ts';
 import { podSecurityOf } from './support/pod-security.ts';
 import { quickStart } from './support/quick-start.ts';
+import { passage, Reader } from './support/reader.ts';
 
 let cluster: readonly string[];
+const reader = new Reader();
 
 before(async () => {
   cluster = await objectsOfCluster();
 });
+after(() => reader.remove());
 after(() => quickStart('down'));
 
+// The other files install with `up`.
 test(
-  'the quick start gives each of an app’s five pods its own valid token',
+  'the guide’s commands give each of an app’s five pods its own valid token',
   diagnosed(async () => {
-    const said = await quickStart('up');
+    const byHand = passage({ page: 'docs/guide/quick-start.md', heading: 'By hand' });
+    const said = await reader.typed(blocksIn(byHand, 'sh')[0] ?? '');
     assert.doesNotMatch(said, /\b(?:hvs|s)\.[A-Za-z0-9_-]{20,}/, 'it shows a token');
     const pods = await readyApps(5);
     await servedEach(pods);
@@ -40,10 +47,11 @@ test(
 );
 
 test(
-  'running it again changes nothing',
+  'after them, `up` only applies the manifests again, and changes no pod',
   diagnosed(async () => {
     const before = [await readyApps(5), await readyControllers(3)].flat();
-    await quickStart('up');
+    const said = await quickStart('up');
+    assert.equal(said.match(/^ +done$/gm)?.length, 2, said);
     const now = [await readyApps(5), await readyControllers(3)].flat();
     assert.deepEqual(now.map(uidOf).toSorted(), before.map(uidOf).toSorted());
   }),
@@ -55,6 +63,21 @@ test(
     const said = await quickStart('status');
     assert.match(said, /lead|acts/);
     assert.match(said, /5/);
+  }),
+);
+
+test(
+  'neither `up` nor `down` touches a namespace without the program’s label',
+  diagnosed(async () => {
+    await kubectl('label', 'namespace', 'vault', 'kubernetes-vault-quick-start-');
+    try {
+      for (const verb of ['up', 'down'] as const) {
+        await assert.rejects(quickStart(verb), /not created by this program: namespace vault\n/);
+      }
+      assert.match(await kubectl('get', 'namespace', 'vault'), /Active/);
+    } finally {
+      await kubectl('label', 'namespace', 'vault', 'kubernetes-vault-quick-start=plain');
+    }
   }),
 );
 

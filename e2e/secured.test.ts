@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { NAMESPACES } from '../quick-start/plan/names.ts';
+import { NAMESPACES } from '../quick-start/namespaces.ts';
 import { readyApps, servedEach, tokensWork } from './support/apps.ts';
 import { CONTROLLERS, readyControllers } from './support/controllers.ts';
 import { diagnosed } from './support/diagnostics.ts';
@@ -25,6 +25,14 @@ test(
     const pods = await readyApps(5);
     await servedEach(pods);
     await tokensWork(pods);
+  }),
+);
+
+test(
+  'a second run only applies the manifests again',
+  diagnosed(async () => {
+    const said = await quickStart('up', 'secured');
+    assert.equal(said.match(/^ +done$/gm)?.length, 2, said);
   }),
 );
 
@@ -56,6 +64,8 @@ test(
       'ttl=1h',
     );
     const { certificate, private_key: key } = JSON.parse(issued).data;
+    const foreign = ['intermediate-ca/issue/prometheus', 'common_name=vault.vault'];
+    await assert.rejects(vaultCli('write', ...foreign), /not allowed by this role/);
     const ca = await vaultCli('read', '-field=certificate', 'root-ca/cert/ca');
     const allowed = await askForMetrics(controller, { ca, certificate, key });
     assert.match(allowed, /^200 .*kubernetesvault_/s);

@@ -1,5 +1,4 @@
 import { parseArgs } from 'node:util';
-import type { Choice, Kind } from './plan/names.ts';
 
 export const HELP = `Kubernetes-Vault, from nothing to a sample app of five pods with a Vault token each.
 
@@ -32,10 +31,19 @@ export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-export type Verb = 'up' | 'status' | 'down';
+type Verb = 'up' | 'status' | 'down';
+export type Kind = 'plain' | 'secured';
+
+/** What to install. */
+export interface Choice {
+  readonly kind: Kind;
+  readonly imagePrefix?: string | undefined;
+  readonly vaultImage?: string | undefined;
+  readonly cli: 'bao' | 'vault';
+}
 
 /** What a person asked for. */
-export interface Request extends Omit<Choice, 'root'> {
+export interface Request extends Choice {
   readonly verb: Verb;
   readonly context: string | undefined;
   readonly kubectl: string;
@@ -69,10 +77,9 @@ export function readCommandLine(
   const { values, positionals } = parsed(words);
   if (values.help || positionals[0] === 'help') return 'help';
   if (values.version) return 'version';
-  const kind: Kind = values.secured ? 'secured' : 'plain';
   return {
     verb: verbOf(positionals),
-    kind,
+    kind: values.secured ? 'secured' : 'plain',
     context: values.context,
     imagePrefix: values['image-prefix']?.replace(/\/+$/, ''),
     vaultImage: values['vault-image'],

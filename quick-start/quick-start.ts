@@ -1,28 +1,18 @@
-import { join, sep } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { systemClock } from '../src/base/clock.ts';
 import { version } from '../src/base/version.ts';
 import { HELP, readCommandLine, UsageError } from './command-line.ts';
+import { spawnKubectl } from './kubectl.ts';
 import { perform } from './perform.ts';
-import { lineScreen } from './run/screen.ts';
-import { spawnKubectl } from './run/spawn-kubectl.ts';
 
-async function main(): Promise<number> {
+async function main(): Promise<void> {
   const request = readCommandLine(process.argv.slice(2), process.env);
-  if (request === 'help') {
-    process.stdout.write(HELP);
-    return 0;
-  }
-  if (request === 'version') {
-    console.log(version());
-    return 0;
-  }
-  const root = join(import.meta.dirname, '..') + sep;
-  return perform(request, {
-    root,
+  if (request === 'help') return console.log(HELP.trimEnd());
+  if (request === 'version') return console.log(version());
+  process.exitCode = await perform(request, {
     kubectl: spawnKubectl(request.kubectl, request.context),
-    screen: lineScreen((text) => process.stdout.write(text), root),
     clock: systemClock,
+    say: (text) => process.stdout.write(`${text}\n`),
     agree: process.stdin.isTTY ? agree : undefined,
   });
 }
@@ -39,7 +29,7 @@ async function agree(question: string): Promise<boolean> {
 // A reader that closes the pipe early (`| head`) is no error. The program can be run again to continue.
 process.stdout.once('error', () => process.exit(1));
 try {
-  process.exitCode = await main();
+  await main();
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;
   console.error(`${error.message}\n\n${HELP}`);

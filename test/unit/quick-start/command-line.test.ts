@@ -3,7 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { HELP, readCommandLine, UsageError } from '../../../quick-start/command-line.ts';
-import { ROOT } from './run-plan.ts';
+import { spawnKubectl } from '../../../quick-start/kubectl.ts';
+import { ROOT } from '../../../quick-start/workloads.ts';
 
 const read = (line: string, env = {}) => {
   const request = readCommandLine(line.split(' '), env);
@@ -97,4 +98,19 @@ test('without kubectl, the program ends at once, and says what to do', () => {
   });
   assert.equal(status, 1);
   assert.match(stdout, /✗ .*no-such-kubectl cannot be started.*\n {2}→ install kubectl/);
+});
+
+test('kubectl gets its arguments without a shell, the context, and its input', async () => {
+  const odd = 'a b \'c\' $HOME ; * "d" \\';
+  const answer = await spawnKubectl('sh')(['-c', 'cat; printf %s "$0" >&2; exit 3', odd], 'input');
+  assert.deepEqual(answer, { code: 3, stdout: 'input', stderr: odd });
+  assert.equal((await spawnKubectl('echo', 'there')(['get'])).stdout, '--context there get\n');
+});
+
+test('if kubectl ends without a message, the error says what ended it', async () => {
+  const killed = await spawnKubectl('sh')(['-c', 'kill -KILL $$']);
+  assert.match(killed.stderr, /sh was ended by SIGKILL, from outside$/);
+  const hung = await spawnKubectl('sleep', undefined, 50)(['60']);
+  assert.match(hung.stderr, /sleep was ended by SIGTERM, because it took more than 0.05 s$/);
+  assert.deepEqual([killed.code, hung.code], [1, 1]);
 });

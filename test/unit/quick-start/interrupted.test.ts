@@ -1,120 +1,74 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planDown } from '../../../quick-start/plan/down.ts';
-import type { Kind } from '../../../quick-start/plan/names.ts';
-import type { Kubectl } from '../../../quick-start/run/command.ts';
-import { Trouble } from '../../../quick-start/run/trouble.ts';
-import { FakeCluster } from './fake/fake-cluster.ts';
-import { carriedOut, upPlan } from './run-plan.ts';
+import { FakeCluster, failing } from './fake-cluster.ts';
+import { ISSUED } from './fake-vault.ts';
 
-class Interrupted extends Error {}
+type Accident = 'interruption' | 'restart of Vault';
 
-/** The accident at the `at`th run of kubectl, counted from 0. */
-type Accident = (
-  kubectl: Kubectl,
-  run: () => ReturnType<Kubectl['run']>,
-) => ReturnType<Kubectl['run']>;
-
-const before: Accident = () => Promise.reject(new Interrupted());
-const behind: Accident = async (_kubectl, run) => {
-  await run();
-  throw new Interrupted();
-};
-
-function withAccident(kubectl: Kubectl, at: number, accident: Accident): Kubectl {
-  let calls = 0;
-  return {
-    run(args, input) {
-      const run = () => kubectl.run(args, input);
-      return calls++ === at ? accident(kubectl, run) : run();
-    },
-  };
-}
-
-/** Carries out the plan with an accident, after which it can end with any explained error. */
-async function upWith(cluster: FakeCluster, kind: Kind, at: number, accident: Accident) {
-  try {
-    await carriedOut(upPlan(kind), withAccident(cluster, at, accident));
-  } catch (error) {
-    if (!(error instanceof Interrupted) && !(error instanceof Trouble)) throw error;
+/** The clusters that a run leaves behind, with the accident before each of its commands in turn. */
+async function* afterEach(accident: Accident, line: string, preparation?: string) {
+  for (let at = 0; ; at++) {
+    const cluster = new FakeCluster();
+    if (preparation) await cluster.run(preparation);
+    let left = at + 1;
+    cluster.intercept = () => {
+      if (--left === 0 && accident === 'restart of Vault') cluster.restartVault();
+      return left <= 0 && accident === 'interruption' ? failing('interrupted') : undefined;
+    };
+    await cluster.run(`${line} --timeout 2`);
+    if (left > 0) return assert.ok(at > 5, `only ${at} commands`);
+    cluster.intercept = () => undefined;
+    yield { cluster, when: `before command ${at}` };
   }
 }
 
-async function callsOf(kind: Kind): Promise<number> {
-  const cluster = new FakeCluster();
-  await carriedOut(upPlan(kind), cluster);
-  return cluster.calls.length;
-}
+for (const up of ['up --yes', 'up --secured --yes']) {
+  for (const accident of ['interruption', 'restart of Vault'] as const) {
+    test(`${up}: a second run succeeds, whenever the ${accident} was`, async () => {
+      for await (const { cluster, when } of afterEach(accident, up)) {
+        assert.equal((await cluster.run(up)).code, 0, when);
+        assert.ok(cluster.canMint(), when);
+        const token = cluster.pod('sample-app')?.token ?? '';
+        assert.ok(cluster.pod('vault')?.vault?.tokens.has(token), when);
+        assert.equal(cluster.pod('external-ca'), undefined, when);
+      }
+    });
+  }
 
-function assertWell(cluster: FakeCluster, when: string): void {
-  assert.ok(cluster.workloads.canMint(), `the controllers can do nothing ${when}`);
-  assert.ok(cluster.workloads.haveLivingTokens(), `the apps have no tokens ${when}`);
-  assert.ok(!cluster.workloads.vaults.has('external-ca'), `the external CA is left ${when}`);
-}
-
-for (const kind of ['plain', 'secured'] as const) {
-  test(`${kind}: after an interruption at any command, a second run succeeds`, async () => {
-    const calls = await callsOf(kind);
-    assert.ok(calls > 30, `only ${calls} commands`);
-    for (let at = 0; at < calls; at++) {
-      for (const accident of [before, behind]) {
-        const cluster = new FakeCluster();
-        await upWith(cluster, kind, at, accident);
-        await carriedOut(upPlan(kind), cluster);
-        assertWell(cluster, `${accident === before ? 'before' : 'behind'} command ${at}`);
+  test(`${up}: down removes whatever an interrupted up or down has left`, async () => {
+    for (const runs of [
+      afterEach('interruption', up),
+      afterEach('interruption', 'down --yes', up),
+    ]) {
+      for await (const { cluster, when } of runs) {
+        await cluster.run('down --yes');
+        assert.deepEqual(cluster.objects, [], when);
       }
     }
   });
 
-  test(`${kind}: if Vault loses everything at any moment, a second run succeeds`, async () => {
-    const calls = await callsOf(kind);
-    for (let at = 0; at < calls; at++) {
-      const cluster = new FakeCluster();
-      await upWith(cluster, kind, at, (_kubectl, run) => {
-        cluster.workloads.restartVault();
-        return run();
-      });
-      await carriedOut(upPlan(kind), cluster);
-      assertWell(cluster, `after Vault restarted before command ${at}`);
-    }
-  });
-
-  test(`${kind}: down removes whatever exists at any moment`, async () => {
-    const calls = await callsOf(kind);
-    for (let at = 0; at < calls; at++) {
-      const cluster = new FakeCluster();
-      await upWith(cluster, kind, at, behind);
-      await carriedOut(planDown(), cluster);
-      assert.deepEqual(cluster.objects.all(), [], `something is left of command ${at}`);
-    }
-  });
-
-  test(`${kind}: after an interruption at any command, a second run of down removes the rest`, async () => {
-    const whole = new FakeCluster();
-    await carriedOut(upPlan(kind), whole);
-    const calls = await carriedOut(planDown(), whole);
-    for (let at = 0; at < calls; at++) {
-      const cluster = new FakeCluster();
-      await carriedOut(upPlan(kind), cluster);
-      await assert.rejects(carriedOut(planDown(), withAccident(cluster, at, behind)), Interrupted);
-      await carriedOut(planDown(), cluster);
-      assert.deepEqual(cluster.objects.all(), [], `something is left behind command ${at}`);
-    }
-  });
-
-  test(`${kind}: a second run after a success changes nothing except by kubectl apply`, async () => {
+  test(`${up}: a second run after a success only applies the manifests again`, async () => {
     const cluster = new FakeCluster();
-    await carriedOut(upPlan(kind), cluster);
-    const first = cluster.calls.length;
-    await carriedOut(upPlan(kind), cluster);
-    const changing = cluster.calls
-      .slice(first)
-      .filter((call) => !/^(get|logs|kustomize)/.test(call));
-    const looking =
-      /-- bao (read|list|policy read|kv get|secrets list|auth list|write -format=json auth\/token\/lookup)/;
-    assert.deepEqual(
-      changing.filter((call) => !looking.test(call)),
-      ['apply -f -', 'apply -f -'],
-    );
+    await cluster.run(up);
+    const { printed } = await cluster.run(up);
+    const done = printed.match(/(?<=\$ )\w+ \w+(?=.*\n +done$)/gm);
+    assert.deepEqual(done, ['kubectl apply', 'kubectl apply']);
+  });
+
+  test(`S18 ${up}: no secret is printed or in an argument, even if an error repeats it`, async () => {
+    const cluster = new FakeCluster();
+    cluster.intercept = (_, input) => (input.includes('"Secret"') ? failing(input) : undefined);
+    const failed = await cluster.run(up);
+    assert.match(failed.printed, /stringData.*\[secret\]/);
+    cluster.intercept = () => undefined;
+    const shown = JSON.stringify([
+      failed,
+      await cluster.run(up),
+      await cluster.run(up),
+      cluster.calls,
+    ]);
+    const tokens = cluster.pod('vault')?.vault?.tokens.keys() ?? [];
+    const [, key = ''] = ISSUED.keyPem.split('\n');
+    for (const secret of [key, ...tokens]) assert.ok(!shown.includes(secret));
   });
 }

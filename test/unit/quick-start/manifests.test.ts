@@ -3,141 +3,66 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { CLUSTER_WIDE } from '../../../quick-start/plan/down.ts';
-import { caPod } from '../../../quick-start/plan/external-ca.ts';
-import { partOf, withImages } from '../../../quick-start/plan/manifests.ts';
-import { type Choice, NAMESPACES, ROLE_ID } from '../../../quick-start/plan/names.ts';
-import { ROOT } from './run-plan.ts';
+import { HELP } from '../../../quick-start/command-line.ts';
+import { CLUSTER_WIDE, NAMESPACES } from '../../../quick-start/namespaces.ts';
+import { vaultsPart } from '../../../quick-start/secured.ts';
+import { ROLE_ID } from '../../../quick-start/up.ts';
+import { ROOT, withImages } from '../../../quick-start/workloads.ts';
+import { withSteps } from '../../../tools/docs/quick-start-steps.ts';
 
-const asWritten: Choice = {
-  kind: 'plain',
-  root: ROOT,
-  imagePrefix: undefined,
-  vaultImage: undefined,
-  cli: 'bao',
-};
+const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
+const imagesIn = (text: string) => text.match(/(?<=image: )\S+/g);
+const caPod = read('quick-start/external-ca.yaml');
+const page = read('docs/guide/quick-start.md');
 
-const rendered = `apiVersion: v1
-kind: Namespace
-metadata:
-  name: vault
----
-apiVersion: v1
-data:
-  vault.hcl: |
-    image = "kubernetes-vault:1.0"
-kind: ConfigMap
-metadata:
-  name: vault-config-abc
-  namespace: vault
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  labels:
-    app: vault
-  name: vault-token-review
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: vault
-  namespace: vault
-spec:
-  template:
-    spec:
-      containers:
-      - command:
-        - bao
-        - server
-        image: openbao/openbao:2.7.2
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: sample-app
-  namespace: sample-app
-spec:
-  template:
-    spec:
-      containers:
-      - image: kubernetes-vault-sample-app:1.2.3
-      initContainers:
-      - image: kubernetes-vault-init:1.2.3
-`;
-
-const imagesIn = (text: string) =>
-  [...text.matchAll(/^ *(?:- )?image: (\S+)$/gm)].map(([, image]) => image);
-
-test('images stay unchanged by default', () => {
-  assert.equal(withImages(rendered, asWritten), rendered);
+test('our images get the prefix, and Vault’s is replaced together with its command line', () => {
+  const text = `${caPod}---\n- image: kubernetes-vault-init:1\n- image: other:1\n`;
+  assert.equal(withImages(text, { kind: 'plain', cli: 'bao' }), text);
+  const images = { imagePrefix: 'host:5000/a', vaultImage: 'vault:1' };
+  const chosen = withImages(text, { kind: 'plain', cli: 'vault', ...images });
+  assert.deepEqual(imagesIn(chosen), ['vault:1', 'host:5000/a/kubernetes-vault-init:1', 'other:1']);
+  assert.match(chosen, /- vault\n +- server\n.*- vault\n +- status\n/s);
 });
 
-test('a prefix is put before our images, and before no others', () => {
-  const images = imagesIn(
-    withImages(rendered, { ...asWritten, imagePrefix: 'registry:5000/team' }),
-  );
-  assert.deepEqual(images, [
-    'openbao/openbao:2.7.2',
-    'registry:5000/team/kubernetes-vault-sample-app:1.2.3',
-    'registry:5000/team/kubernetes-vault-init:1.2.3',
-  ]);
+test('Vault’s objects are found by their namespace and their label', () => {
+  const vaults = [
+    'kind: Namespace\nmetadata:\n  name: vault\n',
+    'kind: Service\nmetadata:\n  namespace: vault\n',
+    'kind: ClusterRole\nmetadata:\n  labels:\n    app: vault\n',
+  ].join('---\n');
+  const other = 'kind: Service\nmetadata:\n  name: vault\n  namespace: kubernetes-vault\n';
+  assert.equal(vaultsPart(`${other}---\n${vaults}`), vaults);
 });
 
-test('another image for Vault replaces OpenBao’s, with its own command line', () => {
-  const choice = { ...asWritten, vaultImage: 'hashicorp/vault:1.21', cli: 'vault' } as const;
-  const text = withImages(rendered, choice);
-  assert.equal(imagesIn(text)[0], 'hashicorp/vault:1.21');
-  assert.match(text, /- command:\n +- vault\n +- server\n/);
+test('down knows all objects that the manifests create outside of namespaces', () => {
+  const files = 'deploy/{base,components,quick-start,secured-external-ca}/**/*.yaml';
+  const wide = globSync(files, { cwd: ROOT })
+    .flatMap((file) => parseAllDocuments(read(file)).map((document) => document.toJS()))
+    .filter(({ kind }) => /^(Namespace|Cluster|CustomResource|Priority|Mutating)/.test(kind))
+    .map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`);
+  const namespaces = NAMESPACES.map((name) => `namespace/${name}`);
+  assert.deepEqual(new Set(wide), new Set([...CLUSTER_WIDE, ...namespaces]));
 });
 
-test('the objects of Vault’s namespace are found by the namespace and its label', () => {
-  const part = parseAllDocuments(partOf(rendered, 'vault')).map((one) => one.toJS());
-  assert.deepEqual(
-    part.map(({ kind }) => kind),
-    ['Namespace', 'ConfigMap', 'ClusterRole', 'Deployment'],
-  );
+test('the program and the manifests have the same role_id and the same image of Vault', () => {
+  assert.ok(read('deploy/quick-start/sample-app/sample-app.yaml').includes(ROLE_ID));
+  assert.deepEqual(imagesIn(caPod), imagesIn(read('deploy/quick-start/vault/vault.yaml')));
 });
 
-interface KubeObject {
-  readonly kind: string;
-  readonly metadata?: { readonly name: string };
-}
-
-/** All objects in the manifests that the quick start applies. */
-function manifests(): readonly KubeObject[] {
-  const folders = '{base,components,quick-start,secured-external-ca}';
-  const files = globSync(`deploy/${folders}/**/*.yaml`, { cwd: ROOT });
-  return files.flatMap((file) =>
-    parseAllDocuments(readFileSync(join(ROOT, file), 'utf8')).map(
-      (one) => one.toJS() as KubeObject,
-    ),
-  );
-}
-
-const named = (...kinds: readonly string[]) =>
-  new Set(
-    manifests().flatMap(({ kind, metadata }) =>
-      kinds.includes(kind) && metadata ? [`${kind.toLowerCase()}/${metadata.name}`] : [],
-    ),
-  );
-
-test('down knows all objects that the manifests create outside of namespaces, and every namespace', () => {
-  assert.deepEqual(named('ClusterRole', 'ClusterRoleBinding'), new Set(CLUSTER_WIDE));
-  assert.deepEqual(named('Namespace'), new Set(NAMESPACES.map((name) => `namespace/${name}`)));
-  const wide = ['CustomResourceDefinition', 'PriorityClass', 'MutatingWebhookConfiguration'];
-  assert.deepEqual(named(...wide), new Set());
+test('the guide has the program’s commands (else run tools/docs/quick-start.ts)', () => {
+  assert.ok(withSteps(page) === page);
 });
 
-test('the sample app’s pods have the role_id of the AppRole', () => {
-  const text = readFileSync(join(ROOT, 'deploy/quick-start/sample-app/sample-app.yaml'), 'utf8');
-  assert.ok(text.includes(`value: ${ROLE_ID}`));
+test('the guide’s commands remove the same objects as the program', () => {
+  const wide = new Set(CLUSTER_WIDE.map((name) => name.split('/')[1]));
+  const names = [...wide].join(' ');
+  assert.ok(page.includes(`kubectl delete clusterrolebindings,clusterroles ${names} `));
+  assert.ok(page.includes(`kubectl delete namespaces ${NAMESPACES.join(' ')}\n`));
 });
 
-test('the external CA runs the manifests’ image of Vault, or the chosen one', () => {
-  const text = readFileSync(join(ROOT, 'deploy/quick-start/vault/vault.yaml'), 'utf8');
-  const [container] = caPod({ vaultImage: undefined, cli: 'bao' }).spec.containers;
-  assert.equal(container?.image, imagesIn(text)[0]);
-  const [chosen] = caPod({ vaultImage: 'vault:1', cli: 'vault' }).spec.containers;
-  assert.deepEqual([chosen?.image, chosen?.command[0]], ['vault:1', 'vault']);
+test('every option in the guide exists', () => {
+  const own = page.matchAll(/(?:up|down|status)\b[^`\n]* (--[a-z-]+)|`(--[a-z-]+)/g);
+  const named = [...own].map(([, one, other]) => one ?? other ?? '');
+  assert.ok(named.length > 5, named.join(' '));
+  for (const option of named) assert.ok(HELP.includes(`  ${option}`), option);
 });

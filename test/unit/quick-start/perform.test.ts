@@ -1,128 +1,132 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Request, readCommandLine } from '../../../quick-start/command-line.ts';
-import { perform } from '../../../quick-start/perform.ts';
-import type { Answer, Kubectl } from '../../../quick-start/run/command.ts';
-import { lineScreen } from '../../../quick-start/run/screen.ts';
-import { virtualClock } from '../../support/virtual-clock.ts';
-import { FakeCluster } from './fake/fake-cluster.ts';
-import { ROOT } from './run-plan.ts';
+import type { Answer } from '../../../quick-start/kubectl.ts';
+import { FakeCluster, failing, listing, printing } from './fake-cluster.ts';
 
-const output = (stdout: string): Answer => ({ code: 0, stdout, stderr: '' });
-
-const config = {
-  'current-context': 'kind-test',
-  clusters: [{ cluster: { server: 'https://127.0.0.1:1' } }],
-};
-
-/**
- * A cluster with the objects that are shown first.
- * @param denied missing rights
- */
-function withFront(cluster: FakeCluster, denied: RegExp): Kubectl {
-  return {
-    async run(args, input) {
-      const line = args.join(' ');
-      if (line.startsWith('config view')) return output(JSON.stringify(config));
-      if (line.startsWith('version')) return output('{}');
-      if (line.startsWith('auth can-i')) return output(denied.test(line) ? 'no' : 'yes');
-      if (line.startsWith('describe'))
-        return output('Name: x\nEvents:\n  Normal  VaultSecretDelivered');
-      return cluster.run(args, input);
-    },
-  };
-}
-
-interface Circumstances {
-  readonly denied?: RegExp;
-  readonly agree?: (question: string) => Promise<boolean>;
-  readonly cluster?: FakeCluster;
-}
-
-async function run(line: string, circumstances: Circumstances = {}) {
-  const { denied = /^$/, agree, cluster = new FakeCluster() } = circumstances;
-  let printed = '';
-  const screen = lineScreen((text) => {
-    printed += text;
-  }, ROOT);
-  const request = readCommandLine(line.split(' '), {}) as Request;
-  const kubectl = withFront(cluster, denied);
-  const code = await perform(request, {
-    root: ROOT,
-    kubectl,
-    screen,
-    clock: virtualClock(),
-    agree,
-  });
-  return { code, printed, cluster };
-}
-
-test('before any change, it names the cluster, and asks', async () => {
-  const questions: string[] = [];
-  const agree = async (question: string) => {
-    questions.push(question);
-    return false;
-  };
-  for (const verb of ['up', 'down']) {
-    const { code, printed, cluster } = await run(verb, { agree });
-    assert.equal(code, 1);
-    assert.match(printed, /^Cluster: https:\/\/127\.0\.0\.1:1 \(context kind-test\)/);
-    assert.match(printed, /✗ nothing was changed/);
-    assert.deepEqual(cluster.calls, []);
-  }
-  assert.match(questions[0] ?? '', /create the namespaces vault, kubernetes-vault, sample-app/);
-  assert.match(questions[1] ?? '', /remove the namespaces/);
+test('up shows each step with its reason, command and result, and then a pod', async () => {
+  const { code, printed } = await new FakeCluster().run('up', async () => true);
+  assert.equal(code, 0, printed);
+  assert.match(printed, /\] Enable the AppRole .*: pods log in .*\n +\$ .* enable approle\n +done/);
+  assert.match(printed, /describe pod .*\n…\nEvents:\n.*Delivered\n\n.* logs .*\n.*Accessor:/);
 });
 
-test('without a terminal, nothing is done without --yes', async () => {
-  const { code, printed, cluster } = await run('up');
-  assert.equal(code, 1);
-  assert.match(printed, /no terminal to ask on.*\n.*--yes/);
-  assert.deepEqual(cluster.calls, []);
+for (const [verb, change] of Object.entries({ up: 'create', down: 'remove' })) {
+  test(`${verb} names the cluster, and changes nothing without agreement`, async () => {
+    const cluster = new FakeCluster();
+    const { code, printed } = await cluster.run(verb, async () => false);
+    assert.equal(code, 1);
+    assert.match(printed, /^Cluster: https:\/\/test \(context test\)\s+✗ nothing was changed/);
+    const question = new RegExp(`no terminal to ask on: This will ${change} the .*\n.*--yes`);
+    assert.match((await cluster.run(verb)).printed, question);
+    for (const call of cluster.calls) assert.match(call, /^(config view|version)/);
+  });
+
+  test(`${verb} --dry-run shows the commands, and runs none`, async () => {
+    const cluster = new FakeCluster();
+    assert.match((await cluster.run(`${verb} --dry-run`)).printed, /(\$ kubectl .*){4}/s);
+    assert.deepEqual(cluster.calls, []);
+  });
+
+  test(`${verb} leaves a namespace alone that someone else created`, async () => {
+    const cluster = new FakeCluster();
+    const foreign = { kind: 'Namespace', metadata: { name: 'vault' } };
+    cluster.objects.push(foreign);
+    const { printed } = await cluster.run(`${verb} --yes`);
+    assert.match(printed, /✗ not created by this program: namespace vault\n.*\n.*kubectl label /);
+    assert.deepEqual(cluster.objects, [foreign]);
+  });
+}
+
+test('down leaves the cluster role of a Helm release alone', async () => {
+  const cluster = new FakeCluster();
+  const labels = { 'app.kubernetes.io/managed-by': 'Helm' };
+  cluster.objects.push({ kind: 'ClusterRole', metadata: { name: 'vault-token-review', labels } });
+  assert.match((await cluster.run('down --yes')).printed, /✗ created by Helm/);
+  assert.equal(cluster.objects.length, 1);
+});
+
+test('one kind of installation does not replace the other', async () => {
+  const cluster = new FakeCluster();
+  await cluster.run('up --secured --yes');
+  assert.match((await cluster.run('up --yes')).printed, /✗ this cluster has the secured quick/);
 });
 
 test('missing rights are reported all at once, before any change', async () => {
-  const denied = /namespaces|clusterroles/;
-  const plain = await run('up --yes', { denied });
-  assert.match(plain.printed, /✗ you don't have the rights for this: create namespaces\n/);
-  const secured = await run('up --secured --yes', { denied });
-  assert.match(secured.printed, /create namespaces, create clusterroles\S+\n.*--context/);
-  assert.deepEqual([...plain.cluster.calls, ...secured.cluster.calls], []);
+  const cluster = new FakeCluster();
+  cluster.intercept = (line) => (/namespaces|clusterroles/.test(line) ? printing('no') : undefined);
+  assert.match((await cluster.run('up --yes')).printed, /for this: create namespaces\n.*--context/);
+  assert.match((await cluster.run('up --secured --yes')).printed, /spaces, create clusterroles/);
+  assert.deepEqual(cluster.objects, []);
 });
 
-test('if a pod fails, up ends with its Events and its log', async () => {
-  const { code, printed } = await run('up --yes');
-  assert.equal(code, 0, printed);
-  assert.match(
-    printed,
-    /kubectl describe pod -n sample-app sample-app-\S+\n…\nEvents:\n.*VaultSecretDelivered/,
-  );
-  assert.match(printed, /kubectl logs -n sample-app sample-app-\S+\n.*Accessor:/);
-});
+/** Runs `up` on a cluster that answers some commands in another way, always or a few times. */
+function upWith(commands: string, answer: Answer, times = 1_000) {
+  const cluster = new FakeCluster();
+  cluster.intercept = (line) => (line.startsWith(commands) && times-- > 0 ? answer : undefined);
+  return cluster.run('up --yes');
+}
 
-test('up shows each step, its reason, the command, and the result', async () => {
-  const { printed } = await run('up --yes');
-  const step =
-    /\[ ?\d+\/\d+\] Enable the AppRole auth method: pods log in with it\n {8}\$ kubectl exec -n vault deploy\/vault -- bao auth enable approle\n {8}done\n/;
-  assert.match(printed, step);
-  const { cluster } = await run('up --yes');
-  assert.match(
-    (await run('up --yes', { cluster })).printed,
-    /auth enable approle\n {8}already done\n/,
-  );
-});
+for (const [stderr, remedy] of [
+  ['The connection to the server localhost:8080 was refused', /kubectl cluster-info/],
+  ['dial tcp 127.0.0.1:6443: connect: connection refused', /kubectl cluster-info/],
+  ['dial tcp: lookup kube.example on 10.0.0.1:53: no such host', /kubectl cluster-info/],
+  ['error: context "x" does not exist', /get-contexts/],
+  ['error: You must be logged in to the server (Unauthorized)', /log in to the cluster again/],
+  ['Error from server (Forbidden): pods "vault" is forbidden', /cluster admin/],
+  ['exec: "bao": executable file not found in $PATH', /--vault-cli/],
+  ['command terminated with exit code 127', /failed: .* kv get .*--vault-cli/s],
+  ['command terminated with exit code 2', /failed: .* kv put .*run this again/s],
+] as const) {
+  test(`this error is reported at once, with what helps: ${stderr}`, async () => {
+    const { code, printed, seconds } = await upWith('exec', failing(stderr));
+    assert.deepEqual([code, seconds, printed.includes(stderr)], [1, 0, true]);
+    assert.match(printed, remedy);
+  });
+}
 
-test('a dry run shows every command, and sends nothing to the cluster', async () => {
-  for (const line of ['up --dry-run', 'up --secured --dry-run', 'down --dry-run']) {
-    const { code, printed, cluster } = await run(line);
-    assert.equal(code, 0);
-    assert.ok((printed.match(/\$ kubectl /g) ?? []).length >= 4, printed);
-    assert.deepEqual(cluster.calls, []);
-  }
-});
+// A pod still counts as ready for a moment after a reboot of its node.
+for (const stderr of [
+  'error: unable to upgrade connection: container not found ("vault")',
+  'Error from server: error dialing backend: EOF',
+  'Error from server (NotFound): pods "vault-1" not found',
+  'Get "https://10.0.0.1:10250/containerLogs/vault": connect: connection refused',
+  'dial tcp 127.0.0.1:8200: connect: connection refused; command terminated with exit code 2',
+]) {
+  test(`this error is retried until the time is up: ${stderr}`, async () => {
+    assert.equal((await upWith('exec', failing(stderr), 5)).code, 0);
+    const { code, seconds } = await upWith('exec', failing(stderr));
+    assert.deepEqual([code, seconds], [1, 180]);
+  });
+}
 
-test('the exit code of status says whether everything works', async () => {
-  const { code, printed } = await run('status');
-  assert.equal(code, 1);
-  assert.match(printed, /✗ the quick start is not installed here/);
-});
+function rollout(change: object, ...containerStatuses: readonly object[]) {
+  const metadata = { name: 'app', generation: 2 };
+  const status = { observedGeneration: 2, replicas: 3, updatedReplicas: 3, ...change };
+  const pod = { kind: 'Pod', metadata: { name: 'app-1' }, status: { containerStatuses } };
+  return listing({ kind: 'Deployment', metadata, spec: { replicas: 3 }, status }, pod);
+}
+const waiting = (reason: string, image = 'x:1') =>
+  rollout({}, { name: 'main', image, state: { waiting: { reason } } });
+const refused = (message: string) =>
+  rollout({ conditions: [{ type: 'ReplicaFailure', status: 'True', message }] });
+
+for (const [what, answer, patience, told] of [
+  ['no Deployment', listing(), 180, /more than 180 s: .*\n.*rollout status .*\n.*--timeout/],
+  ['too few pods', rollout({ availableReplicas: 2 }), 180, /180 s: 2 of 3 are ready/],
+  ['an old pod', rollout({ availableReplicas: 3, replicas: 4 }), 180, /180 s/],
+  ['an old status', rollout({ availableReplicas: 3, observedGeneration: 1 }), 180, /180 s/],
+  ['our image missing', waiting('ErrImagePull', 'x/kubernetes-vault-init:1'), 30, /-init\.tar/],
+  ['Vault’s image missing', waiting('ImagePullBackOff'), 30, /✗ .* image x:1 .*--vault-image/s],
+  ['crashes', waiting('CrashLoopBackOff'), 30, /kubectl logs -n app app-1 -c main --previous/],
+  ['a quota', refused('exceeded quota'), 30, /✗ the cluster refuses .*: exceeded quota/],
+  ['OpenShift’s constraints', refused('any security context constraint'), 30, /oc adm policy/],
+  ['no API server', failing('Unable to connect to the server: EOF'), 30, /kubectl cluster-info/],
+] as const) {
+  test(`a rollout with ${what} is waited for, and reported after ${patience} s`, async () => {
+    const brief = await upWith('get deployments', answer, 5);
+    assert.deepEqual([brief.code, brief.printed.match(/ … /g)?.length], [0, 1]);
+    const { code, printed, seconds } = await upWith('get deployments', answer);
+    assert.deepEqual([code, seconds], [1, patience]);
+    assert.match(printed, told);
+  });
+}

@@ -1,45 +1,42 @@
-import type { Answer } from './command.ts';
-import type { Problem } from './step.ts';
-
-/** An error that ends the program. The message is for people. */
+/** An error that ends the program. It says what is wrong, and what to do about it. */
 export class Trouble extends Error {
   override readonly name = 'Trouble';
-  readonly problem: Problem;
+  readonly remedies: readonly string[];
 
-  constructor(problem: Problem, options?: ErrorOptions) {
-    super(problem.what, options);
-    this.problem = problem;
+  constructor(what: string, ...remedies: readonly string[]) {
+    super(what);
+    this.remedies = remedies;
   }
 }
 
-/** There is no kubectl. */
-export class KubectlMissing extends Trouble {
-  constructor(program: string, cause: unknown) {
-    const what = `${program} cannot be started: it is not installed, or not on PATH`;
-    const remedies = [
-      'install kubectl: https://kubernetes.io/docs/tasks/tools/',
-      'or name the program: --kubectl PATH (on Windows a .exe)',
-    ];
-    super({ what, remedies }, { cause });
+/** kubectl did not exit with 0. */
+export class CommandFailed extends Trouble {
+  /** Whether the cause ends by itself. */
+  readonly isTemporary: boolean;
+  /** Whether the command of `kubectl exec` ran and failed. Then it is Vault that refuses. */
+  readonly isVaultsAnswer: boolean;
+
+  constructor(line: string, code: number, stderr: string) {
+    const words = stderr.trim() === '' ? `it ended with exit code ${code}` : readable(stderr);
+    const known = KNOWN.find(({ sign }) => sign.test(stderr));
+    super(
+      `this failed: ${line}\n${words}`,
+      ...(known?.remedies ?? [`once that is fixed, ${AGAIN}`]),
+    );
+    this.isTemporary = known?.isTemporary ?? false;
+    this.isVaultsAnswer = /command terminated with exit code (?!12[678]\b)\d+/.test(stderr);
   }
 }
 
-/** Whether the command of `kubectl exec` ran and failed. Then Vault is what refuses. */
-export function refusedInside({ code, stderr }: Answer): boolean {
-  return code !== 0 && /command terminated with exit code (?!12[678]\b)\d+/.test(stderr);
-}
-
-interface Known extends Omit<Problem, 'what'> {
-  readonly sign: RegExp;
-}
+const AGAIN = 'run this again, and it continues where it stopped';
 
 /** Messages of kubectl, and what helps. The first match counts. */
-const KNOWN: readonly Known[] = [
+const KNOWN = [
   {
     // From Vault's command line in its pod, while the server beside it starts.
     sign: /(?:127\.0\.0\.1:\d+: connect: connection refused|Vault is sealed).*command terminated with exit code/is,
-    remedies: ['Vault is still starting: run this again, and it continues where it stopped'],
-    isPassing: true,
+    remedies: [`Vault is still starting: ${AGAIN}`],
+    isTemporary: true,
   },
   {
     sign: /context ".*" does not exist|current-context is not set|no context exists/i,
@@ -63,8 +60,8 @@ const KNOWN: readonly Known[] = [
   },
   {
     sign: /pods? ".*" not found|container not found|error dialing backend|unable to upgrade connection|no running pods|:10250\/|unexpected EOF/i,
-    remedies: ['a pod disappeared meanwhile: run this again, and it continues where it stopped'],
-    isPassing: true,
+    remedies: [`a pod disappeared meanwhile: ${AGAIN}`],
+    isTemporary: true,
   },
   {
     sign: /connection refused|was refused|no such host|i\/o timeout|deadline exceeded|unable to connect|no route to host|TLS handshake|x509:|network is unreachable|EOF/i,
@@ -74,19 +71,6 @@ const KNOWN: readonly Known[] = [
     ],
   },
 ];
-
-const UNKNOWN: Known = {
-  sign: /./,
-  remedies: ['once that is fixed, run this again, and it continues where it stopped'],
-};
-
-/** The error of a command that is shown as `line`. */
-export function problemOf(line: string, { code, stderr }: Answer): Problem {
-  const words = stderr.trim() === '' ? `it ended with exit code ${code}` : readable(stderr);
-  const known = KNOWN.find(({ sign }) => sign.test(stderr));
-  const { sign: _, ...told } = known ?? UNKNOWN;
-  return { what: `this failed: ${line}\n${words}`, ...told };
-}
 
 const MOST_LINES = 12;
 

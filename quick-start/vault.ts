@@ -1,0 +1,80 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Command, command, type Kubectl, output } from './kubectl.ts';
+import type { Check, Step } from './steps.ts';
+import { ROOT } from './workloads.ts';
+
+type Work = { readonly isDone: Check; readonly run: readonly Command[] };
+
+/** `from` and `to` are the files for the input and the output, if you type the command by hand. */
+type Pipes = Partial<Command> & { readonly from?: string; readonly to?: string };
+
+/** Vault's command line in a pod. In development mode, it finds the root token in its HOME. */
+export class Vault {
+  readonly #target: string;
+
+  constructor(cli: string, pod = 'deploy/vault') {
+    this.#target = `${pod} -- ${cli}`;
+  }
+
+  command(words: string, { from, to, ...more }: Pipes = {}): Command {
+    const line = `exec -n vault ${from ? '-i ' : ''}${this.#target} ${words}`;
+    const byHand = [`${from ? `cat ${from} | ` : ''}kubectl ${line}${to ? ` > ${to}` : ''}`];
+    return command(line, { byHand, input: (previous) => (from ? previous : ''), ...more });
+  }
+
+  /** Checks that Vault answers the command, and that the answer is the expected one. */
+  answers(words: string, isExpected = (_answer: string) => true): Check {
+    return async (kubectl) => isExpected(await output(kubectl, this.command(words)));
+  }
+
+  /** Those of all valid tokens. */
+  async accessors(kubectl: Kubectl): Promise<readonly string[]> {
+    return JSON.parse(
+      await output(kubectl, this.command('list -format=json auth/token/accessors')),
+    );
+  }
+
+  enable(list: 'auth' | 'secrets', path: string, words = path): Work {
+    return {
+      isDone: this.answers(`${list} list -format=json`, (all) => `${path}/` in JSON.parse(all)),
+      run: [this.command(`${list} enable ${words}`)],
+    };
+  }
+
+  write(path: string, fields: Readonly<Record<string, string | number | boolean>>): Work {
+    const wanted = Object.entries(fields);
+    const words = wanted.map(([key, value]) => `${key}=${value}`.replace(/.*\*.*/, "'$&'"));
+    return {
+      isDone: this.answers(`read -format=json ${path}`, (answer) => {
+        const { data } = JSON.parse(answer);
+        return wanted.every(([key, value]) => String(data[key]) === asStored(String(value)));
+      }),
+      run: [this.command(`write ${path} ${words.join(' ')}`)],
+    };
+  }
+
+  /** A policy in the folder of the manifests. */
+  policy(folder: string, name: string, why: string): Step {
+    const from = join(
+      folder,
+      'policies',
+      `${name === 'kubernetes-vault' ? 'controller' : name}.hcl`,
+    );
+    const text = readFileSync(join(ROOT, from), 'utf8');
+    // A checkout on Windows can have other line ends.
+    const lines = (policy: string) => policy.replaceAll('\r\n', '\n').trim();
+    return {
+      title: `Write the policy ${name}`,
+      why,
+      isDone: this.answers(`policy read ${name}`, (found) => lines(found) === lines(text)),
+      run: [this.command(`policy write ${name} -`, { from, input: () => text })],
+    };
+  }
+}
+
+/** Vault answers with durations in seconds. */
+function asStored(value: string): string {
+  const [, count, unit] = /^(\d+)([mh])$/.exec(value) ?? [];
+  return unit === undefined ? value : String(Number(count) * (unit === 'h' ? 3_600 : 60));
+}
