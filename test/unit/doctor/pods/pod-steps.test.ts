@@ -122,6 +122,12 @@ const STEPS: readonly [what: string, ReturnType<typeof found>, check: string, sa
     'pod.init-container',
     /^failed .* being deleted/,
   ],
+  [
+    'whose sidecar is not native',
+    found(POD, { pod: { ...POD.facts(), sidecarNotNative: true } }),
+    'pod.init-container',
+    /^failed .* sets KEEP_RENEWING.* → .*restartPolicy: Always/,
+  ],
   ['without an IP', found(POD.at()), 'pod.ip', /^failed .* no IP yet/],
   ['with an invalid IP address', found(POD.at('127.0.0.1')), 'pod.ip', /^failed .* loopback/],
   [
