@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { examined } from '../support/installation/doctor.ts';
 import { initWithin, startingWhen } from '../support/installation/image.ts';
 import { type Installation, startInstallation } from '../support/installation/installation.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 import { EXCHANGED, type PushReceived, receiver } from '../support/installation/receiver.ts';
 import { Program } from '../support/program.ts';
+import { scrape } from '../support/telemetry/scrape.ts';
 import { until } from '../support/until.ts';
 
 let home: Installation;
@@ -41,6 +43,19 @@ test('S41 after SIGTERM, it finishes pushes in flight, exits with 0, and loses n
   assert.equal(slow.pushes.length, 1);
   assert.deepEqual(next.said({ uid: inFlight.uid }), []);
   assert.equal(await next.stop(), 0);
+});
+
+test('the log, the doctor and a metric say whether any pod can get any AppRole', async () => {
+  const warning = /is not set: anyone .* any AppRole/;
+  for (const [count, config] of [{}, { authorization: undefined }].entries()) {
+    const controller = await home.controller(config);
+    const { text } = await scrape(home.endpoints.metrics);
+    const { findings } = await examined(home, { config });
+    assert.equal(await controller.stop(), 0);
+    assert.equal(controller.said({ msg: warning }).length, count);
+    assert.equal(findings.filter((finding) => warning.test(finding)).length, count);
+    assert.ok(text.includes(`\nkubernetesvault_authorization_unrestricted ${count}\n`));
+  }
 });
 
 test('SIGUSR1 opens no debugger in the controller, and does not end it', async () => {

@@ -36,7 +36,8 @@ export async function startController(
   { variables, logger }: ControllerEnvironment,
 ): Promise<Controller> {
   const common = { settings, variables, clock: systemClock, logger, metrics: processMetrics() };
-  const { clock } = common;
+  const { clock, metrics } = common;
+  metrics.credentials.unrestricted.set(settings.authorization === undefined ? 1 : 0);
   const accountDir = serviceAccountDir(variables);
   using starting = new DisposableStack();
   const kube = createKubeClient(findCredentials(variables, accountDir, clock), clock);

@@ -130,6 +130,10 @@ export type CredentialMetrics = ReturnType<typeof credentialMetrics>;
 /** Metrics of Vault and of the controller's own credentials. */
 function credentialMetrics({ counter, unknownGauge }: MetricKit) {
   return {
+    unrestricted: unknownGauge(
+      'authorization_unrestricted',
+      '1 if authorization is not configured, so that any watched pod can get any AppRole, otherwise 0',
+    ),
     vaultUp: unknownGauge(
       'vault_up',
       '1 if Vault answered the last request, even with a refusal, otherwise 0',
