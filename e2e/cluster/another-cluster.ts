@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { inheritedEnvironment } from '../../test/support/inherited-environment.ts';
 import { Failure } from '../../tools/servers/failure.ts';
 
 /** An existing cluster, which the tests use as it is. */
@@ -24,7 +25,7 @@ export async function loadInto({ load }: AnotherCluster, archive: string): Promi
 
 /** Runs a command for that cluster, and returns its exit code. */
 export function runFor({ kubeconfig }: AnotherCluster, words: readonly string[]): Promise<number> {
-  return runHere(words, { ...process.env, KUBECONFIG: kubeconfig });
+  return runHere(words, { ...inheritedEnvironment(), KUBECONFIG: kubeconfig });
 }
 
 /** Runs a command with this process's input and output, and returns its exit code. */

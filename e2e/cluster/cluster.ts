@@ -1,5 +1,6 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { inheritedEnvironment } from '../../test/support/inherited-environment.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { until } from '../../test/support/until.ts';
 import { requireSpace } from '../../tools/servers/disk-space.ts';
@@ -55,7 +56,7 @@ export function runOnNode(words: readonly string[]): Promise<number> {
 export function commandOnNode(words: readonly string[]) {
   const KUBECONFIG = files.adminKubeconfig();
   const own = { E2E_OWN_CLUSTER: 'yes', E2E_STATE: stateFolder() };
-  const env = { ...process.env, ...own, KUBECONFIG, PATH: searchPath() };
+  const env = { ...inheritedEnvironment(), ...own, KUBECONFIG, PATH: searchPath() };
   return { words: [...entering(), ...words], env };
 }
 

@@ -1,5 +1,12 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
+import { isOwnCluster } from './own-cluster.ts';
+
+// A test file that is run by hand would otherwise install into the developer's current context.
+const { KUBECONFIG, E2E_KUBECONFIG } = process.env;
+if (!isOwnCluster() && !(E2E_KUBECONFIG && KUBECONFIG === E2E_KUBECONFIG)) {
+  throw new Error('no cluster is chosen for these tests: run them with `make e2e FILES=…`');
+}
 
 /** kubectl did not exit with 0. The message is its output. */
 export class KubectlFailed extends Error {

@@ -38,7 +38,7 @@ export function secrets(on: VaultFixture): void {
   test('a missing secret, a denied one and a missing engine have different errors', async () => {
     expectErrors(await read('secret/data/shop/nope'), 404);
     expectErrors(await read('secret/data/bank/web'), 403, DENIED);
-    expectErrors(await read(PATH, 'nonsense'), 403, 'permission denied');
+    on.expectError(await read(PATH, 'nonsense'), 403, 'permission denied');
     const noRoute = 'no handler for route "nope/data/web". route entry not found.';
     expectErrors(await read('nope/data/web', on.vault.rootToken), 404, noRoute);
   });

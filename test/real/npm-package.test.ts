@@ -6,6 +6,7 @@ import { embeddedCluster } from '../../demo/embedded-cluster.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { copyPackages, copySources } from '../../tools/release/copied-checkout.ts';
 import { run } from '../../tools/servers/run.ts';
+import { inheritedEnvironment } from '../support/inherited-environment.ts';
 import { configText } from '../support/installation/config.ts';
 import { writeKubeconfig } from '../support/installation/kubeconfig.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
@@ -25,7 +26,10 @@ async function printed(
   cwd: string,
   more: NodeJS.ProcessEnv = {},
 ): Promise<string> {
-  const { ok, stdout, tail } = await run(command, args, { cwd, env: { ...process.env, ...more } });
+  const { ok, stdout, tail } = await run(command, args, {
+    cwd,
+    env: { ...inheritedEnvironment(), ...more },
+  });
   assert.ok(ok, `${command} ${args.join(' ')}:\n${tail}`);
   return stdout;
 }
@@ -99,7 +103,7 @@ async function examinedFromLaptop(folder: string, PATH: string): Promise<void> {
   });
   writeFileSync(join(folder, 'kubernetes-vault.yml'), config, { mode: 0o600 });
   const args = ['--no-install', 'kubernetes-vault', 'doctor', '--config', 'kubernetes-vault.yml'];
-  const env = { ...process.env, ...laptop, PATH };
+  const env = { ...inheritedEnvironment(), ...laptop, PATH };
   const { stdout } = await run('npx', args, { cwd: folder, env });
   assert.match(stdout, /^✓ kubernetes\.api +https:\/\/127/m);
   assert.match(

@@ -21,7 +21,13 @@ after(() => vault[Symbol.asyncDispose]());
 /** Runs commands like a reader in the project's folder, and returns the output. */
 async function run(commands: string, token = vault.rootToken): Promise<string> {
   const script = `vault() { '${findBinary('openbao')}' "$@"; }\n${commands}`;
-  const env = { PATH: process.env['PATH'], BAO_ADDR: vault.addr, BAO_TOKEN: token, HOME: '/none' };
+  // Both programs read VAULT_ADDR. Vault would ignore BAO_ADDR, and use its default address.
+  const env = {
+    PATH: process.env['PATH'],
+    VAULT_ADDR: vault.addr,
+    VAULT_TOKEN: token,
+    HOME: '/none',
+  };
   const bash = ['-euo', 'pipefail', '-c', script];
   const { stdout } = await promisify(execFile)('bash', bash, { cwd: ROOT, env });
   return stdout.trim();

@@ -40,7 +40,13 @@ export async function renderWithAgent(
   };
   writeFileSync(folder.file('config.json'), JSON.stringify(config));
   const args = ['agent', `-config=${folder.file('config.json')}`];
-  await promisify(execFile)(findBinary('openbao'), args, { timeout: 60_000, cwd: folder.path });
+  // An inherited VAULT_ADDR would override the address in the configuration.
+  const env = { HOME: folder.path };
+  await promisify(execFile)(findBinary('openbao'), args, {
+    timeout: 60_000,
+    cwd: folder.path,
+    env,
+  });
   const files = sources.map((_, index) => readFileSync(folder.file(`${index}`)));
   folder.remove();
   return { files, read: vault.read };

@@ -69,7 +69,9 @@ function runEntry(args: readonly string[], version?: string) {
   const versions = `{value: {...process.versions, node: '${version}'}}`;
   const pretend = `data:text/javascript,Object.defineProperty(process,'versions',${encodeURIComponent(versions)})`;
   const before = version === undefined ? [] : ['--import', pretend];
-  return spawnSync(process.execPath, [...before, entry, ...args], { encoding: 'utf8' });
+  // Even if `up` is not refused, it finds no kubectl, and so not the developer's cluster.
+  const env = { PATH: '/nowhere' };
+  return spawnSync(process.execPath, [...before, entry, ...args], { encoding: 'utf8', env });
 }
 
 for (const version of ['18.20.8', '20.20.2', '22.17.1']) {
