@@ -5,7 +5,7 @@ const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0,
 
 interface MetricDescription {
   readonly name: string;
-  readonly type: 'counter' | 'gauge' | 'histogram';
+  readonly type: string;
   readonly labels: readonly string[];
   readonly help: string;
 }
@@ -13,10 +13,11 @@ interface MetricDescription {
 /** Every metric that the controller has. */
 export function listedMetrics(): MetricDescription[] {
   const { registry } = createMetrics({ version: '', runtime: '' }, USAGE);
-  type Listed = MetricDescription & { readonly labelNames: readonly string[] };
-  // The library's type leaves the names of the labels out.
-  const all = registry.getMetricsAsArray() as unknown as Listed[];
-  return all.map(({ name, type, labelNames: labels, help }) => ({ name, type, labels, help }));
+  return registry.getMetricsAsArray().map((metric) => {
+    // The library's type leaves the names of the labels out.
+    const { name, type, help, labelNames } = { labelNames: [], ...metric };
+    return { name, type: String(type), labels: labelNames, help };
+  });
 }
 
 /** The page with its table from the current code. */

@@ -1,7 +1,4 @@
-import Counter from 'prom-client/lib/counter.js';
-import Gauge from 'prom-client/lib/gauge.js';
-import Histogram from 'prom-client/lib/histogram.js';
-import type Registry from 'prom-client/lib/registry.js';
+import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 
 const PREFIX = 'kubernetesvault_';
 

@@ -1,4 +1,4 @@
-import Registry from 'prom-client/lib/registry.js';
+import { Registry } from 'prom-client';
 import { type MetricKit, metricKit } from './metric-kit.ts';
 
 /** All metrics. docs/guide/metrics.md lists them. */
