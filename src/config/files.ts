@@ -11,7 +11,7 @@ import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import { keyPath, type Path, type Problem, repeatable } from './problem.ts';
 import { file } from './values.ts';
-import { isEmpty, type Scalar, type Tree, valueAt } from './yaml/tree.ts';
+import { type Scalar, type Tree, valueAt } from './yaml/tree.ts';
 
 /** Reads a text file; throws what Node throws. */
 export type ReadFile = (path: string) => string;
@@ -63,7 +63,7 @@ export function readConfiguredFiles(
   const problems: Problem[] = [];
   const read = <T>(path: Path, parse: (content: string) => T, what = 'PEM file'): T | undefined => {
     const named = valueAt(tree, path);
-    if (named?.kind !== 'scalar' || isEmpty(named) || !file(named).ok) return undefined;
+    if (named?.kind !== 'scalar' || !file.safeParse(named.text).success) return undefined;
     try {
       return parse(readFile(named.text));
     } catch (error) {

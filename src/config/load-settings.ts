@@ -1,10 +1,8 @@
 import { endsInApiPath } from '../wire/vault-address.ts';
 import { type ReadFile, readConfiguredFiles } from './files.ts';
-import { inFileOrder, keyPath, MISSING, type Problem } from './problem.ts';
+import { inFileOrder, MISSING, type Problem } from './problem.ts';
 import { contradictions, equalPorts, idleRaftKeys, TOKENS } from './rules.ts';
-import { SCHEMA } from './schema/configuration.ts';
-import { schemaProblems } from './schema/issues.ts';
-import { Reader } from './schema/kit.ts';
+import { checkValues } from './schema/check-values.ts';
 import { type Settings, toSettings } from './settings.ts';
 import { type Environment, expandTree } from './yaml/expand.ts';
 import { parseTree } from './yaml/parse-tree.ts';
@@ -50,16 +48,17 @@ function validate(
   tree: Tree,
   readFile: ReadFile,
 ): { settings: Settings | undefined; problems: readonly Problem[] } {
-  const reader = new Reader();
-  const config = SCHEMA.read(tree, reader);
+  const { config, problems: valueProblems } = checkValues(tree);
   const { files, problems: fileProblems } = readConfiguredFiles(tree, readFile);
   const problems = [
-    ...schemaProblems(tree, reader.refusals),
+    ...valueProblems,
     ...contradictions(tree),
     ...equalPorts(tree),
     ...fileProblems,
   ];
-  if (problems.length === 0) return { settings: toSettings(config, files), problems };
+  if (config !== undefined && problems.length === 0) {
+    return { settings: toSettings(config, files), problems };
+  }
   return { settings: undefined, problems: withoutConsequences(problems) };
 }
 
@@ -84,15 +83,12 @@ const MANIFEST = {
 
 function noMapping(tree: Exclude<Tree, Mapping>): Problem {
   const nothing: Tree = { kind: 'mapping', at: tree.at, entries: new Map() };
-  const reader = new Reader();
-  SCHEMA.read(nothing, reader);
-  const missing = reader.refusals.map(({ path }) => keyPath(path));
-  const required = [...missing, ...contradictions(nothing).map(({ key }) => key)];
+  const missing = [...checkValues(nothing).problems, ...contradictions(nothing)];
   return {
     at: tree.at,
     key: '',
     wrong: isEmpty(tree) ? 'there are no settings' : 'the settings are not `key: value` lines',
-    write: `write at least ${required.join(', ')}`,
+    write: `write at least ${missing.map(({ key }) => key).join(', ')}`,
   };
 }
 

@@ -160,8 +160,7 @@ export function equalPorts(tree: Tree): Problem[] {
 function usedPort(tree: Tree, key: string, otherwise: number): UsedPort {
   const value = valueAt(tree, key.split('.'));
   if (value === undefined || isEmpty(value)) return { key, number: otherwise, isDefault: true };
-  const reading = value.kind === 'scalar' ? port(value) : undefined;
-  return { key, number: reading?.ok ? reading.value : undefined, isDefault: false };
+  return { key, number: port.safeParse(textAt(tree, key)).data, isDefault: false };
 }
 
 /** Reports the port that is set explicitly, because the user can change it there. */

@@ -128,7 +128,7 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
   return {
     vault: vaultSettings(config.vault, files),
     kubernetes: {
-      watch: kubernetes.watchNamespace,
+      watch: oneWatch(kubernetes.watchNamespace),
       podSelector: kubernetes.podSelector,
       serviceNamespace: kubernetes.serviceNamespace,
       service: kubernetes.service,
@@ -139,6 +139,14 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
     election: electionSettings(config, files),
     peerPort,
   };
+}
+
+/** Several namespaces are watched as one pattern that matches each of them. */
+function oneWatch(all: readonly WatchedNamespaces[]): WatchedNamespaces {
+  const sources = all.map((one) => (one.kind === 'one' ? `^${one.name}$` : one.regex.source));
+  const different = [...new Set(sources)];
+  if (different.length === 1 && all[0] !== undefined) return all[0];
+  return { kind: 'matching', regex: new RegExp(different.join('|'), 'iu') };
 }
 
 /** rules.ts has checked that there are keys, unless `insecure` is set. */

@@ -1,81 +1,70 @@
 import { isIP } from 'node:net';
+import * as z from 'zod/mini';
 import { parseGoDuration } from '../base/duration.ts';
-import type { WatchedNamespaces } from '../base/pattern.ts';
-import { compileGlob, type Pattern } from '../base/pattern.ts';
+import { compileGlob, type Pattern, type WatchedNamespaces } from '../base/pattern.ts';
 import { Secret } from '../base/secret.ts';
 import { credentialProblem, isPem, parseBoolean } from '../base/user-text.ts';
 import { parseAuthMount, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
 import { compileGoRegex, compileWholeGoRegex } from './go-regex.ts';
-import { repeatable } from './problem.ts';
-import type { Scalar } from './yaml/tree.ts';
 
-/** The parsed value, or what is wrong with it. */
-type Reading<T> =
-  | { readonly ok: true; readonly value: T }
-  | {
-      readonly ok: false;
-      readonly wrong: string;
-      /** An example of a valid value. By default, the example in the reference. */
-      readonly example?: string;
-    };
-
-export interface Read<T> {
-  (scalar: Scalar): Reading<T>;
-  /** For the reference, such as `port`. */
-  readonly type: string;
+interface Details {
+  /** The refused text, if the message may begin with it. */
+  readonly text?: string;
+  /** Whether `text` is only a part of the value. */
+  readonly isPart?: boolean;
+  /** A valid value. By default, the example in the reference. */
+  readonly example?: string;
+  /** The corrected value, where it is clear. */
+  readonly meant?: string | undefined;
 }
 
-function good<T>(value: T): Reading<T> {
-  return { ok: true, value };
+/** What is wrong with a value. */
+export class Refusal {
+  readonly wrong: string;
+  readonly details: Details;
+
+  constructor(wrong: string, details: Details = {}) {
+    this.wrong = wrong;
+    this.details = details;
+  }
 }
 
-function bad(wrong: string, example?: string): Reading<never> {
-  return example === undefined ? { ok: false, wrong } : { ok: false, wrong, example };
-}
-
-/**
- * Quotes a value for a message. Values from environment variables are not shown: the wrong variable
- * may hold a secret.
- */
-function quoted({ text, expandedFrom }: Scalar): string {
-  return expandedFrom === undefined
-    ? `"${repeatable(text)}"`
-    : `the value of ${repeatable(expandedFrom)}`;
+/** The schema of a single value. `title` names its type in the reference, such as `port`. */
+function value<T>(title: string, read: (text: string) => T | Refusal) {
+  const result = z.transform((text: string): unknown =>
+    text === '' ? new Refusal('is empty') : read(text),
+  );
+  const accepted = z.custom<T>((one) => !(one instanceof Refusal));
+  return z.pipe(z.pipe(z.string(), result), accepted).check(z.meta({ title }));
 }
 
 /** Reads with `parse`, which returns undefined if the value is wrong in the way that `wrong` says. */
-function reading<T>(type: string, parse: (text: string) => T | undefined, wrong: string): Read<T> {
-  return typed(type, (scalar) => {
-    const value = parse(scalar.text);
-    return value === undefined ? bad(`${quoted(scalar)} ${wrong}`) : good(value);
-  });
+function reading<T>(title: string, parse: (text: string) => T | undefined, wrong: string) {
+  return value(title, (text) => parse(text) ?? new Refusal(wrong, { text }));
 }
 
-function typed<T>(type: string, read: (scalar: Scalar) => Reading<T>): Read<T> {
-  return Object.assign(read, { type });
+function readLine(text: string): string | Refusal {
+  if (!/\p{Cc}/u.test(text)) return text;
+  return new Refusal('holds a line break or a control character', { text });
 }
 
 /** Single-line text. Numbers and booleans count as text, too. */
-export const text = reading(
-  'text',
-  (text) => (/\p{Cc}/u.test(text) ? undefined : text),
-  'holds a line break or a control character',
-);
+export const text = value('text', readLine);
 
 /** The path of a file. */
-export const file = typed('file', (scalar) =>
-  isPem(scalar.text) ? bad('holds the content of a file, not its path') : text(scalar),
+export const file = value('file', (text) =>
+  isPem(text) ? new Refusal('holds the content of a file, not its path') : readLine(text),
 );
 
 export const flag = reading('boolean', parseBoolean, 'is neither true nor false');
 
 /** One of a few words, whatever its case. */
-export function word<const T extends string>(words: readonly T[]): Read<T> {
+export function word<const T extends string>(words: readonly T[]) {
   return reading(
     words.map((word) => `\`${word}\``).join(', '),
     (text) => words.find((word) => word.toLowerCase() === text.toLowerCase()),
     `is not one of ${words.join(', ')}`,
-  );
+  ).check(z.meta({ enum: words }));
 }
 
 export const port = reading(
@@ -97,17 +86,20 @@ export const ipAddress = reading(
 );
 
 /** A credential. Messages never show it. */
-export const secret = typed('text', ({ text }) => {
+export const secret = value('text', (text) => {
   const problem = credentialProblem(text);
-  return problem === undefined ? good(new Secret(text)) : bad(problem);
+  return problem === undefined ? new Secret(text) : new Refusal(problem);
 });
 
+function readName(text: string): string | Refusal {
+  const name = text.toLowerCase();
+  if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return name;
+  const wrong = 'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)';
+  return new Refusal(wrong, { text });
+}
+
 /** The name of a namespace or Service (RFC 1123 label). Converted to lower case. */
-export const kubernetesName = reading(
-  'name',
-  (text) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.exec(text.toLowerCase())?.[0],
-  'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)',
-);
+export const kubernetesName = value('name', readName);
 
 /** Go's time.Duration ends at 2^63 ns. */
 const LONGEST_MS = 2 ** 63 / 1e6;
@@ -116,25 +108,24 @@ const LONGEST_MS = 2 ** 63 / 1e6;
  * Parses a Go duration, or a number of seconds, to milliseconds. At least 1 s, which is Vault's
  * unit.
  */
-export const duration = typed('duration', (scalar) => {
-  const ms = /^\d+(\.\d+)?$/.test(scalar.text)
-    ? Number(scalar.text) * 1_000
-    : parseGoDuration(scalar.text);
+export const duration = value('duration', (text) => {
+  const ms = /^\d+(\.\d+)?$/.test(text) ? Number(text) * 1_000 : parseGoDuration(text);
   if (ms === undefined) {
-    return bad(
-      `${quoted(scalar)} is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number`,
+    return new Refusal(
+      'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number',
+      { text },
     );
   }
-  if (ms <= 0) return bad(`${quoted(scalar)} is not positive`);
-  if (ms < 1_000) return bad(`${quoted(scalar)} is shorter than a second`);
-  return ms > LONGEST_MS ? bad(`${quoted(scalar)} is too long`) : good(ms);
+  if (ms <= 0) return new Refusal('is not positive', { text });
+  if (ms < 1_000) return new Refusal('is shorter than a second', { text });
+  return ms > LONGEST_MS ? new Refusal('is too long', { text }) : ms;
 });
 
-export const vaultAddress = typed('URL', (scalar) => {
-  const address = readVaultAddress(scalar.text);
-  if ('text' in address) return good(address);
-  const mayHoldPassword = scalar.text.includes('@');
-  return bad(mayHoldPassword ? address.wrong : `${quoted(scalar)} ${address.wrong}`);
+export const vaultAddress = value('URL', (text) => {
+  const address = readVaultAddress(text);
+  if ('text' in address) return address;
+  const mayHoldPassword = text.includes('@');
+  return new Refusal(address.wrong, mayHoldPassword ? {} : { text });
 });
 
 /** A mount or a namespace in Vault, without leading and trailing slashes. */
@@ -159,78 +150,68 @@ export const fingerprint = reading(
   'is not a SHA-256 fingerprint (64 hexadecimal digits)',
 );
 
+const NO_REGEX = 'has no regular expression after the ~';
 const REGEX = '~^(staging|default)$';
 
 /**
  * A name, a glob, or `~` and a regular expression. As in the original kubernetes-vault, the
  * expression is not anchored and ignores case.
  */
-export const watchedNamespace = typed('name', (scalar): Reading<WatchedNamespaces> => {
-  if (scalar.text.startsWith('~')) return unanchoredPattern(scalar);
-  if (/[\^$|()\\]/.test(scalar.text)) {
-    return bad(`${quoted(scalar)} needs a ~ before it if it is a regular expression`, REGEX);
+export const watchedNamespace = value('name', (text): WatchedNamespaces | Refusal => {
+  if (text.startsWith('~')) return unanchoredPattern(text);
+  if (/[\^$|()\\]/.test(text)) {
+    const wrong = 'needs a ~ before it if it is a regular expression';
+    return new Refusal(wrong, { text, example: REGEX });
   }
   // `**name**` is bold text that was copied, and would match more than the name.
-  if (!/[*?]/.test(scalar.text) || scalar.text.includes('**')) {
-    const name = kubernetesName(scalar);
-    return name.ok ? good({ kind: 'one', name: name.value }) : name;
+  if (!/[*?]/.test(text) || text.includes('**')) {
+    const name = readName(text);
+    return name instanceof Refusal ? name : { kind: 'one', name };
   }
-  const glob = namespacePattern({ ...scalar, text: scalar.text.toLowerCase() });
-  return glob.ok ? good({ kind: 'matching', regex: glob.value.matches }) : glob;
+  const glob = readNamespaceGlob(text.toLowerCase());
+  return glob instanceof Refusal ? glob : { kind: 'matching', regex: glob.matches };
 });
 
-function unanchoredPattern(scalar: Scalar): Reading<WatchedNamespaces> {
-  const source = scalar.text.slice(1);
-  if (source === '') return bad('has no regular expression after the ~', '"~.*"');
-  const compiled = compileGoRegex(source);
-  return compiled.ok
-    ? good({ kind: 'matching', regex: compiled.regex })
-    : bad(unusable(scalar, compiled.reason), REGEX);
+function unanchoredPattern(text: string): WatchedNamespaces | Refusal {
+  if (text === '~') return new Refusal(NO_REGEX, { example: '"~.*"' });
+  const compiled = compileGoRegex(text.slice(1));
+  if (!compiled.ok) return unusable(text, compiled.reason, REGEX);
+  return { kind: 'matching', regex: compiled.regex };
 }
 
-/** Several namespaces are watched as one pattern that matches each of them. */
-export function watchScope(all: readonly WatchedNamespaces[]): WatchedNamespaces {
-  const sources = all.map((one) => (one.kind === 'one' ? `^${one.name}$` : one.regex.source));
-  const different = [...new Set(sources)];
-  if (different.length === 1 && all[0] !== undefined) return all[0];
-  return { kind: 'matching', regex: new RegExp(different.join('|'), 'iu') };
-}
-
-function globOver(allowed: RegExp, what: string): Read<Pattern> {
+function globOver(allowed: RegExp, what: string): (text: string) => Pattern | Refusal {
   const wrong = `is not a glob over ${what}, with \`*\` and \`?\`)`;
-  return reading('glob', (text) => (allowed.test(text) ? compileGlob(text) : undefined), wrong);
+  return (text) => (allowed.test(text) ? compileGlob(text) : new Refusal(wrong, { text }));
 }
 
-const approleGlob = globOver(
+const readApproleGlob = globOver(
   /^[A-Za-z0-9_.*?-]+$/,
   'AppRole names (letters, digits, `_`, `.`, `-`',
 );
-const namespaceGlob = globOver(/^[a-z0-9*?-]+$/, 'namespaces (lower-case letters, digits, `-`');
-export const serviceAccountPattern = globOver(
-  /^[a-z0-9.*?-]+$/,
-  'service accounts (lower-case letters, digits, `-`, `.`',
+const readNamespaceGlob = globOver(/^[a-z0-9*?-]+$/, 'namespaces (lower-case letters, digits, `-`');
+export const serviceAccountPattern = value(
+  'glob',
+  globOver(/^[a-z0-9.*?-]+$/, 'service accounts (lower-case letters, digits, `-`, `.`'),
 );
 
 /** A glob for AppRoles. Compared in lower case, because Vault stores role names so. */
-export const approlePattern = typed('glob', (scalar) => {
-  const glob = approleGlob(scalar);
-  const { matches } = compileGlob(scalar.text.toLowerCase());
-  return glob.ok ? good({ source: scalar.text, matches }) : glob;
+export const approlePattern = value('glob', (text): Pattern | Refusal => {
+  const glob = readApproleGlob(text);
+  return glob instanceof Refusal ? glob : { ...compileGlob(text.toLowerCase()), source: text };
 });
 
 /** A glob or `~` and a regular expression, for whole names of namespaces. */
-export const namespacePattern = typed('glob', (scalar) => {
-  if (!scalar.text.startsWith('~')) return namespaceGlob(scalar);
-  const source = scalar.text.slice(1);
-  if (source === '') return bad('has no regular expression after the ~', '"*"');
-  const compiled = compileWholeGoRegex(source);
-  return compiled.ok
-    ? good({ source: scalar.text, matches: compiled.regex })
-    : bad(unusable(scalar, compiled.reason), '"~team-(eu|us)"');
+export const namespacePattern = value('glob', (text): Pattern | Refusal => {
+  if (!text.startsWith('~')) return readNamespaceGlob(text);
+  if (text === '~') return new Refusal(NO_REGEX, { example: '"*"' });
+  const compiled = compileWholeGoRegex(text.slice(1));
+  if (!compiled.ok) return unusable(text, compiled.reason, '"~team-(eu|us)"');
+  return { source: text, matches: compiled.regex };
 });
 
-function unusable(scalar: Scalar, reason: string): string {
-  return `${quoted(scalar)} is not a regular expression that can be used here: ${reason}`;
+function unusable(text: string, reason: string, example: string): Refusal {
+  const wrong = `is not a regular expression that can be used here: ${reason}`;
+  return new Refusal(wrong, { text, example });
 }
 
 const NAME = '[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?';
@@ -249,12 +230,10 @@ const REQUIREMENTS: readonly RegExp[] = [
 /**
  * A label selector, as in `kubectl -l`. Checked here, because the API server only answers with 400.
  */
-export const labelSelector = typed('label selector', (scalar) => {
-  const requirements = scalar.text.split(/,(?![^(]*\))/).map((part) => part.trim());
+export const labelSelector = value('label selector', (text) => {
+  const requirements = text.split(/,(?![^(]*\))/).map((part) => part.trim());
   const unfit = requirements.find((part) => !REQUIREMENTS.some((form) => form.test(part)));
-  if (unfit === undefined) return good(scalar.text);
-  const which = scalar.expandedFrom === undefined ? `"${repeatable(unfit)}"` : 'a part of it';
-  return bad(
-    `${which} is not a requirement such as app=web, tier!=test, env in (a, b), team or !legacy`,
-  );
+  if (unfit === undefined) return text;
+  const wrong = 'is not a requirement such as app=web, tier!=test, env in (a, b), team or !legacy';
+  return new Refusal(wrong, { text: unfit, isPart: true });
 });

@@ -1,7 +1,11 @@
 import { loadSettings } from '../../src/config/load-settings.ts';
 import { formatProblems, keyPath, type Path } from '../../src/config/problem.ts';
-import { type DocumentedKey, documentedKeys, placeAt } from '../../src/config/schema/key-docs.ts';
-import type { KeyDoc } from '../../src/config/schema/kit.ts';
+import {
+  type DocumentedKey,
+  docAt,
+  documentedKeys,
+  type KeyDoc,
+} from '../../src/config/schema/key-docs.ts';
 import { replacePart } from './replace-part.ts';
 
 /** The page with its generated parts from the current code. */
@@ -24,22 +28,17 @@ function table(title: string, keys: readonly DocumentedKey[]): string {
   const top: Path = title === '' ? [] : [title];
   const bySection = Map.groupBy(keys, ({ path }) => keyPath(path.slice(top.length, -1)));
   const rows = [...bySection].flatMap(([name, inside]) => {
-    const meaning = name === '' ? '' : meaningOf(inside[0]?.path.slice(0, -1) ?? []);
+    const meaning = name === '' ? '' : docAt(inside[0]?.path.slice(0, -1) ?? []).meaning;
     const own = inside.map(({ path, doc }) => row(path.slice(top.length), value(doc), doc.meaning));
     return meaning === '' ? own : [row([name], 'section', meaning), ...own];
   });
-  const heading = title === '' ? 'Other keys' : `\`${title}\`\n\n${meaningOf(top)}`;
+  const heading = title === '' ? 'Other keys' : `\`${title}\`\n\n${docAt(top).meaning}`;
   return `### ${heading}\n\n| key | value (default) | meaning |\n|---|---|---|\n${rows.join('\n')}\n`;
 }
 
 function value({ type, default: otherwise }: KeyDoc): string {
   if (otherwise === undefined) return `${type}, **required**`;
   return otherwise === 'none' ? type : `${type} (${otherwise})`;
-}
-
-function meaningOf(path: Path): string {
-  const place = placeAt(path);
-  return place?.kind === 'section' ? place.meaning : '';
 }
 
 function row(path: Path, ...cells: string[]): string {

@@ -1,3 +1,4 @@
+import * as z from 'zod/mini';
 import {
   approlePattern,
   file,
@@ -11,83 +12,65 @@ import {
   text,
   vaultPath,
   watchedNamespace,
-  watchScope,
   word,
 } from '../values.ts';
-import {
-  explicit,
-  explicitList,
-  explicitSection,
-  filledList,
-  item,
-  type Output,
-  oneOrMore,
-  optional,
-  optionalFilledList,
-  optionalList,
-  required,
-  section,
-} from './kit.ts';
+import { group, key, list, section } from './keys.ts';
 import { VAULT } from './vault.ts';
 
 const KUBERNETES = section('Which pods are served, and how the controllers find each other.', {
-  watchNamespace: oneOrMore(item('default', watchedNamespace), watchScope, {
-    type: 'names or `~REGEX`',
-    meaning:
+  watchNamespace: key(list(watchedNamespace, 'default', { atLeast: 1 }), {
+    title: 'names or `~REGEX`',
+    description:
       'Namespaces whose pods are served: a name, a list, `"*"` for all, or a regular expression such as `~^prod-`.',
     example: 'default',
   }),
-  podSelector: optional(labelSelector, {
-    meaning: 'Serves only pods with these labels, such as `vault=yes`.',
+  podSelector: key(z.optional(labelSelector), {
+    description: 'Serves only pods with these labels, such as `vault=yes`.',
     example: 'vault=yes',
-    default: 'all pods',
+    otherwise: 'all pods',
   }),
-  serviceNamespace: required(kubernetesName, {
-    meaning: 'Namespace of `service` and of the Lease.',
+  serviceNamespace: key(kubernetesName, {
+    description: 'Namespace of `service` and of the Lease.',
     example: '$KUBERNETES_NAMESPACE',
   }),
-  service: required(kubernetesName, {
-    meaning:
+  service: key(kubernetesName, {
+    description:
       'Headless Service of the controllers. The Lease and certificates from Vault have its name.',
     example: 'kubernetes-vault',
   }),
 });
 
 const RULE = section('', {
-  approles: filledList(item('"web-*"', approlePattern), {
-    type: 'list of globs',
-    meaning: 'AppRoles that the pods may request. `*` is any text, `?` one character.',
+  approles: key(list(approlePattern, '"web-*"', { atLeast: 1 }), {
+    title: 'list of globs',
+    description: 'AppRoles that the pods may request. `*` is any text, `?` one character.',
     example: '[web, "web-*"]',
   }),
-  namespaces: filledList(item('"team-*"', namespacePattern), {
-    type: 'list of globs or `~REGEX`',
-    meaning: 'Namespaces of the pods.',
+  namespaces: key(list(namespacePattern, '"team-*"', { atLeast: 1 }), {
+    title: 'list of globs or `~REGEX`',
+    description: 'Namespaces of the pods.',
     example: '[shop, "team-*", "~shop-(eu|us)"]',
   }),
-  serviceAccounts: optionalFilledList(item('"web-*"', serviceAccountPattern), {
-    type: 'list of globs',
-    meaning:
+  serviceAccounts: key(z.optional(list(serviceAccountPattern, '"web-*"', { atLeast: 1 })), {
+    title: 'list of globs',
+    description:
       'Service accounts of the pods. This only prevents mistakes: anyone who can create pods can use all service accounts of the namespace.',
     example: '["web-*"]',
-    default: 'all',
+    otherwise: 'all',
   }),
-  hostNetwork: explicit(flag, {
-    meaning:
+  hostNetwork: key(z.prefault(flag, 'false'), {
+    description:
       'Allows pods with `hostNetwork: true`. Any process on the node can answer in their place.',
     example: 'true',
-    otherwise: false,
   }),
 });
 
-/**
- * An empty section or list is an error here, because a typo must never allow more than intended.
- */
-const AUTHORIZATION = explicitSection(
+const AUTHORIZATION = group(
   'Which pods may request which AppRoles. Without this section, every watched pod may request every AppRole. The chart and the manifests refuse every pod until you add a rule.',
   {
-    rules: explicitList(RULE, {
-      type: 'list of rules',
-      meaning: 'One rule must allow the request, with all of its keys. `[]` refuses every pod.',
+    rules: key(z.array(RULE), {
+      title: 'list of rules',
+      description: 'One rule must allow the request, with all of its keys. `[]` refuses every pod.',
       example: '[{approles: [web], namespaces: [shop]}]',
     }),
   },
@@ -96,46 +79,45 @@ const AUTHORIZATION = explicitSection(
 const PROMETHEUS_TLS = section(
   'Serves the metrics over https, with a certificate from Vault or from files.',
   {
-    vaultCertBackend: optional(vaultPath, {
-      meaning: 'PKI mount that issues the certificate. Needs `vaultCertRole`.',
+    vaultCertBackend: key(z.optional(vaultPath), {
+      description: 'PKI mount that issues the certificate. Needs `vaultCertRole`.',
       example: 'intermediate-ca',
     }),
-    vaultCertRole: optional(vaultPath, {
-      type: 'text',
-      meaning: 'Role of that mount.',
+    vaultCertRole: key(z.optional(vaultPath), {
+      title: 'text',
+      description: 'Role of that mount.',
       example: 'kubernetes-vault',
     }),
-    certFile: optional(file, {
-      meaning: 'Certificate with its intermediates. Needs `certKey`.',
+    certFile: key(z.optional(file), {
+      description: 'Certificate with its intermediates. Needs `certKey`.',
       example: '/kubernetes-vault/tls.crt',
     }),
-    certKey: optional(file, {
-      meaning: 'Key of `certFile`.',
+    certKey: key(z.optional(file), {
+      description: 'Key of `certFile`.',
       example: '/kubernetes-vault/tls.key',
     }),
-    vaultCABackends: optionalList(item('clients-ca', vaultPath), {
-      type: 'list of mounts',
-      meaning: 'PKI mounts whose CAs sign client certificates. Clients then must have one.',
+    vaultCABackends: key(z._default(list(vaultPath, 'clients-ca'), []), {
+      title: 'list of mounts',
+      description: 'PKI mounts whose CAs sign client certificates. Clients then must have one.',
       example: '[clients-ca]',
-      default: 'none',
     }),
-    caCert: optional(file, {
-      meaning: 'Certificates of these CAs, instead of `vaultCABackends`.',
+    caCert: key(z.optional(file), {
+      description: 'Certificates of these CAs, instead of `vaultCABackends`.',
       example: '/kubernetes-vault/clients.crt',
     }),
   },
 );
 
 const PROMETHEUS = section('Where the metrics are served (`/metrics`).', {
-  address: optional(ipAddress, {
-    meaning: 'Address to listen on.',
+  address: key(z.optional(ipAddress), {
+    description: 'Address to listen on.',
     example: '127.0.0.1',
-    default: 'all',
+    otherwise: 'all',
   }),
-  port: optional(port, {
-    meaning: 'Port to listen on.',
+  port: key(z.optional(port), {
+    description: 'Port to listen on.',
     example: '9090',
-    default: '80, with `tls` 443',
+    otherwise: '80, with `tls` 443',
   }),
   tls: PROMETHEUS_TLS,
 });
@@ -144,25 +126,23 @@ export const DEFAULT_GOSSIP_PORT = 45_678;
 export const DEFAULT_RAFT_PORT = 45_679;
 
 const CLUSTER = section('Only for `election: raft`: how the controllers communicate.', {
-  keyFile: optional(file, {
-    meaning: 'Keys that all controllers share, one on each line. Required with `election: raft`.',
+  keyFile: key(z.optional(file), {
+    description:
+      'Keys that all controllers share, one on each line. Required with `election: raft`.',
     example: '/kubernetes-vault/cluster/keys',
   }),
-  insecure: optional(flag, {
-    meaning:
+  insecure: key(z.prefault(flag, 'false'), {
+    description:
       'For tests only: run without keys, so that anyone who reaches the ports can influence the election.',
     example: 'true',
-    otherwise: false,
   }),
-  gossipPort: optional(port, {
-    meaning: 'Port for gossip (UDP and TCP), the same for all controllers.',
+  gossipPort: key(z.prefault(port, String(DEFAULT_GOSSIP_PORT)), {
+    description: 'Port for gossip (UDP and TCP), the same for all controllers.',
     example: '45678',
-    otherwise: DEFAULT_GOSSIP_PORT,
   }),
-  raftPort: optional(port, {
-    meaning: 'Port for Raft (TCP).',
+  raftPort: key(z.prefault(port, String(DEFAULT_RAFT_PORT)), {
+    description: 'Port for Raft (TCP).',
     example: '45679',
-    otherwise: DEFAULT_RAFT_PORT,
   }),
 });
 
@@ -170,39 +150,35 @@ export const DEFAULT_HEALTH_PORT = 8_080;
 export const DEFAULT_PEER_PORT = 45_680;
 
 const HEALTH = section('', {
-  port: optional(port, {
-    meaning: 'Port of `/healthz` and `/readyz`, over http on all addresses.',
+  port: key(z.prefault(port, String(DEFAULT_HEALTH_PORT)), {
+    description: 'Port of `/healthz` and `/readyz`, over http on all addresses.',
     example: '8081',
-    otherwise: DEFAULT_HEALTH_PORT,
   }),
 });
 
-/** The whole configuration. The input is the YAML tree with expanded variables. */
+/** The whole configuration. In its input, every single value is text. */
 export const SCHEMA = section('', {
   vault: VAULT,
   kubernetes: KUBERNETES,
-  authorization: AUTHORIZATION,
+  authorization: z.optional(AUTHORIZATION),
   prometheus: PROMETHEUS,
   health: HEALTH,
-  election: optional(word(['lease', 'raft']), {
-    type: '`lease` or `raft`',
-    meaning: 'How the controllers elect their leader.',
+  election: key(z.prefault(word(['lease', 'raft']), 'lease'), {
+    title: '`lease` or `raft`',
+    description: 'How the controllers elect their leader.',
     example: 'lease',
-    otherwise: 'lease',
   }),
   cluster: CLUSTER,
-  peerPort: optional(port, {
-    meaning: 'Port by which the others notice at once when this controller is gone.',
+  peerPort: key(z.prefault(port, String(DEFAULT_PEER_PORT)), {
+    description: 'Port by which the others notice at once when this controller is gone.',
     example: '45680',
-    otherwise: DEFAULT_PEER_PORT,
   }),
-  raftDir: optional(text, {
-    type: 'directory',
-    meaning: 'Only for `election: raft`: a directory for the data of this controller alone.',
+  raftDir: key(z.prefault(text, '/var/lib/kubernetes-vault/'), {
+    title: 'directory',
+    description: 'Only for `election: raft`: a directory for the data of this controller alone.',
     example: '/var/lib/kubernetes-vault/',
-    otherwise: '/var/lib/kubernetes-vault/',
   }),
 });
 
 /** A configuration in which each value is valid by itself. */
-export type ValidConfiguration = Output<typeof SCHEMA>;
+export type ValidConfiguration = z.output<typeof SCHEMA>;

@@ -1,23 +1,46 @@
+import * as z from 'zod/mini';
 import { keyPath, type Path } from '../problem.ts';
 import { SCHEMA } from './configuration.ts';
-import type { KeyDoc, Place, Schema } from './kit.ts';
 
-/** The schema's documentation for `path`. Undefined for unknown keys. */
-export function placeAt(path: Path): Place | undefined {
-  let place: Place | undefined = SCHEMA.place;
-  for (const step of path) place = place && schemaInside(place, step)?.place;
-  return place;
-}
+type JsonSchema = z.core.JSONSchema.JSONSchema;
 
-function schemaInside(place: Place, step: string | number): Schema<unknown> | undefined {
-  if (place.kind === 'list') return typeof step === 'number' ? place.item : undefined;
-  return place.kind === 'section' ? place.shape[step] : undefined;
+/** Made on first use: a valid configuration does not need it. */
+let whole: JsonSchema | undefined;
+
+/** The JSON Schema at `path`, with its documentation. Undefined for unknown keys. */
+export function schemaAt(path: Path): JsonSchema | undefined {
+  whole ??= z.toJSONSchema(SCHEMA, { io: 'input' });
+  const step = path.at(-1);
+  if (step === undefined) return whole;
+  const outer = schemaAt(path.slice(0, -1));
+  const inner = typeof step === 'number' ? outer?.items : outer?.properties?.[step];
+  return typeof inner === 'object' && !Array.isArray(inner) ? inner : undefined;
 }
 
 /** The keys of the section at `path`. */
 export function keysAt(path: Path): string[] {
-  const place = placeAt(path);
-  return place?.kind === 'section' ? Object.keys(place.shape) : [];
+  return Object.keys(schemaAt(path)?.properties ?? {});
+}
+
+export interface KeyDoc {
+  /** Such as `text`, `port` or `list of globs`. */
+  readonly type: string;
+  readonly meaning: string;
+  readonly example: string;
+  /** Undefined for required keys. */
+  readonly default: string | undefined;
+}
+
+export function docAt(path: Path): KeyDoc {
+  const schema = schemaAt(path) ?? {};
+  const isRequired = schemaAt(path.slice(0, -1))?.required?.includes(String(path.at(-1)));
+  const otherwise = [schema['otherwise'], schema.default].find((one) => typeof one === 'string');
+  return {
+    type: schema.title ?? '',
+    meaning: schema.description ?? '',
+    example: String(schema['example']),
+    default: isRequired ? undefined : (otherwise ?? 'none'),
+  };
 }
 
 /** A key of the reference. In `path`, 0 stands for any item of a list. */
@@ -28,13 +51,9 @@ export interface DocumentedKey {
 
 /** All keys, in the order of the reference. */
 export function documentedKeys(path: Path = []): DocumentedKey[] {
-  const place = placeAt(path);
-  if (place === undefined) return [];
-  if (place.kind === 'key') return [{ path, doc: place.doc }];
-  if (place.kind === 'section')
-    return keysAt(path).flatMap((key) => documentedKeys([...path, key]));
-  const itemIsSection = place.item.place.kind === 'section';
-  return [{ path, doc: place.doc }, ...(itemIsSection ? documentedKeys([...path, 0]) : [])];
+  const below = (at: Path) => keysAt(at).flatMap((key) => documentedKeys([...at, key]));
+  if (keysAt(path).length > 0) return below(path);
+  return [{ path, doc: docAt(path) }, ...below([...path, 0])];
 }
 
 /** The sections with a key or a section of this name. Prefers the top level, and sections inside `path`. */
