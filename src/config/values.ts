@@ -125,7 +125,7 @@ export const vaultAddress = value('URL', (text) => {
   const address = readVaultAddress(text);
   if ('text' in address) return address;
   const mayHoldPassword = text.includes('@');
-  return new Refusal(address.wrong, mayHoldPassword ? {} : { text });
+  return new Refusal(address.wrong, mayHoldPassword ? {} : { text, meant: address.meant });
 });
 
 /** A mount or a namespace in Vault, without leading and trailing slashes. */

@@ -49,7 +49,8 @@ function refused(tree: Tree, path: Path, { wrong, details }: Refusal): Problem {
   const isOnlyItem = outer?.kind === 'scalar' && splitList(outer.text).length === 1;
   const written = valueAt(tree, path) ?? outer;
   const expandedFrom = written?.kind === 'scalar' ? written.expandedFrom : undefined;
-  const example = (expandedFrom === undefined ? details.meant : undefined) ?? details.example;
+  const mayRepeat = details.meant !== undefined && expandedFrom === undefined;
+  const example = mayRepeat ? repeatable(details.meant) : details.example;
   const sentence = `${subject(details, expandedFrom)} ${wrong}`.trimStart();
   return problem(tree, isOnlyItem ? path.slice(0, -1) : path, sentence, example);
 }

@@ -36,6 +36,10 @@ const BAD: readonly [text: string, problem: string][] = [
     `2:9 vault.addr: "https://v:99999" is not one URL with a valid host and port; ${ADDRESS}`,
   ],
   [
+    withKey('addr', 'https://fd00::12:8200'),
+    '2:9 vault.addr: "https://fd00::12:8200" has an IPv6 address without brackets; write `addr: https://[fd00::12]:8200`',
+  ],
+  [
     withKey('addr', 'https://me:pw@v'),
     `2:9 vault.addr: holds a user name or password, which Vault does not know; ${ADDRESS}`,
   ],
@@ -237,4 +241,11 @@ test('S18 a private key is never repeated in a message if it is given instead of
     /certKey: holds the content of a file, not its path; write `certKey: /,
   );
   assert.match(aboutKey ?? '', /keyFile: the file "\[looks like a key\]" does not exist/);
+});
+
+test('the advice does not repeat an address from the environment', () => {
+  const environment = { VAULT_TOKEN: 't', ADDR: 'https://fd00::12:8200' };
+  assert.deepEqual(problemsOf(withKey('addr', '$ADDR'), environment), [
+    `2:9 vault.addr: the value of $ADDR has an IPv6 address without brackets; ${ADDRESS}`,
+  ]);
 });
