@@ -89,8 +89,8 @@ export function stateText({ isJoin, nodes, userState }: PushPull): string {
   return `${isJoin ? 'join' : 'sync'} ${list} / ${textOf(userState)}`.trimEnd();
 }
 
-export function stateOf(text: string): PushPull {
-  const [whole = '', userState = ''] = text.split(' / ');
+export function stateOf(words: readonly string[]): PushPull {
+  const [whole = '', userState = ''] = words.join(' ').split(' / ');
   const [kind = '', ...rest] = whole.replace(/ \/$/, '').split(' ');
   const nodes = rest.join(' ').split(', ').filter(Boolean).map(remoteOf);
   return { isJoin: kind === 'join', nodes, userState: bytes(userState) };

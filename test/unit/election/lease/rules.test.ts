@@ -1,4 +1,4 @@
-import { leasePlayer } from '../../../support/election/lease-script.ts';
-import { testRules } from '../../../support/rule-scripts.ts';
+import { leaseCore } from '../../../support/rules/lease.ts';
+import { testRules } from '../../../support/rules/rules.ts';
 
-testRules(new URL('rules/', import.meta.url), leasePlayer);
+testRules(new URL('rules/', import.meta.url), leaseCore);

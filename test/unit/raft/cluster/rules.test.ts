@@ -1,4 +1,4 @@
-import { clusterPlayer } from '../../../support/raft/cluster-script.ts';
-import { testRules } from '../../../support/rule-scripts.ts';
+import { clusterCore } from '../../../support/rules/cluster.ts';
+import { testRules } from '../../../support/rules/rules.ts';
 
-testRules(new URL('rules/', import.meta.url), clusterPlayer);
+testRules(new URL('rules/', import.meta.url), clusterCore);

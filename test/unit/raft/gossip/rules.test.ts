@@ -1,5 +1,5 @@
-import { gossipPlayer } from '../../../support/raft/gossip/gossip-script.ts';
-import { testRules } from '../../../support/rule-scripts.ts';
+import { gossipCore, serfCore } from '../../../support/rules/gossip.ts';
+import { testRules } from '../../../support/rules/rules.ts';
 
-testRules(new URL('rules/memberlist/', import.meta.url), () => gossipPlayer('core'));
-testRules(new URL('rules/serf/', import.meta.url), () => gossipPlayer('serf'));
+testRules(new URL('rules/memberlist/', import.meta.url), gossipCore);
+testRules(new URL('rules/serf/', import.meta.url), serfCore);

@@ -7,7 +7,7 @@ import {
 } from '../../../../../src/raft/consensus/core/io.ts';
 import { createRaft, type Raft } from '../../../../../src/raft/consensus/core/raft.ts';
 import type { Response } from '../../../../../src/raft/consensus/messages.ts';
-import { toConfiguration } from '../../../../support/raft/raft-text.ts';
+import { toConfiguration } from '../../../../support/rules/raft.ts';
 
 /** A leader that b elected at 500, with its first entry on the way to b and c. */
 function aNewLeader() {

@@ -1,4 +1,4 @@
-import { raftPlayer } from '../../../../support/raft/raft-script.ts';
-import { testRules } from '../../../../support/rule-scripts.ts';
+import { raftCore } from '../../../../support/rules/raft.ts';
+import { testRules } from '../../../../support/rules/rules.ts';
 
-testRules(new URL('rules/', import.meta.url), raftPlayer);
+testRules(new URL('rules/', import.meta.url), raftCore);

@@ -7,7 +7,7 @@ import type {
   Response,
 } from '../../../../../src/raft/consensus/messages.ts';
 import { openStorage } from '../../../../../src/raft/consensus/storage/storage.ts';
-import { toConfiguration } from '../../../../support/raft/raft-text.ts';
+import { toConfiguration } from '../../../../support/rules/raft.ts';
 import { agreeTo } from '../transport/rig.ts';
 import { aDisk, aNode, aPeer, aWorld, type SlowDisk, type World, watched } from './rig.ts';
 

@@ -1,4 +1,11 @@
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  DEFAULT_SETTINGS,
+  type RaftInput,
+  type RaftOutput,
+} from '../../../src/raft/consensus/core/io.ts';
+import { createRaft, type Raft } from '../../../src/raft/consensus/core/raft.ts';
 import type {
   Configuration,
   Entry,
@@ -7,10 +14,78 @@ import type {
   ServerInfo,
   Snapshot,
 } from '../../../src/raft/consensus/messages.ts';
-
-/** Entries, configurations and messages as text for scripts. */
+import { type Inputs, numbers, option, type Subject, type Words } from './rules.ts';
 
 const NOTHING = new Uint8Array();
+
+/** The server `a`, with the given disk: `term=2 vote=b log=2:1;3:2:noop snapshot=1:1 of=a,b,c@1`. */
+export function raftCore(given: Words, random: () => number): Subject<RaftInput> {
+  const { term = 0, trailingEntries = 0 } = numbers(given);
+  const preVote = option(given, 'preVote') !== 'false';
+  const snapshot = option(given, 'snapshot');
+  const disk = {
+    hardState: { term, votedFor: option(given, 'vote') },
+    snapshot: snapshot ? toSnapshot(snapshot, option(given, 'of') ?? '') : undefined,
+    entries: toEntries(option(given, 'log')),
+  };
+  const raft = createRaft({ ...DEFAULT_SETTINGS, id: 'a', trailingEntries, preVote }, disk, 0, 0);
+  const step = (input: RaftInput, now: number) => {
+    const before = statusOf(raft);
+    const actions = actionsOf(raft.step(input, now, random()));
+    if (!isDeepStrictEqual(statusOf(raft), before)) actions.push(statusOf(raft));
+    return JSON.parse(JSON.stringify(actions, shortened));
+  };
+  return { ...raft, inputs: INPUTS, step };
+}
+
+const INPUTS: Inputs<RaftInput> = {
+  wake: () => ({ kind: 'wake' }),
+  from: ([from = '', ...words]) => ({ kind: 'request', from, call: 1, request: toRequest(words) }),
+  answer([id, ...words]) {
+    const response = toResponse(words);
+    return { kind: 'answered', id: Number(id), from: option(words, 'from'), response };
+  },
+  fail: ([id]) => ({ kind: 'failed', id: Number(id) }),
+  gone: ([leader = '']) => ({ kind: 'leader-gone', leader }),
+  propose: () => ({ kind: 'propose', entry: 'command', data: NOTHING }),
+  transfer: ([to]) => ({ kind: 'transfer', ...(to && { to }) }),
+  compact: ([index]) => ({ kind: 'compact', index: Number(index), data: NOTHING }),
+  add: ([id = '', address = `${id}:1`]) => ({
+    kind: 'change',
+    change: { kind: 'add', id, address },
+  }),
+  promote: ([id = '']) => ({ kind: 'change', change: { kind: 'promote', id } }),
+  demote: ([id = '']) => ({ kind: 'change', change: { kind: 'demote', id } }),
+  remove: ([id = '']) => ({ kind: 'change', change: { kind: 'remove', id } }),
+};
+
+function actionsOf(output: RaftOutput): object[] {
+  const { persist, responses, requests, installed, committed, result } = output;
+  return [
+    persist && { kind: 'persist', ...persist },
+    ...responses.map(({ response }) => ({ ...response, kind: 'answer' })),
+    ...requests.map(({ id, to, request }) => ({
+      ...request,
+      kind: `${id} to ${to}: ${request.kind}`,
+    })),
+    installed && { installed },
+    committed.length > 0 ? { committed } : undefined,
+    result,
+  ].filter((action) => action !== undefined);
+}
+
+function statusOf(raft: Raft): object {
+  const { role, term, leader, commit, lastIndex, configuration, transferTo, peers } = raft.status();
+  const matches = peers.map(({ id, match }) => `${id}:${match}`);
+  return { kind: role, term, leader, commit, lastIndex, configuration, transferTo, matches };
+}
+
+/** Entries and configurations look the same as in inputs. */
+function shortened(key: string, value?: Configuration | Entry[]): unknown {
+  if (key === 'data' || value === undefined) return undefined;
+  if (!['configuration', 'append', 'entries', 'committed'].includes(key)) return value;
+  return Array.isArray(value) ? value.map(entryText) : configurationText(value);
+}
 
 /** `a,b,c+d`: the voters, a plus, and the nonvoters. The address is the name with port 1. */
 export function toConfiguration(text: string): Configuration {
@@ -23,7 +98,7 @@ export function toConfiguration(text: string): Configuration {
   return { servers: [...servers(voters, 'voter'), ...servers(nonvoters, 'nonvoter')] };
 }
 
-export function configurationText({ servers }: Configuration): string {
+function configurationText({ servers }: Configuration): string {
   const of = (suffrage: ServerInfo['suffrage']) =>
     servers
       .filter((server) => server.suffrage === suffrage)
@@ -34,7 +109,7 @@ export function configurationText({ servers }: Configuration): string {
 }
 
 /** Index, term and content: `2:1` is a command, `2:1:noop` a no-op, `2:1:a,b+c` a configuration. */
-export function toEntry(text: string): Entry {
+function toEntry(text: string): Entry {
   const [index = '', term = '', what = 'command'] = text.split(':');
   const place = { index: Number(index), term: Number(term) };
   if (what === 'command' || what === 'noop' || what === 'barrier') {
@@ -43,14 +118,14 @@ export function toEntry(text: string): Entry {
   return { ...place, kind: 'configuration', configuration: toConfiguration(what) };
 }
 
-export function entryText(entry: Entry): string {
+function entryText(entry: Entry): string {
   const { index, term } = entry;
   const what = entry.kind === 'configuration' ? configurationText(entry.configuration) : entry.kind;
   return what === 'command' ? `${index}:${term}` : `${index}:${term}:${what}`;
 }
 
 /** `5:2 a,b,c@4`: the last index and term, the configuration, and its index. */
-export function toSnapshot(place: string, configuration: string): Snapshot {
+function toSnapshot(place: string, configuration: string): Snapshot {
   const [lastIndex, lastTerm] = toPlace(place);
   const [servers = '', from = '1'] = configuration.split('@');
   return {
@@ -62,20 +137,14 @@ export function toSnapshot(place: string, configuration: string): Snapshot {
   };
 }
 
-export function snapshotText(snapshot: Snapshot): string {
-  const { lastIndex, lastTerm, configuration, configurationIndex } = snapshot;
-  return `${lastIndex}:${lastTerm} ${configurationText(configuration)}@${configurationIndex}`;
-}
-
 function toPlace(text: string): [index: number, term: number] {
   const [index, term] = text.split(':').map(Number);
   assert.ok(index !== undefined && term !== undefined, `no place: ${text}`);
   return [index, term];
 }
 
-export function toRequest(kind: string, words: readonly string[]): Request {
-  const number = (name: string) => Number(option(words, name) ?? 0);
-  const term = number('term');
+function toRequest([kind, ...words]: Words): Request {
+  const { term = 0, commit = 0 } = numbers(words);
   const [lastIndex, lastTerm] = toPlace(option(words, 'last') ?? '0:0');
   const [prevIndex, prevTerm] = toPlace(option(words, 'prev') ?? '0:0');
   switch (kind) {
@@ -88,14 +157,7 @@ export function toRequest(kind: string, words: readonly string[]): Request {
     case 'heartbeat':
     case 'append': {
       const entries = toEntries(option(words, 'entries'));
-      return {
-        kind: 'append-entries',
-        term,
-        prevIndex,
-        prevTerm,
-        entries,
-        commit: number('commit'),
-      };
+      return { kind: 'append-entries', term, prevIndex, prevTerm, entries, commit };
     }
     case 'install':
       return {
@@ -114,30 +176,8 @@ function toEntries(text: string | undefined): Entry[] {
   return text === undefined ? [] : text.split(';').map(toEntry);
 }
 
-export function requestText(request: Request): string {
-  switch (request.kind) {
-    case 'request-vote': {
-      const { term, lastIndex, lastTerm, leadershipTransfer } = request;
-      const mark = leadershipTransfer ? ' transfer' : '';
-      return `vote term=${term} last=${lastIndex}:${lastTerm}${mark}`;
-    }
-    case 'request-pre-vote':
-      return `pre-vote term=${request.term} last=${request.lastIndex}:${request.lastTerm}`;
-    case 'append-entries': {
-      const { term, prevIndex, prevTerm, entries, commit } = request;
-      if (prevIndex === 0 && entries.length === 0) return `heartbeat term=${term}`;
-      const list = entries.length === 0 ? '' : ` entries=${entries.map(entryText).join(';')}`;
-      return `append term=${term} prev=${prevIndex}:${prevTerm}${list} commit=${commit}`;
-    }
-    case 'install-snapshot':
-      return `install term=${request.term} last=${snapshotText(request)}`;
-    case 'timeout-now':
-      return 'timeout-now';
-  }
-}
-
 /** `vote term=2 granted`, `append term=2 last=4 refused wait`, as the answer to such a request. */
-export function toResponse(kind: string, words: readonly string[]): Response {
+function toResponse([kind, ...words]: Words): Response {
   const term = Number(option(words, 'term') ?? 0);
   const success = words.includes('ok') || words.includes('granted');
   switch (kind) {
@@ -158,22 +198,4 @@ export function toResponse(kind: string, words: readonly string[]): Response {
     default:
       return assert.fail(`there is no answer ${kind}`);
   }
-}
-
-export function responseText(response: Response): string {
-  switch (response.kind) {
-    case 'request-vote':
-    case 'request-pre-vote':
-      return `term=${response.term} ${response.granted ? 'granted' : 'refused'}`;
-    case 'append-entries':
-      return `term=${response.term} last=${response.lastIndex} ${response.success ? 'ok' : 'refused'}`;
-    case 'install-snapshot':
-      return `term=${response.term} ${response.success ? 'ok' : 'refused'}`;
-    case 'timeout-now':
-      return 'timeout-now';
-  }
-}
-
-export function option(words: readonly string[], name: string): string | undefined {
-  return words.find((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
 }

@@ -1,40 +1,68 @@
 import assert from 'node:assert/strict';
 import type { ClusterLease, ClusterName } from '../../../src/raft/cluster/cluster-lease.ts';
-import type { ClusterMember, ClusterSight } from '../../../src/raft/cluster/messages.ts';
+import { createClusterCore } from '../../../src/raft/cluster/core.ts';
+import {
+  type ClusterInput,
+  type ClusterMember,
+  DEFAULT_CLUSTER_TIMES,
+} from '../../../src/raft/cluster/messages.ts';
 import type { RaftStatus } from '../../../src/raft/consensus/core/io.ts';
 import type { ServerInfo } from '../../../src/raft/consensus/messages.ts';
-import { option } from '../election/script-words.ts';
+import { apiServerInputs } from './lease.ts';
+import { type Inputs, option, type Subject, type Words } from './rules.ts';
+
+/** A cluster core whose pod, server and identity are `us`. */
+export function clusterCore(_given: Words, random: () => number): Subject<ClusterInput> {
+  let count = 0;
+  const us = { identity: 'us', node: `${ipOf('us')}:0`, podIp: ipOf('us') };
+  const settings = { ...DEFAULT_CLUSTER_TIMES, ...us, raftAddress: addressOf('us') };
+  const core = createClusterCore({ ...settings, newClusterId: () => `New${++count}` }, undefined);
+  /** The status of the server. The core gets it again at each wake, as from its owner. */
+  let status: Words | undefined;
+  const inputs: Inputs<ClusterInput> = {
+    ...apiServerInputs(toLease),
+    wake: (_, now) => (status ? { kind: 'raft', status: toStatus(status, now) } : { kind: 'wake' }),
+    leave: () => ({ kind: 'leave' }),
+    pods: (pods) => ({ kind: 'pods', ips: pods[0] === 'unknown' ? undefined : pods.map(ipOf) }),
+    members: (words) => ({ kind: 'members', members: words.map(toMember) }),
+    opened([name = '', content]) {
+      const cluster = toCluster(name) ?? assert.fail('no cluster');
+      return { kind: 'opened', cluster, serverId: 'us', isEmpty: content === 'empty' };
+    },
+    raft(words, now) {
+      status = words[0] === 'down' ? undefined : words;
+      return { kind: 'raft', status: status && toStatus(status, now) };
+    },
+  };
+  const step = (input: ClusterInput, now: number) => {
+    const actions = core.step(input, now, random());
+    if (actions.some(({ kind }) => kind === 'stop')) status = undefined;
+    return actions;
+  };
+  return { ...core, inputs, step };
+}
 
 /** Each name is a pod, a server and a gossip member. `us` is the first. */
 const NAMES = ['us', 'b', 'c', 'd', 'e', 'f', 'g'];
 
-export function ipOf(pod: string): string {
+function ipOf(pod: string): string {
   const number = Number.isNaN(Number(pod)) ? NAMES.indexOf(pod) + 1 : Number(pod);
   assert.ok(number > 0, `there is no pod ${pod}`);
   return `10.0.0.${number}`;
 }
 
-export function addressOf(pod: string): string {
+function addressOf(pod: string): string {
   return `${ipOf(pod)}:1`;
 }
 
 /** `A.2` is the second epoch of cluster A; `-`: none. */
-export function toCluster(text: string): ClusterName | undefined {
+function toCluster(text: string): ClusterName | undefined {
   const [id = '', epoch] = text.split('.');
   return epoch === undefined ? undefined : { id, epoch: Number(epoch) };
 }
 
-export function clusterText(cluster: ClusterName | undefined): string {
-  return cluster === undefined ? 'none' : `${cluster.id}.${cluster.epoch}`;
-}
-
-export function toSight([version = '', ...words]: readonly string[]): ClusterSight {
-  if (words[0] === 'absent') return { version, lease: undefined };
-  return { version, lease: toLease([version, ...words]) };
-}
-
-/** `5 A.1 by=b`, `5 A.1 by=b doubt=c`, `5 A.1 ended`, `5 damaged`. */
-export function toLease([version = '', ...words]: readonly string[]): ClusterLease {
+/** `5 A.1 by=b`, `5 A.1 by=b suspect=c`, `5 A.1 ended`, `5 damaged`. */
+function toLease([version = '', ...words]: Words): ClusterLease {
   return {
     uid: option(words, 'uid') ?? 'u',
     version,
@@ -45,7 +73,7 @@ export function toLease([version = '', ...words]: readonly string[]): ClusterLea
 }
 
 /** `b` is alive without a cluster, `b/A.1/data` has one, `b/A.1/leaving` leaves, `?9` has no tags, `b@9` has pod 9. */
-export function toMember(word: string): ClusterMember {
+function toMember(word: string): ClusterMember {
   const [who = '', cluster = '-', ...flags] = word.split('/');
   const [name = '', pod = name] = who.split('@');
   if (name.startsWith('?')) {
@@ -68,7 +96,7 @@ export function toMember(word: string): ClusterMember {
 }
 
 /** `leader voters=us,b nonvoters=c pending behind=c silent=b@700`, `follower of=b voters=b,us`, `follower`. */
-export function toStatus([role = '', ...words]: readonly string[], now: number): RaftStatus {
+function toStatus([role = '', ...words]: Words, now: number): RaftStatus {
   const isLeader = role === 'leader';
   const list = (name: string) => option(words, name)?.split(',') ?? [];
   const servers = [
