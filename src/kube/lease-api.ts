@@ -1,12 +1,13 @@
+import { inBackground } from '../base/background.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import { type Fields, fields, text } from './api/json.ts';
 import { MalformedJsonError } from './api/json-stream.ts';
 import type { KubeClient, KubeRequest } from './api/kube-client.ts';
-import { FinalKubeError, isKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
-import { followObjects } from './follow/follow-objects.ts';
-import { decimalVersion } from './follow/list-objects.ts';
+import { FinalKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
+import { decimalVersion, followObjects } from './follow-objects.ts';
 import type { LeaseSight } from './leader-lease.ts';
+import { asKubeError, Retries, type RetryPolicy } from './retries.ts';
 
 /** Reads and writes one Lease. Promises reject with KubeErrors, or the signal's reason. */
 export interface LeaseApi<Lease extends LeaseId, Change> {
@@ -47,7 +48,8 @@ export interface LeaseKind<Lease extends LeaseId, Change> {
 
 /** Kubernetes answers 99 % of such requests within a second. */
 const DEADLINE_MS = 1_250;
-const RETRY = { baseMs: 100, capMs: 1_000 };
+/** A Lease must not go unseen for longer than a second. */
+const RETRY: RetryPolicy = { backoff: { baseMs: 100, capMs: 1_000 }, longestMs: 1_000 };
 
 export function createLeaseApi<Lease extends LeaseId, Change>(
   { decode, content, silenceMs }: LeaseKind<Lease, Change>,
@@ -87,17 +89,19 @@ export function createLeaseApi<Lease extends LeaseId, Change>(
       return ask({ name: 'patch the Lease', method: 'PATCH', path: one, body, signal });
     },
     follow(onChange, onError) {
-      const query = { fieldSelector: `metadata.name=${place.name}` };
-      const objects = { name: 'the Lease', path, query, decode, rbacRule };
-      return followObjects({
-        client,
-        objects,
-        settings: { listDeadlineMs: DEADLINE_MS, silenceMs, retry: RETRY },
+      const selectors = { fieldSelector: `metadata.name=${place.name}` };
+      const leases = { client, name: 'the Lease', path, selectors, decode, rbacRule };
+      const following = {
+        collection: { ...leases, listDeadlineMs: DEADLINE_MS },
+        silenceMs,
+        retries: new Retries(RETRY, { clock, random }, (report) =>
+          onError(report.kind === 'failing' ? report.error : undefined),
+        ),
         clock,
         random,
-        onChange: ({ version, objects: [lease] }) => onChange({ version, lease }),
-        onError,
-      });
+        onChange: ([lease]: readonly Lease[], version: string) => onChange({ version, lease }),
+      };
+      return inBackground((signal) => followObjects(following, signal));
     },
   };
 }
@@ -133,10 +137,7 @@ function newLease({ namespace, name }: LeasePlace, { annotations, spec }: LeaseC
  * A merge patch (RFC 7396), which keeps the labels and annotations of others. The API server rejects it if the UID or
  * version has changed.
  */
-function leasePatch(
-  { uid, version }: { readonly uid: string; readonly version: string },
-  { annotations, spec }: LeaseContent,
-) {
+function leasePatch({ uid, version }: LeaseId, { annotations, spec }: LeaseContent) {
   return { metadata: { uid, resourceVersion: version, annotations }, spec };
 }
 
@@ -151,9 +152,7 @@ export function microTime(epochMs: number): string {
 }
 
 /** The parts of a Lease that every kind of Lease has. */
-interface LeaseFields {
-  readonly uid: string;
-  readonly version: string;
+interface LeaseFields extends LeaseId {
   readonly annotations: Fields;
   readonly spec: Fields;
 }
@@ -214,7 +213,6 @@ export async function requestLease<Lease extends LeaseId, Change>(
     return { kind: 'written', request, lease };
   } catch (error) {
     if (signal.aborted) return undefined;
-    if (!isKubeError(error)) throw error;
-    return { kind: 'failed', request, error };
+    return { kind: 'failed', request, error: asKubeError(error) };
   }
 }

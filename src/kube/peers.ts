@@ -1,12 +1,12 @@
 import { isIP, isIPv4 } from 'node:net';
-import { keepFresh } from '../base/backoff.ts';
-import type { Cancel, Clock } from '../base/clock.ts';
-import type { Random } from '../base/random.ts';
+import { inBackground } from '../base/background.ts';
+import { pause, type Timing } from '../base/clock.ts';
 import { elements, type Fields, fields, text } from './api/json.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { isKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
-import { followObjects } from './follow/follow-objects.ts';
-import type { FollowSettings, ObjectSource } from './follow/list-objects.ts';
+import { followObjects } from './follow-objects.ts';
+import { BOOKMARK_SILENCE_MS, type Collection } from './list-watch.ts';
+import { asKubeError, Retries, type RetryPolicy, type RetryReport } from './retries.ts';
 
 /** A controller behind the headless Service. */
 export interface Peer {
@@ -34,84 +34,25 @@ function inOrder(a: Peer, b: Peer): number {
   return a.ip < b.ip ? -1 : Number(a.ip > b.ip);
 }
 
+/**
+ * The preferred source first. Polling is for installations with the RBAC rules of the original
+ * kubernetes-vault, which allow nothing else.
+ */
+const SOURCES = ['endpointslices', 'endpoints', 'endpoints by get'] as const;
+type Source = (typeof SOURCES)[number];
+
 /** For the log. */
 export type PeersReport =
-  /**
-   * `source` is forbidden or missing in this cluster, so `next` is tried. Reported once, until a
-   * source works.
-   */
+  /** `source` is forbidden or missing in this cluster. Reported once, until a source works. */
   | {
       readonly kind: 'closed';
-      readonly source: PeerSource['name'];
-      readonly next: PeerSource['name'];
+      readonly source: Source;
+      readonly next: Source;
       readonly error: KubeError;
     }
-  /** The last source has failed too. All are tried again after a pause. */
+  /** The last source is closed too. All are tried again after a pause. */
   | { readonly kind: 'all-closed'; readonly error: KubeError }
-  /** A temporary error; `source` is retried. Reported once for each new kind of error. */
-  | { readonly kind: 'failing'; readonly source: PeerSource['name']; readonly error: KubeError }
-  | { readonly kind: 'recovered'; readonly source: PeerSource['name'] };
-
-/** Long, because someone has to change the permissions first. */
-const ALL_CLOSED_PAUSE_MS = 30_000;
-
-/**
- * Reports the controllers behind the Service, ready or not, at once and after each change. Watches
- * EndpointSlices. If those are forbidden or missing, it watches Endpoints, and if that is forbidden
- * too, it polls them.
- */
-export function followPeers(
-  client: KubeClient,
-  place: PeerPlace,
-  parts: PeerParts,
-  onPeers: (peers: readonly Peer[]) => void,
-  report: (report: PeersReport) => void,
-): Disposable {
-  const [first, ...others] = peerSources(client, place, parts);
-  if (first === undefined) throw new Error('there is no source of peers');
-  const reported = new Set<PeerSource['name']>();
-  let end: Cancel = () => {};
-
-  const start = (source: PeerSource, rest: readonly PeerSource[]): void => {
-    const onChange = (peers: readonly Peer[]) => {
-      reported.clear();
-      onPeers(distinctPeers(peers));
-    };
-    let failing: KubeError['kind'] | undefined;
-    const onError = (error: KubeError | undefined) => {
-      if (error !== undefined && isClosed(error)) return close(source, rest, error);
-      if (error?.kind === failing) return;
-      failing = error?.kind;
-      if (error === undefined) report({ kind: 'recovered', source: source.name });
-      else report({ kind: 'failing', source: source.name, error });
-    };
-    const following = source.begin(onChange, onError);
-    end = () => following[Symbol.dispose]();
-  };
-  const close = (
-    source: PeerSource,
-    [next, ...rest]: readonly PeerSource[],
-    error: KubeError,
-  ): void => {
-    end();
-    const reportOnce = reported.has(source.name) ? () => {} : report;
-    reported.add(source.name);
-    if (next !== undefined) {
-      reportOnce({ kind: 'closed', source: source.name, next: next.name, error });
-      return start(next, rest);
-    }
-    reportOnce({ kind: 'all-closed', error });
-    const again = parts.clock.now() + ALL_CLOSED_PAUSE_MS;
-    end = parts.clock.callAt(again, () => start(first, others));
-  };
-  start(first, others);
-  return { [Symbol.dispose]: () => end() };
-}
-
-/** The permission is missing, or the cluster does not have this resource. */
-function isClosed({ kind }: KubeError): boolean {
-  return kind === 'forbidden' || kind === 'notFound';
-}
+  | (RetryReport & { readonly source: Source });
 
 /** The controllers' own headless Service. */
 interface PeerPlace {
@@ -119,106 +60,98 @@ interface PeerPlace {
   readonly service: string;
 }
 
-interface PeerParts {
-  readonly clock: Clock;
-  readonly random: Random;
-}
-
-/** One way to find the peers. `begin` starts it, and disposing of the result ends it. */
-interface PeerSource {
-  readonly name: 'endpointslices' | 'endpoints' | 'endpoints by get';
-  begin(
-    onChange: (peers: readonly Peer[]) => void,
-    onError: (error: KubeError | undefined) => void,
-  ): Disposable;
-}
-
 const DEADLINE_MS = 10_000;
-const RETRY = { baseMs: 500, capMs: 30_000 };
-/** Bookmarks arrive each minute, so 150 s without data mean that the watch is dead. */
-const FOLLOWING: FollowSettings = {
-  listDeadlineMs: DEADLINE_MS,
-  silenceMs: 150_000,
-  retry: RETRY,
-};
-/**
- * Polling is for installations with the RBAC rules of the original kubernetes-vault, which allow
- * nothing else.
- */
 const GET_EVERY_MS = 10_000;
+/** Long, because someone has to change the permissions first. */
+const ALL_CLOSED_PAUSE_MS = 30_000;
+const RETRY: RetryPolicy = {
+  backoff: { baseMs: 500, capMs: 30_000 },
+  longestMs: 30_000,
+  givesUpOn: ({ kind }) => kind === 'forbidden' || kind === 'notFound',
+};
 
-/** The preferred source first, the one that needs the fewest permissions last. */
-function peerSources(client: KubeClient, place: PeerPlace, parts: PeerParts): PeerSource[] {
-  const { namespace, service } = place;
-  const inNamespace = `namespaces/${encodeURIComponent(namespace)}`;
-  const rule = (group: string, resource: string, verbs: string) =>
-    `a Role in namespace ${namespace} with {apiGroups: [${group}], resources: [${resource}], verbs: [${verbs}]}`;
-  const slices: ObjectSource<readonly Peer[]> = {
-    name: 'endpointslices',
-    path: `/apis/discovery.k8s.io/v1/${inNamespace}/endpointslices`,
-    query: { labelSelector: `kubernetes.io/service-name=${service}` },
-    decode: peersOfSlice,
-    rbacRule: rule('discovery.k8s.io', 'endpointslices', 'list, watch'),
-  };
-  const endpoints: ObjectSource<readonly Peer[]> = {
-    name: 'endpoints',
-    path: `/api/v1/${inNamespace}/endpoints`,
-    query: { fieldSelector: `metadata.name=${service}` },
-    decode: peersOfEndpoints,
-    rbacRule: rule('""', 'endpoints', 'get, list, watch'),
-  };
-  return [
-    { name: 'endpointslices', begin: byWatch(client, slices, parts) },
-    { name: 'endpoints', begin: byWatch(client, endpoints, parts) },
-    { name: 'endpoints by get', begin: byGet(client, endpoints, service, parts) },
-  ];
-}
-
-function byWatch(
+/** Reports the controllers behind the Service, ready or not, at once and after each change. */
+export function followPeers(
   client: KubeClient,
-  objects: ObjectSource<readonly Peer[]>,
-  parts: PeerParts,
-): PeerSource['begin'] {
-  return (onChange, onError) =>
-    followObjects({
-      client,
-      objects,
-      settings: FOLLOWING,
-      ...parts,
-      onChange: (view) => onChange(view.objects.flat()),
-      onError,
-    });
-}
-
-function byGet(
-  client: KubeClient,
-  { path, decode, rbacRule }: ObjectSource<readonly Peer[]>,
-  service: string,
-  parts: PeerParts,
-): PeerSource['begin'] {
-  const load = async () => {
-    const name = 'get endpoints';
-    const one = `${path}/${encodeURIComponent(service)}`;
-    try {
-      return decode(await client.json({ name, path: one, deadlineMs: DEADLINE_MS }));
-    } catch (error) {
-      if (isKubeError(error) && error.kind === 'notFound') return [];
-      throw withRbacHint(error, name, rbacRule);
+  place: PeerPlace,
+  timing: Timing,
+  onPeers: (peers: readonly Peer[]) => void,
+  report: (report: PeersReport) => void,
+): Disposable {
+  const reported = new Set<Source>();
+  const onChange = (peers: readonly Peer[][]) => {
+    reported.clear();
+    onPeers(distinctPeers(peers.flat()));
+  };
+  const followUntilClosed = async (source: Source, signal: AbortSignal): Promise<never> => {
+    const retries = new Retries(RETRY, timing, (one) => report({ ...one, source }));
+    if (source !== 'endpoints by get') {
+      const collection = (source === 'endpoints' ? endpoints : endpointSlices)(client, place);
+      const silenceMs = BOOKMARK_SILENCE_MS;
+      return followObjects({ ...timing, collection, silenceMs, retries, onChange }, signal);
+    }
+    for (;;) {
+      try {
+        onChange([await getEndpoints(client, place, signal)]);
+        retries.succeeded();
+        await pause(timing.clock, GET_EVERY_MS, signal);
+      } catch (error) {
+        await retries.pauseAfter(asKubeError(error), signal);
+      }
     }
   };
-  return (onChange, onError) => {
-    const onLoaded = (peers: readonly Peer[]) => {
-      onError(undefined);
-      onChange(peers);
-      return GET_EVERY_MS;
-    };
-    const onFailed = (error: unknown) => {
-      if (!isKubeError(error)) throw error;
-      onError(error);
-    };
-    const end = keepFresh({ load, onLoaded, onFailed, backoff: RETRY, ...parts });
-    return { [Symbol.dispose]: end };
+  return inBackground(async (signal) => {
+    for (;;) {
+      for (const [index, source] of SOURCES.entries()) {
+        const error = await followUntilClosed(source, signal).catch(asKubeError);
+        if (reported.has(source)) continue;
+        reported.add(source);
+        const next = SOURCES[index + 1];
+        report(next ? { kind: 'closed', source, next, error } : { kind: 'all-closed', error });
+      }
+      await pause(timing.clock, ALL_CLOSED_PAUSE_MS, signal);
+    }
+  });
+}
+
+function endpointSlices(client: KubeClient, { namespace, service }: PeerPlace): Collection<Peer[]> {
+  return {
+    client,
+    name: 'endpointslices',
+    path: `/apis/discovery.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/endpointslices`,
+    selectors: { labelSelector: `kubernetes.io/service-name=${service}` },
+    decode: peersOfSlice,
+    rbacRule: `a Role in namespace ${namespace} with {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}`,
+    listDeadlineMs: DEADLINE_MS,
   };
+}
+
+function endpoints(client: KubeClient, { namespace, service }: PeerPlace): Collection<Peer[]> {
+  return {
+    client,
+    name: 'endpoints',
+    path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/endpoints`,
+    selectors: { fieldSelector: `metadata.name=${service}` },
+    decode: peersOfEndpoints,
+    rbacRule: `a Role in namespace ${namespace} with {apiGroups: [""], resources: [endpoints], verbs: [get, list, watch]}`,
+    listDeadlineMs: DEADLINE_MS,
+  };
+}
+
+async function getEndpoints(
+  client: KubeClient,
+  place: PeerPlace,
+  signal: AbortSignal,
+): Promise<Peer[]> {
+  const all = endpoints(client, place);
+  const name = 'get endpoints';
+  const path = `${all.path}/${encodeURIComponent(place.service)}`;
+  try {
+    return peersOfEndpoints(await client.json({ name, path, deadlineMs: DEADLINE_MS, signal }));
+  } catch (error) {
+    if (isKubeError(error) && error.kind === 'notFound') return [];
+    throw withRbacHint(error, name, all.rbacRule);
+  }
 }
 
 /** Reads an EndpointSlice (discovery.k8s.io/v1). Includes peers that are not ready. */

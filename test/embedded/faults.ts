@@ -79,7 +79,11 @@ function matches(order: FaultOrder, request: Pick<SimRequest, 'method' | 'url'>)
 }
 
 /** The same server, with the plan's faults on its way. */
-export function withFaults(handler: Handler, plan: FaultPlan, clock: Clock): Handler {
+export function withFaults(
+  handler: Handler,
+  plan: Pick<FaultPlan, 'judge'>,
+  clock: Clock,
+): Handler {
   return (request, responder) => {
     const fault = plan.judge(request);
     switch (fault?.kind) {

@@ -4,19 +4,13 @@ import {
   clusterLeasesApi,
   decodeClusterLease,
 } from '../../../../src/raft/cluster/cluster-lease.ts';
-import { scriptedClient } from '../../../support/kube/scripted-client.ts';
-import { virtualClock } from '../../../support/virtual-clock.ts';
+import { KINDS } from '../../../embedded/api-server/kinds.ts';
+import { inMemoryKube } from '../../../support/kube/in-memory-kube.ts';
 
 const { signal } = new AbortController();
-const LEASES = '/apis/coordination.k8s.io/v1/namespaces/vault/leases';
+const LEASE = { kind: KINDS.leases, namespace: 'default', name: 'kubernetes-vault-cluster' };
 const NOW = '2026-01-01T00:00:00.000000Z';
 const CLUSTER = { id: 'a-1', epoch: 12 };
-
-function start() {
-  const client = scriptedClient();
-  const place = { namespace: 'vault', name: 'kubernetes-vault-cluster' };
-  return { client, api: clusterLeasesApi(client, place, virtualClock(), () => 0.5) };
-}
 
 function lease(annotations: object, holderIdentity = 'one') {
   const metadata = { name: 'kubernetes-vault-cluster', uid: 'u1', resourceVersion: '41' };
@@ -32,18 +26,16 @@ function named(id: string, epoch: string, suspectedBy?: string) {
 }
 
 test("the cluster's Lease has the cluster, its holder, and the process that suspects its loss", async () => {
-  const { client, api } = start();
-  const reading = api.read(signal);
-  assert.equal(client.last.request.path, `${LEASES}/kubernetes-vault-cluster`);
-  await client.last.answer(lease(named('a-1', '12', 'two')));
-  const holder = 'one';
-  assert.deepEqual(await reading, {
-    uid: 'u1',
-    version: '41',
-    cluster: CLUSTER,
-    holder,
-    suspectedBy: 'two',
-  });
+  const { client, clock, random, server } = inMemoryKube();
+  const api = clusterLeasesApi(client, LEASE, clock, random);
+  const created = await api.create({ cluster: CLUSTER, holder: 'one', isNew: true }, signal);
+  const suspected = await api.update(created, { suspectedBy: 'two' }, signal);
+  assert.partialDeepStrictEqual(suspected, { cluster: CLUSTER, holder: 'one', suspectedBy: 'two' });
+  assert.deepEqual(server.get(LEASE).metadata.annotations, named('a-1', '12', 'two'));
+  await api.update(suspected, { suspectedBy: null, holder: null }, signal);
+  const { metadata, spec } = server.get(LEASE);
+  assert.deepEqual(metadata.annotations, named('a-1', '12'));
+  assert.deepEqual(spec, { holderIdentity: '', acquireTime: NOW, renewTime: NOW });
 });
 
 test("a cluster's Lease without a holder means that the cluster has ended", () => {
@@ -65,45 +57,5 @@ test('a cluster name that is missing or no valid folder name is ignored', () => 
     named('a', 'x'),
   ]) {
     assert.equal(decodeClusterLease(lease(annotations)).cluster, undefined);
-  }
-});
-
-test("a cluster's Lease is created with the given fields only", async () => {
-  const { client, api } = start();
-  const change = { cluster: CLUSTER, holder: 'one', suspectedBy: null, isNew: true } as const;
-  const creating = api.create(change, signal);
-  const { method, path, body } = client.last.request;
-  assert.deepEqual([method, path], ['POST', LEASES]);
-  assert.deepEqual(body?.value, {
-    apiVersion: 'coordination.k8s.io/v1',
-    kind: 'Lease',
-    metadata: {
-      namespace: 'vault',
-      name: 'kubernetes-vault-cluster',
-      labels: { 'app.kubernetes.io/managed-by': 'kubernetes-vault' },
-      annotations: named('a-1', '12'),
-    },
-    spec: { holderIdentity: 'one', acquireTime: NOW, renewTime: NOW },
-  });
-  await client.last.answer(lease(named('a-1', '12')));
-  assert.deepEqual((await creating).cluster, CLUSTER);
-});
-
-test("an update of a cluster's Lease has its UID and version, and only the changed fields", async () => {
-  const { client, api } = start();
-  const suspectedBy = 'lease.boostport.com/cluster-doubted-by';
-  for (const [change, annotations, spec] of [
-    [{ suspectedBy: 'two' }, { [suspectedBy]: 'two' }, {}],
-    [{ suspectedBy: null }, { [suspectedBy]: null }, {}],
-    [{ holder: null }, {}, { holderIdentity: '' }],
-    [{ cluster: CLUSTER }, named('a-1', '12'), {}],
-  ] as const) {
-    const updating = api.update({ uid: 'u1', version: '41' }, change, signal);
-    const { method, body } = client.last.request;
-    assert.deepEqual([method, body?.contentType], ['PATCH', 'application/merge-patch+json']);
-    const metadata = { uid: 'u1', resourceVersion: '41', annotations };
-    assert.deepEqual(body?.value, { metadata, spec: { renewTime: NOW, ...spec } });
-    await client.last.answer(lease({}));
-    await updating;
   }
 });

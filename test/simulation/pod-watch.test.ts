@@ -1,21 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  DEFAULT_REFLECTOR_SETTINGS,
-  type ReflectorInput,
-} from '../../src/kube/reflector/messages.ts';
-import { createReflector } from '../../src/kube/reflector/reflector.ts';
+import { followPods } from '../../src/kube/follow-pods.ts';
 import { createApiServer } from '../embedded/api-server/api-server.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { virtualClock } from '../support/virtual-clock.ts';
 import { podChurn } from './pod-churn.ts';
 import { podKnowledge } from './pod-knowledge.ts';
+import { anyClockError, startProcess } from './sim-process.ts';
 import { unreliableApi, type Weather } from './unreliable-api.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 
-/** A reflector and an API server in memory, with a network that has faults. */
+/** A pod watch and an API server in memory, with a network that has faults. */
 function world(seed: number) {
   const random = seededRandom(seed);
   const clock = virtualClock();
@@ -23,39 +20,20 @@ function world(seed: number) {
   const weather: Weather = { faults: 0, away: false };
   const churn = podChurn(server, random);
   const knowledge = podKnowledge(() => churn.truth());
-  const reflector = createReflector({ ...DEFAULT_REFLECTOR_SETTINGS, pageLimit: 3 });
-  let cancelWake = () => {};
-  const feed = (input: ReflectorInput) => {
-    for (const action of reflector.step(input, clock.now(), random())) {
-      if (action.kind === 'emit') knowledge.take(action.event);
-      if (action.kind === 'list') api.list(action.request, action.query);
-      if (action.kind === 'watch') api.watch(action.request, action.query);
-      if (action.kind === 'abort') api.abort(action.request);
-    }
-    cancelWake();
-    const at = reflector.nextWake();
-    if (at !== undefined) cancelWake = clock.callAt(at, () => feed({ kind: 'wake' }));
-  };
-  const api = unreliableApi({ server, clock, random, weather, feed });
-  return {
-    random,
-    clock,
-    server,
-    weather,
-    churn,
-    knowledge,
-    api,
-    start: () => feed({ kind: 'wake' }),
-  };
+  const process = startProcess(clock, random, anyClockError(random));
+  const api = unreliableApi({ server, process, random, weather });
+  const parts = { pods: api.pods, pageLimit: 3, clock: process.clock, random };
+  const start = () => followPods({ ...parts, sink: knowledge.take, report: () => {} });
+  return { random, clock, server, weather, churn, knowledge, api, start };
 }
 
 type World = ReturnType<typeof world>;
 
 /** Ten minutes of changes, with faults of the API server and the network. */
-function storm({ random, clock, server, weather, churn }: World): void {
+async function storm({ random, clock, server, weather, churn }: World): Promise<void> {
   const end = clock.now() + 10 * MINUTE;
   while (clock.now() < end) {
-    clock.advance(random() * 2 * SECOND);
+    await clock.advanceAsync(random() * 2 * SECOND);
     if (random() < 0.8) churn.change();
     const dice = random();
     if (dice < 0.01) server.expireHistory();
@@ -81,22 +59,22 @@ function mostInAMinute(times: readonly number[]): number {
   return most;
 }
 
-const SEEDS = 150;
+const SEEDS = Number(process.env['SEEDS'] ?? 150);
 
-test(`S2 S7 during any series of faults, no change is missed, and no old state follows a newer one (${SEEDS} seeds)`, () => {
+test(`S2 S7 during any series of faults, no change is missed, and no old state follows a newer one (${SEEDS} seeds)`, async () => {
   let [relists, finished] = [0, 0];
   for (let seed = 1; seed <= SEEDS; seed++) {
     const here = world(seed);
     for (let change = 0; change < 40; change++) here.churn.change();
     here.start();
-    storm(here);
+    await storm(here);
     Object.assign(here.weather, { faults: 0, away: false });
     // A hung watch is noticed after 6.5 minutes at most. The second one causes a new list.
-    here.clock.advance(20 * MINUTE);
+    await here.clock.advanceAsync(20 * MINUTE);
     assert.deepEqual(here.knowledge.pods(), truthOf(here), `seed ${seed}`);
 
     for (let change = 0; change < 20; change++) here.churn.change();
-    here.clock.advance(SECOND);
+    await here.clock.advanceAsync(SECOND);
     assert.deepEqual(here.knowledge.pods(), truthOf(here), `seed ${seed}: the watch tells at once`);
     relists += here.knowledge.syncs().started - 1;
     finished += here.knowledge.syncs().finished;
@@ -107,33 +85,33 @@ test(`S2 S7 during any series of faults, no change is missed, and no old state f
   assert.ok(finished > SEEDS);
 });
 
-test('S7 after the server was unavailable for a minute, the watch resumes within seconds and misses nothing', () => {
+test('S7 after the server was unavailable for a minute, the watch resumes within seconds and misses nothing', async () => {
   for (let seed = 1; seed <= 30; seed++) {
     const here = world(seed);
     here.start();
-    here.clock.advance(10 * SECOND);
+    await here.clock.advanceAsync(10 * SECOND);
     here.weather.away = true;
     here.server.endWatches('broken');
     const before = here.api.requestTimes.length;
     for (let second = 0; second < 60; second++) {
       here.churn.change();
-      here.clock.advance(SECOND);
+      await here.clock.advanceAsync(SECOND);
     }
     assert.ok(here.api.requestTimes.length - before < 30, 'there are too many requests');
     here.weather.away = false;
-    here.clock.advance(6 * SECOND);
+    await here.clock.advanceAsync(6 * SECOND);
     assert.deepEqual(here.knowledge.pods(), truthOf(here), `seed ${seed}`);
     assert.equal(here.knowledge.syncs().started, 1, 'no relist: the watch is resumed');
   }
 });
 
-test('S2 S3 without changes there is one watch every 4 to 6 minutes, and no other request', () => {
+test('S2 S3 without changes there is one watch every 4 to 6 minutes, and no other request', async () => {
   const here = world(1);
   for (let change = 0; change < 40; change++) here.churn.change();
   here.start();
-  here.clock.advance(MINUTE);
+  await here.clock.advanceAsync(MINUTE);
   const before = here.api.requestTimes.length;
-  here.clock.advance(600 * MINUTE);
+  await here.clock.advanceAsync(600 * MINUTE);
   const requests = here.api.requestTimes.length - before;
   assert.ok(requests >= 100 && requests <= 150, `${requests} requests in ten hours`);
 });

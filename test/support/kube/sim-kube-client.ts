@@ -1,9 +1,12 @@
+import { json } from 'node:stream/consumers';
 import type { KubeClient, KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { RetryableKubeError, refusalError } from '../../../src/kube/api/kube-error.ts';
 import type { SimRequest } from '../../embedded/exchange.ts';
-import { jsonOfStream } from '../../support/kube/json-of-stream.ts';
-import type { SimProcess } from '../sim-process.ts';
-import type { SimLink } from './sim-link.ts';
+import type { SimLink } from '../../simulation/fleet/sim-link.ts';
+import type { SimProcess } from '../../simulation/sim-process.ts';
+
+type Process = Pick<SimProcess, 'clock' | 'receive'>;
+type Link = Pick<SimLink, 'ask'>;
 
 type Arrival =
   | { readonly kind: 'head'; readonly status: number }
@@ -13,8 +16,8 @@ type Arrival =
 
 /** The requests of a process to the API server, over the link of its machine. */
 export function simKubeClient(
-  process: SimProcess,
-  link: SimLink,
+  process: Process,
+  link: Link,
   onRequest: (request: KubeRequest) => void,
 ): KubeClient {
   async function* stream(request: KubeRequest): AsyncGenerator<Buffer, void> {
@@ -37,7 +40,7 @@ export function simKubeClient(
   }
   return {
     stream,
-    json: (request) => jsonOfStream(stream(request)),
+    json: (request) => json(stream(request)),
     close: () => {},
   };
 }
@@ -48,7 +51,7 @@ interface Answer {
 }
 
 /** Buffers the received part of an answer until it is read. */
-function openAnswer(process: SimProcess, link: SimLink, request: KubeRequest): Answer {
+function openAnswer(process: Process, link: Link, request: KubeRequest): Answer {
   const { name, deadlineMs, signal } = request;
   const arrived: Arrival[] = [];
   let wake = () => {};
