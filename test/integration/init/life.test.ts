@@ -19,12 +19,17 @@ async function endOf(environment: Environment, args: readonly string[] = []) {
 }
 
 test('S28 it reports all wrong variables at once, and exits with 2', async () => {
-  const environment = { VAULT_ROLE_ID: undefined, TIMEOUT: 'soon', VAULT_APPROLE: 'web' };
+  const environment = {
+    VAULT_ROLE_ID: undefined,
+    TOKEN_FILE: tmpdir(),
+    TIMEOUT: 'soon',
+    VAULT_APPROLE: 'web',
+  };
   const { code, log } = await endOf(environment);
   assert.equal(code, 2);
   assert.deepEqual(
     log.map(({ variable }) => variable),
-    ['VAULT_ROLE_ID', 'TIMEOUT', 'VAULT_APPROLE'],
+    ['VAULT_ROLE_ID', 'TOKEN_FILE', 'TIMEOUT', 'VAULT_APPROLE'],
   );
 });
 
@@ -62,17 +67,6 @@ test('S27 if the credentials directory is missing, it exits with 1 at once', asy
     log.at(-1)?.msg ?? '',
     /^cannot write \/nowhere\/at\/all \(CREDENTIALS_PATH\): the directory is missing/,
   );
-});
-
-test('S28 if TOKEN_FILE is a directory, it exits with 2 at once, and writes nothing', async () => {
-  await using container = new InitContainer({ environment: { TOKEN_FILE: tmpdir() } });
-  assert.equal(await container.ended(), 2);
-  assert.deepEqual(
-    container.log.map(({ variable }) => variable),
-    ['TOKEN_FILE'],
-  );
-  assert.match(container.log.at(-1)?.msg ?? '', /^TOKEN_FILE names a directory: /);
-  assert.deepEqual(container.files(), []);
 });
 
 test('S28 without a push before TIMEOUT, it exits with 1, and lists what to check', async () => {

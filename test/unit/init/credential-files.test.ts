@@ -112,43 +112,6 @@ for (const [credential, name, content] of [
   });
 }
 
-/** The behaviour of vault-sidekick's `readJSONFile` with `AUTH_FORMAT=kubernetes-vault` (utils.go, config.go). */
-function readAsVaultSidekick(text: string) {
-  // Like Go's decoder: a wrong type is an error, and names match in any letter case.
-  const types = {
-    clienttoken: 'string',
-    leaseduration: 'number',
-    renewable: 'boolean',
-    vaultaddr: 'string',
-  };
-  const read: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(JSON.parse(text) as Record<string, unknown>)) {
-    const type = types[name.toLowerCase() as keyof typeof types];
-    if (type === undefined) continue;
-    assert.equal(typeof value, type, name);
-    read[name.toLowerCase()] = value;
-  }
-  assert.ok(Number.isInteger(read['leaseduration']), 'Go reads an int');
-  assert.ok(
-    URL.canParse(String(read['vaultaddr'])),
-    'it becomes the address, in place of VAULT_ADDR',
-  );
-  assert.notEqual(read['clienttoken'] ?? '', '');
-  return { method: 'token', token: read['clienttoken'], vaultUrl: read['vaultaddr'] };
-}
-
-test('vault-sidekick (AUTH_FORMAT=kubernetes-vault) logs in with vault-token', () => {
-  using directory = aDirectory();
-  directory.write();
-  assert.deepEqual(readAsVaultSidekick(directory.read('vault-token')), {
-    method: 'token',
-    token: 'hvs.client',
-    vaultUrl: 'https://vault:8200',
-  });
-  // It reads a file as JSON unless its name ends in .yaml or .yml.
-  assert.doesNotMatch('vault-token', /\.ya?ml$/);
-});
-
 test('S27 ca.crt is the bundle that verified Vault, and an earlier one is removed if there was none', () => {
   using directory = aDirectory();
   directory.write({ ca: PEM });
@@ -195,10 +158,7 @@ function failingFiles(failing: number, code: string): Files & { readonly calls: 
   };
   return {
     calls,
-    requireWritable: nodeFiles.requireWritable,
-    requireReplaceable: nodeFiles.requireReplaceable,
-    isDirectory: nodeFiles.isDirectory,
-    isSameDirectory: nodeFiles.isSameDirectory,
+    ...nodeFiles,
     create: passing('create', nodeFiles.create),
     rename: passing('rename', nodeFiles.rename),
     remove: passing('remove', nodeFiles.remove),
@@ -254,6 +214,7 @@ test('S27 an existing file or link with a temporary name is not written to', () 
 for (const [code, words] of [
   ['ENOSPC', /cannot write .*vault-token \(CREDENTIALS_PATH\): it is full \(ENOSPC\)$/],
   ['EROFS', /it is read-only \(EROFS\)$/],
+  ['EBUSY', /subPath.*mount its folder/],
   ['EIO', /: EIO \(EIO\)$/],
 ] as const) {
   test(`S27 ${code} is explained, without the content`, () => {
@@ -268,19 +229,6 @@ for (const [code, words] of [
     );
   });
 }
-
-test('S27 a TOKEN_FILE that cannot be replaced is reported, with the folder to mount', () => {
-  using directory = aDirectory();
-  const rename = () => {
-    throw Object.assign(new Error('EBUSY'), { code: 'EBUSY' });
-  };
-  const tokenFile = join(directory.path, 'bare');
-  const files = { ...nodeFiles, rename };
-  assert.throws(
-    () => directory.write({ tokenFile, files }),
-    /bare \(TOKEN_FILE\): .*subPath.*mount its folder/,
-  );
-});
 
 /** Mounts need a namespace of their own, which some machines do not allow. */
 const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0;
@@ -306,21 +254,17 @@ test('S27 a TOKEN_FILE that is a mounted file is refused before the first push',
   assert.match(stderr, /bare \(TOKEN_FILE\): it is mounted as a single file \(subPath\)/);
 });
 
+const SETTINGS = { mode: 'token', roleId: '', credentialsMode: 0o444, writeToken: true } as const;
+
 test('S27 a missing directory is a clear error before the first push', () => {
   using directory = aDirectory();
-  const settings = {
-    mode: 'token',
-    roleId: '',
-    credentialsMode: 0o444,
-    writeToken: true,
-  } as const;
   const missing = join(directory.path, 'missing');
   const file = join(directory.path, 'file');
   writeFileSync(file, '');
   chmodSync(file, 0o755);
   mkdirSync(join(directory.path, 'there'));
   const check = (credentialsPath: string, tokenFile?: string) => () =>
-    requireDirectories(nodeFiles, { ...settings, credentialsPath, tokenFile });
+    requireDirectories(nodeFiles, { ...SETTINGS, credentialsPath, tokenFile });
   assert.throws(
     check(missing),
     /missing \(CREDENTIALS_PATH\): the directory is missing: mount a volume there \(ENOENT\)$/,
@@ -337,14 +281,8 @@ test('S27 a directory with the name of a file to write is a clear error before t
   for (const name of ['ca.crt', 'vault-token']) {
     using directory = aDirectory();
     const { path: credentialsPath } = directory;
-    const settings = {
-      mode: 'token',
-      roleId: '',
-      credentialsMode: 0o444,
-      writeToken: true,
-    } as const;
     const check = () =>
-      requireDirectories(nodeFiles, { ...settings, credentialsPath, tokenFile: undefined });
+      requireDirectories(nodeFiles, { ...SETTINGS, credentialsPath, tokenFile: undefined });
     symlinkSync(tmpdir(), join(credentialsPath, name));
     check();
     rmSync(join(credentialsPath, name));

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
+import { parseProxy } from '../../../src/base/proxy.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import type { KubeCredentials } from '../../../src/kube/api/credentials.ts';
 import { createKubeClient, type KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../../../src/kube/api/kube-error.ts';
 import type { KubeAccess } from '../../../src/kube/api/kubeconfig.ts';
 import { answeringServer, json, type Reaction } from '../../support/servers/answering-server.ts';
+import { tcpPeer } from '../../support/servers/tls-peer.ts';
 import { until } from '../../support/until.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -180,20 +182,11 @@ test('S2 an answer that is truncated at any byte is an error, never a value', as
 /** A TCP server that handles a connection as the test says, and reports new ones. */
 async function rawServer(react: (socket: Socket) => void) {
   const sockets: Socket[] = [];
-  const server = createServer((socket) => {
+  const peer = await tcpPeer((socket) => {
     sockets.push(socket);
-    socket.on('error', () => {}).resume();
     react(socket);
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return {
-    port: (server.address() as AddressInfo).port,
-    sockets,
-    async [Symbol.asyncDispose]() {
-      for (const socket of sockets) socket.destroy();
-      await new Promise((resolve) => server.close(resolve));
-    },
-  };
+  return { ...peer, sockets };
 }
 
 const SILENCES: ReadonlyArray<[string, string]> = [
@@ -227,6 +220,18 @@ test('a TLS handshake that does not end is aborted after 10 s, though the reques
   await until('it has connected', () => server.sockets.length > 0);
   clock.advance(10_000);
   assert.equal((await failure).detail, 'no connection within 10 s');
+});
+
+test('a request ends at its deadline while a proxy does not answer', async () => {
+  await using silent = await rawServer(() => {});
+  const clock = virtualClock();
+  const proxy = parseProxy('proxy-url', `127.0.0.1:${silent.port}`);
+  const kube = createKubeClient(always({ ...access('https://kube.test'), proxy }), clock);
+  const failure = errorOf(kube.json(REQUEST));
+  await until('it has connected', () => silent.sockets.length > 0);
+  clock.advance(30_000);
+  assert.equal((await failure).detail, 'no whole answer within 30 s');
+  assert.equal(silent.open(), 1, 'it has not waited for Node to give up on the proxy');
 });
 
 test('a stream is passed on in pieces, and has no deadline', async () => {

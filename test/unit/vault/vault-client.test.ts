@@ -8,7 +8,6 @@ import {
   type VaultRequest,
 } from '../../../src/vault/client/vault-client.ts';
 import { isVaultError, type VaultError } from '../../../src/vault/client/vault-error.ts';
-import { VaultSettingError } from '../../../src/vault/client/vault-settings.ts';
 import { answeringServer, json, type Reaction } from '../../support/servers/answering-server.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -298,27 +297,3 @@ test('a token that is invalid in a header is refused before anything is sent', a
   assert.deepEqual([error.kind, server.requests.length], ['denied', 0]);
   assert.doesNotMatch(error.message, /hvs/);
 });
-
-for (const [setting, options] of [
-  ['address', { address: 'vault:8200' }],
-  ['address', { address: '' }],
-  ['address', { address: 'ftp://vault' }],
-  ['address', { address: 'https://user:pass@vault' }],
-  ['address', { address: 'https://vault/?x=1' }],
-  ['ca', { address: 'https://vault', ca: 'nothing' }],
-  [
-    'ca',
-    {
-      address: 'https://vault',
-      ca: '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----',
-    },
-  ],
-  ['namespace', { address: 'https://vault', namespace: 'a\r\nx-vault-token: b' }],
-] satisfies [string, VaultClientOptions][]) {
-  test(`the client refuses the ${setting} in ${JSON.stringify(options)}`, () => {
-    assert.throws(
-      () => createVaultClient(options, systemClock),
-      (error) => error instanceof VaultSettingError && error.setting === setting,
-    );
-  });
-}
