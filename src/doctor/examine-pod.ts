@@ -3,39 +3,34 @@ import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isStartedSidecar, type PodFacts } from '../kube/pod-facts.ts';
 import { podScope } from '../kube/pods-api.ts';
 import { parseRoleName } from '../wire/role-name.ts';
-import { examineElection, examineKubernetes, type Kubernetes } from './examine-kubernetes.ts';
-import { examineRoles, examineVault } from './examine-vault.ts';
+import { examineKubernetes } from './examine-kubernetes.ts';
+import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
-import { checkElectionForPod } from './kubernetes/election.ts';
+import { checkElectionForPod, examineElection } from './kubernetes/election.ts';
+import { tlsProbe } from './net/probe.ts';
 import type { DoctorParts } from './parts.ts';
-import { checkLastEvent, gatherLastEvent } from './pods/last-event.ts';
-import {
-  checkPodExists,
-  checkSteps,
-  eligibilityIfRunning,
-  gatherPod,
-  type PodName,
-} from './pods/pod-steps.ts';
-import { checkPort, gatherPort } from './pods/port.ts';
+import { examineLastEvent } from './pods/last-event.ts';
+import { checkSteps, eligibilityIfRunning, findPod, type PodName } from './pods/pod-steps.ts';
+import { checkPort } from './pods/port.ts';
+import { examineAppRole } from './vault/roles.ts';
 
 /** Checks every step between one pod and its credential, in order. Changes nothing. */
 export async function examinePod(parts: DoctorParts, name: PodName): Promise<Finding[]> {
   const { eligibility, clock } = parts;
   const { watch, podSelector } = parts.settings.kubernetes;
-  using kubernetes = await examineKubernetes(parts);
-  const { findings, clients } = kubernetes;
+  const { findings, clients } = await examineKubernetes(parts);
   if (clients === undefined) {
     return [...findings, about('pod.exists').skipped('the API server cannot be asked')];
   }
-  const found = await gatherPod(clients.controller, name, podSelector);
-  const seen = [...findings, checkPodExists(found, name)];
-  if (found.kind !== 'found') return seen;
+  const [exists, found] = await findPod(clients.controller, name, podSelector);
+  const seen = [...findings, exists];
+  if (found === undefined) return seen;
   const { pod } = found;
   return [
     ...seen,
     ...checkSteps(found, podScope(watch), eligibility, clock.wallClock()),
-    ...(isServed(pod) ? [] : await examineDelivery(parts, clients, pod)),
-    await lastEvent(parts, clients.own, pod),
+    ...(isServed(pod) ? [] : await examineDelivery(parts, clients.controller, pod)),
+    await examineLastEvent(clients.own, pod, clock.wallClock()),
   ];
 }
 
@@ -50,17 +45,20 @@ function isServed({ container }: PodFacts): boolean {
  */
 async function examineDelivery(
   parts: DoctorParts,
-  clients: Kubernetes['clients'],
+  client: KubeClient,
   pod: PodFacts,
 ): Promise<Finding[]> {
   const { settings, clock } = parts;
-  await using vault = await examineVault(parts);
+  const vault = await examineVault(parts);
   const role = parseRoleName(pod.approle ?? '');
-  const roles = role === undefined ? [] : [role];
+  const roles =
+    role === undefined
+      ? []
+      : [await examineAppRole(vault.client, settings.vault.appRoleMount, role)];
   return [
     ...vault.findings,
-    ...(await examineRoles(vault.client, settings.vault.appRoleMount, roles)),
-    checkElectionForPod(await examineElection(clients, settings.kubernetes, clock)),
+    ...roles,
+    checkElectionForPod(await examineElection(client, settings.kubernetes, clock)),
     await examinePort(parts, pod),
   ];
 }
@@ -77,13 +75,6 @@ async function examinePort(
   }
   const eligible = eligibilityIfRunning(pod, eligibility);
   if (typeof eligible === 'string') return it.skipped('the controller would not connect to it');
-  return checkPort(await gatherPort({ ip, port: eligible.port }, clock), inPod);
-}
-
-async function lastEvent(
-  { clock }: DoctorParts,
-  client: KubeClient,
-  pod: PodFacts,
-): Promise<Finding> {
-  return checkLastEvent(await gatherLastEvent(client, pod), pod, clock.wallClock());
+  const target = { ip, port: eligible.port };
+  return checkPort({ ...target, probe: await tlsProbe(target, clock) }, inPod);
 }

@@ -1,11 +1,13 @@
 import { createPodsApi, podScope } from '../kube/pods-api.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
-import { examineElection, examineKubernetes, type Kubernetes } from './examine-kubernetes.ts';
-import { examinePki, examineRoles, examineVault } from './examine-vault.ts';
+import { examineKubernetes, type Kubernetes } from './examine-kubernetes.ts';
+import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
+import { examineElection } from './kubernetes/election.ts';
 import type { DoctorParts } from './parts.ts';
 import { checkPods, gatherPods, rolesOfWaiting } from './pods/waiting-pods.ts';
 import { examineRaftDir } from './raft-dir.ts';
+import { examineAppRole, examinePki } from './vault/roles.ts';
 
 /**
  * Checks everything that pods need to get their credentials. Read-only: it mints, issues and pushes
@@ -14,22 +16,22 @@ import { examineRaftDir } from './raft-dir.ts';
 export async function examine(parts: DoctorParts): Promise<Finding[]> {
   const { settings, command, inPod, clock } = parts;
   const [kubernetes, vault] = await Promise.all([examineKubernetes(parts), examineVault(parts)]);
-  using _kubernetes = kubernetes;
-  await using _vault = vault;
   const leader = command.pre
     ? []
-    : [await examineElection(kubernetes.clients, settings.kubernetes, clock)];
+    : [await examineElection(kubernetes.clients?.controller, settings.kubernetes, clock)];
   const { election } = settings;
   const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
   const pods = command.pre ? { findings: [], roles: [] } : await examinePods(parts, kubernetes);
   const named = command.roles.map(parseRoleName).filter((role) => role !== undefined);
-  const roles = [...new Set([...named, ...pods.roles])];
+  const roles = [...new Set([...named, ...pods.roles])].map((role) =>
+    examineAppRole(vault.client, settings.vault.appRoleMount, role),
+  );
   return [
     ...kubernetes.findings,
     ...leader,
     ...raftDir,
     ...vault.findings,
-    ...(await examineRoles(vault.client, settings.vault.appRoleMount, roles)),
+    ...(await Promise.all(roles)),
     ...(await examinePki(vault.client, settings.prometheus)),
     ...pods.findings,
   ];

@@ -53,12 +53,14 @@ function configFindings(name: string, loaded: Loaded): Finding[] {
   );
 }
 
-function examined(
+async function examined(
   command: DoctorCommand,
   settings: Settings,
   variables: DoctorEnvironment['variables'],
 ): Promise<Finding[]> {
+  await using atEnd = new AsyncDisposableStack();
   const parts = {
+    atEnd,
     command,
     settings,
     variables,
@@ -70,7 +72,7 @@ function examined(
     credentials: credentialsFrom(variables),
     clock: systemClock,
   };
-  return command.pod === undefined ? examine(parts) : examinePod(parts, command.pod);
+  return await (command.pod === undefined ? examine(parts) : examinePod(parts, command.pod));
 }
 
 /** Missing credentials become a finding, and do not end the examination. */

@@ -11,9 +11,9 @@ import type { KubeAccess } from '../../kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../../kube/api/kubeconfig-user.ts';
 import { about, type Finding } from '../finding.ts';
 import { checkCertificate, type SeenCertificate } from '../net/certificate.ts';
-import { checkClock, type HttpProbe, httpProbe } from '../net/probe.ts';
+import { checkClock, httpProbe } from '../net/probe.ts';
 
-const API = 'kubernetes.api';
+const it = about('kubernetes.api');
 
 /** Checks that the API server responds, its certificate and its clock. Sends no credentials. */
 export async function examineApiServer(
@@ -28,7 +28,7 @@ export async function examineApiServer(
     const { problem, remedy } =
       error instanceof KubeconfigError ? error : { problem: messageOf(error), remedy: usual };
     const reason = `there are no credentials for it: ${sanitize(problem)}`;
-    return [about(API).failed(reason, sanitize(remedy))];
+    return [it.failed(reason, sanitize(remedy))];
   }
   const { server, proxy, tls } = access;
   const url = new URL(`${server.href.replace(/\/$/, '')}/version`);
@@ -36,29 +36,12 @@ export async function examineApiServer(
   const agent = new Agent({ ...throughProxy(proxy), timeout: PROXY_DEADLINE_MS });
   const probe = await httpProbe(url, { agent, ca: tls.ca, servername: tls.servername }, clock);
   const origin = proxy === undefined ? url.origin : `${url.origin} through ${proxy.name}`;
-  return checkApiServer(
-    { origin, probe, unverified: tls.rejectUnauthorized === false },
-    clock.wallClock(),
-  );
-}
-
-export interface ApiServerFacts {
-  readonly origin: string;
-  readonly probe: HttpProbe;
-  /** Whether the kubeconfig has `insecure-skip-tls-verify`. */
-  readonly unverified: boolean;
-}
-
-export function checkApiServer(
-  { origin, probe, unverified }: ApiServerFacts,
-  now: number,
-): Finding[] {
-  const it = about(API);
   if (probe.kind === 'failed') {
     const { problem, detail } = probe;
     return [it.failed(`${origin} cannot be reached: ${detail}`, CONNECTION_REMEDY[problem])];
   }
   const { certificate, status, body, skewMs } = probe;
+  const [unverified, now] = [tls.rejectUnauthorized === false, clock.wallClock()];
   return [
     checkVersion(origin, status, body),
     ...(certificate === undefined ? [] : [checkShown(certificate, unverified, now)]),
@@ -79,7 +62,6 @@ function checkShown(certificate: SeenCertificate, unverified: boolean, now: numb
 }
 
 function checkVersion(origin: string, status: number, body: string): Finding {
-  const it = about(API);
   const version = text(fieldsIn(body)['gitVersion']);
   if (version !== undefined) return it.ok(`${origin} serves Kubernetes ${sanitize(version)}`);
   // A server that refuses anonymous requests does not tell its version.

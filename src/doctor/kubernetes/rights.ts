@@ -4,42 +4,21 @@ import { type Fields, fields, text } from '../../kube/api/json.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../../kube/api/kube-error.ts';
 import { about, type Finding } from '../finding.ts';
-
-/** The user that the API server authenticates us as. */
-type Identity =
-  | { readonly kind: 'known'; readonly user: string }
-  /** Kubernetes before 1.28 has no SelfSubjectReview. */
-  | { readonly kind: 'unknown' }
-  | { readonly kind: 'refused'; readonly error: KubeError };
-
-const DEADLINE_MS = 10_000;
+import { ask } from './ask.ts';
 
 /** Has the API server review something, which every user may do. Returns the `status` of its answer. */
 async function review(
   client: KubeClient,
   name: string,
   value: { readonly apiVersion: string; readonly kind: string; readonly spec?: object },
-): Promise<Fields> {
-  const answer = await client.json({
+): Promise<Fields | KubeError> {
+  const answer = await ask(client, {
     name,
     method: 'POST',
     path: `/apis/${value.apiVersion}/${value.kind.toLowerCase()}s`,
     body: { contentType: 'application/json', value },
-    deadlineMs: DEADLINE_MS,
   });
-  return fields(fields(answer)['status']);
-}
-
-export async function gatherIdentity(client: KubeClient): Promise<Identity> {
-  const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
-  try {
-    const { userInfo } = await review(client, 'ask who we are', request);
-    const user = text(fields(userInfo)['username']);
-    return user === undefined ? { kind: 'unknown' } : { kind: 'known', user: sanitize(user) };
-  } catch (error) {
-    if (!isKubeError(error)) throw error;
-    return error.kind === 'notFound' ? { kind: 'unknown' } : { kind: 'refused', error };
-  }
+  return isKubeError(answer) ? answer : fields(answer['status']);
 }
 
 /** The user whose permissions are checked. */
@@ -54,20 +33,23 @@ interface CheckedUser {
 }
 
 /** Checks that the API server accepts us, and that we are the controller's user. */
-export function checkIdentity(identity: Identity, { as, isAnother }: CheckedUser): Finding {
+export async function examineIdentity(
+  client: KubeClient,
+  { as, isAnother }: CheckedUser,
+): Promise<Finding> {
   const it = about('kubernetes.identity');
-  if (identity.kind === 'refused') {
-    const { error } = identity;
-    const reason = `the API server does not accept the requests: ${error.detail}`;
-    if (as !== undefined && error.kind === 'forbidden') {
-      return it.failed(reason, 'ask for the right to impersonate it, or omit --as');
-    }
-    return it.failed(
-      reason,
-      'check whether the credentials have expired, or belong to another cluster',
-    );
+  const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
+  const status = await review(client, 'ask who we are', request);
+  // Kubernetes before 1.28 has no SelfSubjectReview.
+  if (isKubeError(status) && status.kind !== 'notFound') {
+    const remedy =
+      as !== undefined && status.kind === 'forbidden'
+        ? 'ask for the right to impersonate it, or omit --as'
+        : 'check whether the credentials have expired, or belong to another cluster';
+    return it.failed(`the API server does not accept the requests: ${status.detail}`, remedy);
   }
-  const user = identity.kind === 'known' ? identity.user : (as ?? 'an unknown user');
+  const name = isKubeError(status) ? undefined : text(fields(status['userInfo'])['username']);
+  const user = sanitize(name ?? as ?? 'an unknown user');
   if (!isAnother) return it.ok(`the API server authenticates these requests as ${user}`);
   const reason = `the following findings apply to ${user}, not to the controller's service account`;
   return it.warning(reason, 'impersonate it with --as kubernetes-vault, once it exists');
@@ -87,11 +69,6 @@ interface Right {
   /** What fails without it. Undefined: everything. */
   readonly without: string | undefined;
 }
-
-type Review =
-  | { readonly kind: 'allowed' }
-  | { readonly kind: 'denied' }
-  | { readonly kind: 'unknown'; readonly detail: string };
 
 /** The Service of the controllers. Their Lease has the same name. */
 export interface OwnService {
@@ -180,38 +157,25 @@ export function rightsOfInstaller(watched: WatchedNamespaces, home: string): Rig
   }
 }
 
-export async function reviewRight(client: KubeClient, right: Right): Promise<Review> {
-  const { verb, group, resource, namespace, name } = right;
-  const request = {
-    apiVersion: 'authorization.k8s.io/v1',
-    kind: 'SelfSubjectAccessReview',
-    spec: { resourceAttributes: { verb, group, resource, namespace, name } },
-  };
-  try {
-    const { allowed, evaluationError } = await review(
-      client,
-      `review whether we may ${verb} ${resource}`,
-      request,
-    );
-    if (allowed === true) return { kind: 'allowed' };
-    if (allowed === false && text(evaluationError) === undefined) return { kind: 'denied' };
-    return { kind: 'unknown', detail: 'the API server does not say' };
-  } catch (error) {
-    if (!isKubeError(error)) throw error;
-    return { kind: 'unknown', detail: error.message };
-  }
-}
-
-export function checkRight(right: Right, review: Review): Finding {
-  const { verb, group, resource, namespace, without } = right;
+export async function examineRight(client: KubeClient, right: Right): Promise<Finding> {
+  const { verb, group, resource, namespace, name, without } = right;
   const what = `${verb} ${resource}`;
   const where = namespace === undefined ? 'in all namespaces' : `in namespace ${namespace}`;
   const it = about('kubernetes.rights', right.subject ?? what);
-  if (review.kind === 'allowed') return it.ok(`allowed ${where}`);
-  if (review.kind === 'unknown') {
-    const remedy = `check with: kubectl auth can-i ${verb} ${resource}`;
-    return it.warning(`cannot find out whether this is allowed: ${review.detail}`, remedy);
-  }
+  const unknown = (why: string) =>
+    it.warning(
+      `cannot find out whether this is allowed: ${why}`,
+      `check with: kubectl auth can-i ${what}`,
+    );
+  const status = await review(client, `review whether we may ${what}`, {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes: { verb, group, resource, namespace, name } },
+  });
+  if (isKubeError(status)) return unknown(status.message);
+  const { allowed, evaluationError } = status;
+  if (allowed === true) return it.ok(`allowed ${where}`);
+  if (allowed !== false || text(evaluationError)) return unknown('the API server does not say');
   const rule = `{apiGroups: ["${group}"], resources: [${resource}], verbs: [${verb}]}`;
   const kind = namespace === undefined ? 'a ClusterRole' : `a Role in namespace ${namespace}`;
   const remedy = `grant ${kind} with ${rule}`;

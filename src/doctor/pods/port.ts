@@ -1,21 +1,12 @@
-import type { Clock } from '../../base/clock.ts';
 import type { ConnectionProblem } from '../../base/connection-problem.ts';
 import { hostPort } from '../../base/ip.ts';
 import { about, type Finding } from '../finding.ts';
-import { type TlsProbe, tlsProbe } from '../net/probe.ts';
+import type { TlsProbe } from '../net/probe.ts';
 
 interface PortFacts {
   readonly ip: string;
   readonly port: number;
   readonly probe: TlsProbe;
-}
-
-export async function gatherPort(
-  target: { readonly ip: string; readonly port: number },
-  clock: Clock,
-): Promise<PortFacts> {
-  const { ip, port } = target;
-  return { ip, port, probe: await tlsProbe(target, clock) };
 }
 
 const REMEDY: Readonly<Partial<Record<ConnectionProblem, string>>> = {

@@ -8,7 +8,7 @@ import type { Secret } from '../../base/secret.ts';
 import type { Settings } from '../../config/settings.ts';
 import { serviceAccountDir } from '../../kube/api/credentials.ts';
 import type { VaultClient } from '../../vault/client/vault-client.ts';
-import { isVaultError, type VaultError } from '../../vault/client/vault-error.ts';
+import { isVaultError, vaultFailure } from '../../vault/client/vault-error.ts';
 import {
   brokenRules,
   gatherTokenFacts,
@@ -17,8 +17,9 @@ import {
   type TokenRequirements,
 } from '../../vault/own-token/rules.ts';
 import { appRoleLogin, kubernetesLogin, readCredential } from '../../vault/own-token/sources.ts';
+import { revokeSelf } from '../../vault/token.ts';
 import { about, type Finding } from '../finding.ts';
-import type { DoctorParts } from '../parts.ts';
+import type { VaultParts } from '../parts.ts';
 
 /** Where the controller's own token comes from. */
 interface TokenSource {
@@ -31,9 +32,9 @@ interface TokenSource {
   obtain(client: VaultClient): Promise<Secret>;
 }
 
-export function tokenSource(
+function tokenSource(
   { ownToken, skipTokenRoleNameValidation }: Settings['vault'],
-  variables: DoctorParts['variables'],
+  variables: NodeJS.ProcessEnv,
   clock: Clock,
 ): TokenSource {
   const given = {
@@ -68,49 +69,38 @@ export function tokenSource(
   }
 }
 
-export type OwnTokenFacts =
-  | { readonly kind: 'found'; readonly token: Secret; readonly facts: TokenFacts }
-  | { readonly kind: 'not-obtained'; readonly detail: string }
-  | { readonly kind: 'not-looked-up'; readonly error: VaultError };
+const it = about('vault.token');
 
-export async function gatherOwnToken(
+/** The findings about the controller's token, and the token itself if Vault accepts it. */
+export async function examineOwnToken(
   client: VaultClient,
-  { obtain, requirements }: TokenSource,
-): Promise<OwnTokenFacts> {
+  { settings, variables, clock, atEnd }: VaultParts,
+): Promise<{ findings: Finding[]; token?: Secret }> {
+  const { from, requirements, isLogin, obtain } = tokenSource(settings.vault, variables, clock);
   let token: Secret;
   try {
     token = await obtain(client);
   } catch (error) {
-    return { kind: 'not-obtained', detail: sanitize(messageOf(error)) };
+    const reason = `${from} gives no token: ${sanitize(messageOf(error))}`;
+    return { findings: [it.failed(reason, `correct ${from}`)] };
   }
-  try {
-    return { kind: 'found', token, facts: await gatherTokenFacts(client, token, requirements) };
-  } catch (error) {
-    if (!isVaultError(error)) throw error;
-    return { kind: 'not-looked-up', error };
+  // If the revocation fails, the token expires by its TTL.
+  if (isLogin) atEnd.defer(async () => void (await revokeSelf(client, token).catch(vaultFailure)));
+  const facts = await gatherTokenFacts(client, token, requirements).catch(vaultFailure);
+  if (!isVaultError(facts)) return { findings: checkRules(facts, requirements), token };
+  if (facts.kind !== 'denied') {
+    return { findings: [it.failed(`Vault cannot check it: ${facts.detail}`, 'look at Vault')] };
   }
+  const reason = `Vault does not accept it: it is expired, revoked, bound to other addresses, or from another Vault or namespace (${facts.detail})`;
+  return { findings: [it.failed(reason, `put a new token into ${from}`)] };
 }
 
 /** Returns a finding for each rule that the token breaks. */
-export function checkOwnToken(
-  { from, requirements }: Pick<TokenSource, 'from' | 'requirements'>,
-  own: OwnTokenFacts,
-): Finding[] {
-  const it = about('vault.token');
-  if (own.kind === 'not-obtained') {
-    return [it.failed(`${from} gives no token: ${own.detail}`, `correct ${from}`)];
-  }
-  if (own.kind === 'not-looked-up') {
-    const { error } = own;
-    if (error.kind !== 'denied')
-      return [it.failed(`Vault cannot check it: ${error.detail}`, 'look at Vault')];
-    const reason = `Vault does not accept it: it is expired, revoked, bound to other addresses, or from another Vault or namespace (${error.detail})`;
-    return [it.failed(reason, `put a new token into ${from}`)];
-  }
-  const broken = brokenRules(own.facts, requirements);
+function checkRules(facts: TokenFacts, requirements: TokenRequirements): Finding[] {
+  const broken = brokenRules(facts, requirements);
   if (broken.length > 0) return broken.map(({ wrong, remedy }) => it.failed(`it ${wrong}`, remedy));
-  const limits = limitsOf(own.facts, requirements);
-  const { policies, ttlSeconds } = own.facts.token;
+  const limits = limitsOf(facts, requirements);
+  const { policies, ttlSeconds } = facts.token;
   const left = formatDuration(ttlSeconds * 1_000);
   if (limits.length === 0) {
     return [it.ok(`it is valid for ${left} (policies: ${sanitize(policies.join(', '))})`)];

@@ -1,163 +1,100 @@
+import type { Settings } from '../../config/settings.ts';
 import type { VaultClient } from '../../vault/client/vault-client.ts';
-import { FinalVaultError, isVaultError } from '../../vault/client/vault-error.ts';
+import { isVaultError, vaultFailure } from '../../vault/client/vault-error.ts';
 import { readCaCertificate } from '../../vault/pki.ts';
 import { allows, readCapabilities } from '../../vault/token.ts';
 import { type RoleName, secretIdPath } from '../../wire/role-name.ts';
 import { about, type Finding } from '../finding.ts';
 
-/** What the controller's token may do with an AppRole. */
-export type AppRoleFacts =
-  | {
-      readonly kind: 'known';
-      readonly mayMint: boolean;
-      readonly mayDestroy: boolean;
-      /** Undefined where the token may not see it. */
-      readonly exists: boolean | undefined;
-    }
-  | { readonly kind: 'unknown'; readonly detail: string };
-
-interface AppRole {
-  readonly mount: string;
-  readonly role: RoleName;
-}
-
-/** Reads the token's capabilities, without minting. */
-export async function gatherAppRole(client: VaultClient, appRole: AppRole): Promise<AppRoleFacts> {
-  const mint = secretIdPath(appRole.mount, appRole.role);
-  const own = rolePath(appRole);
-  try {
-    const [minting, destroying, reading] = await readCapabilities(client, [
-      mint,
-      `${mint}-accessor/destroy`,
-      own,
-    ]);
-    return {
-      kind: 'known',
-      mayMint: allows(minting ?? [], 'update'),
-      mayDestroy: allows(destroying ?? [], 'update'),
-      exists: allows(reading ?? [], 'read') ? await isThere(client, own) : undefined,
-    };
-  } catch (error) {
-    if (!isVaultError(error)) throw error;
-    return { kind: 'unknown', detail: error.detail };
-  }
-}
-
-function rolePath({ mount, role }: AppRole): string {
-  return `auth/${mount}/role/${role}`;
-}
-
-export function checkAppRole(appRole: AppRole, facts: AppRoleFacts): Finding {
-  const { mount, role } = appRole;
+/** Checks that the controller's token may mint for the role, without minting. */
+export async function examineAppRole(
+  client: VaultClient | undefined,
+  mount: string,
+  role: RoleName,
+): Promise<Finding> {
   const it = about('vault.role', role);
-  if (facts.kind === 'unknown') {
-    return it.failed(
-      `cannot check what the controller's token may do: ${facts.detail}`,
-      "look at Vault, and at the controller's token",
-    );
+  if (client === undefined) return it.skipped('Vault cannot be asked');
+  const path = `auth/${mount}/role/${role}`;
+  const mint = secretIdPath(mount, role);
+  const destroy = `${mint}-accessor/destroy`;
+  const access = await accessTo(client, path, [mint, destroy]).catch(vaultFailure);
+  if (isVaultError(access)) {
+    const reason = `cannot check what the controller's token may do: ${access.detail}`;
+    return it.failed(reason, "look at Vault, and at the controller's token");
   }
-  const path = secretIdPath(mount, role);
-  if (facts.exists === false) {
-    return it.failed('Vault has no such AppRole', `create it: vault write ${rolePath(appRole)} …`);
+  if (access.exists === false) {
+    return it.failed('Vault has no such AppRole', `create it: vault write ${path} …`);
   }
-  if (!facts.mayMint) {
-    const rule = `path "${path}" { capabilities = ["update"] }`;
-    return it.failed(
-      "the controller's token may not mint for it",
-      `add to a policy that the token has: ${rule}`,
-    );
+  if (access.denied.includes(mint)) {
+    return it.failed("the controller's token may not mint for it", allow(mint));
   }
-  if (!facts.mayDestroy) {
-    const rule = `path "${path}-accessor/destroy" { capabilities = ["update"] }`;
+  if (access.denied.includes(destroy)) {
     const reason =
       'unused secret_ids stay valid until their TTL ends, because the token may not destroy them';
-    return it.warning(reason, `add to a policy that the token has: ${rule}`);
+    return it.warning(reason, allow(destroy));
   }
-  return it.ok(
-    facts.exists === undefined
-      ? 'the token may mint secret_ids; it may not read whether the role exists'
-      : 'it exists, and the token may mint secret_ids',
-  );
+  if (access.exists) return it.ok('it exists, and the token may mint secret_ids');
+  return it.ok('the token may mint secret_ids; it may not read whether the role exists');
 }
 
-/** What the controller's token may do with the PKI role for the metrics certificate. */
-type IssuerFacts =
-  | {
-      readonly kind: 'known';
-      readonly mayIssue: boolean;
-      /** Undefined where the token may not see it. */
-      readonly exists: boolean | undefined;
-    }
-  | { readonly kind: 'unknown'; readonly detail: string };
-
-interface Issuer {
-  readonly mount: string;
-  readonly role: string;
+/** Checks what the metrics server needs from Vault's PKI, without issuing a certificate. */
+export async function examinePki(
+  client: VaultClient | undefined,
+  { certificate, clients }: Settings['prometheus'],
+): Promise<Finding[]> {
+  if (client === undefined) return [];
+  const issuers = certificate.kind === 'vault' ? [certificate] : [];
+  const mounts = clients.kind === 'signed-by-mounts' ? clients.mounts : [];
+  return await Promise.all([
+    ...issuers.map(({ mount, role }) => examineIssuer(client, mount, role)),
+    ...mounts.map((mount) => examineClientCa(client, mount)),
+  ]);
 }
 
-/** Reads the token's capabilities, without issuing a certificate. */
-export async function gatherIssuer(client: VaultClient, issuer: Issuer): Promise<IssuerFacts> {
-  const { mount, role } = issuer;
-  const own = `${mount}/roles/${role}`;
-  try {
-    const [issuing, reading] = await readCapabilities(client, [`${mount}/issue/${role}`, own]);
-    return {
-      kind: 'known',
-      mayIssue: allows(issuing ?? [], 'update'),
-      exists: allows(reading ?? [], 'read') ? await isThere(client, own) : undefined,
-    };
-  } catch (error) {
-    if (!isVaultError(error)) throw error;
-    return { kind: 'unknown', detail: error.detail };
+async function examineIssuer(client: VaultClient, mount: string, role: string): Promise<Finding> {
+  const [path, issue] = [`${mount}/roles/${role}`, `${mount}/issue/${role}`];
+  const it = about('vault.pki', issue);
+  const access = await accessTo(client, path, [issue]).catch(vaultFailure);
+  if (isVaultError(access)) {
+    return it.failed(`cannot check what the token may do: ${access.detail}`, 'look at Vault');
   }
-}
-
-export function checkIssuer({ mount, role }: Issuer, facts: IssuerFacts): Finding {
-  const path = `${mount}/issue/${role}`;
-  const it = about('vault.pki', path);
-  if (facts.kind === 'unknown') {
-    return it.failed(`cannot check what the token may do: ${facts.detail}`, 'look at Vault');
-  }
-  if (facts.exists === false) {
-    const remedy = `create it (vault write ${mount}/roles/${role} …), or correct prometheus.tls.vaultCertRole`;
+  if (access.exists === false) {
+    const remedy = `create it (vault write ${path} …), or correct prometheus.tls.vaultCertRole`;
     return it.failed('Vault has no such PKI role', remedy);
   }
-  if (!facts.mayIssue) {
-    const rule = `path "${path}" { capabilities = ["update"] }`;
-    const reason = "the controller's token may not issue a certificate";
-    return it.failed(reason, `add to a policy that the token has: ${rule}`);
-  }
-  return it.ok('the token may issue a certificate for the metrics');
+  if (access.denied.length === 0) return it.ok('the token may issue a certificate for the metrics');
+  return it.failed("the controller's token may not issue a certificate", allow(issue));
 }
 
-/** Returns why the CA of a mount cannot be read, or undefined if it can. */
-export async function gatherCa(client: VaultClient, mount: string): Promise<string | undefined> {
-  try {
-    await readCaCertificate(client, mount);
-    return undefined;
-  } catch (error) {
-    if (!isVaultError(error)) throw error;
-    return error.detail;
-  }
-}
-
-export function checkCa(mount: string, trouble: string | undefined): Finding {
+async function examineClientCa(client: VaultClient, mount: string): Promise<Finding> {
   const it = about('vault.pki', `${mount}/cert/ca`);
-  if (trouble === undefined) return it.ok('the certificates of clients can be verified');
+  const ca = await readCaCertificate(client, mount).catch(vaultFailure);
+  if (!isVaultError(ca)) return it.ok('the certificates of clients can be verified');
   const remedy = 'correct prometheus.tls.vaultCABackends, or look at that mount';
-  return it.failed(`the CA for client certificates cannot be read: ${trouble}`, remedy);
+  return it.failed(`the CA for client certificates cannot be read: ${ca.detail}`, remedy);
 }
 
-/**
- * Whether there is something at a path that the token may read.
- * @throws VaultError
- */
-async function isThere(client: VaultClient, path: string): Promise<boolean> {
+interface Access {
+  /** The paths that the token may not update. */
+  readonly denied: readonly string[];
+  /** Undefined where the token may not read the role. */
+  readonly exists: boolean | undefined;
+}
+
+/** @throws VaultError */
+async function accessTo(client: VaultClient, role: string, paths: string[]): Promise<Access> {
+  const [onRole = [], ...onPaths] = await readCapabilities(client, [role, ...paths]);
+  const denied = paths.filter((_, at) => !allows(onPaths[at] ?? [], 'update'));
+  if (!allows(onRole, 'read')) return { denied, exists: undefined };
   try {
-    await client.send({ name: `read ${path}`, method: 'GET', path });
-    return true;
+    await client.send({ name: `read ${role}`, method: 'GET', path: role });
+    return { denied, exists: true };
   } catch (error) {
-    if (error instanceof FinalVaultError && error.kind === 'missing') return false;
+    if (vaultFailure(error).kind === 'missing') return { denied, exists: false };
     throw error;
   }
+}
+
+function allow(path: string): string {
+  return `add to a policy that the token has: path "${path}" { capabilities = ["update"] }`;
 }

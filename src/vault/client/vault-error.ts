@@ -52,6 +52,12 @@ export function isVaultError(error: unknown): error is VaultError {
   return error instanceof RetryableVaultError || error instanceof FinalVaultError;
 }
 
+/** For `.catch()`: makes a VaultError the result, and throws any other error again. */
+export function vaultFailure(error: unknown): VaultError {
+  if (isVaultError(error)) return error;
+  throw error;
+}
+
 /**
  * The error for an answer of Vault that is not a 2xx.
  * @param secrets what was sent, which an error text may repeat

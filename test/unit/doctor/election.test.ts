@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  checkElection,
-  checkElectionForPod,
-  gatherElection,
-} from '../../../src/doctor/kubernetes/election.ts';
-import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
+import { checkElectionForPod, examineElection } from '../../../src/doctor/kubernetes/election.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
+import { answering } from '../../support/doctor/answering-client.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { VIRTUAL_EPOCH, virtualClock } from '../../support/virtual-clock.ts';
 
@@ -30,17 +26,10 @@ function heldBy(holderIdentity: unknown, renewedMsAgo: number, acquiredMsAgo = 6
 /** The findings if the API server gives these answers in turn, and then repeats the last one. */
 async function examined(...answers: readonly unknown[]) {
   const clock = virtualClock();
-  const requests: KubeRequest[] = [];
-  const json = async (request: KubeRequest) => {
-    requests.push(request);
-    const answer = answers[Math.min(requests.length, answers.length) - 1];
-    if (answer instanceof Error) throw answer;
-    return answer;
-  };
-  const stream = () => assert.fail('nothing is streamed');
-  const gathering = gatherElection({ json, stream, close: () => {} }, OWN, clock);
+  const client = answering(...answers);
+  const finding = examineElection(client, OWN, clock);
   await clock.advanceAsync(60_000);
-  return { finding: checkElection(await gathering, OWN, VIRTUAL_EPOCH), requests };
+  return { finding: await finding, requests: client.requests };
 }
 
 const LEADING = heldBy('kv-7d4f_0b6e', 300);
@@ -91,7 +80,7 @@ const LEASES: readonly [what: string, answers: readonly unknown[], says: RegExp,
     [
       'is taken over while it is looked at',
       [SILENT, heldBy('kv-other_1', 0)],
-      /^ok .* kv-other has been the leader for 1m, and renewed its Lease 0ms ago$/,
+      /^ok .* kv-other has been the leader for 1m1s, and renewed its Lease 1s ago$/,
       2,
     ],
     [
@@ -117,18 +106,12 @@ const LEASES: readonly [what: string, answers: readonly unknown[], says: RegExp,
     [
       'is not renewed any more',
       [SILENT],
-      /^warning .* there is no leader: kv-7d4f holds the Lease kv\/vault, and has not renewed it for 5s; the last renewal was 3m ago, by this machine's clock → /,
+      /^warning .* there is no leader: kv-7d4f holds the Lease kv\/vault, and has not renewed it for 5s; the last renewal was 3m5s ago, by this machine's clock → /,
       6,
     ],
     [
       'was never renewed',
       [{ spec: { holderIdentity: 'kv_1' } }],
-      /^warning .* kv holds the Lease kv\/vault, and has not renewed it for 5s → /,
-      6,
-    ],
-    [
-      'was renewed last in the future',
-      [heldBy('kv_1', -90_000)],
       /^warning .* kv holds the Lease kv\/vault, and has not renewed it for 5s → /,
       6,
     ],

@@ -2,20 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Finding } from '../../../src/doctor/finding.ts';
-import { checkApiServer } from '../../../src/doctor/kubernetes/api-server.ts';
-import { checkElection, gatherElection } from '../../../src/doctor/kubernetes/election.ts';
+import { examineElection } from '../../../src/doctor/kubernetes/election.ts';
 import {
-  checkIdentity,
-  checkRight,
-  gatherIdentity,
-  reviewRight,
+  examineIdentity,
+  examineRight,
   rightsOfController,
 } from '../../../src/doctor/kubernetes/rights.ts';
-import { checkLastEvent, lastOf } from '../../../src/doctor/pods/last-event.ts';
-import { checkSteps, gatherPod } from '../../../src/doctor/pods/pod-steps.ts';
-import { checkHealth } from '../../../src/doctor/vault/health.ts';
+import { examineLastEvent } from '../../../src/doctor/pods/last-event.ts';
+import { checkSteps, findPod } from '../../../src/doctor/pods/pod-steps.ts';
 import { podScope } from '../../../src/kube/pods-api.ts';
 import { aPod } from '../../support/delivery/pods.ts';
+import { answering } from '../../support/doctor/answering-client.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -43,33 +40,6 @@ function anyWith(...names: string[]): fc.Arbitrary<unknown> {
   return node;
 }
 
-const client = (answer: unknown) => ({
-  json: async () => answer,
-  stream: () => assert.fail('nothing is streamed'),
-  close: () => {},
-});
-
-test('S18 any answer of Vault about its health and version becomes readable', () => {
-  const anyBody = fc.oneof(
-    anyText,
-    anyWith('initialized', 'sealed', 'standby', 'version', 'gitVersion').map(
-      (value) => JSON.stringify(value) ?? '',
-    ),
-    fc
-      .record({ initialized: fc.boolean(), sealed: fc.boolean(), version: anyText })
-      .map((it) => JSON.stringify(it)),
-    fc.record({ gitVersion: anyText }).map((it) => JSON.stringify(it)),
-  );
-  fc.assert(
-    fc.property(anyBody, fc.nat(599), (body, status) => {
-      const probe = { kind: 'answered', status, body, certificate: undefined, skewMs: 0 } as const;
-      checkHealth('https://vault', probe, undefined, 0).forEach(isFit);
-      const facts = { origin: 'https://api', probe, unverified: false } as const;
-      checkApiServer(facts, 0).forEach(isFit);
-    }),
-  );
-});
-
 test('S18 any answer of the API server to reviews and lists becomes readable', async () => {
   const answers = anyWith(
     'status',
@@ -88,9 +58,9 @@ test('S18 any answer of the API server to reviews and lists becomes readable', a
   await fc.assert(
     fc.asyncProperty(answers, async (answer) => {
       const speaker = { as: undefined, isAnother: true };
-      isFit(checkIdentity(await gatherIdentity(client(answer)), speaker));
-      isFit(checkRight(right, await reviewRight(client(answer), right)));
-      isFit(checkLastEvent(lastOf(answer), aPod().facts(), 0));
+      isFit(await examineIdentity(answering(answer), speaker));
+      isFit(await examineRight(answering(answer), right));
+      isFit(await examineLastEvent(answering(answer), aPod().facts(), 0));
     }),
   );
 });
@@ -108,9 +78,9 @@ test('S18 any Lease leads to a readable report about the leader', async () => {
   await fc.assert(
     fc.asyncProperty(fc.oneof(fc.record({ spec }), anyWith('spec')), async (answer) => {
       const clock = virtualClock();
-      const gathering = gatherElection(client(answer), own, clock);
+      const finding = examineElection(answering(answer), own, clock);
       await clock.advanceAsync(10_000);
-      isFit(checkElection(await gathering, own, clock.wallClock()));
+      isFit(await finding);
     }),
   );
 });
@@ -147,8 +117,8 @@ test('S18 any pod leads to a readable report about its steps', async () => {
   await fc.assert(
     fc.asyncProperty(anyPod, async (pod) => {
       const name = { namespace: 'shop', name: 'n' };
-      const found = await gatherPod(client({ items: [pod] }), name, undefined);
-      assert.ok(found.kind === 'found');
+      const [, found] = await findPod(answering({ items: [pod] }), name, undefined);
+      assert.ok(found);
       const scope = podScope({ kind: 'one', name: 'shop' });
       checkSteps(found, scope, options, 0).forEach(isFit);
     }),

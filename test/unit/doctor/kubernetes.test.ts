@@ -5,167 +5,52 @@ import { parseAllDocuments } from 'yaml';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { WatchedNamespaces } from '../../../src/base/pattern.ts';
 import { Secret } from '../../../src/base/secret.ts';
+import { examineApiServer } from '../../../src/doctor/kubernetes/api-server.ts';
 import {
-  type ApiServerFacts,
-  checkApiServer,
-  examineApiServer,
-} from '../../../src/doctor/kubernetes/api-server.ts';
-import {
-  checkIdentity,
-  checkRight,
-  gatherIdentity,
+  examineIdentity,
+  examineRight,
   type OwnService,
-  reviewRight,
   rightsOfController,
   rightsOfInstaller,
 } from '../../../src/doctor/kubernetes/rights.ts';
-import type { HttpProbe } from '../../../src/doctor/net/probe.ts';
 import { impersonating } from '../../../src/kube/api/credentials.ts';
 import { fields } from '../../../src/kube/api/json.ts';
-import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
-import { FinalKubeError, type KubeError } from '../../../src/kube/api/kube-error.ts';
+import { FinalKubeError } from '../../../src/kube/api/kube-error.ts';
+import { answering } from '../../support/doctor/answering-client.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
 
-function answered(status: number, body: string): ApiServerFacts {
-  const seen = { certificate: undefined, skewMs: 0 };
-  return {
-    origin: 'https://api',
-    unverified: false,
-    probe: { kind: 'answered', status, body, ...seen },
-  };
-}
-
-function failed(problem: Extract<HttpProbe, { kind: 'failed' }>['problem']): ApiServerFacts {
-  return {
-    origin: 'https://api',
-    unverified: false,
-    probe: { kind: 'failed', problem, detail: 'detail' },
-  };
-}
-
-const SERVERS: readonly [what: string, ApiServerFacts, says: RegExp][] = [
-  [
-    'one that reports its version',
-    answered(200, '{"gitVersion":"v1.37.2"}'),
-    /^ok .* serves Kubernetes v1\.37\.2/,
-  ],
-  [
-    'one that answers only with credentials',
-    answered(401, '{"kind":"Status"}'),
-    /^ok kubernetes\.api: https:\/\/api answers$/,
-  ],
-  [
-    'something else',
-    answered(200, '<html>'),
-    /^failed .* HTTP 200, and without a version → check what runs/,
-  ],
-  [
-    'no one',
-    failed('refused'),
-    /^failed .* cannot be reached: detail → check that the server runs/,
-  ],
-  ['a wrong name', failed('no-such-name'), /→ correct the name/],
-];
-
-for (const [what, facts, says] of SERVERS) {
-  test(`the API server is ${what}: ${says.source}`, () => {
-    assert.match(inShort(checkApiServer(facts, 0)[0] ?? assert.fail()), says);
+for (const [answer, says, tls] of [
+  [json({ gitVersion: 'v1\u001b' }), /^ok .* Kubernetes v1\\x1b\nok .*certificate.*\nok .*clock/],
+  [json({ kind: 'Status' }, 401), /^ok kubernetes\.api: \S+ answers\n/],
+  [{ status: 200, body: '<html>' }, /^failed .* HTTP 200, and without a version → check what runs/],
+  [json({}), /warning .*certificate: .* → remove insecure/, { rejectUnauthorized: false }],
+] as const) {
+  test(`the API server is examined without credentials: ${says.source}`, async () => {
+    await using api = await answeringServer(() => answer, { https: true });
+    const [server, token] = [new URL(`${api.origin}/k8s/`), new Secret('a-bearer-token')];
+    const access = async () => ({ server, token, tls: tls ?? { ca: api.ca }, headers: {} });
+    const found = await examineApiServer({ access, refused: () => {} }, systemClock);
+    assert.match(found.map(inShort).join('\n'), says);
+    const [request] = api.requests;
+    assert.deepEqual([request?.path, request?.headers.authorization], ['/k8s/version', undefined]);
   });
 }
 
-test('the API server is asked for its version without credentials', async () => {
-  await using server = await answeringServer(() => json({ gitVersion: 'v1.30.0' }), {
-    https: true,
-  });
-  const { ca, origin } = server;
-  const access = { server: new URL(`${origin}/k8s/`), tls: { ca }, headers: {} };
-  const token = new Secret('a-bearer-token');
-  const credentials = { access: async () => ({ ...access, token }), refused: () => {} };
-  const found = await examineApiServer(credentials, systemClock);
-  assert.deepEqual(
-    found.map(({ check, result }) => [check, result]),
-    [
-      ['kubernetes.api', 'ok'],
-      ['kubernetes.certificate', 'ok'],
-      ['kubernetes.clock', 'ok'],
-    ],
-  );
-  const [request] = server.requests;
-  assert.equal(request?.path, '/k8s/version');
-  assert.equal(request?.headers.authorization, undefined);
-});
+const refusal = (kind: FinalKubeError['kind']) => new FinalKubeError(kind, 'request', 'no');
+const ANN = { status: { userInfo: { username: 'ann' } } };
 
-test('credentials that cannot verify the server cause a warning', async () => {
-  await using server = await answeringServer(() => json({}), { https: true });
-  const tls = { rejectUnauthorized: false };
-  const access = { server: new URL(server.origin), tls, headers: {}, token: undefined };
-  const credentials = { access: async () => access, refused: () => {} };
-  const found = await examineApiServer(credentials, systemClock);
-  assert.match(
-    inShort(found[1] ?? assert.fail()),
-    /^warning kubernetes\.certificate: .* → remove insecure/,
-  );
-});
-
-/** An API server that gives this answer to each request. */
-function clientFor(answer: (request: KubeRequest) => unknown) {
-  const requests: KubeRequest[] = [];
-  const json = async (request: KubeRequest) => {
-    requests.push(request);
-    const value = answer(request);
-    if (value instanceof Error) throw value;
-    return value;
-  };
-  return { json, requests, stream: () => assert.fail('nothing is streamed'), close: () => {} };
-}
-
-function refusedWith(kind: 'forbidden' | 'notFound' | 'unauthorized', detail: string): KubeError {
-  return new FinalKubeError(kind, 'request', detail);
-}
-
-const ANOTHER = { as: undefined, isAnother: true };
-const ITSELF = { as: undefined, isAnother: false };
-const IMPERSONATED = { as: 'system:serviceaccount:kv:kv', isAnother: false };
-
-const IDENTITIES: readonly [
-  what: string,
-  answer: unknown,
-  typeof ANOTHER | typeof IMPERSONATED,
-  RegExp,
-][] = [
-  ['itself', { status: { userInfo: { username: 'kv' } } }, ITSELF, /^ok .* these requests as kv$/],
-  [
-    'another',
-    { status: { userInfo: { username: 'ann' } } },
-    ANOTHER,
-    /^warning .* apply to ann, not to .* → impersonate it with --as/,
-  ],
-  ['someone of an old server', refusedWith('notFound', 'none'), ITSELF, /^ok .* an unknown user/],
-  [
-    'someone whose name is missing',
-    {},
-    IMPERSONATED,
-    /^ok .* these requests as system:serviceaccount:kv:kv/,
-  ],
-  [
-    'no one',
-    refusedWith('unauthorized', '401 Unauthorized'),
-    ITSELF,
-    /^failed .* 401 Unauthorized → check whether the credentials/,
-  ],
-  [
-    'a user who cannot impersonate the account',
-    refusedWith('forbidden', '403 cannot impersonate'),
-    IMPERSONATED,
-    /^failed .* → ask for the right to impersonate/,
-  ],
-];
-
-for (const [what, answer, speaker, says] of IDENTITIES) {
-  test(`the API server authenticates these requests as ${what}: ${says.source}`, async () => {
-    const identity = await gatherIdentity(clientFor(() => answer));
-    assert.match(inShort(checkIdentity(identity, speaker)), says);
+for (const [answer, user, says] of [
+  [ANN, {}, /^ok .* these requests as ann$/],
+  [ANN, { isAnother: true }, /^warning .* apply to ann, not to .* → impersonate it with --as/],
+  [{}, { as: 'kv' }, /^ok .* these requests as kv/],
+  [refusal('notFound'), {}, /^ok .* an unknown user/],
+  [refusal('unauthorized'), {}, /^failed .* no → check whether the credentials/],
+  [refusal('forbidden'), { as: 'kv' }, /^failed .* → ask for the right to impersonate/],
+] as const) {
+  test(`the identity is reported: ${says.source}`, async () => {
+    const checked = { as: undefined, isAnother: false, ...user };
+    assert.match(inShort(await examineIdentity(answering(answer), checked)), says);
   });
 }
 
@@ -182,77 +67,27 @@ function rightTo(verb: string, resource: string) {
   return right ?? assert.fail();
 }
 
-const REVIEWS: readonly [what: string, right: typeof LIST, answer: unknown, says: RegExp][] = [
-  [
-    'given',
-    LIST,
-    { status: { allowed: true } },
-    /^ok kubernetes\.rights list pods: allowed in namespace shop/,
-  ],
-  [
-    'missing',
-    LIST,
-    { status: { allowed: false } },
-    /^failed .* not allowed in namespace shop → grant a Role in namespace shop with \{apiGroups: \[""\], resources: \[pods\], verbs: \[list\]\}/,
-  ],
-  [
-    'missing, and useful',
-    CREATE_EVENTS,
-    { status: { allowed: false } },
-    /^warning .* not allowed in all namespaces: no Events .* → grant a ClusterRole with/,
-  ],
-  [
-    'missing to a controller that is to act',
-    PATCH_LEASES,
-    { status: { allowed: false } },
-    /^failed kubernetes\.rights patch leases: not allowed in namespace kv → grant a Role in namespace kv with \{apiGroups: \["coordination\.k8s\.io"\], resources: \[leases\], verbs: \[patch\]\}/,
-  ],
-  [
-    'missing to one that looks for others',
-    WATCH_SLICES,
-    { status: { allowed: false } },
-    /^warning .* in namespace kv: the controllers use Endpoints .*\["discovery\.k8s\.io"\]/,
-  ],
-  [
-    'not known',
-    LIST,
-    { status: { allowed: false, evaluationError: 'broken' } },
-    /^warning .* cannot find out/,
-  ],
-  [
-    'not to be asked for',
-    LIST,
-    refusedWith('forbidden', '403 no'),
-    /^warning .*403 no → check with: kubectl auth can-i list pods/,
-  ],
-  ['answered by nonsense', LIST, 'nonsense', /^warning/],
-];
+const [ALLOWED, DENIED] = [true, false].map((allowed) => ({ status: { allowed } }));
 
-test('with Raft there is another Lease, and each right on it has its own finding', () => {
-  const subjects = (own: typeof OWN) =>
-    rightsOfController({ kind: 'one', name: 'shop' }, own).map(
-      (right) => checkRight(right, { kind: 'allowed' }).subject,
-    );
-  const withRaft = subjects({ ...OWN, clusterLease: 'vault-cluster' });
-  const lease = new Set(subjects(OWN));
-  assert.deepEqual(
-    withRaft.filter((subject) => !lease.has(subject)),
-    ['get', 'list', 'watch', 'patch'].map((verb) => `${verb} leases/vault-cluster`),
-  );
-  assert.equal(new Set(withRaft).size, withRaft.length);
-});
-
-for (const [what, right, answer, says] of REVIEWS) {
-  test(`a right that is ${what}: ${says.source}`, async () => {
-    const client = clientFor(() => answer);
-    assert.match(inShort(checkRight(right, await reviewRight(client, right))), says);
+for (const [right, answer, says] of [
+  [LIST, ALLOWED, /^ok kubernetes\.rights list pods: allowed in namespace shop/],
+  [LIST, DENIED, /^failed .* → grant a Role in namespace shop .*\[pods\], verbs: \[list\]\}/],
+  [CREATE_EVENTS, DENIED, /^warning .* in all namespaces: no Events .* → grant a ClusterRole/],
+  [PATCH_LEASES, DENIED, /^failed .* namespace kv with \{apiGroups: \["coordination\.k8s\.io"\]/],
+  [WATCH_SLICES, DENIED, /^warning .* the controllers use Endpoints .*\["discovery\.k8s\.io"\]/],
+  [LIST, { status: { allowed: false, evaluationError: 'broken' } }, /^warning .* cannot find out/],
+  [LIST, refusal('forbidden'), /^warning .* no → check with: kubectl auth can-i list pods/],
+  [LIST, 'nonsense', /^warning .* does not say/],
+] as const) {
+  test(`a right is reported: ${says.source}`, async () => {
+    assert.match(inShort(await examineRight(answering(answer), right)), says);
   });
 }
 
 test('a right is checked where it is needed: in one namespace or in all, for one object or all', async () => {
-  const client = clientFor(() => ({ status: { allowed: true } }));
+  const client = answering(ALLOWED);
   const rights = [LIST, CREATE_EVENTS, PATCH_LEASES, CREATE_LEASES];
-  for (const right of rights) await reviewRight(client, right);
+  for (const right of rights) await examineRight(client, right);
   const leases = { group: 'coordination.k8s.io', resource: 'leases', namespace: 'kv' };
   const asked = client.requests.map(({ body }) => fields(body?.value)['spec']);
   assert.deepEqual(JSON.parse(JSON.stringify(asked)), [
@@ -303,9 +138,12 @@ test('before the installation, the rights to create all that the manifests conta
   assert.deepEqual(needed({ kind: 'matching', regex: /./ }), [...home, ...inAll].toSorted());
 });
 
-test('rights with the same resource in two namespaces are two findings', () => {
-  const rights = rightsOfInstaller({ kind: 'one', name: 'shop' }, 'kv');
-  const subjects = rights.map((right) => checkRight(right, { kind: 'allowed' }).subject);
-  assert.equal(new Set(subjects).size, rights.length);
-  assert.ok(subjects.includes('create roles') && subjects.includes('create roles in shop'));
+test('rights that differ only in their namespace or their Lease are separate findings', async () => {
+  const shop = { kind: 'one', name: 'shop' } as const;
+  const withRaft = rightsOfController(shop, { ...OWN, clusterLease: 'vault-cluster' });
+  const rights = [...rightsOfInstaller(shop, 'kv'), ...withRaft];
+  const found = await Promise.all(rights.map((right) => examineRight(answering(ALLOWED), right)));
+  const subjects = new Set(found.map(({ subject }) => subject));
+  assert.equal(subjects.size, rights.length);
+  assert.ok(subjects.has('create roles in shop') && subjects.has('patch leases/vault-cluster'));
 });

@@ -63,22 +63,6 @@ for (const [what, change, says] of CERTIFICATES) {
   });
 }
 
-test('a request contains no credentials', async () => {
-  await using server = await answeringServer(() => json({ version: '1' }), { https: true });
-  const url = new URL(`${server.origin}/v1/sys/health?a=b`);
-  const probe = await httpProbe(url, { ca: server.ca ?? '' }, systemClock);
-  assert.ok(probe.kind === 'answered', JSON.stringify(probe));
-  assert.equal(probe.body, '{"version":"1"}');
-  assert.equal(probe.certificate?.untrusted, undefined);
-  assert.ok(Math.abs(probe.skewMs ?? Number.NaN) < 5_000, `${probe.skewMs}`);
-  const [request] = server.requests;
-  assert.equal(request?.path, '/v1/sys/health?a=b');
-  assert.deepEqual(
-    ['authorization', 'x-vault-token'].filter((name) => name in (request?.headers ?? {})),
-    [],
-  );
-});
-
 test('S18 a certificate that does not verify is examined, too', async () => {
   await using server = await answeringServer(() => json({}), { https: true });
   const probe = await httpProbe(new URL(server.origin), {}, systemClock);

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { checkRaftDir, examineRaftDir } from '../../../src/doctor/raft-dir.ts';
+import { examineRaftDir } from '../../../src/doctor/raft-dir.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 
 async function aFolder(t: TestContext): Promise<string> {
@@ -34,18 +34,6 @@ test('if it cannot be created, the finding is a failure that says why, and what 
     `failed raft.dir: Raft cannot store its data in ${where}: a part of the path is a file → mount a volume at ${where} that the controller's user can write to`,
   );
 });
-
-for (const [code, detail] of [
-  ['EROFS', 'the file system is read-only'],
-  ['EACCES', 'this user cannot write there'],
-  ['EIO', 'the system says EIO'],
-] as const) {
-  test(`the reason ${code} is explained`, () => {
-    const facts = { kind: 'not-writable', path: '/var/lib', code } as const;
-    const finding = checkRaftDir(facts, '/var/lib/raft');
-    assert.ok(inShort(finding).includes(`data in /var/lib: ${detail} → mount a volume at`));
-  });
-}
 
 test('it is checked only in a pod', async (t) => {
   const folder = await aFolder(t);

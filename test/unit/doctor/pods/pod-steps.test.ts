@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileGlob } from '../../../../src/base/pattern.ts';
-import { checkSteps, type OnePodFacts } from '../../../../src/doctor/pods/pod-steps.ts';
+import { checkSteps, type Found } from '../../../../src/doctor/pods/pod-steps.ts';
 import { podScope } from '../../../../src/kube/pods-api.ts';
 import { aPod, type PodBuilder } from '../../../support/delivery/pods.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
@@ -14,9 +14,8 @@ const POD = aPod();
 const STARTED = Date.parse('2026-01-01T00:01:00Z');
 const SCOPE = podScope({ kind: 'one', name: 'shop' });
 
-function found(pod: PodBuilder, more: Partial<Extract<OnePodFacts, { kind: 'found' }>> = {}) {
+function found(pod: PodBuilder, more: Partial<Found> = {}) {
   return {
-    kind: 'found',
     pod: pod.facts(),
     waitingFor: undefined,
     selected: true,

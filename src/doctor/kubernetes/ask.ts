@@ -1,0 +1,18 @@
+import { type Fields, fields } from '../../kube/api/json.ts';
+import type { KubeClient, KubeRequest } from '../../kube/api/kube-client.ts';
+import { isKubeError, type KubeError } from '../../kube/api/kube-error.ts';
+
+const DEADLINE_MS = 10_000;
+
+/** Returns the error instead of throwing it: for the doctor, it is one more thing to report. */
+export async function ask(
+  client: KubeClient,
+  request: Omit<KubeRequest, 'deadlineMs'>,
+): Promise<Fields | KubeError> {
+  try {
+    return fields(await client.json({ ...request, deadlineMs: DEADLINE_MS }));
+  } catch (error) {
+    if (isKubeError(error)) return error;
+    throw error;
+  }
+}

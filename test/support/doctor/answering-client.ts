@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import type { KubeClient, KubeRequest } from '../../../src/kube/api/kube-client.ts';
+
+/** An API server that gives these answers or errors in turn, and then repeats the last one. */
+export function answering(...answers: unknown[]): KubeClient & { requests: KubeRequest[] } {
+  const requests: KubeRequest[] = [];
+  const json = async (request: KubeRequest) => {
+    const answer = answers[Math.min(requests.push(request), answers.length) - 1];
+    if (answer instanceof Error) throw answer;
+    return answer;
+  };
+  return { json, requests, stream: () => assert.fail('nothing is streamed'), close: () => {} };
+}
