@@ -27,11 +27,8 @@ export interface Arrivals {
   readonly pods: readonly PodRecord[];
   /** Rejects when the test rig fails, or a push is malformed. */
   readonly failed: Promise<never>;
-  /**
-   * Stops the arrivals. Waits until all pods have a push, or `withinMs` are over, and then `settleMs` for
-   * unneeded pushes.
-   */
-  end(withinMs?: number, settleMs?: number): Promise<RunRecord>;
+  /** Stops the arrivals. Waits for the remaining pushes, and then a moment for unneeded ones. */
+  end(): Promise<RunRecord>;
 }
 
 interface Arrived {
@@ -70,14 +67,16 @@ export function startArrivals({ kubelet, receiver, nextPod, everyMs }: ArrivalPa
   return {
     pods,
     failed: failure.promise,
-    async end(withinMs = SERVED_WITHIN_MS, settleMs = SETTLE_MS) {
+    async end() {
       isOver = true;
       await all;
-      await until('all pods have been pushed to', () => unserved(pods) === 0, withinMs).catch(
-        () => undefined,
-      );
+      await until(
+        'all pods have been pushed to',
+        () => unserved(pods) === 0,
+        SERVED_WITHIN_MS,
+      ).catch(() => undefined);
       await ending.drained();
-      await Promise.race([sleep(settleMs), failure.promise]);
+      await Promise.race([sleep(SETTLE_MS), failure.promise]);
       return { pods, endedAt: monotonicMs() };
     },
   };

@@ -42,18 +42,6 @@ export function silenceIn(record: RunRecord, stretch: Stretch): Silence {
   };
 }
 
-/**
- * The longest wait of a pod that waited at any time in the stretch, counted from the start of the stretch at
- * the earliest (ms).
- * @throws RangeError when no pod waited
- */
-export function longestWaitFrom(record: RunRecord, stretch: Stretch): number {
-  const waits = waitingIn(record, stretch).map(
-    ({ since, until }) => until - Math.max(since, stretch.from),
-  );
-  return percentile(waits, 100);
-}
-
 /** The times of the pods that waited at any time in the stretch. */
 function waitingIn({ pods, endedAt }: RunRecord, { from, to }: Stretch) {
   return pods
@@ -65,7 +53,7 @@ function waitingIn({ pods, endedAt }: RunRecord, { from, to }: Stretch) {
 export function firstPush(
   pods: readonly PodRecord[],
   from: number,
-  butFrom?: string,
+  butFrom: string,
 ): number | undefined {
   const times = pods
     .flatMap(({ pushes }) => pushes)

@@ -7,7 +7,7 @@ import { freePort } from '../../test/support/real/process/free-port.ts';
 import { provisionKube } from '../../test/support/real/provision-kube.ts';
 import { provisionVault } from '../../test/support/real/provision-vault.ts';
 import type { ControllerEnvironment } from '../subjects/subject.ts';
-import { type ApiAccess, createApi } from './api.ts';
+import { createApi } from './api.ts';
 import { createKubelet, type Kubelet } from './kubelet.ts';
 import { CONTROLLER_NAMESPACE, POD_NAMESPACE, POD_ROLE } from './names.ts';
 
@@ -17,8 +17,7 @@ export interface Rig extends AsyncDisposable {
   /** What the servers say that they are. */
   readonly versions: readonly (readonly [server: string, version: string])[];
   /** The API server, as its administrator. */
-  readonly api: Pick<ControlPlane, 'request' | 'pauseApiServer' | 'resumeApiServer'>;
-  readonly access: ApiAccess;
+  readonly api: Pick<ControlPlane, 'request'>;
   /** Where controllers are installed. */
   readonly home: ControllerEnvironment['home'];
   /** What a controller is given; `folder` is for its configuration and its log. */
@@ -32,7 +31,7 @@ export interface RigOptions {
   readonly addresses?: { readonly kube: string; readonly vault: string };
 }
 
-/** More than are ever under way, even while the API server stands still, so that no request waits for a connection. */
+/** More than are ever under way, so that no request waits for a connection. */
 const CONNECTIONS = 512;
 
 /** Starts etcd, kube-apiserver and OpenBao, empty but for what a controller needs. */
@@ -53,7 +52,6 @@ export async function startRig({ initPort, addresses }: RigOptions): Promise<Rig
     kubelet: createKubelet(api, initPort),
     versions,
     api: plane,
-    access,
     home,
     async environment(folder) {
       const serviceAccountFolder = join(folder, 'service-account');

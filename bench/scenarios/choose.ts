@@ -1,16 +1,11 @@
-import type { Fleet } from '../cluster/stage.ts';
 import { type Options, UsageError } from '../options.ts';
 import { burst } from './burst.ts';
-import { clusterRest } from './cluster-rest.ts';
-import { elections } from './elections.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
-import { images } from './images.ts';
 import { initStart } from './init-start.ts';
 import { onNode } from './node.ts';
 import { peers } from './peers.ts';
 import type { Scenario } from './scenario.ts';
-import { stall } from './stall.ts';
 import { tokenLife } from './token-life.ts';
 import { trickle } from './trickle.ts';
 
@@ -31,13 +26,7 @@ export function chooseScenarios({ only, quick, subject }: Choice): Scenario[] {
   return only.length === 0 ? all : all.filter(({ name }) => only.includes(name));
 }
 
-const LEASE_3: Fleet = { engine: 'lease', controllers: 3 };
-
 const IDLE = { name: 'idle', atMost: { cpu: 2, memory: 95 } };
-
-function byRaft(controllers: number): Fleet {
-  return { engine: 'raft', controllers };
-}
 
 function wholeScenarios(): Scenario[] {
   return [
@@ -55,15 +44,6 @@ function wholeScenarios(): Scenario[] {
     tokenLife,
     failover('lease'),
     failover('raft'),
-    stall('lease'),
-    stall('raft'),
-    elections({ kills: 200, unplugs: 20 }),
-    clusterRest({
-      fleets: [LEASE_3, ...[3, 5, 20].map(byRaft)],
-      settleSeconds: 10,
-      watchSeconds: 20,
-    }),
-    images,
     onNode({ singles: 5, many: 50 }),
     peers({ singles: 5, many: 50 }),
   ];
@@ -78,11 +58,6 @@ function quickScenarios(): Scenario[] {
     tokenLife,
     failover('lease'),
     failover('raft'),
-    stall('lease'),
-    stall('raft'),
-    elections({ kills: 3, unplugs: 1 }),
-    clusterRest({ fleets: [LEASE_3, byRaft(3)], settleSeconds: 2, watchSeconds: 3 }),
-    images,
     onNode({ singles: 1, many: 5 }),
     peers({ singles: 1, many: 5 }),
   ];

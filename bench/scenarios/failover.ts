@@ -1,7 +1,11 @@
-import type { Engine } from '../cluster/election.ts';
+import { join } from 'node:path';
+import type { Election, Run } from '../failover/stage.ts';
 import type { Figure } from '../report/figure.ts';
-import { onMachines } from './on-machines.ts';
-import type { Scenario } from './scenario.ts';
+import { startRemote } from '../rig/remote.ts';
+import type { Scenario, Values } from './scenario.ts';
+
+const IN_OWN_NETWORK = join(import.meta.dirname, '../../tools/in-own-network');
+const PROCESS = join(import.meta.dirname, '../failover/process.ts');
 
 interface Harm {
   readonly id: string;
@@ -10,7 +14,7 @@ interface Harm {
   readonly atMost: number;
 }
 
-const ENGINES: Readonly<Record<Engine, { name: string; title: string }>> = {
+const ELECTIONS: Readonly<Record<Election, { name: string; title: string }>> = {
   lease: { name: 'failover', title: 'Failover' },
   raft: { name: 'failover-raft', title: 'Failover with Raft' },
 };
@@ -64,16 +68,27 @@ const BY_RAFT =
   'three vote.';
 
 /** One of three controllers goes while pods keep arriving. */
-export function failover(engine: Engine): Scenario {
-  const { name, title } = ENGINES[engine];
+export function failover(election: Election): Scenario {
+  const { name, title } = ELECTIONS[election];
   return {
     name,
     title: `${title}: three controllers, 20 pods a second`,
-    method: engine === 'raft' ? BY_RAFT : METHOD,
+    method: election === 'raft' ? BY_RAFT : METHOD,
     figures: [...HARMS.flatMap(afterHarm), ...IN_ALL],
     runs: 10,
     withoutFloor: true,
     runSeconds: 25,
-    prepare: (lab) => onMachines(lab, (play) => play({ kind: 'failover', engine })),
+    async prepare(lab) {
+      const remote = await startRemote<Run, Values>({
+        name: 'the process with the controllers’ network',
+        words: [IN_OWN_NETWORK, process.execPath, PROCESS, String(lab.initPort)],
+        env: process.env,
+      });
+      lab.noteVersions(remote.versions);
+      return {
+        measure: () => remote.ask({ folder: lab.folder(), election }),
+        [Symbol.asyncDispose]: () => remote[Symbol.asyncDispose](),
+      };
+    },
   };
 }

@@ -1,16 +1,19 @@
+/** The process that measures failovers, in a network of its own: one run for each message from its parent. */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_TIMES } from '../../src/election/lease/messages.ts';
 import { until } from '../../test/support/until.ts';
-import type { Engine } from '../cluster/election.ts';
-import type { Member } from '../cluster/member.ts';
-import { settled } from '../cluster/settled.ts';
-import type { Stage } from '../cluster/stage.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
+import type { Rig } from '../rig/rig.ts';
+import { serveParent } from '../rig/serve-parent.ts';
 import type { Values } from '../scenarios/scenario.ts';
+import { type Arrivals, startArrivals } from './arrivals.ts';
+import type { Member } from './member.ts';
 import { firstPush, type RunRecord, type Stretch, silenceIn, unserved } from './record.ts';
-import { type Scene, underLoad } from './under-load.ts';
+import { forgetTakeover, leaderOf, newMembers, type Run, type Stage, setStage } from './stage.ts';
 
+/** From one pod's arrival to the next one's. */
+const EVERY_MS = 50;
 /** Pods are served for this time before the first fault, and after each one. */
 const CALM_MS = 1_000;
 const TAKEOVER_WITHIN_MS = 20_000;
@@ -23,9 +26,38 @@ interface Takeover extends Stretch {
   readonly takeoverMs: number;
 }
 
+interface Scene {
+  readonly rig: Rig;
+  readonly members: readonly Member[];
+  readonly arrivals: Arrivals;
+}
+
+await serveParent<Run, Values>(async () => {
+  const stage = await setStage(Number(process.argv[2]));
+  return {
+    versions: stage.rig.versions,
+    answer: (run) => measure(stage, run),
+    [Symbol.asyncDispose]: () => stage[Symbol.asyncDispose](),
+  };
+});
+
 /** One run: three new controllers, and one fault after another while pods arrive. */
-export function failoverRun(stage: Stage, folder: string, engine: Engine): Promise<Values> {
-  return underLoad(stage, folder, engine, disturb);
+async function measure(stage: Stage, run: Run): Promise<Values> {
+  const { rig, receiver, nextPod } = stage;
+  const members = await newMembers(stage, run);
+  try {
+    await Promise.all(members.map((member) => member.start()));
+    await settled(members);
+    const arrivals = startArrivals({ kubelet: rig.kubelet, receiver, nextPod, everyMs: EVERY_MS });
+    const failures = [arrivals, ...members].map(({ failed }) => failed);
+    return await Promise.race([disturb({ rig, members, arrivals }), ...failures]);
+  } finally {
+    await Promise.all(members.map((member) => member.end('SIGKILL')));
+  }
+}
+
+async function settled(members: readonly Member[]): Promise<void> {
+  await Promise.all(members.map((member) => member.settled(members.length)));
 }
 
 async function disturb(scene: Scene): Promise<Values> {
@@ -47,9 +79,9 @@ async function disturb(scene: Scene): Promise<Values> {
 }
 
 async function takeover(scene: Scene, harm: Harm): Promise<Takeover> {
-  const { stage, members, arrivals } = scene;
-  const leader = await stage.leader(members);
-  await stage.lease.clearMark();
+  const { rig, members, arrivals } = scene;
+  const leader = await leaderOf(rig, members);
+  await forgetTakeover(rig);
   // The leader renews its Lease this often. Faults come at random times within this interval.
   await sleep(randomInt(DEFAULT_TIMES.renewEveryMs));
   const from = monotonicMs();

@@ -1,16 +1,14 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock } from '../../src/base/clock.ts';
+import { askMembers } from '../../src/raft/members/run-members.ts';
 import type { Machine } from '../../test/support/network/machine.ts';
-import { sampleOf } from '../../test/support/telemetry/read-metrics.ts';
-import { scrape } from '../../test/support/telemetry/scrape.ts';
 import { until } from '../../test/support/until.ts';
 import type { Program } from '../rig/program.ts';
 import type { Rig } from '../rig/rig.ts';
 import type { RaftEnvironment, Subject } from '../subjects/subject.ts';
-import type { Service } from './service.ts';
 
 const PORTS = { metrics: 9_090, health: 8_080, peer: 45_680 };
-/** Twenty controllers that start at once on a small machine take a while. */
 const READY_WITHIN_MS = 60_000;
 /** The time limit of a readiness request. */
 const ANSWER_WITHIN_MS = 1_000;
@@ -19,7 +17,8 @@ export interface MemberParts {
   readonly rig: Rig;
   readonly subject: Subject;
   readonly machine: Machine;
-  readonly service: Service;
+  /** Adds the pod to the controllers' Service, or removes it. */
+  readonly setListed: (isListed: boolean) => Promise<void>;
   /** Set if it elects by Raft. */
   readonly raft: RaftEnvironment | undefined;
   /** For configurations and logs. */
@@ -30,17 +29,13 @@ export interface MemberParts {
 export interface Member {
   readonly name: string;
   readonly machine: Machine;
-  /** The folder for Raft. Undefined if it elects by the Lease. */
-  readonly raftDir: string | undefined;
-  /**
-   * The process that runs now.
-   * @throws Error if there is none
-   */
-  pid(): number;
   /** Starts a controller, and waits until it leads, or is ready to. */
   start(): Promise<void>;
-  /** Waits until it leads or is ready to. */
-  ready(): Promise<void>;
+  /**
+   * Waits until it is ready and, with Raft, knows all voters. Earlier, a controller that ends could take the
+   * majority with it.
+   */
+  settled(voters: number): Promise<void>;
   /**
    * Ends it with that signal, unless another one was sent before. Resolves when it has ended. After any
    * signal but SIGTERM, its pod still exists.
@@ -48,20 +43,14 @@ export interface Member {
   end(signal: NodeJS.Signals): Promise<void>;
   /** After any fault: connects its network, starts a new controller, and waits until it is ready. */
   revive(): Promise<void>;
-  /**
-   * Whether a controller runs and says that it is the leader.
-   * @throws Error if it does not answer
-   */
-  isLeader(): Promise<boolean>;
   /** Rejects when a controller ends unexpectedly. */
   readonly failed: Promise<never>;
 }
 
 export function createMember(parts: MemberParts): Member {
-  const { rig, subject, machine, service, raft, folder } = parts;
+  const { rig, subject, machine, setListed, raft, folder } = parts;
   const { name, address, enter } = machine;
   const readyUrl = `http://${address}:${PORTS.health}/readyz`;
-  const metricsUrl = `http://${address}:${PORTS.metrics}/metrics`;
   const failure = Promise.withResolvers<never>();
   failure.promise.catch(() => {});
   let program: Program | undefined;
@@ -70,32 +59,31 @@ export function createMember(parts: MemberParts): Member {
   const isReady = async () => {
     return (await fetch(readyUrl, { signal: AbortSignal.timeout(ANSWER_WITHIN_MS) })).ok;
   };
+  const ready = () =>
+    Promise.race([until(`${name} is ready`, isReady, READY_WITHIN_MS), failure.promise]);
   const stop = async (running: Program, signal: NodeJS.Signals) => {
     await running.end(signal);
-    if (signal === 'SIGTERM') await service.leave({ name, address });
+    if (signal === 'SIGTERM') await setListed(false);
   };
   const member: Member = {
     name,
     machine,
-    raftDir: raft?.raftDir,
-    pid() {
-      if (program === undefined) throw new Error(`no controller runs on ${name}`);
-      return program.pid;
-    },
     async start() {
       starts += 1;
       const own = join(folder, `${name}-${starts}`);
       mkdirSync(own, { recursive: true });
       const pod = { name, ip: address, enter };
       const environment = { ...(await rig.environment(own)), ports: PORTS, pod, raft };
-      await service.enter({ name, address });
+      await setListed(true);
       program = await subject.startController(environment);
       program.died.catch(failure.reject);
-      await member.ready();
+      await ready();
     },
-    async ready() {
-      const ready = until(`${name} is ready`, isReady, READY_WITHIN_MS);
-      await Promise.race([ready, failure.promise]);
+    async settled(voters) {
+      await ready();
+      if (raft === undefined) return;
+      const knowsAll = async () => (await votersKnownIn(raft.raftDir)) === voters;
+      await until(`${name} knows of ${voters} voters`, knowsAll, READY_WITHIN_MS);
     },
     end(signal) {
       if (program !== undefined) ended = stop(program, signal);
@@ -107,15 +95,12 @@ export function createMember(parts: MemberParts): Member {
       await machine.plugIn();
       await member.start();
     },
-    async isLeader() {
-      try {
-        return sampleOf((await scrape(metricsUrl)).text, 'election_acting') === 1;
-      } catch (error) {
-        if (program === undefined) return false;
-        throw error;
-      }
-    },
     failed: failure.promise,
   };
   return member;
+}
+
+async function votersKnownIn(raftDir: string): Promise<number> {
+  const { members } = await askMembers(raftDir, systemClock);
+  return members.filter(({ role }) => role === 'leader' || role === 'voter').length;
 }
