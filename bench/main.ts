@@ -11,6 +11,7 @@ import { chooseScenarios } from './scenarios/choose.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import { floorSubject } from './subjects/floor.ts';
 import { ourSubject } from './subjects/ours.ts';
+import type { Subject } from './subjects/subject.ts';
 
 /** Above this, something else keeps the machine busy. */
 const BUSY_LOAD = 0.5;
@@ -62,7 +63,7 @@ async function measureAll(
   const report = options.out === undefined ? undefined : openReport(options.out);
   const [machine, commit] = [describeMachine(), describeCommit()];
   const subjects: Subjects = {
-    floor: options.subject === 'ours' ? undefined : floorSubject(folder.path),
+    floor: options.subject === 'ours' ? undefined : baseline(options, folder),
     ours: options.subject === 'floor' ? undefined : ourSubject(),
   };
   announce(scenarios, subjects, options);
@@ -70,13 +71,18 @@ async function measureAll(
   for (const scenario of scenarios) {
     const [runs, load] = [runsOf(scenario, options), loadAverage()];
     const lines = await measureScenario(scenario, subjects, lab, runs);
-    const one = { scenario, runs, commit, load, lines };
+    const one = { scenario, runs, commit, load, lines, beside: options.beside };
     sections.push(one);
     console.log(`\n${section(one)}\n`);
     const isAll = options.only.length === 0 && sections.length === scenarios.length;
     report?.write({ setting: [...machine, ...lab.versions], sections }, isAll);
   }
   return sections;
+}
+
+function baseline({ beside }: Options, folder: ScratchFolder): Subject {
+  if (beside === undefined) return floorSubject(folder.path);
+  return { ...ourSubject(beside), name: beside, role: 'floor' };
 }
 
 function runsOf(scenario: Scenario, { runs }: Options): number {

@@ -10,6 +10,8 @@ export interface Options {
   readonly quick: boolean;
   /** Measures one of the two programs alone. */
   readonly subject: 'floor' | 'ours' | undefined;
+  /** A built checkout of another version, which takes the place of the floor. */
+  readonly beside: string | undefined;
   /** The port that pushes go to; another than the default reaches the pods as their annotation. */
   readonly initPort: number;
   /** The file that takes the report, if one does. */
@@ -23,6 +25,8 @@ Usage: tools/node bench/main.ts [OPTION ...]
   --runs N          runs of each scenario and program (default 3, 10 of failover and failover-raft)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours
+  --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
+                    (init, trickle, the bursts and the idle scenarios)
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
   --out FILE        where the report goes (default docs/benchmarks.md for a whole run, else nowhere);
                     with --only, what the file has of other scenarios stays
@@ -40,15 +44,16 @@ export class UsageError extends Error {
 export function parseOptions(args: readonly string[]): Options | undefined {
   const values = readArguments(args);
   if (values.help === true) return undefined;
-  const { quick = false } = values;
+  const { quick = false, beside } = values;
   const subject = subjectOf(values.subject);
   const only = (values.only ?? []).flatMap((names) => names.split(',')).filter(Boolean);
-  const whole = only.length === 0 && !quick && subject === undefined;
+  const whole = only.length === 0 && !quick && subject === undefined && beside === undefined;
   return {
     only,
     runs: runsOf(values.runs, quick),
     quick,
     subject,
+    beside,
     initPort: wholeNumber(
       '--init-port',
       values['init-port'] ?? String(DEFAULT_INIT_PORT),
@@ -68,6 +73,7 @@ function readArguments(args: readonly string[]) {
         runs: { type: 'string' },
         quick: { type: 'boolean' },
         subject: { type: 'string' },
+        beside: { type: 'string' },
         'init-port': { type: 'string' },
         out: { type: 'string' },
         help: { type: 'boolean' },

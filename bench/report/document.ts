@@ -11,6 +11,8 @@ export interface Section {
   /** Runnable tasks over the minute before it. */
   readonly load: number;
   readonly lines: readonly Line[];
+  /** The checkout that took the place of the floor. */
+  readonly beside: string | undefined;
 }
 
 export interface Document {
@@ -59,13 +61,14 @@ function settingTable(setting: Document['setting']): string {
 
 /** One scenario's part of the report. */
 export function section(one: Section): string {
-  const { scenario, runs, commit, load, lines } = one;
-  const command = `tools/node bench/main.ts --only ${scenario.name}`;
+  const { scenario, runs, commit, load, lines, beside } = one;
+  const option = beside === undefined ? '' : ` --beside ${beside}`;
+  const command = `tools/node bench/main.ts --only ${scenario.name}${option}`;
   const times = `${runs} run${runs === 1 ? '' : 's'}`;
   return [
     heading(one),
     scenario.method,
-    table(lines),
+    table(lines, beside),
     `Measured by \`${command}\`: ${times}, at commit ${commit}, load before it ${load.toFixed(2)}.`,
   ].join('\n\n');
 }

@@ -11,9 +11,21 @@ const VERDICT: Readonly<Record<Line['verdict'], string>> = {
 };
 
 /** The lines as a Markdown table. */
-export function table(lines: readonly Line[]): string {
+export function table(lines: readonly Line[], beside: string | undefined): string {
+  if (beside !== undefined) return tableOfVersions(lines, beside);
   const besideEachOther = lines.some(({ figure }) => figure.program !== undefined);
   return besideEachOther ? tableOfPrograms(lines) : tableWithFloor(lines);
+}
+
+/** Without targets, because some of them refer to the floor. */
+function tableOfVersions(lines: readonly Line[], other: string): string {
+  const rows = lines.map(({ figure, floor, ours, ratio }) => [
+    figure.label,
+    spreadText(ours, figure),
+    spreadText(floor, figure),
+    ratioText(ratio),
+  ]);
+  return aligned([['', 'this version', other, 'ratio'], ...rows]);
 }
 
 /** A column for each program, and a row for each label. */

@@ -9,15 +9,20 @@ import type { Scenario } from './scenario.ts';
 import { tokenLife } from './token-life.ts';
 import { trickle } from './trickle.ts';
 
-type Choice = Pick<Options, 'only' | 'quick' | 'subject'>;
+/** These scenarios start the programs that they are given. The others use this checkout. */
+const OF_ANY_VERSION = /^(init|trickle|burst|idle)/;
+
+type Choice = Pick<Options, 'only' | 'quick' | 'subject' | 'beside'>;
 
 /**
  * The scenarios that the options ask for, in the order in which they run.
  * @throws UsageError for a name that no scenario has
  */
-export function chooseScenarios({ only, quick, subject }: Choice): Scenario[] {
+export function chooseScenarios({ only, quick, subject, beside }: Choice): Scenario[] {
   const scenarios = quick ? quickScenarios() : wholeScenarios();
-  const all = scenarios.filter(({ withoutFloor }) => !(withoutFloor && subject === 'floor'));
+  const all = scenarios
+    .filter(({ withoutFloor }) => !(withoutFloor && subject === 'floor'))
+    .filter(({ name }) => beside === undefined || OF_ANY_VERSION.test(name));
   const names = all.map(({ name }) => name);
   const unknown = only.find((name) => !names.includes(name));
   if (unknown !== undefined) {

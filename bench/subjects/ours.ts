@@ -1,32 +1,36 @@
 import { existsSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { POD_NAMESPACE, POD_ROLE } from '../rig/names.ts';
 import { type Program, startProgram } from '../rig/program.ts';
 import type { ControllerEnvironment, InitEnvironment, Subject } from './subject.ts';
 
-const controllerProgram = built('kubernetes-vault');
-const initProgram = built('kubernetes-vault-init');
 /** The programs are executed, not given to a Node: their first lines say how they want to be run. */
 const PINNED_NODE = { PATH: `${dirname(process.execPath)}:${process.env['PATH'] ?? ''}` };
 
 /**
- * The project's own programs, as they were built.
+ * The project's own programs, as they were built in that checkout.
  * @throws when they were not
  */
-export function ourSubject(): Subject {
-  for (const file of [controllerProgram, initProgram]) {
+export function ourSubject(checkout = join(import.meta.dirname, '../..')): Subject {
+  const controller = resolve(checkout, 'dist/kubernetes-vault.mjs');
+  const init = resolve(checkout, 'dist/kubernetes-vault-init.mjs');
+  for (const file of [controller, init]) {
     if (!existsSync(file)) throw new Error(`${file} is missing: run 'npm run build' first`);
   }
-  return { name: 'kubernetes-vault', role: 'ours', startController, startInit };
+  return {
+    name: 'kubernetes-vault',
+    role: 'ours',
+    startController: (environment) => startController(controller, environment),
+    startInit: (environment) => startInit(init, environment),
+  };
 }
 
-async function startController(environment: ControllerEnvironment): Promise<Program> {
+async function startController(file: string, environment: ControllerEnvironment): Promise<Program> {
   const { folder, kube, serviceAccountFolder, pod } = environment;
   const config = join(folder, 'kubernetes-vault.yml');
   writeFileSync(config, stringify(configuration(environment)), { mode: 0o600 });
-  const own = [controllerProgram, '--config', config, '--log-level', 'info'];
+  const own = [file, '--config', config, '--log-level', 'info'];
   const [command = '', ...args] = [...(pod?.enter ?? []), ...own];
   return startProgram({
     name: pod?.name ?? 'the controller',
@@ -65,10 +69,10 @@ function configuration({ vault, home, ports, folder, pod, raft }: ControllerEnvi
   };
 }
 
-function startInit({ address, port, folder }: InitEnvironment): Program {
+function startInit(file: string, { address, port, folder }: InitEnvironment): Program {
   return startProgram({
     name: 'the init container',
-    command: initProgram,
+    command: file,
     args: [],
     env: {
       ...PINNED_NODE,
@@ -80,8 +84,4 @@ function startInit({ address, port, folder }: InitEnvironment): Program {
     },
     log: join(folder, 'init.log'),
   });
-}
-
-function built(name: string): string {
-  return fileURLToPath(new URL(`../../dist/${name}.mjs`, import.meta.url));
 }
