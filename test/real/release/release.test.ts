@@ -95,7 +95,7 @@ test('the rendered manifests are those of kubectl, and name the images of images
 test('the release contains the sources of the manifests for your own overlays, and no file that could be a key', async () => {
   const unpacked = folder.file('unpacked');
   await untar(join(release, `manifests/deploy-${version}.tgz`), unpacked);
-  for (const name of OVERLAYS) {
+  for (const name of [...OVERLAYS, 'monitoring']) {
     const [own, theirs] = await Promise.all(
       [join(unpacked, 'deploy'), DEPLOY].map((deploy) =>
         kubectl(['kustomize', join(deploy, name)], {}),
