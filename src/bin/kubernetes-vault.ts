@@ -78,7 +78,7 @@ async function run(command: Extract<CommandLine, { kind: 'run' }>): Promise<numb
     logger.info({}, 'stopped');
     return EXIT.stopped;
   } catch (error) {
-    logger.error({ error }, `the controller cannot go on: ${messageOf(error)}`);
+    logger.error({ error }, `fatal error: ${messageOf(error)}`);
     return EXIT.failed;
   }
 }

@@ -98,6 +98,6 @@ async function keyed(): Promise<ElectionConfig> {
 function lastErrorOf({ controller }: FleetMember): string {
   const last = controller.said({ level: 'error' }).at(-1);
   assert.ok(last);
-  assert.match(last.msg, /^the controller cannot go on: /);
+  assert.match(last.msg, /^fatal error: /);
   return (last['error'] as { readonly message: string }).message;
 }

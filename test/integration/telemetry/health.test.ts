@@ -30,7 +30,7 @@ for (const [what, key, endpoint] of [
     assert.equal(await controller.ended, 1);
     const { msg } = await controller.says({ level: 'error' });
     const reason = `port \\d+.* is in use: set ${key} to one that is free`;
-    assert.match(msg, new RegExp(`^the controller cannot go on: ${reason}$`));
+    assert.match(msg, new RegExp(`^fatal error: ${reason}$`));
   });
 }
 

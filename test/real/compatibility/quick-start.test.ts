@@ -106,7 +106,7 @@ test('once the guide’s rules are added, it serves all pods without a restart, 
     await home.vault.request('GET', 'auth/token/lookup-self', undefined, own);
   }
   assert.equal(new Set(tokens.map(({ token }) => token)).size, replicas);
-  assert.doesNotMatch(controller.printed, /"level":"error".*(?:destroy|cannot go on)/);
+  assert.doesNotMatch(controller.printed, /"level":"error".*(?:destroy|fatal error)/);
 });
 
 test('the original’s series continue, and those of gossip exist without samples', async () => {

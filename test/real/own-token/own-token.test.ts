@@ -104,7 +104,7 @@ describe("the controller's token", { concurrency: true }, () => {
     for (const [index, what] of [/root token/, /no TTL/, /not renewable/, /token role/].entries()) {
       assert.match(wrongs[index] ?? '', what);
     }
-    assert.match(wrongs[4] ?? '', /^the controller cannot go on: /);
+    assert.match(wrongs[4] ?? '', /^fatal error: /);
   });
 
   test('S30 the log’s commands create a valid token', async () => {
