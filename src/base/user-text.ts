@@ -5,11 +5,16 @@ export function readTextSync(path: string): string {
   return decodeText(readFileSync(path));
 }
 
+/** Like `decodeUnicode`, and turns all line ends into `\n`. */
+export function decodeText(bytes: Buffer): string {
+  return decodeUnicode(bytes).replace(/\r\n?/g, '\n');
+}
+
 /**
- * Decodes UTF-8, or UTF-16 as Windows saves it. Removes a byte-order mark and carriage returns.
+ * Decodes UTF-8, or UTF-16 as Windows saves it, and removes a byte-order mark.
  * UTF-16 without a mark is recognized by a zero byte: the files that we read start in ASCII.
  */
-export function decodeText(bytes: Buffer): string {
+export function decodeUnicode(bytes: Buffer): string {
   const [first, second] = bytes;
   const isLittleEndian = (first === 0xff && second === 0xfe) || second === 0;
   const isBigEndian = (first === 0xfe && second === 0xff) || first === 0;
@@ -20,7 +25,7 @@ export function decodeText(bytes: Buffer): string {
           .swap16()
           .toString('utf16le')
       : bytes.toString('utf8');
-  return text.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
+  return text.replace(/^\uFEFF/, '');
 }
 
 /** White space and invisible characters (byte-order mark, zero-width space) at the ends. */

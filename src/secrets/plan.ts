@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { decodeUnicode } from '../base/user-text.ts';
 import type { Settings } from '../init/settings.ts';
 import {
   type Environment,
@@ -22,7 +23,12 @@ import {
 } from './grammar.ts';
 import { fieldsOf, type SecretAnswer, type Wanted } from './read-secret.ts';
 import { keyOf, type SecretRequest } from './request.ts';
-import { parseTemplate, renderTemplate, TemplateError } from './template/template.ts';
+import {
+  parseTemplate,
+  renderTemplate,
+  type Template,
+  TemplateError,
+} from './template/template.ts';
 
 /** What Vault has for a request; undefined if the secret is optional and does not exist. */
 export type Read = (wanted: Wanted) => Promise<SecretAnswer | undefined>;
@@ -57,7 +63,8 @@ export function planSecrets(
   const problems: Problem[] = [];
   const complain: Complain = (variable, problem) => void problems.push({ variable, problem });
   const reader = environmentReader(environment);
-  const files = planFiles(environment['VAULT_SECRETS'] ?? '', reader, complain);
+  const files = planFiles(environment, reader, complain);
+  if (files.length === 0 && problems.length === 0) complain('VAULT_SECRETS', 'names no file');
   if (settings.mode !== 'token') {
     complain('RETRIEVE_TOKEN', 'is false, but reading secrets takes a token');
   }
@@ -89,19 +96,23 @@ function ownUrl(text: string): URL {
   throw new Error('is not an address in this pod, such as http://localhost:8080/reload');
 }
 
-function planFiles(secrets: string, reader: EnvironmentReader, complain: Complain): PlannedFile[] {
+function planFiles(
+  environment: Environment,
+  reader: EnvironmentReader,
+  complain: Complain,
+): PlannedFile[] {
   const delimiters = reader.text('TEMPLATE_DELIMITERS') ?? '{{ }}';
   const [left = '', right = '', ...rest] = delimiters.split(/\s+/);
   if (right === '' || rest.length > 0) {
     complain('TEMPLATE_DELIMITERS', 'is not two strings with a space between them, such as [[ ]]');
     return [];
   }
-  const { files, problems } = parseSecrets(secrets, left);
+  const { files, problems } = parseSecrets(environment['VAULT_SECRETS'] ?? '', left);
   for (const { line, problem } of problems) complain('VAULT_SECRETS', `line ${line}: ${problem}`);
   const planned: PlannedFile[] = [];
   const template = (variable: string, path: string, text: string, mode?: number) => {
     try {
-      planned.push(templateFile(path, mode, text, { left, right }));
+      planned.push(templateFile(path, mode, parseTemplate(text, { left, right }), environment));
     } catch (error) {
       // In VAULT_SECRETS, a template has a single line, which has another number there.
       const place = variable === 'VAULT_SECRETS' ? /^line 1, / : /^$/;
@@ -120,7 +131,6 @@ function planFiles(secrets: string, reader: EnvironmentReader, complain: Complai
     if (problem !== undefined) complain('TEMPLATES_PATH', `${sanitize(name)} ${problem}`);
     else template('TEMPLATES_PATH', name, text);
   }
-  if (planned.length === 0 && problems.length === 0) complain('VAULT_SECRETS', 'names no file');
   return planned;
 }
 
@@ -129,7 +139,7 @@ function templatesIn(folder: string, complain: Complain): [string, string][] {
   try {
     const names = readdirSync(folder).filter((name) => !name.startsWith('..'));
     if (names.length === 0) complain('TEMPLATES_PATH', 'names an empty folder');
-    return names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
+    return names.map((name) => [name, decodeUnicode(readFileSync(join(folder, name)))]);
   } catch (error) {
     complain('TEMPLATES_PATH', `names a folder that cannot be read: ${messageOf(error)}`);
     return [];
@@ -153,14 +163,12 @@ function secretFile({ path, mode }: SecretFile, source: SecretSource): PlannedFi
   };
 }
 
-/** @throws TemplateError */
 function templateFile(
   path: string,
   mode: number | undefined,
-  text: string,
-  delimiters: { readonly left: string; readonly right: string },
+  template: Template,
+  environment: Environment,
 ): PlannedFile {
-  const template = parseTemplate(text, delimiters);
   return {
     path,
     wanted: template.requests.map((request) => ({ request, optional: false })),
@@ -168,7 +176,7 @@ function templateFile(
       const answerTo = async (request: SecretRequest) =>
         (await read({ request, optional: false }))?.json ?? {};
       try {
-        return [{ path, mode, content: await renderTemplate(template, answerTo) }];
+        return [{ path, mode, content: await renderTemplate(template, answerTo, environment) }];
       } catch (error) {
         throw error instanceof TemplateError ? unusable(path, error) : error;
       }

@@ -1,5 +1,5 @@
 import { print } from './format.ts';
-import { functions, LONGEST, requireShort, TESTS } from './functions.ts';
+import { functions, LONGEST, loop, requireShort, TESTS } from './functions.ts';
 import type { Node, Operand, Pipe } from './parse.ts';
 import {
   Fields,
@@ -14,8 +14,8 @@ import {
   type Value,
 } from './values.ts';
 
-/** Answers `secret` and `pkiCert`, whose name comes first. */
-export type AskSecret = (name: string, args: readonly Value[]) => Value;
+/** Answers the functions that read secrets and variables. */
+export type Ask = (name: string, args: readonly Value[]) => Value;
 
 const MOST_STEPS = 1_000_000;
 const OUTSIDE = new Missing(
@@ -23,7 +23,7 @@ const OUTSIDE = new Missing(
 );
 
 /** @throws Problem, and what `ask` throws */
-export function evaluate(nodes: readonly Node[], ask: AskSecret): string {
+export function evaluate(nodes: readonly Node[], ask: Ask): string {
   const evaluation = new Evaluation(ask);
   evaluation.run(nodes, OUTSIDE);
   return evaluation.output;
@@ -31,11 +31,11 @@ export function evaluate(nodes: readonly Node[], ask: AskSecret): string {
 
 class Evaluation {
   output = '';
-  readonly #ask: AskSecret;
+  readonly #ask: Ask;
   readonly #variables: { readonly name: string; value: Value }[] = [{ name: '$', value: OUTSIDE }];
   #steps = 0;
 
-  constructor(ask: AskSecret) {
+  constructor(ask: Ask) {
     this.#ask = ask;
   }
 
@@ -193,6 +193,11 @@ function present(value: Value, at: number): Value {
 }
 
 function entriesOf(value: Value, at: number): readonly (readonly [Value, Value])[] {
+  if (typeof value === 'bigint')
+    return entriesOf(
+      inCall('range', at, () => loop(value)),
+      at,
+    );
   if (isMap(value)) return [...value];
   if (isList(value)) return value.map((item, index) => [BigInt(index), item]);
   if (value === null || value instanceof Missing) return [];

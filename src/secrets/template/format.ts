@@ -2,6 +2,7 @@ import {
   DataNumber,
   isList,
   isMap,
+  isTrue,
   kindOf,
   Problem,
   toBytes,
@@ -102,7 +103,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /** A string as Go source, for `%q`. */
-function quote(text: string): string {
+export function quote(text: string): string {
   const escaped = toText(text).replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
     const code = character.codePointAt(0) ?? 0;
     const hex = code.toString(16);
@@ -148,4 +149,35 @@ function jsonText(text: string, { escapesHtml }: JsonStyle): string {
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
   return toBytes(json);
+}
+
+/** YAML in the style of Go's library, except that long lines are not folded. */
+export function toYaml(value: Value, margin = '\n'): string {
+  const inner = `${margin}  `;
+  if (typeof value === 'string') return yamlText(value, margin === '\n' ? inner : margin);
+  if (isList(value)) return value.map((item) => `- ${toYaml(item, inner)}`).join(margin) || '[]';
+  if (!isMap(value)) return value === null ? 'null' : print(value);
+  const entries = [...value].map(([key, item]) => {
+    const own = isList(item) ? margin : inner;
+    const isBlock = (isList(item) || isMap(item)) && isTrue(item);
+    return `${yamlText(key)}:${isBlock ? own : ' '}${toYaml(item, own)}`;
+  });
+  return entries.join(margin) || '{}';
+}
+
+/** What YAML 1.1 or 1.2 would read as null, a boolean, a number, a date or a merge. */
+const YAML_NO_STRING =
+  /^(?:|~|=|<<|null|true|false|yes|no|on|off|y|n|\d{4}-\d\d?-\d\d?(?:[t ].*)?|[+-]?(?:\.inf|\.nan|0[box][\da-f_]+|(?:\d[\d_:]*(?:\.[\d_]*)?|\.[\d_]+)(?:e[+-]?\d+)?))$/i;
+const YAML_SYNTAX = /^(?:[ #,[\]{}&*!|>'"%@`]|[?-](?: |$)|---|\.\.\.)|: | #|[: ]$/;
+
+/** @param margin what starts each line of a block; a key has none */
+function yamlText(bytes: string, margin?: string): string {
+  const needsEscapes = /[^\n -~\u00a0-\ud7ff]|[\u2028\u2029]/.test(toText(bytes));
+  if (needsEscapes || YAML_NO_STRING.test(bytes)) return quote(bytes);
+  if (!bytes.includes('\n')) {
+    return YAML_SYNTAX.test(bytes) ? `'${bytes.replaceAll("'", "''")}'` : bytes;
+  }
+  if (margin === undefined || /^[ \n]| \n| $|\n\n$/.test(bytes)) return quote(bytes);
+  const lines = `\n${bytes.replace(/\n$/, '')}`.replace(/\n(?!\n)/g, margin);
+  return `|${bytes.endsWith('\n') ? '' : '-'}${lines}`;
 }

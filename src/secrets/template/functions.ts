@@ -1,4 +1,5 @@
-import { type JsonStyle, print, printAll, printf, toJson } from './format.ts';
+import { hash } from 'node:crypto';
+import { type JsonStyle, print, printAll, printf, quote, toJson, toYaml } from './format.ts';
 import {
   DataNumber,
   fromJson,
@@ -19,7 +20,15 @@ type Call = (...values: Value[]) => Value;
 /** The longest string that a template makes. Secrets in Vault are not larger. */
 export const LONGEST = 1024 * 1024;
 
-const SPACE = ' \t\n\v\f\r';
+/** Go's unicode.IsSpace. */
+const SPACE = toBytes(
+  ' \t\n\v\f\r\x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000',
+);
+const LONGEST_LOOP = 10_000;
+
+/** Functions that need more than the values of their arguments. */
+export const SPECIAL_FUNCTIONS: readonly string[] =
+  'and or secret pkiCert env mustEnv envOrDefault'.split(' ');
 
 /** The functions of text/template and of consul-template that files of secrets need. */
 export const functions: ReadonlyMap<string, Call> = new Map<string, Call>([
@@ -32,6 +41,10 @@ export const functions: ReadonlyMap<string, Call> = new Map<string, Call>([
   ['ge', exactly(2, (a = null, b = null) => !isLess(a, b))],
   ['len', exactly(1, (value = null) => BigInt(isMap(value) ? value.size : itemsOf(value).length))],
   ['index', (value = null, ...keys) => keys.reduce(itemOf, value)],
+  ['slice', slice],
+  ['loop', loop],
+  ['sprig_default', exactly(2, (other = null, value = null) => (isTrue(value) ? value : other))],
+  ['sprig_quote', exactly(1, (value = null) => (value === null ? '' : quote(print(value))))],
   ['in', exactly(2, (whole = null, part = null) => isIn(whole, part))],
   ['contains', exactly(2, (part = null, whole = null) => isIn(whole, part))],
   ['print', (...values) => printAll(values)],
@@ -43,6 +56,8 @@ export const functions: ReadonlyMap<string, Call> = new Map<string, Call>([
   ['toJSONPretty', jsonAs({ escapesHtml: true, isPretty: true })],
   ['toUnescapedJSON', jsonAs({ escapesHtml: false, isPretty: false })],
   ['toUnescapedJSONPretty', jsonAs({ escapesHtml: false, isPretty: true })],
+  ['toYAML', exactly(1, (value = null) => toYaml(value))],
+  ['sha256Hex', ofStrings((text) => hash('sha256', Buffer.from(text, 'latin1')))],
   ['parseJSON', ofStrings(parseJson)],
   ['parseBool', ofStrings(parseBool)],
   ['parseInt', ofStrings((text) => integerOf(text || 0n))],
@@ -75,7 +90,14 @@ export const functions: ReadonlyMap<string, Call> = new Map<string, Call>([
 ]);
 
 /** These may be given a missing field, to test it. */
-export const TESTS: ReadonlySet<string> = new Set(['and', 'or', 'not', 'eq', 'ne']);
+export const TESTS: ReadonlySet<string> = new Set([
+  'and',
+  'or',
+  'not',
+  'eq',
+  'ne',
+  'sprig_default',
+]);
 
 function exactly(count: number, call: Call): Call {
   return (...values) => {
@@ -177,6 +199,20 @@ function itemOf(whole: Value, key: Value): Value {
   return typeof items === 'string' ? BigInt(items.charCodeAt(position)) : item;
 }
 
+function slice(whole: Value = null, ...bounds: Value[]): Value {
+  const items = itemsOf(whole);
+  const [from = 0, to = items.length] = bounds.map(positionOf);
+  if (from <= to && to <= items.length) return items.slice(from, to);
+  throw new Problem('takes a start and an end within the value');
+}
+
+/** The numbers from the first, or from 0, up to the last, which is left out. */
+export function loop(...bounds: Value[]): Value {
+  const [to = 0n, from = 0n] = bounds.map(integerOf).reverse();
+  if (to - from > LONGEST_LOOP) throw new Problem(`counts at most ${LONGEST_LOOP} numbers`);
+  return Array.from({ length: Number(to - from) }, (_, index) => from + BigInt(index));
+}
+
 const HTML: Readonly<Record<string, string>> = {
   '"': '#34',
   "'": '#39',
@@ -215,10 +251,10 @@ function decodeBase64(text: string): string {
   throw new Problem('takes base64, and this string is not');
 }
 
-/** Go changes each character by itself: `ß` has no capital. */
+/** Go changes each character by itself: `ß` has no capital, and the small `İ` is `i`. */
 function eachCharacter(text: string, change: (character: string) => string): string {
   const changed = Array.from(toText(text), (character) => {
-    const other = change(character);
+    const other = change(character).replace('i\u0307', 'i');
     return Array.from(other).length === 1 ? other : character;
   });
   return toBytes(changed.join(''));
@@ -251,35 +287,4 @@ export function requireShort(values: readonly Value[], between = 0): void {
     -between,
   );
   if (length > LONGEST) throw new Problem('handles at most 1 MiB');
-}
-
-const ENVIRONMENT =
-  'a template cannot read variables, but in VAULT_SECRETS Kubernetes replaces $(NAME)';
-const DEFINITIONS = 'a template cannot define another: write the text where it is needed';
-const CONSUL = 'Consul is not available here';
-
-const REFUSALS: Readonly<Record<string, string>> = {
-  env: ENVIRONMENT,
-  mustEnv: ENVIRONMENT,
-  envOrDefault: ENVIRONMENT,
-  file: 'a template cannot read files: write the text into it',
-  plugin: 'a template cannot start programs',
-  writeToFile: 'a template writes only its own file: make a template for each file',
-  define: DEFINITIONS,
-  template: DEFINITIONS,
-  block: DEFINITIONS,
-  executeTemplate: DEFINITIONS,
-  secrets: 'a template cannot list secrets: name each one with secret "PATH"',
-  timestamp: 'the file would change each time that it is made',
-  toYAML: 'write toJSON or toJSONPretty instead: JSON is valid YAML',
-  key: CONSUL,
-  keyOrDefault: CONSUL,
-  service: CONSUL,
-};
-
-/** Why a template cannot use a function of this name; undefined if it can. */
-export function refusalOf(name: string): string | undefined {
-  if (functions.has(name) || ['and', 'or', 'secret', 'pkiCert'].includes(name)) return undefined;
-  const reason = Object.hasOwn(REFUSALS, name) ? REFUSALS[name] : undefined;
-  return `there is no function ${name} here${reason === undefined ? '' : `: ${reason}`}`;
 }

@@ -1,4 +1,4 @@
-import { refusalOf } from './functions.ts';
+import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
 import { literalNumber, literalText } from './literals.ts';
 import { type Delimiters, notExpected, type Piece, scan, type Token } from './scan.ts';
 import { Problem, toBytes, type Value } from './values.ts';
@@ -232,7 +232,25 @@ class Parser {
 function wordOf(name: string, at: number): Operand['term'] {
   if (name === 'true' || name === 'false') return { kind: 'value', value: name === 'true' };
   if (name === 'nil') return { kind: 'value', value: null };
-  const refusal = refusalOf(name);
-  if (refusal !== undefined) throw new Problem(refusal, at);
-  return { kind: 'function', name };
+  if (functions.has(name) || SPECIAL_FUNCTIONS.includes(name)) return { kind: 'function', name };
+  const reason = Object.hasOwn(REFUSALS, name) ? `: ${REFUSALS[name]}` : '';
+  throw new Problem(`there is no function ${name} here${reason}`, at);
 }
+
+const DEFINITIONS = 'a template cannot define another: write the text where it is needed';
+const CONSUL = 'Consul is not available here';
+
+const REFUSALS: Readonly<Record<string, string>> = {
+  file: 'a template cannot read files: write the text into it',
+  plugin: 'a template cannot start programs',
+  writeToFile: 'a template writes only its own file: make a template for each file',
+  define: DEFINITIONS,
+  template: DEFINITIONS,
+  block: DEFINITIONS,
+  executeTemplate: DEFINITIONS,
+  secrets: 'a template cannot list secrets: name each one with secret "PATH"',
+  timestamp: 'the file would change each time that it is made',
+  key: CONSUL,
+  keyOrDefault: CONSUL,
+  service: CONSUL,
+};

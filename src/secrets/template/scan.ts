@@ -109,7 +109,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   "'": TEXT,
   '“': TEXT,
   '/': TEXT,
-  '[': 'index .Data "NAME"',
+  '[': 'index MAP "NAME"',
   '=': 'eq A B',
   '<': 'lt A B',
   '>': 'gt A B',
@@ -128,8 +128,9 @@ function unexpected(source: string, opened: number, at: number, right: string): 
   if (at >= source.length) return new Problem(`this action is not closed: write ${right}`, opened);
   if (source.startsWith('/*', at)) return new Problem('this comment is not closed: write */', at);
   if ('"`'.includes(character)) return new Problem('this string has no closing quote', at);
-  const start = /\.([\p{L}\p{Nd}_]+)$/u.exec(source.slice(Math.max(0, at - 100), at))?.[1];
+  const before = source.slice(Math.max(0, at - 100), at);
+  const [, map, start] = /([$.\p{L}\p{Nd}_]*)\.([\p{L}\p{Nd}_]+)$/u.exec(before) ?? [];
   if (character !== '-' || start === undefined) return notExpected(character, at);
   const name = `${start}${/^[\w-]+/.exec(source.slice(at, at + 100))?.[0]}`;
-  return new Problem(`a name with "-" needs index: write (index .Data "${name}")`, at);
+  return new Problem(`a name with "-" needs index: write (index ${map || '.'} "${name}")`, at);
 }

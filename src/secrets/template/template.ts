@@ -1,3 +1,4 @@
+import type { Environment } from '../../init/variables.ts';
 import { keyOf, requestProblem, type SecretRequest } from '../request.ts';
 import { evaluate } from './evaluate.ts';
 import { type Node, type Operand, type Pipe, parse } from './parse.ts';
@@ -10,6 +11,7 @@ import {
   isMap,
   numberIn,
   Problem,
+  toBytes,
   toText,
   trim,
   type Value,
@@ -58,6 +60,8 @@ const BRACES: Delimiters = { left: '{{', right: '}}' };
 export function parseTemplate(source: string, delimiters: Delimiters = BRACES): Template {
   return withPlace(source, () => {
     if (source.length > LONGEST_SOURCE) throw new Problem('a template has at most 1 MiB');
+    const damaged = source.search(/[\0\uFFFD]/);
+    if (damaged >= 0) throw new Problem('this is not UTF-8: save the template as UTF-8', damaged);
     const nodes = parse(source, delimiters);
     return { source, nodes, requests: certainRequests(nodes) };
   });
@@ -67,11 +71,15 @@ export function parseTemplate(source: string, delimiters: Delimiters = BRACES): 
  * The file's content. It is not always text: a template may decode a keystore.
  * @throws TemplateError, and what `read` throws
  */
-export async function renderTemplate(template: Template, read: ReadSecret): Promise<Buffer> {
+export async function renderTemplate(
+  template: Template,
+  read: ReadSecret,
+  environment: Environment = {},
+): Promise<Buffer> {
   const answers = new Map<string, Value>();
   for (;;) {
     // Starts again with each answer, so that everything but `read` is synchronous.
-    const result = withPlace(template.source, () => attempt(template.nodes, answers));
+    const result = withPlace(template.source, () => attempt(template.nodes, answers, environment));
     if (typeof result === 'string') return Buffer.from(result, 'latin1');
     answers.set(keyOf(result), answerOf(await read(result)));
   }
@@ -98,9 +106,11 @@ class Unanswered extends Error {
 function attempt(
   nodes: readonly Node[],
   answers: ReadonlyMap<string, Value>,
+  environment: Environment,
 ): string | SecretRequest {
   try {
     return evaluate(nodes, (name, args) => {
+      if (name !== 'secret' && name !== 'pkiCert') return variableOf(name, args, environment);
       const request = requestOf(args);
       const answer = answers.get(keyOf(request));
       if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
@@ -111,6 +121,18 @@ function attempt(
     if (error instanceof Unanswered) return error.request;
     throw error;
   }
+}
+
+/** `env`, `mustEnv` and `envOrDefault`. */
+function variableOf(
+  how: string,
+  [name, fallback = '']: readonly Value[],
+  from: Environment,
+): Value {
+  if (typeof name !== 'string') throw new Problem('takes the name of a variable');
+  const value = Object.hasOwn(from, name) ? from[name] : undefined;
+  if (how === 'mustEnv' && !value) throw new Problem('needs this variable in the init container');
+  return value === undefined ? fallback : toBytes(value);
 }
 
 function requestOf(values: readonly Value[]): SecretRequest {
@@ -135,7 +157,7 @@ function requestOf(values: readonly Value[]): SecretRequest {
 /** Vault Agent gives what is around `data` the names of Go's fields: `lease_id` is `.LeaseID`. */
 function answerOf({ data, auth, ...others }: Readonly<Record<string, unknown>>): Value {
   return new Fields([
-    ...goFields(others),
+    ...goFields({ ...others, warnings: others['warnings'] ?? [] }),
     ['Auth', auth ? new Fields(goFields(auth)) : null],
     ['Data', fromJson(data ?? null)],
   ]);
@@ -168,8 +190,10 @@ function certainRequests(nodes: readonly Node[]): SecretRequest[] {
   return nodes.flatMap((node) => {
     if (!('pipe' in node)) return [];
     const [first] = node.pipe.commands.at(-1) ?? [];
+    // Both branches are read, so that their requests are checked.
+    const [body = []] = 'body' in node ? [node.body, node.otherwise].map(certainRequests) : [];
     // A secret is never empty, so what is inside of `with secret` is always rendered.
-    const inside = node.kind === 'with' && isRequest(first) ? certainRequests(node.body) : [];
+    const inside = node.kind === 'with' && isRequest(first) ? body : [];
     return [...requestsIn(node.pipe), ...inside];
   });
 }

@@ -63,12 +63,14 @@ export function toText(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString();
 }
 
-/** Removes these characters from the ends. A regular expression would take quadratic time. */
+/** Removes these characters, given as bytes, from the ends. A regular expression would take quadratic time. */
 export function trim(cut: string, text: string, atStart = true, atEnd = true): string {
-  let from = 0;
-  let to = text.length;
-  while (atStart && from < to && cut.includes(text.charAt(from))) from++;
-  while (atEnd && from < to && cut.includes(text.charAt(to - 1))) to--;
+  const characters = Array.from(new Set(toText(cut)), toBytes);
+  let [from, to] = [0, text.length];
+  const first = () => characters.find((one) => text.startsWith(one, from))?.length ?? 0;
+  const last = () => characters.find((one) => text.endsWith(one, to))?.length ?? 0;
+  while (atStart && first() > 0) from += first();
+  while (atEnd && from < to && last() > 0) to -= last();
   return text.slice(from, to);
 }
 

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { type SecretsVault, secretsVault } from '../../support/init/secrets-vault.ts';
 import { startVaultProxy } from '../../support/installation/servers/vault-proxy.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { until } from '../../support/until.ts';
 
 const SIDECAR = { KEEP_RENEWING: 'true' };
@@ -129,4 +131,14 @@ test('a token that is used up, or a batch token, is named instead of the policy'
   assert.doesNotMatch(usedUp + refused, /policy of the AppRole/);
   await using sidecar = await served('b = old/db', SIDECAR, batch);
   await until('the sidecar warns', () => sidecar.says(/keep restarting, .* batch tokens/));
+});
+
+test('templates from Windows are decoded, keep their line ends, and read variables', async (t) => {
+  const folder = new ScratchFolder('templates');
+  t.after(() => folder.remove());
+  const text = '\uFEFFé {{(secret (env "WHICH")).Data.password}}\r\n';
+  writeFileSync(folder.file('a'), text);
+  writeFileSync(folder.file('b'), text, 'utf16le');
+  await using container = await served('', { TEMPLATES_PATH: folder.path, WHICH: 'old/db' });
+  assert.deepEqual([container.file('a'), container.file('b')], ['é p\r\n', 'é p\r\n']);
 });

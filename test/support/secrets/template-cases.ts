@@ -36,6 +36,21 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
     ['{{"}}"}}{{`}}`}} { } }} .', '}}}} { } }} .'],
     ['{{\n  .user\n  | toUpper\n}}', 'ADA'],
   ],
+  'YAML, defaults, loops and Unicode': [
+    ['{{.map | toYAML}}', 'a: x\nempty: {}\nnested:\n  list: []\nz: 1'],
+    [
+      '{{`{"a":"1\\n2\\n","b":["no","80","a: b","10.0.0.1",{"c":null,"d":""}]}` | parseJSON | toYAML}}',
+      'a: |\n  1\n  2\nb:\n- "no"\n- "80"\n- \'a: b\'\n- 10.0.0.1\n- c: null\n  d: ""',
+    ],
+    ['{{.x | sprig_default "d"}} {{.user | sprig_default "d" | sprig_quote}}', 'd "ada"'],
+    ['{{env "NOT_SET"}}{{envOrDefault "NOT_SET" "d"}}', 'd'],
+    [
+      '{{range loop 1 3}}{{.}}{{end}} {{range 2}}{{.}}{{end}} {{slice .list 3}}',
+      '12 01 [true 1.5]',
+    ],
+    ['{{slice (sha256Hex "abc") 0 8}} {{(secret "kv/app").Warnings}}', 'ba7816bf []'],
+    ['{{trimSpace "\\u00a0 à\\u3000"}} {{trim "é" "éàé"}} {{toLower "İ"}}', 'à à i'],
+  ],
   literals: [
     ['{{"\\x41\\u00e9\\101\\n\\t\\"\\\\"}} {{`raw\\n`}} {{"\\U0001F600"}}', 'AéA\n\t"\\ raw\\n 😀'],
     [

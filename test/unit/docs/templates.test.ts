@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse as parseYaml } from 'yaml';
-import { functions } from '../../../src/secrets/template/functions.ts';
+import { functions, SPECIAL_FUNCTIONS } from '../../../src/secrets/template/functions.ts';
 import { parseTemplate, renderTemplate } from '../../../src/secrets/template/template.ts';
 
 const guide = readFileSync(new URL('../../../docs/guide/secrets.md', import.meta.url), 'utf8');
@@ -17,7 +17,7 @@ const templates = [...section.matchAll(/`([^`]*\{\{[^`]*\}\}[^`]*)`/g)].map(([, 
 test('the guide lists each template function, and no others', () => {
   const [, list = ''] = /^The functions are (.*?)\.$/ms.exec(section) ?? [];
   const named = [...list.matchAll(/`(\w+)`/g)].map(([, name = '']) => name);
-  const known = ['secret', 'pkiCert', 'and', 'or', ...functions.keys()];
+  const known = [...SPECIAL_FUNCTIONS, ...functions.keys()];
   assert.deepEqual(named.toSorted(), known.toSorted());
 });
 

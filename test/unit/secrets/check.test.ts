@@ -84,6 +84,8 @@ test('each file of a folder is a template, and the delimiters can be chosen', as
       await problems({ ...environment, TEMPLATE_DELIMITERS: '[[' }),
       /is not two strings/,
     );
+    writeFileSync(join(folder, 'app.conf'), 'a = é', 'latin1');
+    assert.match(await problems(environment), /app.conf: line 1, column 5: this is not UTF-8/);
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
+import { parse } from 'yaml';
 import type { SecretRequest } from '../../../../src/secrets/request.ts';
 import {
   parseTemplate,
@@ -22,8 +24,11 @@ async function render(source: string): Promise<string> {
 
 /** The error and its remedy, by template. */
 const MISTAKES: Readonly<Record<string, string>> = {
-  'a\nb {{env "HOME"}}':
-    'line 2, column 5: there is no function env here: a template cannot read variables, but in VAULT_SECRETS Kubernetes replaces $(NAME)',
+  'a\nb {{mustEnv "HOME"}}': 'line 2, column 5: mustEnv needs this variable in the init container',
+  '{{if 0}}{{secret "old/a" "version=1"}}{{end}}':
+    'line 1, column 11: secret is refused, because arguments would overwrite this KV secret: remove them, and write PATH?version=3 to read an older version',
+  '{{range 10001}}{{end}}': 'line 1, column 9: range counts at most 10000 numbers',
+  '{{slice "ab" 1 3}}': 'line 1, column 3: slice takes a start and an end within the value',
   '{{file "/etc/passwd"}}':
     'line 1, column 3: there is no function file here: a template cannot read files: write the text into it',
   '{{plugin "ls"}}':
@@ -59,7 +64,7 @@ const MISTAKES: Readonly<Record<string, string>> = {
   '{{with secret "secret/data/app"}}{{.Data.user}}{{end}}':
     'line 1, column 36: there is no field user here: write .Data.data.user',
   '{{with secret "secret/data/app"}}{{.Data.data.api-key}}{{end}}':
-    'line 1, column 50: a name with "-" needs index: write (index .Data "api-key")',
+    'line 1, column 50: a name with "-" needs index: write (index .Data.data "api-key")',
   '{{with secret "kv/app"}}{{.Data.data.user}}{{end}}':
     'line 1, column 27: there is no field data here',
   '{{with secret "kv/app"}}{{.user}}{{end}}':
@@ -177,4 +182,20 @@ test('sizes and depths are limited', async () => {
   for (const [source, message] of Object.entries(EXCESSES)) {
     await assert.rejects(async () => render(source), { name: 'TemplateError', message });
   }
+});
+
+test('a YAML parser reads from toYAML what the secret holds', async () => {
+  const template = parseTemplate('{{(secret "a").Data | toYAML}}\n');
+  const unit = fc.constantFrom(
+    ...Array.from('an01 \n\t\r:#-?\'"\\|&*~,[{à😀\x85\u2028'),
+    'null',
+    '1.5',
+  );
+  const text = fc.string({ unit, maxLength: 5 });
+  const data = fc.object({ key: text, values: [text, fc.integer(), fc.constant(null)] });
+  const isKept = fc.asyncProperty(data, async (data) => {
+    const yaml = String(await renderTemplate(template, async () => ({ data })));
+    assert.deepEqual(parse(yaml, { version: '1.1' }), structuredClone(data));
+  });
+  await fc.assert(isKept, { numRuns: 300, seed: 1 });
 });
