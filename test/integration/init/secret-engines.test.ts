@@ -142,3 +142,10 @@ test('templates from Windows are decoded, keep their line ends, and read variabl
   await using container = await served('', { TEMPLATES_PATH: folder.path, WHICH: 'old/db' });
   assert.deepEqual([container.file('a'), container.file('b')], ['é p\r\n', 'é p\r\n']);
 });
+
+test('a line that check refuses ends the container before it listens, so it never gets a token', async () => {
+  const VAULT_SECRETS = 'a = old/db version=1\nb.json=old/db c.json=old/api';
+  await using container = new InitContainer({ environment: { VAULT_SECRETS } });
+  assert.equal(await container.ended(), 2);
+  assert.match(container.printed, /line 1: arguments would overwrite.*line 2: .* several lines/s);
+});
