@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from './clock.ts';
-import type { Random } from './random.ts';
+import { inBackground } from './background.ts';
+import { type Cancel, pause, type Timing } from './clock.ts';
 
 /** The wait doubles from `baseMs` after each failure, up to `capMs`. */
 export interface Backoff {
@@ -24,15 +24,13 @@ export function renewalDelay(lifeMs: number): number {
   return Math.max(SHORTEST_RENEWAL_MS, lifeMs / 2);
 }
 
-export interface FreshParts<T> {
+export interface FreshParts<T> extends Timing {
   readonly load: () => Promise<T>;
   /** Returns in how many ms to load again. An exception counts as a failure. */
   readonly onLoaded: (value: T) => number;
   /** The value from before stays in use. */
   readonly onFailed: (error: unknown, retryInMs: number) => void;
   readonly backoff: Backoff;
-  readonly clock: Clock;
-  readonly random: Random;
 }
 
 /**
@@ -41,31 +39,23 @@ export interface FreshParts<T> {
  */
 export function keepFresh<T>(parts: FreshParts<T>): Cancel {
   const { load, onLoaded, onFailed, backoff, clock, random } = parts;
-  let failures = 0;
-  let ended = false;
-  let cancel: Cancel = () => {};
-
-  const run = async (): Promise<void> => {
-    const waitMs = await outcome();
-    if (!ended) cancel = clock.callAt(clock.now() + waitMs, () => void run());
-  };
-  const outcome = async (): Promise<number> => {
-    try {
-      const value = await load();
-      if (ended) return 0;
-      const againInMs = onLoaded(value);
-      failures = 0;
-      return againInMs;
-    } catch (error) {
-      failures += 1;
-      const retryInMs = backoffDelay(backoff, failures, random());
-      if (!ended) onFailed(error, retryInMs);
-      return retryInMs;
+  const running = inBackground(async (signal) => {
+    let failures = 0;
+    while (!signal.aborted) {
+      let waitMs: number;
+      try {
+        const value = await load();
+        if (signal.aborted) return;
+        waitMs = onLoaded(value);
+        failures = 0;
+      } catch (error) {
+        if (signal.aborted) return;
+        failures += 1;
+        waitMs = backoffDelay(backoff, failures, random());
+        onFailed(error, waitMs);
+      }
+      await pause(clock, waitMs, signal);
     }
-  };
-  void run();
-  return () => {
-    ended = true;
-    cancel();
-  };
+  });
+  return () => running[Symbol.dispose]();
 }

@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { type Backoff, keepFresh } from './backoff.ts';
-import type { Clock } from './clock.ts';
+import type { Timing } from './clock.ts';
 import { messageOf } from './errors.ts';
-import type { Random } from './random.ts';
 import { decodeText } from './user-text.ts';
 
 /** Reads a text file; throws what Node throws. */
@@ -10,10 +9,8 @@ export type ReadTextFile = (path: string) => Promise<string>;
 
 export const readText: ReadTextFile = async (path) => decodeText(await readFile(path));
 
-export interface FileReading {
+export interface FileReading extends Timing {
   readonly read: ReadTextFile;
-  readonly clock: Clock;
-  readonly random: Random;
 }
 
 /** A text that is loaded again and again, to see its changes. */
@@ -33,7 +30,7 @@ interface TextListener {
   failed(error: unknown): void;
 }
 
-interface FollowedText {
+export interface FollowedText {
   /** Loads the text now instead of at the next interval. */
   look(): void;
   stop(): void;
@@ -57,7 +54,7 @@ export function followFile(
 
 export function followText(
   { load, everyMs, retry: backoff }: TextSource,
-  { clock, random }: Pick<FileReading, 'clock' | 'random'>,
+  { clock, random }: Timing,
   { changed, failed }: TextListener,
 ): FollowedText {
   let last: string | undefined;

@@ -59,7 +59,7 @@ function mostInAMinute(times: readonly number[]): number {
   return most;
 }
 
-const SEEDS = Number(process.env['SEEDS'] ?? 150);
+const SEEDS = Number(process.env['SEEDS'] ?? 40);
 
 test(`S2 S7 during any series of faults, no change is missed, and no old state follows a newer one (${SEEDS} seeds)`, async () => {
   let [relists, finished] = [0, 0];

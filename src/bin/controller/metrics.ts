@@ -25,7 +25,7 @@ import {
 import type { VaultClient } from '../../vault/client/vault-client.ts';
 import { isVaultError } from '../../vault/client/vault-error.ts';
 import type { TokenKeeper } from '../../vault/own-token/keeper.ts';
-import type { TokenReport } from '../../vault/own-token/state.ts';
+import type { TokenReport } from '../../vault/own-token/status.ts';
 import { issueCertificate, readCaCertificate } from '../../vault/pki.ts';
 
 /** The metrics of this process. */

@@ -24,7 +24,7 @@ import {
 import { FinalVaultError } from '../../vault/client/vault-error.ts';
 import { routesOf } from '../../vault/client/vault-route.ts';
 import type { ClientCertificate } from '../../vault/client/vault-tls.ts';
-import { startTokenKeeper, type TokenKeeper } from '../../vault/own-token/keeper.ts';
+import { TokenKeeper } from '../../vault/own-token/keeper.ts';
 import {
   appRoleLogin,
   fixedToken,
@@ -201,7 +201,7 @@ function trustFor(
 
 function keeperFor(parts: VaultAccessParts, client: VaultClient): TokenKeeper {
   const { settings, clock, logger, metrics } = parts;
-  return startTokenKeeper({
+  return new TokenKeeper({
     client,
     source: sourceFor(parts, client),
     skipRoleCheck: settings.skipTokenRoleNameValidation,

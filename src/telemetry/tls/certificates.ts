@@ -1,16 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { type Backoff, keepFresh, renewalDelay } from '../../base/backoff.ts';
-import type { Cancel, Clock } from '../../base/clock.ts';
+import type { Cancel, Timing } from '../../base/clock.ts';
 import { followText, type TextSource } from '../../base/follow-file.ts';
 import { checkPrivateKey, parseCertificates } from '../../base/pem.ts';
-import type { Random } from '../../base/random.ts';
 import { Secret } from '../../base/secret.ts';
 import type { Logger } from '../logger.ts';
 
-interface RefreshParts {
+interface RefreshParts extends Timing {
   readonly logger: Logger;
-  readonly clock: Clock;
-  readonly random: Random;
 }
 
 const REREAD_FILES_MS = 5_000;

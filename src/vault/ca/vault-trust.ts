@@ -1,8 +1,13 @@
-import { type Backoff, keepFresh } from '../../base/backoff.ts';
-import type { Clock } from '../../base/clock.ts';
+import { inBackground } from '../../base/background.ts';
+import { type Backoff, backoffDelay } from '../../base/backoff.ts';
+import { type Clock, pause, type Timing } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
-import { type FileReading, followFile } from '../../base/follow-file.ts';
-import type { Random } from '../../base/random.ts';
+import {
+  type FileReading,
+  type FollowedText,
+  followFile,
+  followText,
+} from '../../base/follow-file.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { isUntrusted } from '../client/connection-failure.ts';
 import type { VaultClient } from '../client/vault-client.ts';
@@ -88,11 +93,14 @@ export function fileTrust(
   };
 }
 
-export interface MountTrustParts extends MountWatchParts {
+export interface MountTrustParts extends Timing {
+  /** Fetches the CA certificates without verifying Vault. Throws CaFetchError. */
+  readonly look: () => Promise<CaBundle>;
   /** Fetches the CA certificates and checks that they verify Vault. Throws CaFetchError. */
   readonly fetch: () => Promise<CaBundle>;
   /** SHA-256 fingerprints of the only certificates to accept, in lower-case hex; empty to accept any. */
   readonly sha256: readonly string[];
+  readonly report: (report: TrustReport) => void;
 }
 
 const RETRY: Backoff = { baseMs: 500, capMs: 5_000 };
@@ -102,34 +110,30 @@ const RETRY: Backoff = { baseMs: 500, capMs: 5_000 };
  * life of the process: a later change is only reported.
  */
 export function mountTrust(parts: MountTrustParts): VaultTrust {
-  const { report, sha256 } = parts;
+  const { report, sha256, clock, random } = parts;
   const { promise: ready, resolve, reject } = Promise.withResolvers<void>();
   // Not an unhandled rejection where nothing awaits it.
   ready.catch(() => {});
-  let pinned: { readonly pem: string; readonly watch: MountWatch } | undefined;
+  let pinned: { readonly pem: string; readonly watch: FollowedText } | undefined;
   let missing = 'not fetched yet';
 
-  const stopFetching = keepFresh({
-    load: async () => requireListed(await parts.fetch(), sha256),
-    onLoaded(bundle) {
-      stopFetching();
-      pinned = { pem: bundle.pem, watch: watchMounts(parts, bundle.fingerprints) };
-      const { fingerprints } = bundle;
-      report({ kind: 'pinned', fingerprints, verified: sha256.length > 0 });
-      resolve();
-      return 0;
-    },
-    onFailed(error) {
-      const words = messageOf(error);
-      if (words !== missing) report({ kind: 'unreadable', words, othersInUse: false });
-      missing = words;
-      if (error instanceof CaFetchError && error.retryable) return;
-      stopFetching();
-      reject(error);
-    },
-    backoff: RETRY,
-    clock: parts.clock,
-    random: parts.random,
+  const fetching = inBackground(async (signal) => {
+    for (let failures = 1; ; failures += 1) {
+      try {
+        const { pem, fingerprints } = requireListed(await parts.fetch(), sha256);
+        if (signal.aborted) return;
+        pinned = { pem, watch: watchMounts(parts, fingerprints) };
+        report({ kind: 'pinned', fingerprints, verified: sha256.length > 0 });
+        return resolve();
+      } catch (error) {
+        if (signal.aborted) return;
+        const words = messageOf(error);
+        if (words !== missing) report({ kind: 'unreadable', words, othersInUse: false });
+        missing = words;
+        if (!(error instanceof CaFetchError && error.retryable)) return reject(error);
+        await pause(clock, backoffDelay(RETRY, failures, random()), signal);
+      }
+    }
   });
   return {
     pem: () => pinned?.pem,
@@ -140,7 +144,7 @@ export function mountTrust(parts: MountTrustParts): VaultTrust {
       pinned?.watch.look();
     },
     stop() {
-      stopFetching();
+      fetching[Symbol.dispose]();
       pinned?.watch.stop();
     },
   };
@@ -154,57 +158,20 @@ function requireListed(bundle: CaBundle, sha256: readonly string[]): CaBundle {
   throw new CaFetchError(problem, false);
 }
 
-interface MountWatchParts {
-  /** Fetches the CA certificates without verifying Vault. Throws CaFetchError. */
-  readonly look: () => Promise<CaBundle>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly report: (report: TrustReport) => void;
-}
-
-interface MountWatch {
-  /** Checks now instead of at the next interval. */
-  look(): void;
-  stop(): void;
-}
-
 /** A CA is replaced once in years. */
 const EVERY_MS = 10 * 60_000;
 
 /** Reports each change of the mounts' certificates away from the pinned ones. */
-function watchMounts(
-  { look, clock, random, report }: MountWatchParts,
-  pinned: readonly string[],
-): MountWatch {
-  let seen = pinned.join();
-  let failure: string | undefined;
-  const start = () =>
-    keepFresh({
-      load: look,
-      onLoaded({ fingerprints }) {
-        failure = undefined;
-        const now = fingerprints.join();
-        if (now !== seen && now !== pinned.join()) report({ kind: 'changed', fingerprints });
-        seen = now;
-        return EVERY_MS;
-      },
-      onFailed(error) {
-        const words = messageOf(error);
-        if (words !== failure) report({ kind: 'unreadable', words, othersInUse: true });
-        failure = words;
-      },
-      backoff: { baseMs: EVERY_MS / 10, capMs: EVERY_MS },
-      clock,
-      random,
-    });
-  let stop = start();
-  return {
-    look() {
-      stop();
-      stop = start();
+function watchMounts(parts: MountTrustParts, pinned: readonly string[]): FollowedText {
+  const { look, report } = parts;
+  const load = async () => (await look()).fingerprints.join();
+  const retry = { baseMs: EVERY_MS / 10, capMs: EVERY_MS };
+  return followText({ load, everyMs: EVERY_MS, retry }, parts, {
+    changed(text) {
+      if (text !== pinned.join()) report({ kind: 'changed', fingerprints: text.split(',') });
     },
-    stop: () => stop(),
-  };
+    failed: (error) => report({ kind: 'unreadable', words: messageOf(error), othersInUse: true }),
+  });
 }
 
 /** Every request may fail for the same certificate. */

@@ -1,5 +1,10 @@
 import { messageOf } from '../../base/errors.ts';
-import { type FileReading, followFile, type ReadTextFile } from '../../base/follow-file.ts';
+import {
+  type FileReading,
+  type FollowedText,
+  followFile,
+  type ReadTextFile,
+} from '../../base/follow-file.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { Secret } from '../../base/secret.ts';
 import { credentialProblem } from '../../base/user-text.ts';
@@ -16,19 +21,13 @@ export interface GivenSource {
   /** Whether it may be replaced. */
   readonly changes: boolean;
   /** Passes on the token now, and each replacement later. */
-  follow(listener: GivenListener): FollowedToken;
+  follow(listener: GivenListener): FollowedText;
 }
 
 interface GivenListener {
   offered(token: Secret): void;
-  /** There is no token. `detail` are sanitised. */
+  /** There is no token. `detail` is sanitised. */
   unreadable(detail: string): void;
-}
-
-export interface FollowedToken {
-  /** Checks for a replacement now. */
-  look(): void;
-  stop(): void;
 }
 
 /** An auth method: each login makes a new token. */

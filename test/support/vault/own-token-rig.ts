@@ -1,8 +1,8 @@
 import { Secret } from '../../../src/base/secret.ts';
-import { startTokenKeeper, type TokenKeeper } from '../../../src/vault/own-token/keeper.ts';
+import { TokenKeeper } from '../../../src/vault/own-token/keeper.ts';
 import type { TokenSource } from '../../../src/vault/own-token/sources.ts';
 import { appRoleLogin, fixedToken, tokenInFile } from '../../../src/vault/own-token/sources.ts';
-import type { TokenReport } from '../../../src/vault/own-token/state.ts';
+import type { TokenReport } from '../../../src/vault/own-token/status.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { type VirtualClock, virtualClock } from '../virtual-clock.ts';
 import { type InMemoryVault, inMemoryVault } from './in-memory-vault.ts';
@@ -72,7 +72,7 @@ export function ownTokenRig(options: RigOptions): OwnTokenRig {
   write(SECRET_ID_FILE, options.firstSecretId ?? newSecretId());
   options.before?.(vault, clock);
   const source = sourceOf(options, { first, vault, clock, files });
-  const keeper = startTokenKeeper({
+  const keeper = new TokenKeeper({
     client: vault.client,
     source,
     skipRoleCheck: options.skipRoleCheck ?? false,
@@ -161,4 +161,10 @@ export function statusOf({ keeper }: OwnTokenRig): string {
 /** The number of reports of a kind. */
 export function count({ reports }: OwnTokenRig, kind: string): number {
   return reports.filter((report) => report.kind === kind).length;
+}
+
+/** Makes a Vault answer the next requests for `url` with this. */
+export function answering(url: RegExp, status: number, body: object, times = 1) {
+  const fault = { kind: 'answer', status, body: JSON.stringify(body) } as const;
+  return ({ faults }: InMemoryVault) => faults.order({ url, times, fault });
 }

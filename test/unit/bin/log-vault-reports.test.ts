@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logTokenReport, logTrustReport } from '../../../src/bin/controller/log-reports.ts';
 import type { TrustReport } from '../../../src/vault/ca/vault-trust.ts';
-import type { TokenFailure, TokenReport } from '../../../src/vault/own-token/state.ts';
+import type { TokenFailure, TokenReport } from '../../../src/vault/own-token/status.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 
 const HOUR = 3_600_000;

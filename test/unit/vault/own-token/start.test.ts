@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { InvalidTokenError } from '../../../../../src/vault/own-token/rules.ts';
+import { InvalidTokenError } from '../../../../src/vault/own-token/rules.ts';
 import {
+  answering,
   kinds,
   type OwnTokenRig,
   ownTokenRig,
   statusOf,
   tokenOf,
-} from '../../../../support/vault/own-token-rig.ts';
+} from '../../../support/vault/own-token-rig.ts';
 
 test('S30 at the start, while Vault is unavailable, it waits with backoff, and is ready once Vault is back', async () => {
   let back = () => {};
@@ -93,12 +94,8 @@ test('S30 at the start, a token that Vault does not know ends the start, unless 
 });
 
 test('S30 at the start, a lookup that Vault refuses for another reason does not mean that the token has expired', async () => {
-  const body = JSON.stringify({ errors: ['no handler for route "auth/token/lookup-self"'] });
-  const rig = ownTokenRig({
-    source: 'fixed',
-    before: ({ faults }) =>
-      faults.order({ url: /lookup-self$/, fault: { kind: 'answer', status: 404, body } }),
-  });
+  const body = { errors: ['no handler for route "auth/token/lookup-self"'] };
+  const rig = ownTokenRig({ source: 'fixed', before: answering(/lookup-self$/, 404, body) });
   await rig.passes(0);
   assert.ok(rig.start.outcome instanceof InvalidTokenError);
   assert.match(rig.start.outcome.message, /check vault\.addr and vault\.namespace \(.*HTTP 404/);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { count, ownTokenRig, statusOf } from '../../../../support/vault/own-token-rig.ts';
+import { answering, count, ownTokenRig, statusOf } from '../../../support/vault/own-token-rig.ts';
 
 test('S30 a token file is read again when Vault refuses the token in it, and when it changes', async () => {
   const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
@@ -55,4 +55,51 @@ test('S30 an invalid new token in the file does not replace a valid one', async 
   const before = rig.vault.requests.length;
   await rig.passes(100_000);
   assert.equal(rig.vault.requests.length - before, 10, 'only renewals, and nothing is left over');
+});
+
+test('S18 no report contains a token', async () => {
+  const rig = ownTokenRig({ source: 'file', seconds: 20 });
+  await rig.passes(5_000);
+  const bad = rig.newToken({ ttl: '1h' });
+  rig.writeToken(bad);
+  await rig.passes(5_000);
+  rig.revoke(bad);
+  rig.writeToken(`${bad} and more`);
+  await rig.passes(60_000);
+  const said = JSON.stringify([rig.reports, rig.keeper.status()]);
+  assert.ok(said.length > 100);
+  assert.equal(said.includes(bad), false);
+});
+
+test('after a stop, nothing more is requested or reported', async () => {
+  for (const source of ['fixed', 'file', 'approle'] as const) {
+    const rig = ownTokenRig({ source, seconds: 20 });
+    await rig.passes(5_000);
+    rig.vault.faults.order({ fault: { kind: 'hang' } });
+    await rig.passes(6_000);
+    rig.keeper.stop();
+    const [asked, reported] = [rig.vault.requests.length, rig.reports.length];
+    await rig.passes(100_000);
+    assert.deepEqual([rig.vault.requests.length, rig.reports.length], [asked, reported]);
+    assert.equal(rig.clock.nextWake(), undefined);
+  }
+});
+
+test('S30 a late answer about a replaced token is ignored', async () => {
+  const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
+  await rig.passes(2_000);
+  rig.vault.faults.order({ fault: { kind: 'delay', ms: 5_000 }, times: 1 });
+  rig.revoke(rig.keeper.token()?.reveal() ?? '');
+  rig.keeper.recheck();
+  await rig.passes(0);
+  rig.writeToken(rig.newToken());
+  await rig.passes(10_000);
+  assert.deepEqual([statusOf(rig), rig.isGood(), count(rig, 'lost')], ['valid', true, 0]);
+});
+
+test('S30 a token that broke a rule is checked again, and used once it follows the rule', async () => {
+  const before = answering(/roles/, 200, { data: { renewable: false, token_period: 20 } });
+  const rig = ownTokenRig({ source: 'file', before });
+  await rig.passes(1_000);
+  assert.deepEqual([count(rig, 'broken'), statusOf(rig)], [1, 'valid']);
 });

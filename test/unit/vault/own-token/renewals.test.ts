@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { count, kinds, ownTokenRig, statusOf } from '../../../../support/vault/own-token-rig.ts';
-import type { VirtualClock } from '../../../../support/virtual-clock.ts';
+import {
+  answering,
+  count,
+  kinds,
+  ownTokenRig,
+  statusOf,
+} from '../../../support/vault/own-token-rig.ts';
+import type { VirtualClock } from '../../../support/virtual-clock.ts';
 
 test('S30 a token is checked with two requests, and then renewed at half its TTL', async () => {
   const rig = ownTokenRig({ source: 'fixed', seconds: 20 });
@@ -63,6 +69,8 @@ test('S30 failed renewals are retried with backoff until the token really expire
   assert.match(rig.keeper.status().reason, /^expired at 2026-01-01T00:01:40Z: .*HTTP 503/);
   assert.equal(count(rig, 'renewal-failed'), tries.length);
   assert.equal(kinds(rig).at(-1), 'lost');
+  await rig.passes(5_000);
+  assert.match(rig.keeper.status().reason, /^expired at 2026-01-01T00:01:40Z: .*HTTP 403/);
 });
 
 test('S30 if Vault is back before the token expires, the token is renewed, and nothing is lost', async () => {
@@ -89,12 +97,7 @@ test('S30 if Vault still accepts a token that has expired by our clock, it is us
   const rig = ownTokenRig({ source: 'fixed', seconds: 3_600 });
   await rig.passes(0);
   const short = { auth: { lease_duration: 10, renewable: true } };
-  const body = JSON.stringify(short);
-  rig.vault.faults.order({
-    url: /renew-self$/,
-    times: 1,
-    fault: { kind: 'answer', status: 200, body },
-  });
+  answering(/renew-self$/, 200, short)(rig.vault);
   const away = rig.vault.faults.order({ url: /self$/, fault: { kind: 'drop' } });
   await rig.passes(1_800_000 + 10_000);
   assert.equal(statusOf(rig), 'expired');
@@ -113,15 +116,49 @@ test('S30 a TTL of a second causes no tight loop', async () => {
 test('S31 a renewal with an invalid answer is retried, and the report says what was wrong', async () => {
   const rig = ownTokenRig({ source: 'fixed', seconds: 20 });
   await rig.passes(0);
-  const body = JSON.stringify({ auth: { lease_duration: 'soon', renewable: true } });
-  const order = {
-    url: /renew-self$/,
-    times: 2,
-    fault: { kind: 'answer', status: 200, body },
-  } as const;
-  rig.vault.faults.order(order);
+  const body = { auth: { lease_duration: 'soon', renewable: true } };
+  answering(/renew-self$/, 200, body, 2)(rig.vault);
   await rig.passes(10_500);
   assert.match(rig.keeper.status().reason, /auth\.lease_duration is not a number/);
   await rig.passes(5_000);
   assert.deepEqual([statusOf(rig), rig.isGood()], ['valid', true]);
+});
+
+test('S30 the time left counts from the request, however late the answer comes', async () => {
+  const fault = { kind: 'delay', ms: 3_000 } as const;
+  const rig = ownTokenRig({
+    source: 'fixed',
+    before: ({ faults }) => faults.order({ url: /roles|renew/, fault }),
+  });
+  for (const ms of [3_000, 10_000]) {
+    await rig.passes(ms);
+    assert.equal(rig.keeper.status().leftMs, 17_000);
+  }
+});
+
+for (const [what, skipRoleCheck, but] of [
+  ['the period of its role', false, { role: 'kubernetes-vault' }],
+  ['its own period', true, { period: 20 }],
+  ['its first TTL', true, { creation_ttl: 20 }],
+] as const) {
+  test(`S30 a token is renewed when half of ${what} is left`, async () => {
+    const data = { policies: [], renewable: true, ttl: 14, creation_ttl: 14, ...but };
+    const before = answering(/lookup-self$/, 200, { data });
+    const rig = ownTokenRig({ source: 'fixed', skipRoleCheck, before });
+    await rig.passes(4_000);
+    assert.deepEqual(rig.askedAt('renew'), [rig.clock.now()]);
+  });
+}
+
+test('S30 after a denied renewal the token is looked up, and given up only if that is denied too', async () => {
+  for (const [denials, status] of [
+    [1, 'valid'],
+    [2, 'invalid'],
+  ] as const) {
+    const rig = ownTokenRig({ source: 'fixed' });
+    await rig.passes(0);
+    answering(/self$/, 403, { errors: ['permission denied'] }, denials)(rig.vault);
+    await rig.passes(10_000);
+    assert.equal(statusOf(rig), status);
+  }
 });

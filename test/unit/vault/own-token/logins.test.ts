@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  answering,
   count,
   type OwnTokenRig,
   ownTokenRig,
   statusOf,
-} from '../../../../support/vault/own-token-rig.ts';
+} from '../../../support/vault/own-token-rig.ts';
 
 test('S30 the token of a login is renewed as long as Vault grants its full TTL', async () => {
   const rig = ownTokenRig({ source: 'approle', seconds: 20 });
@@ -15,24 +16,20 @@ test('S30 the token of a login is renewed as long as Vault grants its full TTL',
   assert.deepEqual([statusOf(rig), rig.isGood()], ['valid', true]);
 });
 
-test('S30 when a renewal grants less than before, or is refused, another login follows in time', async () => {
+test('S30 when a renewal grants less than before, is the last, or is refused, another login follows in time', async () => {
   const shorter = { auth: { lease_duration: 8, renewable: true } };
   const refusal = { errors: ['lease is not renewable'] };
   for (const [status, answer] of [
     [200, shorter],
+    [200, { auth: { lease_duration: 20, renewable: false } }],
     [400, refusal],
     [403, { errors: ['permission denied'] }],
   ] as const) {
     const rig = ownTokenRig({ source: 'approle', seconds: 20 });
     await rig.passes(0);
     const first = rig.keeper.token();
-    const body = JSON.stringify(answer);
-    rig.vault.faults.order({
-      url: /renew-self$/,
-      times: 1,
-      fault: { kind: 'answer', status, body },
-    });
-    await rig.passes(17_000);
+    answering(/renew-self$/, status, answer)(rig.vault);
+    await rig.passes(20_000);
     assert.equal(rig.askedAt('log-in').length, 2, `after ${status}`);
     assert.notEqual(rig.keeper.token(), first);
     assert.deepEqual([statusOf(rig), count(rig, 'lost')], ['valid', 0]);
@@ -41,15 +38,11 @@ test('S30 when a renewal grants less than before, or is refused, another login f
 
 test('S30 the token of a login need not be renewable', async () => {
   const batch = { policies: ['x'], renewable: false, ttl: 20, creation_ttl: 20 };
-  const body = JSON.stringify({ data: batch });
-  const rig = ownTokenRig({
-    source: 'approle',
-    before: ({ faults }) =>
-      faults.order({ url: /lookup-self$/, fault: { kind: 'answer', status: 200, body } }),
-  });
+  const body = { data: batch };
+  const rig = ownTokenRig({ source: 'approle', before: answering(/lookup-self$/, 200, body) });
   await rig.passes(15_000);
   assert.deepEqual([rig.start.outcome, rig.askedAt('renew').length], ['ready', 0]);
-  assert.equal(rig.askedAt('log-in').length, 2);
+  assert.deepEqual(rig.askedAt('log-in').slice(1), [rig.clock.now() - 5_000]);
 });
 
 test('S30 if the token of a login is revoked, another login follows at once', async () => {
@@ -92,12 +85,8 @@ test('S30 a rejected secret_id is sent once an hour, so that it does not lock th
 
 test('S30 a login that is refused for another reason than its secret_id is retried soon', async () => {
   const text = 'source address "10.0.0.7" unauthorized through CIDR restrictions on the secret ID';
-  const body = JSON.stringify({ errors: [text] });
-  const rig = ownTokenRig({
-    source: 'approle',
-    before: ({ faults }) =>
-      faults.order({ url: /login$/, times: 2, fault: { kind: 'answer', status: 400, body } }),
-  });
+  const body = { errors: [text] };
+  const rig = ownTokenRig({ source: 'approle', before: answering(/login$/, 400, body, 2) });
   await rig.passes(10_000);
   assert.deepEqual([rig.start.outcome, statusOf(rig)], ['ready', 'valid']);
 });

@@ -1,0 +1,172 @@
+import { inBackground, Sleeper } from '../../base/background.ts';
+import { backoffDelay } from '../../base/backoff.ts';
+import type { Cancel, Timing } from '../../base/clock.ts';
+import type { Secret } from '../../base/secret.ts';
+import type { VaultClient } from '../client/vault-client.ts';
+import { lookupSelf, renewSelf } from '../token.ts';
+import type { TokenFacts } from './rules.ts';
+import {
+  failureOf,
+  isAnswer,
+  type TokenFailure,
+  type TokenReport,
+  type TokenStatus,
+  wallTime,
+} from './status.ts';
+
+interface Parts extends Timing {
+  readonly client: VaultClient;
+  readonly report: (report: TokenReport) => void;
+  /** Gets another token, when renewing no longer restores the TTL. Undefined if there is no way. */
+  readonly replace: (() => void) | undefined;
+  /** Must stop this token. */
+  readonly onLost: (how: 'expired' | 'denied', detail: string) => void;
+}
+
+export interface CheckedToken {
+  readonly token: Secret;
+  readonly facts: TokenFacts;
+  /** A TTL counts from the request, however late the answer came. */
+  readonly askedAt: number;
+}
+
+/** A renewal that gives less than this part of the TTL before means that the max TTL is near. */
+const FULL = 0.9;
+/** Each readiness probe asks for a check, but Vault should get few of them. */
+const CONFIRM_EVERY_MS = 1_000;
+/** After a check that got no answer. */
+const CONFIRM_AGAIN_MS = 5_000;
+const LONGEST_REQUEST_MS = 10_000;
+
+/** Renews and checks the token in use, until it is stopped. Times are ms on a monotonic clock. */
+export class HeldToken {
+  readonly #parts: Parts;
+  readonly #token: Secret;
+  readonly #sleeper: Sleeper;
+  readonly #running: Disposable;
+  /** Its TTL when it was created or last renewed. */
+  #grantedMs: number;
+  #isExhausted: boolean;
+  #renewAt: number;
+  #expiresAt = 0;
+  #cancelExpiry: Cancel = () => {};
+  /** When Vault last accepted it. */
+  #confirmedAt = 0;
+  #confirmAt = Infinity;
+  #isDoubted = false;
+  /** Why renewals fail. */
+  #trouble: { since: number; failures: number; detail: string } | undefined;
+
+  constructor(parts: Parts, { token, facts, askedAt }: CheckedToken) {
+    this.#parts = parts;
+    this.#token = token;
+    this.#sleeper = new Sleeper(parts.clock);
+    this.#grantedMs = lifetimeOf(facts);
+    this.#isExhausted = !facts.token.renewable;
+    this.#validUntil(askedAt + facts.token.ttlSeconds * 1_000);
+    this.#renewAt = this.#expiresAt - this.#grantedMs / 2;
+    this.#running = inBackground((signal) => this.#keep(signal));
+  }
+
+  status(): TokenStatus {
+    const { clock } = this.#parts;
+    const leftMs = Math.max(0, this.#expiresAt - clock.now());
+    const valid = `valid until ${wallTime(clock, this.#expiresAt)}`;
+    if (this.#trouble === undefined) return { kind: 'valid', reason: valid, leftMs };
+    const { since, detail } = this.#trouble;
+    const reason = `${valid}, but renewing fails since ${wallTime(clock, since)}: ${detail}`;
+    return { kind: 'valid', reason, leftMs };
+  }
+
+  /** The check follows a request that is under way, whose answer may be older than the doubt. */
+  recheck(): void {
+    this.#isDoubted = true;
+    this.#sleeper.wake();
+  }
+
+  stop(): void {
+    this.#running[Symbol.dispose]();
+    this.#cancelExpiry();
+  }
+
+  async #keep(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    while (!signal.aborted && clock.now() < this.#expiresAt) {
+      if (this.#isDoubted && this.#confirmAt === Infinity) {
+        this.#confirmAt = this.#confirmedAt + CONFIRM_EVERY_MS;
+      }
+      this.#isDoubted = false;
+      if (this.#renewAt <= clock.now()) await this.#renew(signal);
+      else if (this.#confirmAt <= clock.now()) await this.#confirm(signal);
+      else await this.#sleeper.until(Math.min(this.#renewAt, this.#confirmAt), signal);
+    }
+  }
+
+  async #renew(signal: AbortSignal): Promise<void> {
+    const { clock, client, report, replace } = this.#parts;
+    if (this.#isExhausted && replace !== undefined) {
+      this.#renewAt = Infinity;
+      return replace();
+    }
+    const askedAt = clock.now();
+    const deadlineMs = Math.min(LONGEST_REQUEST_MS, Math.max(1_000, this.#grantedMs / 4));
+    const answer = await renewSelf(client, this.#token, { signal, deadlineMs }).catch(failureOf);
+    signal.throwIfAborted();
+    if ('detail' in answer) {
+      this.#renewLater(answer);
+      // The token may be revoked, or its policy may forbid only renewals.
+      if (answer.kind === 'denied') await this.#confirm(signal);
+      return;
+    }
+    const { renewable, ttlSeconds } = answer;
+    const ttlMs = ttlSeconds * 1_000;
+    const shrinks = ttlMs < this.#grantedMs * FULL;
+    this.#isExhausted ||= shrinks || !renewable;
+    this.#grantedMs = ttlMs;
+    this.#trouble = undefined;
+    this.#renewAt = askedAt + ttlMs / 2;
+    this.#validUntil(askedAt + ttlMs);
+    report({ kind: 'renewed', ttlMs, renewable, shrinks });
+  }
+
+  #renewLater(failure: TokenFailure): void {
+    const { clock, random, report } = this.#parts;
+    const now = clock.now();
+    const failures = (this.#trouble?.failures ?? 0) + 1;
+    this.#trouble = { since: this.#trouble?.since ?? now, failures, detail: failure.detail };
+    this.#isExhausted ||= isAnswer(failure);
+    // Scales with the TTL: a token may live for seconds or for days.
+    const capMs = Math.min(30_000, Math.max(500, this.#grantedMs / 10));
+    this.#renewAt = now + backoffDelay({ baseMs: 500, capMs }, failures, random());
+    report({ kind: 'renewal-failed', failure, leftMs: this.#expiresAt - now });
+  }
+
+  /** Checks that Vault still accepts the token. */
+  async #confirm(signal: AbortSignal): Promise<void> {
+    const { clock, client, onLost } = this.#parts;
+    const askedAt = clock.now();
+    const answer = await lookupSelf(client, this.#token, { signal }).catch(failureOf);
+    signal.throwIfAborted();
+    this.#confirmAt = Infinity;
+    if ('ttlSeconds' in answer) this.#validUntil(askedAt + answer.ttlSeconds * 1_000);
+    else if (answer.kind === 'denied') onLost('denied', answer.detail);
+    else if (!isAnswer(answer)) this.#confirmAt = clock.now() + CONFIRM_AGAIN_MS;
+  }
+
+  /** The expiry has its own timer, because it must not wait for a request that hangs. */
+  #validUntil(expiresAt: number): void {
+    const { clock, onLost } = this.#parts;
+    const expire = () => onLost('expired', this.#trouble?.detail ?? '');
+    this.#confirmedAt = clock.now();
+    this.#confirmAt = Infinity;
+    this.#expiresAt = expiresAt;
+    this.#cancelExpiry();
+    this.#cancelExpiry = clock.callAt(expiresAt, expire);
+  }
+}
+
+/** The token's full TTL, in ms. */
+export function lifetimeOf({ token, role }: TokenFacts): number {
+  const period = role.kind === 'found' ? role.periodSeconds : token.periodSeconds;
+  return Math.max(token.ttlSeconds, period || token.creationTtlSeconds) * 1_000;
+}
