@@ -1,4 +1,5 @@
 import type { KubeClient } from '../api/kube-client.ts';
+import { asKubeError } from '../retries.ts';
 
 /** Text for an Event, which users read with `kubectl describe pod`. */
 export interface PodNotice {
@@ -18,120 +19,102 @@ export interface PodNotice {
   readonly urgency: 'urgent' | 'usual' | 'patient';
 }
 
-/** A `v1` Event about a pod. */
-export interface EventObject extends EventChange {
-  readonly metadata: { readonly namespace: string; readonly name: string };
-  readonly involvedObject: Readonly<Record<string, string>>;
-  readonly type: PodNotice['type'];
-  readonly reason: string;
-  readonly source: Readonly<Record<string, string>>;
-  readonly reportingComponent: string;
-  readonly reportingInstance?: string;
-  readonly firstTimestamp: string;
-}
-
-/** The fields that change when an Event is repeated. */
-export interface EventChange {
-  readonly message: string;
-  readonly count: number;
-  readonly lastTimestamp: string;
-}
-
-/** The component that reports the Event, and its pod if known. */
-export interface EventSource {
-  readonly component: string;
-  readonly host: string | undefined;
-}
-
-/** Times are in milliseconds since the Unix epoch. */
-export interface Occurrences {
-  readonly count: number;
-  readonly firstAt: number;
-  readonly lastAt: number;
-}
-
-const LONGEST_NAME = 253;
-const LONGEST_MESSAGE = 1_024;
-
-export function eventObject(
-  { pod, type, reason, message }: PodNotice,
-  name: string,
-  occurrences: Occurrences,
-  { component, host }: EventSource,
-): EventObject {
-  const { namespace, uid } = pod;
-  return {
-    metadata: { namespace, name },
-    involvedObject: { apiVersion: 'v1', kind: 'Pod', namespace, name: pod.name, uid },
-    type,
-    reason,
-    source: host === undefined ? { component } : { component, host },
-    reportingComponent: component,
-    ...(host === undefined ? {} : { reportingInstance: host }),
-    firstTimestamp: timestamp(occurrences.firstAt),
-    ...eventChange(message, occurrences),
-  };
-}
-
-export function eventChange(message: string, { count, lastAt }: Occurrences): EventChange {
-  return { message: message.slice(0, LONGEST_MESSAGE), count, lastTimestamp: timestamp(lastAt) };
-}
-
-/** A unique name: the pod's name, cut to fit a DNS subdomain, and a random suffix. */
-export function eventName(podName: string, random: number): string {
-  const suffix = Math.floor(random * 2 ** 52)
-    .toString(16)
-    .padStart(13, '0');
-  const head = podName.slice(0, LONGEST_NAME - suffix.length - 1).replace(/[-.]+$/, '');
-  return `${head}.${suffix}`;
-}
-
-/** `v1` times have whole seconds. */
-function timestamp(epochMs: number): string {
-  return new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');
-}
-
-/** Both methods throw KubeErrors, or the signal's reason. */
 export interface EventsApi {
-  create(event: EventObject, signal: AbortSignal): Promise<void>;
-  patch(
-    where: { readonly namespace: string; readonly name: string },
-    change: EventChange,
-    signal: AbortSignal,
-  ): Promise<void>;
+  readonly client: KubeClient;
+  /** The component that reports the Events, and its pod if known. */
+  readonly source: { readonly component: string; readonly host: string | undefined };
+}
+
+export interface Occurrence {
+  readonly notice: PodNotice;
+  /** Its first and last occurrence, in milliseconds since the Unix epoch. */
+  firstAt: number;
+  readonly at: number;
+}
+
+/** An Event that has been sent. */
+export interface KnownEvent {
+  readonly name: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly firstAt: number;
+  count: number;
+  exists: boolean;
 }
 
 /** For messages about missing permissions. */
 export const EVENTS_RBAC_RULE = '{apiGroups: [""], resources: [events], verbs: [create, patch]}';
 
+const LONGEST_NAME = 253;
+const LONGEST_MESSAGE = 1_024;
 const DEADLINE_MS = 10_000;
 
-/** Uses `v1` Events, not events.k8s.io (docs/adr/0007). */
-export function createEventsApi(client: KubeClient): EventsApi {
-  return {
-    async create(event, signal) {
-      await client.json({
-        name: 'create an Event',
-        method: 'POST',
-        path: pathOf(event.metadata.namespace),
-        body: { contentType: 'application/json', value: event },
-        deadlineMs: DEADLINE_MS,
-        signal,
-      });
-    },
-    async patch({ namespace, name }, change, signal) {
-      await client.json({
-        name: 'patch an Event',
-        method: 'PATCH',
-        path: `${pathOf(namespace)}/${encodeURIComponent(name)}`,
-        body: { contentType: 'application/merge-patch+json', value: change },
-        deadlineMs: DEADLINE_MS,
-        signal,
-      });
-    },
-  };
+/**
+ * Events have whole seconds and are listed by name, so the name orders those of one second: by the
+ * millisecond, then by `serial`. Its random end keeps the Events of two controllers apart.
+ */
+export function newEvent(
+  { notice, firstAt, at }: Occurrence,
+  serial: number,
+  random: number,
+): KnownEvent {
+  const suffix = hex(at, 11) + hex(serial, 6) + hex(random * 16 ** 3, 3);
+  const head = notice.pod.name.slice(0, LONGEST_NAME - suffix.length - 1).replace(/[-.]+$/, '');
+  return { name: `${head}.${suffix}`, firstAt, count: 0, exists: false };
 }
 
-function pathOf(namespace: string): string {
-  return `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`;
+function hex(value: number, digits: number): string {
+  return Math.floor(value).toString(16).padStart(digits, '0').slice(-digits);
+}
+
+/**
+ * Creates or updates a `v1` Event (not events.k8s.io: docs/adr/0007).
+ * @throws KubeError; the signal's reason
+ */
+export async function writeEvent(
+  { client, source }: EventsApi,
+  event: KnownEvent,
+  { notice, at }: Occurrence,
+  signal: AbortSignal,
+): Promise<void> {
+  const { namespace, name, uid } = notice.pod;
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`;
+  const limits = { deadlineMs: DEADLINE_MS, signal };
+  const message = notice.message.slice(0, LONGEST_MESSAGE);
+  const change = { message, count: event.count, lastTimestamp: timestamp(at) };
+  const patch = async () => {
+    const body = { contentType: 'application/merge-patch+json', value: change };
+    const one = `${path}/${encodeURIComponent(event.name)}`;
+    await client.json({ name: 'patch an Event', method: 'PATCH', path: one, body, ...limits });
+  };
+  try {
+    if (event.exists) return await patch();
+  } catch (error) {
+    // Events expire after an hour by default, and are then created again.
+    if (asKubeError(error).kind !== 'notFound') throw error;
+  }
+  const value = {
+    metadata: { namespace, name: event.name },
+    involvedObject: { apiVersion: 'v1', kind: 'Pod', namespace, name, uid },
+    type: notice.type,
+    reason: notice.reason,
+    source,
+    reportingComponent: source.component,
+    reportingInstance: source.host,
+    firstTimestamp: timestamp(event.firstAt),
+    ...change,
+  };
+  try {
+    const body = { contentType: 'application/json', value };
+    await client.json({ name: 'create an Event', method: 'POST', path, body, ...limits });
+  } catch (error) {
+    // Names are unique, so an earlier attempt created it and the response was lost.
+    if (asKubeError(error).kind !== 'conflict') throw error;
+    await patch();
+  }
+  event.exists = true;
+}
+
+/** `v1` times have whole seconds. */
+function timestamp(epochMs: number): string {
+  return new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');
 }

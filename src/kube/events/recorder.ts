@@ -1,295 +1,236 @@
-import { backoffDelay } from '../../base/backoff.ts';
-import type { Core } from '../../base/driver.ts';
+import { inBackground, Sleeper } from '../../base/background.ts';
+import type { Cancel, Timing } from '../../base/clock.ts';
 import { TokenBucket } from '../../base/token-bucket.ts';
 import type { KubeError } from '../api/kube-error.ts';
-import { eventChange, eventName, eventObject, type PodNotice } from './events-api.ts';
+import { asKubeError, Retries, type RetryPolicy, type RetryReport } from '../retries.ts';
+import { type Entry, EventQueue, MAX_PODS, RANK, RecentMap } from './event-queue.ts';
 import {
-  countDropped,
-  newState,
-  RecentMap,
-  type RecorderAction,
-  type RecorderInput,
-  type RecorderReport,
-  type RecorderSettings,
-  type RecorderState,
-  type Sending,
-  type Step,
-} from './recorder-state.ts';
-import type { Entry } from './waiting-list.ts';
+  type EventsApi,
+  type KnownEvent,
+  newEvent,
+  type PodNotice,
+  writeEvent,
+} from './events-api.ts';
 
+/** For the log. */
+export type RecorderReport =
+  | RetryReport
+  /** The service account may not write Events. Reported once, until it may again. */
+  | { readonly kind: 'forbidden'; readonly error: KubeError; readonly retryInMs: number }
+  | { readonly kind: 'allowed-again' }
+  /** The API server rejected this Event. */
+  | { readonly kind: 'refused'; readonly error: KubeError }
+  /** The number of Events dropped since the last such report. */
+  | { readonly kind: 'dropped'; readonly normal: number; readonly warning: number };
+
+interface Parts extends EventsApi, Timing {
+  readonly report: (report: RecorderReport) => void;
+}
+
+// The limits are lower than in client-go: after an outage thousands of pods have the same problem,
+// and the log already has it.
+const WRITES_PER_SECOND = 10;
+const EACH_POD = { perSecond: 1 / 60, burst: 15 };
 /**
- * Decides which notices become Events, and when. A repeated notice increases the count of its
- * Event. One request is in flight at a time, and the rate is limited. If the queue is full, the
- * oldest Normal Events are dropped first.
+ * With more pods than this in the queue, deliveries have priority: one Normal Event is written each
+ * QUIET_MS, until no new one has arrived for QUIET_MS.
  */
-export interface EventRecorder extends Core<RecorderInput, RecorderAction> {
-  /** Whether everything has been written, apart from notices that are held back. */
-  isFlushed(): boolean;
-  /** Sizes, for tests of the memory limits. */
-  counts(): Readonly<Record<'waiting' | 'written' | 'pods' | 'forbidden', number>>;
-}
+const BACKLOG = 20;
+const QUIET_MS = 1_000;
+const PATIENCE_MS = 5_000;
+/** How long a namespace is skipped after a 403. */
+const FORBIDDEN_MS = 600_000;
+const RETRY: RetryPolicy = { backoff: { baseMs: 1_000, capMs: 60_000 } };
+const MAX_ATTEMPTS = 12;
+const MAX_REMEMBERED = 4_096;
+const REPORT_DROPS_AFTER_MS = 60_000;
+/** Requests at a time while the controller stops. Before that, there is only one. */
+const FINISHING_WRITES = 16;
 
-export function createEventRecorder(settings: RecorderSettings): EventRecorder {
-  const state = newState(settings);
-  let wakeAt: number | undefined;
-  return {
-    step(input, now, random) {
-      const step: Step = { state, settings, now, random, actions: [] };
-      if (input.kind === 'notice') takeNotice(step, input.notice, input.at);
-      if (input.kind === 'answered') recordAnswer(step, input.error);
-      state.waiting.release(now);
-      sendNext(step);
-      reportDrops(step);
-      wakeAt = nextWake(state, settings, now);
-      return step.actions;
-    },
-    nextWake: () => wakeAt,
-    isFlushed: () => isFlushed(state),
-    counts: () => ({
-      waiting: state.waiting.size,
-      written: state.written.size,
-      pods: state.podBuckets.size,
-      forbidden: state.forbidden.size,
-    }),
-  };
-}
+/** Writes notices as Events in the background. A repeated notice raises the count of its Event. */
+export class EventRecorder {
+  readonly #parts: Parts;
+  readonly #sleeper: Sleeper;
+  readonly #running: Disposable;
+  readonly #queue = new EventQueue();
+  readonly #rate = new TokenBucket(WRITES_PER_SECOND, WRITES_PER_SECOND);
+  readonly #events = new RecentMap<KnownEvent>(MAX_REMEMBERED);
+  readonly #pods = new RecentMap<{ rate: TokenBucket; type: PodNotice['type'] }>(MAX_REMEMBERED);
+  /** The pods whose last Event may be a warning. */
+  readonly #warned = new RecentMap<true>(MAX_PODS);
+  readonly #forbiddenUntil = new RecentMap<number>(MAX_REMEMBERED);
+  readonly #lastNormal = { noticedAt: -Infinity, writtenAt: -Infinity };
+  #created = 0;
+  #dropped = { normal: 0, warning: 0 };
+  #cancelDropReport: Cancel | undefined;
+  #finishing: { readonly since: number; readonly done: () => void } | undefined;
 
-function takeNotice(step: Step, notice: PodNotice, at: number): void {
-  const { state, settings, now } = step;
-  const { pod, reason, topic, type, urgency } = notice;
-  if (type === 'Normal') {
-    state.waiting.takeBack(pod.uid);
-    state.lastNormalNoticeAt = now;
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#sleeper = new Sleeper(parts.clock);
+    this.#running = inBackground((signal) => this.#run(signal));
   }
-  const key = `${pod.uid} ${reason} ${topic}`;
-  if (state.waiting.merge(key, notice, at) || isForbidden(step, pod.namespace)) return;
-  const written = state.written.get(key);
-  const isLimited = urgency !== 'urgent' || written !== undefined;
-  if (isLimited && !takePodToken(step, pod.uid)) {
-    if (written === undefined) countDropped(step, type);
-    else written.count += 1;
-    return;
+
+  /** Returns at once and never throws. */
+  write(notice: PodNotice): void {
+    const { pod, reason, topic, type, urgency } = notice;
+    const now = this.#parts.clock.now();
+    if (this.#isForbidden(notice, now)) return;
+    if (type === 'Normal') {
+      this.#queue.remove(pod.uid, (entry) => entry.notice.urgency === 'patient');
+      this.#lastNormal.noticedAt = now;
+    }
+    const key = `${pod.uid} ${reason} ${topic}`;
+    if (!this.#passesPodLimit(key, notice, now)) {
+      const event = this.#events.get(key);
+      if (event === undefined) this.#countDropped(notice);
+      else event.count += 1;
+      return;
+    }
+    const dueAt = urgency === 'patient' ? now + PATIENCE_MS : -Infinity;
+    const at = this.#parts.clock.wallClock();
+    const rank = this.#rankOf(notice);
+    const entry = { key, notice, firstAt: at, at, dueAt, count: 1, attempts: 0, rank };
+    for (const dropped of this.#queue.add(entry)) this.#countDropped(dropped.notice);
+    this.#sleeper.wake();
   }
-  const entry: Entry = { key, notice, count: 1, firstAt: at, lastAt: at };
-  const displaced =
-    urgency === 'patient'
-      ? state.waiting.hold(entry, now + settings.holdMs)
-      : state.waiting.add(entry);
-  if (displaced !== undefined) countDropped(step, displaced.notice.type);
-}
 
-function takePodToken({ state, settings, now }: Step, uid: string): boolean {
-  const { perSecond, burst } = settings.eachPod;
-  const rate = state.podBuckets.get(uid) ?? new TokenBucket(perSecond, burst);
-  state.podBuckets.set(uid, rate);
-  if (rate.allowsAt(now) > now) return false;
-  rate.take(now);
-  return true;
-}
-
-function isForbidden({ state, now }: Step, namespace: string): boolean {
-  return (state.forbidden.get(namespace) ?? now) > now;
-}
-
-function sendNext(step: Step): void {
-  const { state, now } = step;
-  if (state.sending !== undefined || state.pausedUntil > now) return;
-  for (;;) {
-    const sending = takeUrgent(step) ?? takeUsual(step);
-    if (sending === undefined) return;
-    const { pod, type, urgency } = sending.entry.notice;
-    if (isForbidden(step, pod.namespace)) continue;
-    if (urgency !== 'urgent') state.rate.take(now);
-    if (type === 'Normal') state.lastNormalWriteAt = now;
-    state.sending = sending;
-    step.actions.push(requestFor(step, sending));
-    return;
+  /**
+   * Writes the queue without a rate limit, because the next leader does not know these Events. What
+   * is held back stays unwritten. Resolves when that is done, or after `withinMs`.
+   */
+  async finish(withinMs: number): Promise<void> {
+    const { clock } = this.#parts;
+    const { promise, resolve: done } = Promise.withResolvers<void>();
+    const cancel = clock.callAt(clock.now() + withinMs, done);
+    this.#finishing = { since: clock.now(), done };
+    this.#sleeper.wake();
+    await promise;
+    cancel();
   }
-}
 
-function takeUrgent(step: Step): Sending | undefined {
-  const { state } = step;
-  if (isUrgent(state.again)) return takeAgain(state);
-  const entry = state.waiting.takeUrgent();
-  return entry && newSending(step, entry);
-}
-
-function takeUsual(step: Step): Sending | undefined {
-  const { state, now } = step;
-  if (state.rate.allowsAt(now) > now) return undefined;
-  if (state.again !== undefined) return takeAgain(state);
-  const entry = state.waiting.takeWarning() ?? takeNormal(step);
-  return entry && newSending(step, entry);
-}
-
-function takeNormal({ state, settings, now }: Step): Entry | undefined {
-  if (normalsMayGoAt(state, settings, now) > now) return undefined;
-  return state.waiting.takeNormal();
-}
-
-function normalsMayGoAt(
-  { waiting, lastNormalNoticeAt, lastNormalWriteAt }: RecorderState,
-  { backlog, quietMs }: RecorderSettings,
-  now: number,
-): number {
-  if (waiting.normals <= backlog) return now;
-  return Math.min(lastNormalNoticeAt, lastNormalWriteAt) + quietMs;
-}
-
-function takeAgain(state: RecorderState): Sending | undefined {
-  const { again } = state;
-  state.again = undefined;
-  return again;
-}
-
-function isUrgent(sending: Sending | undefined): boolean {
-  return sending?.entry.notice.urgency === 'urgent';
-}
-
-function newSending({ state, random }: Step, entry: Entry): Sending {
-  const written = state.written.get(entry.key);
-  if (written === undefined) {
-    const name = eventName(entry.notice.pod.name, random);
-    return { entry, name, isNew: true, count: entry.count, attempts: 0 };
+  /** Aborts the requests in flight. Nothing is written after it. */
+  stop(): void {
+    this.#running[Symbol.dispose]();
+    this.#cancelDropReport?.();
   }
-  written.count += entry.count;
-  return { entry, name: written.name, isNew: false, count: written.count, attempts: 0 };
-}
 
-function requestFor({ settings }: Step, { entry, name, isNew, count }: Sending): RecorderAction {
-  const { notice, firstAt, lastAt } = entry;
-  const occurrences = { count, firstAt, lastAt };
-  if (isNew) {
-    return { kind: 'create', event: eventObject(notice, name, occurrences, settings.source) };
+  #passesPodLimit(key: string, { pod, type, urgency }: PodNotice, now: number): boolean {
+    const last = this.#pods.get(pod.uid);
+    const rate = last?.rate ?? new TokenBucket(EACH_POD.perSecond, EACH_POD.burst);
+    this.#pods.set(pod.uid, { rate, type });
+    if (urgency === 'urgent' && !this.#events.has(key)) return true;
+    if (this.#queue.entriesOf(pod.uid).some((entry) => entry.key === key)) return true;
+    // A change between failure and success always passes, so that the last Event is true.
+    if (rate.allowsAt(now) > now) return type !== last?.type;
+    rate.take(now);
+    return true;
   }
-  const change = eventChange(notice.message, occurrences);
-  return { kind: 'patch', namespace: notice.pod.namespace, name, change };
-}
 
-function isFlushed({ waiting, sending, again }: RecorderState): boolean {
-  const isWaiting = waiting.hasUrgent() || waiting.hasWarnings() || waiting.normals > 0;
-  return !isWaiting && sending === undefined && again === undefined;
-}
-
-function reportDrops(step: Step): void {
-  const { state, now } = step;
-  const { normal, warning } = state.dropped;
-  if (normal + warning === 0 || state.reportDropsAt > now) return;
-  const report: RecorderReport = { kind: 'dropped', normal, warning };
-  step.actions.push({ kind: 'report', report });
-  state.dropped = { normal: 0, warning: 0 };
-}
-
-function nextWake(
-  state: RecorderState,
-  settings: RecorderSettings,
-  now: number,
-): number | undefined {
-  const { waiting, pausedUntil, dropped } = state;
-  const times: number[] = [];
-  const held = waiting.heldUntil();
-  if (held !== undefined) times.push(held);
-  if (dropped.normal + dropped.warning > 0) times.push(state.reportDropsAt);
-  if (state.sending === undefined) {
-    if (waiting.hasUrgent() || isUrgent(state.again)) times.push(pausedUntil);
-    const usual = Math.max(pausedUntil, state.rate.allowsAt(now));
-    if (waiting.hasWarnings() || state.again !== undefined) times.push(usual);
-    if (waiting.normals > 0) times.push(Math.max(usual, normalsMayGoAt(state, settings, now)));
+  #rankOf({ pod, type, urgency }: PodNotice): number {
+    if (type === 'Warning') return RANK[urgency];
+    const willWarn = this.#queue.entriesOf(pod.uid).some(({ notice }) => notice.type === 'Warning');
+    return willWarn || this.#warned.has(pod.uid) ? RANK.correction : RANK.normal;
   }
-  return times.length === 0 ? undefined : Math.min(...times);
-}
 
-/** Handles the result of the request in flight. */
-function recordAnswer(step: Step, error: KubeError | undefined): void {
-  const { state } = step;
-  const { sending } = state;
-  if (sending === undefined) return;
-  state.sending = undefined;
-  if (error === undefined) return onWritten(step, sending);
-  if (error.retryable || error.kind === 'unauthorized') return onFailing(step, sending, error);
-  onAnswering(step);
-  switch (error.kind) {
-    case 'conflict':
-      // Names are unique, so an earlier attempt created it and the response was lost.
-      return onWritten(step, sending);
-    case 'notFound':
-      return onNotFound(step, sending, error);
-    case 'forbidden':
-      return onForbidden(step, sending, error);
-    default:
-      drop(step, sending, { kind: 'refused', error });
+  async #run(signal: AbortSignal): Promise<never> {
+    const retries = new Retries(RETRY, this.#parts, this.#parts.report);
+    for (;;) {
+      const { entries, nextAt } = this.#takeDue();
+      if (entries.length === 0) {
+        this.#finishing?.done();
+        await this.#sleeper.until(nextAt, signal);
+        continue;
+      }
+      const errors = await Promise.all(entries.map((entry) => this.#send(entry, signal)));
+      if (errors.includes(undefined)) retries.succeeded();
+      else await retries.pauseAfter(errors[0], signal);
+    }
   }
-}
 
-function onWritten(step: Step, { entry, name, isNew, count }: Sending): void {
-  const { state, settings } = step;
-  onAnswering(step);
-  if (isNew) state.written.set(entry.key, { name, count });
-  if (!state.forbidden.delete(entry.notice.pod.namespace)) return;
-  // If one namespace allows Events again, the others probably do, too.
-  state.forbidden = new RecentMap(settings.maxRemembered);
-  state.isForbiddenReported = false;
-  report(step, { kind: 'allowed-again' });
-}
+  /** Takes what may be written now, at most one entry of each pod. */
+  #takeDue(): { readonly entries: readonly Entry[]; readonly nextAt: number } {
+    const now = this.#parts.clock.now();
+    const dueBy = this.#finishing?.since ?? now;
+    const entries: Entry[] = [];
+    const taken = new Set<string>();
+    while (entries.length < (this.#finishing ? FINISHING_WRITES : 1)) {
+      const pod = this.#queue.next(dueBy, taken);
+      if (pod === undefined) break;
+      const [entry] = pod.entries;
+      if (this.#finishing && entry.dueAt > dueBy) break;
+      const nextAt = Math.max(entry.dueAt, this.#allowedAt(pod.rank, now));
+      if (nextAt > now) return { entries, nextAt };
+      this.#queue.remove(pod.uid, (one) => one === entry);
+      if (this.#isForbidden(entry.notice, now)) continue;
+      if (pod.rank !== RANK.urgent) this.#rate.take(now);
+      if (pod.rank === RANK.normal) this.#lastNormal.writtenAt = now;
+      entries.push(entry);
+      taken.add(pod.uid);
+    }
+    return { entries, nextAt: Infinity };
+  }
 
-function onFailing(step: Step, sending: Sending, error: KubeError): void {
-  const { state, settings, now, random } = step;
-  state.failures += 1;
-  const asked = error.retryable ? error.retryAfterMs : 0;
-  const retryInMs = asked + backoffDelay(settings.retry, state.failures, random);
-  state.pausedUntil = now + retryInMs;
-  if (state.failures === 1) report(step, { kind: 'failing', error, retryInMs });
-  const attempts = sending.attempts + 1;
-  if (attempts >= settings.maxAttempts) return countDropped(step, sending.entry.notice.type);
-  // An urgent Event went before this retry and failed as well.
-  if (state.again !== undefined) putBack(step, state.again.entry);
-  state.again = { ...sending, attempts };
-}
+  #allowedAt(rank: number, now: number): number {
+    if (rank === RANK.urgent || this.#finishing) return now;
+    const { noticedAt, writtenAt } = this.#lastNormal;
+    const yields = rank === RANK.normal && this.#queue.size > BACKLOG;
+    const quietAt = yields ? Math.min(noticedAt, writtenAt) + QUIET_MS : now;
+    return Math.max(quietAt, this.#rate.allowsAt(now));
+  }
 
-/** Any response shows that the API server works. */
-function onAnswering(step: Step): void {
-  const { state } = step;
-  if (state.failures > 0) report(step, { kind: 'recovered' });
-  state.failures = 0;
-  state.pausedUntil = 0;
-}
+  /** Returns the error if the API server does not work. A refusal shows that it does. */
+  async #send(entry: Entry, signal: AbortSignal): Promise<KubeError | undefined> {
+    const { key, notice } = entry;
+    const { uid, namespace } = notice.pod;
+    const { random } = this.#parts;
+    const event = this.#events.get(key) ?? newEvent(entry, this.#created++, random());
+    this.#events.set(key, event);
+    event.count += entry.count;
+    entry.count = 0;
+    if (notice.type === 'Warning') this.#warned.set(uid, true);
+    try {
+      await writeEvent(this.#parts, event, entry, signal);
+    } catch (thrown) {
+      const error = asKubeError(thrown);
+      const isTemporary = error.retryable || error.kind === 'unauthorized';
+      if (!isTemporary) this.#refused(notice, error);
+      else if (++entry.attempts < MAX_ATTEMPTS) this.#queue.putBack(entry);
+      else this.#countDropped(notice);
+      return isTemporary ? error : undefined;
+    }
+    if (notice.type === 'Normal') this.#warned.delete(uid);
+    if (this.#forbiddenUntil.has(namespace)) {
+      // If one namespace allows Events again, the others probably do, too.
+      this.#forbiddenUntil.clear();
+      this.#parts.report({ kind: 'allowed-again' });
+    }
+    return undefined;
+  }
 
-/**
- * Events expire after an hour by default. If a patched Event is gone, create it again. If a new one
- * gets a 404, its namespace is gone.
- */
-function onNotFound(step: Step, sending: Sending, error: KubeError): void {
-  const { state } = step;
-  if (sending.isNew) return drop(step, sending, { kind: 'refused', error });
-  state.written.delete(sending.entry.key);
-  putBack(step, sending.entry);
-}
+  #refused(notice: PodNotice, error: KubeError): void {
+    const { clock, report } = this.#parts;
+    // Nothing can be created in a namespace that is being deleted, whatever the permissions are.
+    if (error.kind !== 'forbidden' || error.detail.includes('because it is being terminated')) {
+      this.#countDropped(notice);
+      return report({ kind: 'refused', error });
+    }
+    const retryInMs = FORBIDDEN_MS;
+    if (this.#forbiddenUntil.size === 0) report({ kind: 'forbidden', error, retryInMs });
+    this.#forbiddenUntil.set(notice.pod.namespace, clock.now() + retryInMs);
+  }
 
-function putBack(step: Step, entry: Entry): void {
-  const displaced = step.state.waiting.add(entry);
-  if (displaced !== undefined) countDropped(step, displaced.notice.type);
-}
+  #isForbidden({ pod }: PodNotice, now: number): boolean {
+    return (this.#forbiddenUntil.get(pod.namespace) ?? now) > now;
+  }
 
-function onForbidden(step: Step, sending: Sending, error: KubeError): void {
-  const { state, settings, now } = step;
-  if (isTerminating(error)) return drop(step, sending, { kind: 'refused', error });
-  const retryInMs = settings.forbiddenMs;
-  state.forbidden.set(sending.entry.notice.pod.namespace, now + retryInMs);
-  if (state.isForbiddenReported) return;
-  state.isForbiddenReported = true;
-  report(step, { kind: 'forbidden', error, retryInMs });
-}
-
-/** Nothing can be created in a namespace that is being deleted. */
-function isTerminating({ detail }: KubeError): boolean {
-  return detail.includes('because it is being terminated');
-}
-
-function drop(step: Step, { entry }: Sending, reported: RecorderReport): void {
-  countDropped(step, entry.notice.type);
-  report(step, reported);
-}
-
-function report({ actions }: Step, content: RecorderReport): void {
-  actions.push({ kind: 'report', report: content });
+  #countDropped({ type }: PodNotice): void {
+    const { clock, report } = this.#parts;
+    this.#dropped[type === 'Normal' ? 'normal' : 'warning'] += 1;
+    this.#cancelDropReport ??= clock.callAt(clock.now() + REPORT_DROPS_AFTER_MS, () => {
+      report({ kind: 'dropped', ...this.#dropped });
+      this.#dropped = { normal: 0, warning: 0 };
+      this.#cancelDropReport = undefined;
+    });
+  }
 }

@@ -1,0 +1,114 @@
+import type { Occurrence } from './events-api.ts';
+
+/** A notice that waits to be written. */
+export interface Entry extends Occurrence {
+  /** Identifies the Event: pod, reason and topic. */
+  readonly key: string;
+  /** It is held back until then (ms, monotonic). */
+  dueAt: number;
+  /** Occurrences that the Event does not count yet. */
+  count: number;
+  attempts: number;
+  readonly rank: number;
+}
+
+/**
+ * Pods with a higher rank are written first and dropped last. A `correction` is a success after a
+ * warning: without it, the pod's last Event would be untrue.
+ */
+export const RANK = { normal: 0, patient: 1, usual: 2, correction: 3, urgent: 4 } as const;
+
+interface WaitingPod {
+  readonly uid: string;
+  readonly entries: readonly [Entry, ...Entry[]];
+  /** The highest rank of its entries. */
+  readonly rank: number;
+}
+
+/** Not counting the pods with a correction or an urgent notice. */
+const MAX_USUAL_PODS = 1_000;
+export const MAX_PODS = 11_000;
+
+/** The Events to write. Pods overtake each other, but the Events of one pod keep their order. */
+export class EventQueue {
+  readonly #pods = new Map<string, WaitingPod>();
+
+  get size(): number {
+    return this.#pods.size;
+  }
+
+  entriesOf(uid: string): readonly Entry[] {
+    return this.#pods.get(uid)?.entries ?? [];
+  }
+
+  /** An entry for the same Event is merged into the new one. Returns the entries dropped for it. */
+  add(entry: Entry): readonly Entry[] {
+    const { uid } = entry.notice.pod;
+    const same = this.entriesOf(uid).findLast(({ key }) => key === entry.key);
+    entry.firstAt = same?.firstAt ?? entry.firstAt;
+    entry.count += same?.count ?? 0;
+    entry.dueAt = Math.min(entry.dueAt, same?.dueAt ?? Infinity);
+    const earlier = this.entriesOf(uid).filter((one) => one !== same);
+    for (const one of earlier) one.dueAt = Math.min(one.dueAt, entry.dueAt);
+    this.#set(uid, [...earlier, entry]);
+    return this.size > MAX_USUAL_PODS ? this.#overflow() : [];
+  }
+
+  putBack(entry: Entry): void {
+    const { uid } = entry.notice.pod;
+    this.#set(uid, [entry, ...this.entriesOf(uid)]);
+  }
+
+  remove(uid: string, matches: (entry: Entry) => boolean): void {
+    const others = this.entriesOf(uid).filter((entry) => !matches(entry));
+    this.#set(uid, others);
+  }
+
+  /** The oldest pod of the highest rank that is due by `time`, or else the one that is due next. */
+  next(time: number, skipped: ReadonlySet<string>): WaitingPod | undefined {
+    let next: WaitingPod | undefined;
+    let nextAt = Infinity;
+    for (const pod of this.#pods.values()) {
+      const at = Math.max(time, pod.entries[0].dueAt);
+      const isBefore = at === nextAt ? pod.rank > (next?.rank ?? 0) : at < nextAt;
+      if (isBefore && !skipped.has(pod.uid)) [next, nextAt] = [pod, at];
+    }
+    return next;
+  }
+
+  #set(uid: string, entries: readonly Entry[]): void {
+    const [first, ...others] = entries;
+    const rank = Math.max(...entries.map((entry) => entry.rank));
+    if (first === undefined) this.#pods.delete(uid);
+    else this.#pods.set(uid, { uid, entries: [first, ...others], rank });
+  }
+
+  #overflow(): readonly Entry[] {
+    let least: WaitingPod | undefined;
+    let usual = 0;
+    for (const pod of this.#pods.values()) {
+      if (least === undefined || pod.rank < least.rank) least = pod;
+      if (pod.rank < RANK.correction) usual += 1;
+    }
+    if (least === undefined || (usual <= MAX_USUAL_PODS && this.size <= MAX_PODS)) return [];
+    this.#pods.delete(least.uid);
+    return least.entries;
+  }
+}
+
+/** A map that forgets the entry that was set longest ago when it has more than `most`. */
+export class RecentMap<V> extends Map<string, V> {
+  readonly #most: number;
+
+  constructor(most: number) {
+    super();
+    this.#most = most;
+  }
+
+  override set(key: string, value: V): this {
+    this.delete(key);
+    const [oldest] = this.size < this.#most ? [] : this.keys();
+    if (oldest !== undefined) this.delete(oldest);
+    return super.set(key, value);
+  }
+}
