@@ -13,7 +13,7 @@ export class CredentialFileError extends Error {
 
 type FileSettings = Pick<
   Settings,
-  'mode' | 'roleId' | 'credentialsPath' | 'credentialsMode' | 'tokenFile' | 'writeToken'
+  'mode' | 'roleId' | 'credentialsPath' | 'credentialsMode' | 'tokenFile' | 'writeToken' | 'writeCa'
 >;
 
 const ADVICE: Readonly<Record<string, string>> = {
@@ -64,7 +64,9 @@ export function writeCredential(
       orFail(variable, path, create);
     }
     const caFile = join(settings.credentialsPath, CA_FILE);
-    if (target.ca === undefined) orFail('CREDENTIALS_PATH', caFile, () => files.remove(caFile));
+    if (settings.writeCa && target.ca === undefined) {
+      orFail('CREDENTIALS_PATH', caFile, () => files.remove(caFile));
+    }
     for (const { variable, path, temporary } of written) {
       orFail(variable, path, () => files.rename(temporary, path));
     }
@@ -116,7 +118,7 @@ function contentsOf(
     content,
   });
   const contents: (Place & { readonly content: Secret })[] = [];
-  if (ca !== undefined) contents.push(inDirectory(CA_FILE, new Secret(ca)));
+  if (settings.writeCa && ca !== undefined) contents.push(inDirectory(CA_FILE, new Secret(ca)));
   if (tokenFile !== undefined && credential.kind === 'token') {
     contents.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
   }

@@ -6,6 +6,7 @@ import { messageOf } from '../base/errors.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../wire/answer.ts';
 import { BadPushError, LARGEST_PUSH_BYTES, type Push, parsePush } from '../wire/push.ts';
 import type { Log } from './log.ts';
+import type { SecretFiles } from './secret-files.ts';
 import type { SelfSigned } from './self-signed-certificate.ts';
 
 /** Limits for the TLS handshake, the request's headers and the whole request. */
@@ -32,7 +33,9 @@ export interface ReceiverParts {
    * For `/readyz`: why the app has no valid token; undefined if it has one. Without this function
    * there is no such path.
    */
-  readonly unready?: (() => Promise<string | undefined>) | undefined;
+  readonly unready?: ((userAgent?: string) => Promise<string | undefined>) | undefined;
+  /** For `/livez/CONTAINER`. */
+  readonly probeApp?: SecretFiles['probeApp'] | undefined;
 }
 
 /** The HTTPS server that receives pushes. */
@@ -109,7 +112,10 @@ async function reply(parts: ReceiverParts, request: IncomingMessage, body: Body)
   const path = request.url?.split('?', 1)[0];
   if (path === '/') return await replyToPush(parts, request, body);
   if (path === '/readyz' && parts.unready !== undefined) {
-    return replyToProbe(request, await parts.unready());
+    return replyToProbe(request, await parts.unready(request.headers['user-agent']));
+  }
+  if (path?.startsWith('/livez/') && parts.probeApp !== undefined) {
+    return replyToProbe(request, await parts.probeApp(path.slice('/livez/'.length), request));
   }
   return text(404, 'Pushes go to /');
 }

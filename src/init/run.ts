@@ -60,6 +60,8 @@ const FLUSH_MS = 2_000;
  */
 export async function run(machine: Machine): Promise<number> {
   const { clock, writeLine, writeTermination } = machine;
+  const problem = machine.environment['INJECTION_PROBLEMS'];
+  if (problem) return refuse(machine, [{ variable: 'annotations:', problem }], []);
   const read = readSettings(machine.environment, machine.readFile, machine.files);
   if (read.kind === 'problems') return refuse(machine, read.problems, read.warnings);
   const { settings, warnings } = read;
@@ -152,12 +154,16 @@ async function serve(
   }
 }
 
-function receiverOf({ machine, settings, log, sidecar, seen }: Work, intake: Intake): Receiver {
+function receiverOf(
+  { machine, settings, log, sidecar, secrets, seen }: Work,
+  intake: Intake,
+): Receiver {
   return createReceiver({
     identity: identityOf(machine, settings),
     clock: machine.clock,
     log,
     unready: sidecar?.unready,
+    probeApp: secrets?.probeApp,
     async take(push) {
       seen.pushes += 1;
       const answer = await intake.submit(push);
@@ -174,7 +180,7 @@ function intakeOf(work: Work): Intake {
   const written: DeliverParts['written'] = (...what) => sidecar?.begin(...what);
   const caChanged = (ca: string) => {
     try {
-      writeCa(files, settings, ca, randomName);
+      if (settings.writeCa) writeCa(files, settings, ca, randomName);
     } catch (error) {
       log.warn({ reason: messageOf(error) }, 'could not write the new CAs for the app');
     }

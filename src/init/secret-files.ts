@@ -1,5 +1,7 @@
+import type { IncomingMessage } from 'node:http';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/login.ts';
+import type { EndError } from '../wire/termination.ts';
 import type { Renewal } from './renewal.ts';
 import type { RetryParts } from './retry.ts';
 import type { Settings } from './settings.ts';
@@ -41,6 +43,10 @@ export interface SecretFiles {
   deliver(access: Access, deadlineAt: number): Promise<void>;
   /** Renews the secrets, and replaces the files when one of them changes. */
   keepFresh(upkeep: Upkeep): SecretRotation;
+  /** Why the liveness probe of a container with `vault-on-change: restart` fails; undefined if it succeeds. */
+  readonly probeApp: (container: string, request: IncomingMessage) => Promise<string | undefined>;
+  /** Why the kubelet that has sent a probe cannot start the app; undefined if it can. */
+  kubeletProblem(userAgent: string | undefined): EndError | undefined;
 }
 
 export interface SecretRotation {

@@ -19,6 +19,8 @@ export interface Settings {
   readonly tokenFile: string | undefined;
   /** Whether to write the credential's own file: anyone who can read it has the whole policy of the role. */
   readonly writeToken: boolean;
+  /** Whether `ca.crt` is ours. A pod that asks by annotations gets only the files that it names. */
+  readonly writeCa: boolean;
   /** Whether to keep running as a native sidecar and renew the token. */
   readonly keepRenewing: boolean;
   readonly timeoutMs: number;
@@ -68,6 +70,7 @@ export function readSettings(
     credentialsMode: readFileMode(reader),
     tokenFile,
     writeToken: readWriteToken(reader, hasSecrets || tokenFile !== undefined) ?? !hasSecrets,
+    writeCa: reader.text('ANNOTATIONS_PATH') === undefined,
     keepRenewing: readKeepRenewing(reader, mode),
     timeoutMs: reader.parsed('TIMEOUT', parse.timeout) ?? DEFAULT_TIMEOUT_MS,
     logLevel: reader.parsed('LOG_LEVEL', parse.logLevel) ?? 'debug',
@@ -84,7 +87,8 @@ export function readSettings(
 
 /** Whether the pod wants secrets as files, which `src/secrets` reads. */
 export function asksForSecrets(environment: Environment): boolean {
-  return ['VAULT_SECRETS', 'TEMPLATES_PATH'].some((variable) => environment[variable]?.trim());
+  const variables = ['VAULT_SECRETS', 'TEMPLATES_PATH', 'ANNOTATIONS_PATH'];
+  return variables.some((variable) => environment[variable]?.trim());
 }
 
 function readMode(reader: EnvironmentReader): Mode {

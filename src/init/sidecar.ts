@@ -1,5 +1,7 @@
 import { pause } from '../base/clock.ts';
+import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/login.ts';
+import { EndError } from '../wire/termination.ts';
 import { type Credential, CredentialFileError, writeCredential } from './credential-files.ts';
 import { type Files, randomName } from './files.ts';
 import { limitOf, REVOKE_MS, Renewal } from './renewal.ts';
@@ -30,16 +32,18 @@ export interface Sidecar {
    * would repeat a failed probe only after a second. A token that expires while Vault is away does not count, unless
    * leases end with it: no other token would be of more use to the app.
    */
-  unready(): Promise<string | undefined>;
+  unready(userAgent?: string): Promise<string | undefined>;
   /** The credential is written: starts to renew it. */
   begin(credential: Credential, target: Target, loggedInAt: number): void;
-  /** Resolves when the sidecar is to exit. */
+  /** Resolves when the sidecar is to exit. Rejects with an EndError if the app must not start. */
   readonly ended: Promise<SidecarEnd>;
 }
 
 export function createSidecar(parts: SidecarParts): Sidecar {
   const { promise: ended, resolve: end } = Promise.withResolvers<SidecarEnd>();
   const { promise: begun, resolve: noteBegun } = Promise.withResolvers<void>();
+  const { promise: refused, resolve: refuse } = Promise.withResolvers<EndError>();
+  let kubelet: string | undefined;
   let renewal: Renewal | undefined;
   let rotation: SecretRotation | undefined;
 
@@ -54,19 +58,21 @@ export function createSidecar(parts: SidecarParts): Sidecar {
     renewal = new Renewal({ ...parts, vault, token, loggedInAt, write, signal });
     rotation = secrets?.keepFresh({ vault, renewal, signal });
     noteBegun();
-    const first = await Promise.race([renewal.spent.then(() => 'spent'), takeStop()]);
+    const cause = await Promise.race([renewal.spent.then(() => 'spent'), takeStop(), refused]);
     stop.abort();
-    if (first === 'spent') {
-      log.warn({}, 'the token cannot be renewed: exiting, to get another one at the next start');
-      return 'spent';
-    }
-    const revocation = { token: token.token, about: {}, withinMs: REVOKE_MS };
-    return (await revoke(parts, vault, revocation)) ? 'revoked' : 'not-revoked';
+    return await finish(parts, vault, token, cause);
   }
 
   return {
     ended,
-    async unready() {
+    async unready(userAgent) {
+      // Only the first probe counts, or anyone who reaches the port could end a running sidecar.
+      kubelet ??= userAgent;
+      const problem = parts.secrets?.kubeletProblem(kubelet);
+      if (problem !== undefined) {
+        refuse(problem);
+        return problem.message;
+      }
       if (renewal === undefined) await Promise.race([begun, pause(parts.clock, PROBE_WAIT_MS)]);
       return renewal === undefined ? 'waiting for a push' : rotation?.unready();
     },
@@ -74,6 +80,25 @@ export function createSidecar(parts: SidecarParts): Sidecar {
       if (credential.kind === 'token') end(keepValid(credential.token, target, loggedInAt));
     },
   };
+}
+
+/** @throws the cause, if it is an EndError */
+async function finish(
+  parts: SidecarParts,
+  vault: VaultClient,
+  { token }: ClientToken,
+  cause: unknown,
+): Promise<SidecarEnd> {
+  if (cause === 'spent') {
+    parts.log.warn(
+      {},
+      'the token cannot be renewed: exiting, to get another one at the next start',
+    );
+    return 'spent';
+  }
+  const isRevoked = await revoke(parts, vault, { token, about: {}, withinMs: REVOKE_MS });
+  if (cause instanceof EndError) throw cause;
+  return isRevoked ? 'revoked' : 'not-revoked';
 }
 
 /** A failure does little harm: the existing file contains the same token. */

@@ -29,6 +29,10 @@ Secrets as files:
   WRITE_TOKEN          true: write vault-token, too (only without secrets)
   SECRETS_REFRESH      KEEP_RENEWING: how often secrets without a lease are read again (5m)
   NOTIFY_URL           KEEP_RENEWING: address in this pod that gets a POST when a file has changed
+Set by the admission policy:
+  ANNOTATIONS_PATH     directory with a file for each annotation that asks for secrets
+  RESTART_CONTAINERS   the containers to restart after a change, with their own liveness probes
+  INJECTION_PROBLEMS   what is wrong with the annotations: it is reported, with exit code 2
 What to trust, whatever a push says (recommended):
   VAULT_ADDR           Vault's address; the ones below need it
   VAULT_CACERT         file of PEM CA certificates that verify Vault (the system's)

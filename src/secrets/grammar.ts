@@ -62,7 +62,7 @@ const FOLDED =
  * Reads the text of `VAULT_SECRETS`, and reports the problems of all lines.
  * @param delimiter what begins an action of a template, such as `{{`
  */
-export function parseSecrets(text: string, delimiter: string): ParsedSecrets {
+export function parseSecrets(text: string, delimiter: string, reserved = RESERVED): ParsedSecrets {
   const files: SecretFile[] = [];
   const problems: LineProblem[] = [];
   for (const [index, raw] of text.split(/\r?\n/).entries()) {
@@ -73,7 +73,7 @@ export function parseSecrets(text: string, delimiter: string): ParsedSecrets {
       break;
     }
     try {
-      const file = parseLine(trimmed, delimiter);
+      const file = parseLine(trimmed, delimiter, reserved);
       requireNew(file.path, files);
       files.push(file);
     } catch (error) {
@@ -88,14 +88,16 @@ class LineError extends Error {
   override readonly name = 'LineError';
 }
 
-function parseLine(line: string, delimiter: string): SecretFile {
+function parseLine(line: string, delimiter: string, reserved: readonly string[]): SecretFile {
   const { file: name = '', options = '', source = '' } = LINE.exec(cleanText(line))?.groups ?? {};
   const file = cleanText(name);
   if (file === '' || source === '') {
     throw new LineError('write FILE = PATH, such as db.json = database/creds/shop');
   }
   if (NEXT_LINE.test(source)) throw new LineError(FOLDED);
-  const problem = /^["'`“‘]|["'`”’]$/.test(file) ? 'has a stray quote' : fileProblem(file);
+  const problem = /^["'`“‘]|["'`”’]$/.test(file)
+    ? 'has a stray quote'
+    : fileProblem(file, reserved);
   if (problem !== undefined) throw new LineError(`the file ${sanitize(file)} ${problem}`);
   const { mode, ...rest } = parseOptions(options);
   const unexpanded = source.includes(delimiter) ? undefined : unexpandedVariable(line);
@@ -113,10 +115,10 @@ function parseLine(line: string, delimiter: string): SecretFile {
 }
 
 /** Why a file of this name must not be written; undefined if it may be. */
-export function fileProblem(path: string): string | undefined {
+export function fileProblem(path: string, reserved = RESERVED): string | undefined {
   if (path.startsWith('/')) return 'is absolute: name it relative to CREDENTIALS_PATH';
   const [first = '', ...others] = path.replace(/\/$/, '').split('/');
-  if (RESERVED.includes(first)) return 'has the name of a file that the init container writes';
+  if (reserved.includes(first)) return 'has the name of a file that the init container writes';
   const bad = [first, ...others].find((name) => !isFileName(name));
   return bad === undefined ? undefined : 'has a part that cannot be the name of a file';
 }

@@ -12,6 +12,7 @@ import {
   timeout,
 } from '../init/variables.ts';
 import { EndError } from '../wire/termination.ts';
+import { type Complain, readAnnotations } from './annotations.ts';
 import { type RenderedFile, renderSecret, UnusableSecretError } from './formats.ts';
 import { type GatherParts, gather } from './gather.ts';
 import {
@@ -21,8 +22,10 @@ import {
   type SecretFile,
   type SecretSource,
 } from './grammar.ts';
+import { KUBELET_ENV_FILE, kubeletEnvFile } from './kubelet-env.ts';
 import { fieldsOf, type SecretAnswer, type Wanted } from './read-secret.ts';
 import { keyOf, type SecretRequest } from './request.ts';
+import { parseRestartables, type Restartable } from './restarts.ts';
 import {
   parseTemplate,
   renderTemplate,
@@ -49,6 +52,8 @@ export interface SecretPlan {
   readonly refreshMs: number;
   /** Notified of each change of the files. */
   readonly notifyUrl: URL | undefined;
+  /** Restarted after each change. */
+  readonly restartables: readonly Restartable[];
 }
 
 const DEFAULT_REFRESH_MS = 5 * 60_000;
@@ -63,8 +68,12 @@ export function planSecrets(
   const problems: Problem[] = [];
   const complain: Complain = (variable, problem) => void problems.push({ variable, problem });
   const reader = environmentReader(environment);
-  const files = planFiles(environment, reader, complain);
-  if (files.length === 0 && problems.length === 0) complain('VAULT_SECRETS', 'names no file');
+  const annotations = reader.text('ANNOTATIONS_PATH');
+  const files = annotations
+    ? planAnnotated(annotations, environment, complain)
+    : planFiles(environment, reader, complain);
+  const isEmpty = !annotations && files.length + problems.length === 0;
+  if (isEmpty) complain('VAULT_SECRETS', 'names no file');
   if (settings.mode !== 'token') {
     complain('RETRIEVE_TOKEN', 'is false, but reading secrets takes a token');
   }
@@ -74,18 +83,24 @@ export function planSecrets(
   if (clash !== undefined) complain('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
   const refreshMs = reader.parsed('SECRETS_REFRESH', timeout) ?? DEFAULT_REFRESH_MS;
   const notifyUrl = reader.parsed('NOTIFY_URL', ownUrl);
-  for (const variable of ['SECRETS_REFRESH', 'NOTIFY_URL']) {
-    if (reader.text(variable) !== undefined && !settings.keepRenewing) {
-      complain(variable, 'is set, but secrets are read only once: KEEP_RENEWING is not true');
-    }
+  const restartables = parseRestartables(environment['RESTART_CONTAINERS'] ?? '', complain);
+  const refuse = (variables: readonly string[], but: string) => {
+    for (const one of variables) if (reader.content(one)) complain(one, `is set, but ${but}`);
+  };
+  // The chart gives SECRETS_REFRESH to all annotated pods, with or without a sidecar.
+  if (annotations !== undefined) {
+    refuse(['VAULT_SECRETS', 'TEMPLATES_PATH'], 'the annotations name the secrets: remove it');
+  } else if (!settings.keepRenewing) {
+    refuse(
+      ['SECRETS_REFRESH', 'NOTIFY_URL'],
+      'secrets are read only once: KEEP_RENEWING is not true',
+    );
   }
   return {
-    plan: { files, refreshMs: Math.max(1_000, refreshMs), notifyUrl },
+    plan: { files, refreshMs: Math.max(1_000, refreshMs), notifyUrl, restartables },
     problems: [...problems, ...reader.problems],
   };
 }
-
-type Complain = (variable: string, problem: string) => void;
 
 /** The pod's own ports alone, so that the sidecar sends nothing to anything else. */
 function ownUrl(text: string): URL {
@@ -132,6 +147,34 @@ function planFiles(
     else template('TEMPLATES_PATH', name, text);
   }
   return planned;
+}
+
+/** A variable is planned like a file of its name. All of them together make the kubelet's file. */
+function planAnnotated(
+  folder: string,
+  environment: Environment,
+  complain: Complain,
+): PlannedFile[] {
+  const plan = (file: SecretFile): PlannedFile[] => {
+    const { path, mode, source } = file;
+    if (source.kind === 'secret') return [secretFile(file, source)];
+    try {
+      return [templateFile(path, mode, parseTemplate(source.text), environment)];
+    } catch (error) {
+      complain('the template', `for ${sanitize(path)}: ${messageOf(error)}`);
+      return [];
+    }
+  };
+  const annotated = readAnnotations(folder, environment, complain);
+  const [files, variables] = [annotated.files.flatMap(plan), annotated.variables.flatMap(plan)];
+  if (variables.length === 0) return files;
+  const render = async (read: Read) => {
+    const values: RenderedFile[] = [];
+    for (const variable of variables) values.push(...(await variable.render(read)));
+    return [kubeletEnvFile(values)];
+  };
+  const wanted = variables.flatMap((variable) => variable.wanted);
+  return [...files, { path: KUBELET_ENV_FILE, wanted, render }];
 }
 
 /** Names and texts. The kubelet keeps a ConfigMap's files in folders that begin with two dots. */

@@ -14,9 +14,11 @@ import { removePreviousLater, replaceFiles } from './file-set.ts';
 import type { GatherParts } from './gather.ts';
 import { type Rendering, renderFiles, type SecretPlan } from './plan.ts';
 import { fieldsOf, type SecretAnswer, type Wanted } from './read-secret.ts';
+import type { Restarts } from './restarts.ts';
 
 interface RotationParts extends SecretFilesParts, GatherParts, Upkeep {
   readonly plan: SecretPlan;
+  readonly restarts: Restarts;
 }
 
 const RETRY = { baseMs: 1_000, capMs: 30_000 };
@@ -181,11 +183,17 @@ export class Rotation implements SecretRotation {
       const { files, sources } = await renderFiles(plan, this.#parts);
       signal.throwIfAborted();
       const replaced = replaceFiles(root, files, credentialsMode);
+      const oldEnds = [...this.#sources]
+        .filter(([key, { answer }]) => answer !== sources.get(key)?.answer)
+        .flatMap(([, { answer }]) => answer ?? [])
+        // Vault can rotate a password before its time, and the old one has ended then.
+        .map(({ lifetime, endsAt }) => (lifetime.kind === 'rotated' ? 0 : endsAt));
       this.#sources = sources;
       this.#keepAll();
       if (replaced === undefined) return true;
       log.info({}, 'replaced the files: a secret has changed');
       removePreviousLater(this.#parts, root, replaced);
+      this.#parts.restarts.schedule(Math.min(...oldEnds));
       this.#start(this.#notify());
       return true;
     } catch (error) {

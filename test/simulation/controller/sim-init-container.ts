@@ -44,6 +44,7 @@ export function startInitContainer(parts: Parts): SimInitContainer {
     credentialsMode: 0o444,
     tokenFile: undefined,
     writeToken: true,
+    writeCa: true,
     keepRenewing: false,
     timeoutMs,
     logLevel: 'error',

@@ -73,6 +73,7 @@ function aDirectory(): Disposable & {
         credentialsMode: mode,
         tokenFile,
         writeToken: true,
+        writeCa: true,
       };
       const target = { address: 'https://vault:8200', ca };
       writeCredential(files, settings, credential, target, () => {
@@ -254,7 +255,13 @@ test('S27 a TOKEN_FILE that is a mounted file is refused before the first push',
   assert.match(stderr, /bare \(TOKEN_FILE\): it is mounted as a single file \(subPath\)/);
 });
 
-const SETTINGS = { mode: 'token', roleId: '', credentialsMode: 0o444, writeToken: true } as const;
+const SETTINGS = {
+  mode: 'token',
+  roleId: '',
+  credentialsMode: 0o444,
+  writeToken: true,
+  writeCa: true,
+} as const;
 
 test('S27 a missing directory is a clear error before the first push', () => {
   using directory = aDirectory();

@@ -48,6 +48,7 @@ test('with only a role_id, everything else is as in the original', () => {
     credentialsMode: 0o444,
     tokenFile: undefined,
     writeToken: true,
+    writeCa: true,
     keepRenewing: false,
     timeoutMs: 300_000,
     logLevel: 'debug',
