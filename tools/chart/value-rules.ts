@@ -23,6 +23,14 @@ const APP_NAMESPACE = {
   },
 };
 
+/** The controllers' rules, and the key that only the admission policy gets. */
+function rulesWithRoleIds(): JsonSchema {
+  const rules = configSchema(['authorization', 'rules']);
+  const rule = rules['items'] as { readonly properties: object };
+  const roleIds = { description: 'The role_id of each AppRole, for `injection`.', ...TEXTS };
+  return { ...rules, items: { ...rule, properties: { ...rule.properties, roleIds } } };
+}
+
 /**
  * Rules for values that their defaults in values.yaml do not show, by path. A rule with a type replaces the
  * type of the default, also for what is below. A rule without one adds to it.
@@ -42,7 +50,13 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
     pattern: '^$|^~.|^[A-Za-z0-9*?][A-Za-z0-9*?, -]*$',
     items: { type: ['string', 'integer'], pattern: '^~.|^[A-Za-z0-9*?][A-Za-z0-9*?-]*$' },
   },
-  'authorization.rules': configSchema(['authorization', 'rules']),
+  'authorization.rules': rulesWithRoleIds(),
+  'injection.env': {
+    type: 'object',
+    additionalProperties: { type: ['string', 'boolean', 'integer'] },
+  },
+  'injection.resources': OF_KUBERNETES,
+  'injection.securityContext': OF_KUBERNETES,
   config: configSchema(),
   'serviceAccount.annotations': TEXTS,
   peerPort: PORT,

@@ -8,6 +8,9 @@ const TYPE_OF_DEFAULT: Readonly<Record<string, string>> = {
   number: 'integer',
 };
 
+/** `helm upgrade --reuse-values` keeps the defaults of the old chart, which lack these. */
+const ADDED_LATER: readonly string[] = ['injection'];
+
 /**
  * The schema of the chart's values, from the text of its values.yaml. It allows only these values, each with
  * the type of its default, of VALUE_RULES, or of the configuration's schema. None can be null, because Helm
@@ -39,11 +42,12 @@ function groupSchema(values: readonly DescribedValue[], path: readonly string[])
     (value) =>
       value.path.length === path.length + 1 && path.every((step, at) => value.path[at] === step),
   );
+  const required = own.filter((value) => !ADDED_LATER.includes(value.path.join('.')));
   return {
     type: 'object',
     // A parent chart also shares values for its other subcharts.
     additionalProperties: path[0] === 'global',
-    ...(path[0] === 'global' ? {} : { required: own.map((value) => value.path.at(-1)) }),
+    ...(path[0] === 'global' ? {} : { required: required.map((value) => value.path.at(-1)) }),
     properties: Object.fromEntries(
       own.map((value) => [value.path.at(-1), valueSchema(values, value)]),
     ),

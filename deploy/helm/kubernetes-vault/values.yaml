@@ -34,8 +34,7 @@ image:
   # When the kubelet pulls the image: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
-# The image of the init container. The chart does not start it. `helm install` prints the manifest of a pod that uses
-# it.
+# The image of the init container, which `injection` adds to pods.
 initImage:
   # Registry of this image. Replaces global.imageRegistry.
   registry: ''
@@ -103,6 +102,7 @@ authorization:
   #   rules:
   #     - approles: [web, 'web-*']
   #       namespaces: [shop]
+  #       roleIds: {web: 313b0821-4ff6-1df8-54dd-c3eea5d3b8b1}  # for `injection`
   #     - approles: [billing]
   #       namespaces: ['~billing-(eu|us)']
   #       serviceAccounts: [billing]
@@ -110,6 +110,52 @@ authorization:
   # Allow all pods in the watched namespaces to get any AppRole. Then anyone who can create pods there has access to all
   # AppRoles.
   allowAll: false
+
+# Adds the init container to annotated pods, by an admission policy: docs/guide/annotations.md.
+injection:
+  # Create the policy. Needs Kubernetes 1.36.
+  enabled: false
+  # Pods that ask for secrets get a sidecar that renews them, unless their annotation vault-renew says otherwise.
+  renew: true
+  # The CA certificates with which the pods verify Vault.
+  ca:
+    # Name of a ConfigMap in each app's namespace, with the key vault.ca.key. Running sidecars follow its changes. The
+    # default is the name in vault.ca.existingConfigMap.
+    configMap: ''
+    # Or the certificates themselves: --set-file injection.ca.pem=ca.crt. A change reaches only new pods.
+    pem: ''
+  # For a Vault that requires client certificates: a Secret of type kubernetes.io/tls in each app's namespace.
+  clientCertificateSecret: ''
+  # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/guide/init-container.md.
+  env: {}
+  # CPU and memory of the init container.
+  resources:
+    # Reserved in each pod.
+    requests:
+      # Reserved CPU.
+      cpu: 10m
+      # Reserved memory.
+      memory: 64Mi
+    # Upper limits.
+    limits:
+      # Maximum memory.
+      memory: 128Mi
+  # Security context of the init container, as Pod Security `restricted` requires. It runs as the pod's user, or as 65532.
+  securityContext:
+    # It never runs as root.
+    runAsNonRoot: true
+    # No process can get more rights than its parent.
+    allowPrivilegeEscalation: false
+    # It writes only to its volume.
+    readOnlyRootFilesystem: true
+    # Linux capabilities.
+    capabilities:
+      # It needs none.
+      drop: [ALL]
+    # Restricts system calls.
+    seccompProfile:
+      # The default profile of the container runtime.
+      type: RuntimeDefault
 
 # Other keys of the controllers' configuration, as in docs/guide/configuration.md:
 #   config:

@@ -14,7 +14,9 @@ The controllers' configuration: `config`, merged with the other values. _validat
 -}}
 {{- if not .Values.authorization.allowAll -}}
 {{- /* Always a list: without it, every pod could get every AppRole. */ -}}
-{{- $_ := set $config "authorization" (dict "rules" (.Values.authorization.rules | default list)) -}}
+{{- $rules := list -}}
+{{- range .Values.authorization.rules }}{{ $rules = append $rules (omit . "roleIds") }}{{ end -}}
+{{- $_ := set $config "authorization" (dict "rules" $rules) -}}
 {{- end -}}
 {{- if eq .Values.election "raft" -}}
 {{- $_ := set $config "election" "raft" -}}

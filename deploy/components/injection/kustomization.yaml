@@ -1,0 +1,32 @@
+# Adds the init container to annotated pods (Kubernetes 1.36 or later): docs/guide/annotations.md. Your overlay lists
+# a copy of settings.yaml among its resources.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - ../../helm/kubernetes-vault/files/injection
+replacements:
+  - source: { name: kubernetes-vault-injection, fieldPath: data.watched }
+    targets:
+      - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.matchConditions.[name=watched].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.matchConditions.[name=watched].expression'] }
+  - source: { name: kubernetes-vault-injection, fieldPath: data.image }
+    targets:
+      - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^image$].expression'] }
+  - source: { name: kubernetes-vault-injection, fieldPath: data.env }
+    targets:
+      - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^env$].expression'] }
+  - source: { name: kubernetes-vault-injection, fieldPath: data.roleIds }
+    targets:
+      - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^roleIds$].expression'] }
+  - source: { name: kubernetes-vault-injection, fieldPath: data.caConfigMap }
+    targets:
+      - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^caConfigMap$].expression'] }
+  - source: { name: kubernetes-vault-injection, fieldPath: data.renew }
+    targets:
+      - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^renew$].expression'] }
+  - source: { kind: MutatingAdmissionPolicy, name: kubernetes-vault, fieldPath: spec.variables }
+    targets:
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: [spec.variables] }
+  - source: { kind: MutatingAdmissionPolicy, name: kubernetes-vault, fieldPath: spec.matchConstraints.namespaceSelector }
+    targets:
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: [spec.matchConstraints.namespaceSelector] }

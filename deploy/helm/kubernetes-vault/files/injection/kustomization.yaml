@@ -1,0 +1,7 @@
+# For deploy/components/injection. The files are here because a chart can read only its own folder.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - policy.yaml
+  - warnings.yaml
+  - bindings.yaml

@@ -1,0 +1,91 @@
+{{- /* The settings of files/injection/policy.yaml: a CEL expression for each name. */ -}}
+{{- define "kubernetes-vault.injection.settings" -}}
+{{- $injection := .Values.injection -}}
+{{- $vault := .Values.config.vault | default dict -}}
+{{- $env := dict -}}
+{{- range $name, $value := merge (deepCopy $injection.env) (dict
+  "VAULT_ADDR" .Values.vault.addr
+  "VAULT_NAMESPACE" $vault.namespace
+  "VAULT_APPROLE_MOUNT" $vault.appRoleMount
+  "VAULT_CACERT_BYTES" $injection.ca.pem) -}}
+{{- if $value }}{{ $_ := set $env $name (toString $value) }}{{ end -}}
+{{- end -}}
+{{- $roleIds := list -}}
+{{- range .Values.authorization.rules -}}
+{{- $namespaces := include "kubernetes-vault.injection.regex" (list .namespaces "^(?:%s)$") -}}
+{{- range $approle, $roleId := .roleIds -}}
+{{- $roleIds = append $roleIds (dict "approle" (lower $approle) "namespaces" $namespaces "roleId" $roleId) -}}
+{{- end -}}
+{{- end -}}
+{{- $watched := include "kubernetes-vault.injection.regex" (list .Values.watchNamespace (ternary "(?i:%s)" "(?:%s)" (toString .Values.watchNamespace | regexMatch "[A-Z]"))) -}}
+{{- dict
+  "watched" (printf "request.namespace.matches(%s)" (toRawJson $watched))
+  "image" (include "kubernetes-vault.image" (list . .Values.initImage) | toRawJson)
+  "env" (toRawJson $env)
+  "roleIds" (toRawJson $roleIds)
+  "renew" (toRawJson $injection.renew)
+  "caConfigMap" (ternary (default .Values.vault.ca.existingConfigMap $injection.ca.configMap) "" (empty $injection.ca.pem) | toRawJson)
+  "caKey" (toRawJson .Values.vault.ca.key)
+  "clientCertificateSecret" (toRawJson $injection.clientCertificateSecret)
+  "resources" (include "kubernetes-vault.injection.cel" (list $injection.resources))
+  "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
+  | toJson -}}
+{{- end -}}
+
+{{- /* One regular expression for names, globs and ~REGEX, as the controllers read them: (list patterns regexFormat). */ -}}
+{{- define "kubernetes-vault.injection.regex" -}}
+{{- $patterns := first . -}}
+{{- if not (kindIs "slice" $patterns) -}}
+{{- $text := toString $patterns | trim -}}
+{{- $patterns = ternary (list $text) (splitList "," $text) (hasPrefix "~" $text) -}}
+{{- end -}}
+{{- $regexes := list -}}
+{{- range $patterns -}}
+{{- $pattern := toString . | trim -}}
+{{- if hasPrefix "~" $pattern -}}
+{{- $regexes = append $regexes (printf (last $) (trimPrefix "~" $pattern)) -}}
+{{- else -}}
+{{- $regexes = append $regexes (lower $pattern | replace "?" "." | replace "*" ".*" | printf "^%s$") -}}
+{{- end -}}
+{{- end -}}
+{{- join "|" $regexes -}}
+{{- end -}}
+
+{{- /* A value in CEL, which is JSON with dyn() around the values of maps: (list value). */ -}}
+{{- define "kubernetes-vault.injection.cel" -}}
+{{- $value := first . -}}
+{{- if kindIs "map" $value -}}
+{{- $entries := list -}}
+{{- range $key, $one := $value -}}
+{{- $entries = append $entries (printf "%q: dyn(%s)" $key (include "kubernetes-vault.injection.cel" (list $one))) -}}
+{{- end -}}
+{{- printf "{%s}" (join ", " $entries) -}}
+{{- else -}}
+{{- toRawJson $value -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Settings of the controllers that the pods cannot share. */ -}}
+{{- define "kubernetes-vault.problems.injection" -}}
+{{- $problems := list -}}
+{{- if (.Values.injection).enabled -}}
+{{- $injection := .Values.injection -}}
+{{- $vault := .Values.config.vault | default dict -}}
+{{- $tls := $vault.tls | default dict -}}
+{{- if has (include "kubernetes-vault.watchedNamespace" .) (list "kube-system" .Release.Namespace) -}}
+{{- $problems = append $problems "injection.enabled: pods in kube-system and in the namespace of the release are never changed, and watchNamespace names no other; install the release in a namespace of its own" -}}
+{{- end -}}
+{{- if and (or .Values.vault.ca.existingSecret $tls.caCert $tls.vaultCABackends) (not (or $injection.ca.pem $injection.ca.configMap)) -}}
+{{- $problems = append $problems "injection.ca: the pods need Vault's CA, too; use --set-file injection.ca.pem=ca.crt, or set injection.ca.configMap" -}}
+{{- end -}}
+{{- if and $injection.ca.pem $injection.ca.configMap -}}
+{{- $problems = append $problems "injection.ca: set either pem or configMap" -}}
+{{- end -}}
+{{- range $name, $value := dict "VAULT_ADDR" .Values.vault.addr "VAULT_NAMESPACE" $vault.namespace "VAULT_APPROLE_MOUNT" $vault.appRoleMount -}}
+{{- if and (contains "$" (toString $value)) (not (get $injection.env $name)) -}}
+{{- $problems = append $problems (printf "injection.env.%s: is required, because the pods do not have the variable in %s" $name $value) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $problems -}}
+{{- end -}}
