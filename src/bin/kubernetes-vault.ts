@@ -29,6 +29,8 @@ function carryOut(command: Exclude<CommandLine, { kind: 'exit' }>): Promise<numb
   switch (command.kind) {
     case 'doctor':
       return doctor(command);
+    case 'inject':
+      return import('./command-line/inject.ts').then(({ inject }) => inject(command.options));
     case 'members':
       return members(command);
     case 'run':

@@ -2,14 +2,21 @@ import { Command, CommanderError, InvalidArgumentError } from 'commander';
 import { nearestName } from '../../base/nearest-name.ts';
 import { whyUnreadable } from '../../config/files.ts';
 import type { DoctorCommand } from '../../doctor/parts.ts';
+import type { InjectCommand } from '../../inject/run-inject.ts';
 import { LOG_LEVELS, type LogLevel } from '../../telemetry/logger.ts';
-import { addDoctorCommand, addMembersCommand, type MembersCommand } from './subcommands.ts';
+import {
+  addDoctorCommand,
+  addInjectCommand,
+  addMembersCommand,
+  type MembersCommand,
+} from './subcommands.ts';
 
 /** What to do, with the text of the configuration. */
 export type CommandLine =
   | ({ readonly kind: 'run'; readonly logLevel: LogLevel } & ConfigSource)
   | ({ readonly kind: 'doctor'; readonly options: DoctorCommand } & ConfigSource)
   | ({ readonly kind: 'members'; readonly options: MembersCommand } & ConfigSource)
+  | { readonly kind: 'inject'; readonly options: InjectCommand }
   /** Print `output`, to standard error if the code is 2, and exit. */
   | { readonly kind: 'exit'; readonly code: 0 | 2; readonly output: string };
 
@@ -23,7 +30,7 @@ export interface CommandLineInputs {
 /** @param args without the paths of Node and of the script */
 export function parseCommandLine(args: readonly string[], inputs: CommandLineInputs): CommandLine {
   const parsed = parseArguments(withoutName(args), inputs.version);
-  if (parsed.kind === 'exit') return parsed;
+  if (parsed.kind === 'exit' || parsed.kind === 'inject') return parsed;
   const config = findConfig(parsed.config, inputs.environment, inputs.readFile);
   if (!config.ok) return { kind: 'exit', code: 2, output: `kubernetes-vault: ${config.problem}\n` };
   const { config: _, ...command } = parsed;
@@ -35,9 +42,8 @@ function withoutName(args: readonly string[]): readonly string[] {
   return args[0] === 'kubernetes-vault' ? args.slice(1) : args;
 }
 
-type Exit = Extract<CommandLine, { kind: 'exit' }>;
 type Parsed =
-  | Exit
+  | Extract<CommandLine, { kind: 'exit' | 'inject' }>
   | (Configured & { readonly kind: 'run'; readonly logLevel: LogLevel })
   | (Configured & { readonly kind: 'doctor'; readonly options: DoctorCommand })
   | (Configured & { readonly kind: 'members'; readonly options: MembersCommand });
@@ -97,6 +103,7 @@ function describeCommands({ version, print, choose }: ProgramParts): Command {
     .action(() => choose({ kind: 'exit', code: 0, output: `${version}\n` }));
   addDoctorCommand(program, (options, config) => choose({ kind: 'doctor', config, options }));
   addMembersCommand(program, (options, config) => choose({ kind: 'members', config, options }));
+  addInjectCommand(program, (options) => choose({ kind: 'inject', options }));
   return program;
 }
 

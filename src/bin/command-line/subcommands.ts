@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { DoctorCommand } from '../../doctor/parts.ts';
+import type { InjectCommand } from '../../inject/run-inject.ts';
 import { parseRoleName } from '../../wire/role-name.ts';
 
 type OutputFormat = 'table' | 'json';
@@ -115,3 +116,37 @@ export function addMembersCommand(
 
 const MEMBERS_EXIT_CODES = `
 Exit codes: 0 they are listed; 1 there is no list; 2 the command line or the configuration is wrong`;
+
+/** Adds `inject` to the program. */
+export function addInjectCommand(program: Command, choose: (command: InjectCommand) => void): void {
+  const collect = (file: string, before: readonly string[] = []) => [...before, file];
+  program
+    .command('inject')
+    .description('add the init container to annotated manifests, as the admission policy does')
+    .allowExcessArguments(false)
+    .option(
+      '-f, --filename <file>',
+      'YAML or JSON; can be repeated (default: standard input)',
+      collect,
+    )
+    .option('-n, --namespace <name>', 'for objects that name none', parseNamespace, 'default')
+    .option(
+      '--policy <file>',
+      "output of `helm template` or kustomize (default: the cluster's policy)",
+    )
+    .option('--agent-annotations', 'also serve the annotations of the Vault Agent Injector')
+    .option(
+      '--report',
+      'say which apps of the injector can move; without -f, those in the namespace',
+    )
+    .addHelpText('after', INJECT_EXIT_CODES)
+    .action(choose);
+}
+
+const INJECT_EXIT_CODES = `
+Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, or a manifest has a mistake`;
+
+function parseNamespace(text: string): string {
+  if (KUBERNETES_NAME.test(text)) return text;
+  throw new InvalidArgumentError('No namespace can have that name.');
+}

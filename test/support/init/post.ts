@@ -11,6 +11,7 @@ export interface Post {
   readonly body?: string;
   readonly path?: string;
   readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** One request to an init container, whose certificate cannot be verified. */
@@ -20,9 +21,9 @@ export function post({
   body = '',
   path = '/',
   method = 'POST',
+  headers = { 'content-type': 'application/json' },
 }: Post): Promise<HttpReply> {
   const { promise, resolve, reject } = Promise.withResolvers<HttpReply>();
-  const headers = { 'content-type': 'application/json' };
   const outgoing = request(
     { host, port, path, method, headers, rejectUnauthorized: false },
     (answer) => {

@@ -1,0 +1,26 @@
+import { readFile } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
+import { systemClock } from '../../base/clock.ts';
+import { decodeText } from '../../base/user-text.ts';
+import { type InjectCommand, runInject } from '../../inject/run-inject.ts';
+import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
+import { createKubeClient } from '../../kube/api/kube-client.ts';
+
+/** Runs `kubernetes-vault inject` on this machine, and returns the exit code. */
+export async function inject(command: InjectCommand): Promise<number> {
+  const { env, stdin, stdout, stderr } = process;
+  using clients = new DisposableStack();
+  return await runInject(command, {
+    async read(file) {
+      if (file === '-' && stdin.isTTY)
+        throw new Error('pipe a manifest into it, or name one with -f');
+      return decodeText(await (file === '-' ? buffer(stdin) : readFile(file)));
+    },
+    connect() {
+      const credentials = findCredentials(env, serviceAccountDir(env), systemClock);
+      return clients.adopt(createKubeClient(credentials, systemClock), (client) => client.close());
+    },
+    print: (text) => stdout.write(text),
+    complain: (text) => stderr.write(text),
+  });
+}

@@ -1,0 +1,91 @@
+import { type ASTNode, Environment } from '@marcbachmann/cel-js';
+import { messageOf } from '../base/errors.ts';
+
+/** The names that an expression can use, such as `object`. Integers are bigints. */
+export type Activation = Readonly<Record<string, unknown>>;
+
+const compiled = new Map<string, (activation: Activation) => unknown>();
+
+/** The policy does not fail on valid objects, but nothing has validated a manifest yet. */
+export class CelError extends Error {
+  override readonly name = 'CelError';
+}
+
+/**
+ * Evaluates an expression of our admission policies as the API server does.
+ * @throws CelError
+ */
+export function evaluate(expression: string, activation: Activation): unknown {
+  try {
+    const program = compiled.get(expression) ?? environment.parse(expression);
+    compiled.set(expression, program);
+    return program(activation);
+  } catch (cause) {
+    if (cause instanceof CelError) throw cause;
+    const [reason] = messageOf(cause).split('\n');
+    const advice = 'check the manifests with `kubectl apply --dry-run=server`';
+    throw new CelError(`the policy cannot read an object (${reason}): ${advice}`, { cause });
+  }
+}
+
+/** What the library passes to a macro. */
+interface Scope {
+  forkWithVariable(name: unknown, type: unknown): Scope;
+  setIterValue(value: unknown, evaluator: Evaluator): Scope;
+}
+
+interface Checker {
+  check(node: ASTNode, scope: Scope): unknown;
+  getType(name: string): unknown;
+}
+
+interface Evaluator {
+  run(node: ASTNode, scope: Scope): unknown;
+}
+
+/** A macro of the form `list.NAME(index, element, expression)`. `collect` gets the values of the expression. */
+function withIndex(collect: (values: unknown[]) => unknown) {
+  return (call: { receiver: ASTNode; args: [ASTNode, ASTNode, ASTNode] }) => {
+    const [index, element, body] = call.args;
+    let dyn: unknown;
+    return {
+      async: false,
+      typeCheck(checker: Checker, _: unknown, scope: Scope): unknown {
+        dyn = checker.getType('dyn');
+        checker.check(call.receiver, scope);
+        const outer = scope.forkWithVariable(index.args, dyn);
+        checker.check(body, outer.forkWithVariable(element.args, dyn));
+        return dyn;
+      },
+      evaluate(evaluator: Evaluator, _: unknown, scope: Scope): unknown {
+        const bind = (outer: Scope, name: ASTNode, value: unknown) =>
+          outer.forkWithVariable(name.args, dyn).setIterValue(value, evaluator);
+        const list = evaluator.run(call.receiver, scope) as unknown[];
+        const scopes = list.map((one, at) => bind(bind(scope, index, BigInt(at)), element, one));
+        return collect(scopes.map((inner) => evaluator.run(body, inner)));
+      },
+    };
+  };
+}
+
+/** The part of Kubernetes' CEL libraries that the policies use. */
+const FUNCTIONS = {
+  'list.transformList(ast, ast, ast): dyn': withIndex((values) => values),
+  'list.transformMapEntry(ast, ast, ast): dyn': withIndex((maps) => Object.assign({}, ...maps)),
+  'list.flatten(): list': (list: unknown[]) => list.flat(),
+  'list.distinct(): list': (list: unknown[]) => [...new Set(list)],
+  'list.sort(): list': (list: string[]) => list.toSorted(),
+  'list.max(): int': (list: bigint[]) => list.reduce((most, one) => (one > most ? one : most)),
+  'map.quote(string): string': (_: unknown, text: string) => JSON.stringify(text),
+  'string.findAll(string, int): list<string>': (text: string, regex: string, most: bigint) =>
+    (text.match(new RegExp(regex, 'g')) ?? []).slice(0, Number(most)),
+};
+
+const environment = new Environment({
+  unlistedVariablesAreDyn: true,
+  enableOptionalTypes: true,
+  homogeneousAggregateLiterals: false,
+}).registerConstant('strings', 'map', {});
+for (const [signature, handler] of Object.entries(FUNCTIONS)) {
+  environment.registerFunction(signature, handler);
+}

@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { InitContainer } from '../../support/init/init-container.ts';
+import { post } from '../../support/init/post.ts';
+import { secretsVault } from '../../support/init/secrets-vault.ts';
+import { injected, policyWith, prepareInitContainer } from '../../support/inject/inject.ts';
+import { APP, agentPod, ourPod } from '../../support/inject/pods.ts';
+import { freePort } from '../../support/real/process/free-port.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { answeringServer } from '../../support/servers/answering-server.ts';
+import { until } from '../../support/until.ts';
+
+const it = await secretsVault();
+const folder = new ScratchFolder('annotations');
+after(async () => {
+  await it[Symbol.asyncDispose]();
+  folder.remove();
+});
+await it.put('shop/db', { password: 'a "b" $c\\', key: 'one\ntwo\n', quoted: "it's secret" });
+
+const policy = policyWith({
+  env: { VAULT_ADDR: it.vault.addr, SECRETS_REFRESH: '1s' },
+  roleIds: [{ approle: 'shop', namespaces: '', roleId: it.approle.roleId('shop') }],
+});
+const shopPod = (annotations: Record<string, string>, spec = {}) =>
+  ourPod({ approle: 'shop', ...annotations }, spec);
+
+/** The init container that the policy gives the pod. */
+async function containerOf(pod: object, more = {}): Promise<InitContainer> {
+  const environment = prepareInitContainer(await injected(policy, pod), folder.file(randomUUID()));
+  return await InitContainer.listening({ environment: { ...environment, ...more } });
+}
+
+async function serve(container: InitContainer): Promise<void> {
+  await container.push(await it.approle.push('shop'));
+}
+
+async function probe({ host, port }: InitContainer, path: string, headers = {}): Promise<number> {
+  return (await post({ host, port, path, headers, method: 'GET' })).status;
+}
+
+test('vault-env becomes the file that the kubelet reads, beside the files of vault-secrets', async () => {
+  const env = `
+    # not $(EXPANDED)
+    PASSWORD = secret/$(POD_NAMESPACE)/db#password
+    tls.key = secret/shop/db#key
+    BETA [optional] = secret/shop/beta#key
+    URL = db://{{ with secret "secret/data/shop/db" }}{{ .Data.data.password | urlquery }}{{ end }}`;
+  const secrets = 'ca.crt = pki/issue/web#issuing_ca common_name=$(POD_NAME).test';
+  await using container = await containerOf(shopPod({ env, secrets, renew: 'false' }));
+  await serve(container);
+  assert.equal(await container.ended(), 0);
+  assert.equal(
+    container.file('.vault-env'),
+    `PASSWORD='a "b" $c\\'\ntls.key='one\ntwo\n'\nURL='db://a+%22b%22+%24c%5C'\n`,
+  );
+  assert.match(container.file('ca.crt'), /^-----BEGIN CERTIFICATE/);
+  assert.ok(!container.files().includes('vault-token'));
+});
+
+test('a value that no variable can hold is refused by the name of its variable', async () => {
+  await using container = await containerOf(shopPod({ env: 'MOTTO = secret/shop/db#quoted' }));
+  await serve(container);
+  assert.equal(await container.ended(), 1);
+  assert.ok(container.says(/^the value of MOTTO has a single quote.*vault-secrets$/));
+  assert.ok(!container.printed.includes("it's"));
+});
+
+test('the problems that the policy has found end the container', async () => {
+  await using container = new InitContainer({
+    environment: { INJECTION_PROBLEMS: 'add a role_id' },
+  });
+  assert.equal(await container.ended(), 2);
+  assert.ok(container.says(/^annotations: add a role_id$/));
+});
+
+test('a kubelet before 1.35 starts no app with variables, and the token is revoked', async () => {
+  const [old, recent] = ['1.34+', '1.35'].map((version) => ({
+    'user-agent': `kube-probe/${version}`,
+  }));
+  const line = 'A = secret/shop/db#key';
+  for (const [annotations, first] of [
+    [{ secrets: line }, old],
+    [{ env: line }, recent],
+  ] as const) {
+    await using container = await containerOf(shopPod(annotations));
+    await serve(container);
+    assert.deepEqual(
+      [await probe(container, '/readyz', first), await probe(container, '/readyz', old)],
+      [200, 200],
+    );
+  }
+  const tokens = await it.tokens();
+  await using container = await containerOf(shopPod({ env: line }));
+  await serve(container);
+  assert.equal(await probe(container, '/readyz', old), 503);
+  assert.equal(await container.ended(), 1);
+  assert.ok(container.says(/^vault-env needs kubelet 1.35, and this node has 1.34/));
+  assert.equal(await it.tokens(), tokens);
+});
+
+test("the sidecar forwards the app's liveness probes, also while it waits for a push", async () => {
+  let status = 200;
+  await using app = await answeringServer(() => ({ status }), { https: true });
+  const port = Number(new URL(app.origin).port);
+  const probes = {
+    web: { httpGet: { port, path: 'is ok?deep', scheme: 'HTTPS' } },
+    open: { tcpSocket: { port } },
+    closed: { tcpSocket: { port: await freePort() } },
+    none: undefined,
+  };
+  const containers = Object.entries(probes).map(([name, livenessProbe]) => ({
+    ...APP,
+    name,
+    livenessProbe,
+  }));
+  const annotations = {
+    env: 'A = secret/shop/db#key',
+    'on-change': 'restart',
+    'init-port': String(await freePort()),
+  };
+  await using container = await containerOf(shopPod(annotations, { containers }), {
+    LISTEN_ADDRESS: '127.0.0.1',
+  });
+  const answers = await Promise.all(
+    containers.map(({ name }) => probe(container, `/livez/${name}`)),
+  );
+  assert.deepEqual(answers, [200, 200, 503, 200]);
+  status = 404;
+  assert.equal(await probe(container, '/livez/web', { host: 'shop.test' }), 503);
+  assert.deepEqual(
+    app.requests.map(({ path, headers }) => `${headers.host}${path}`),
+    [`127.0.0.1:${port}/is%20ok?deep`, 'shop.test/is%20ok?deep'],
+  );
+});
+
+test('the liveness probe fails when a secret that is about to end has been replaced', async () => {
+  const env = 'SERIAL = pki/issue/web#serial_number common_name=a.test ttl=4s';
+  await using container = await containerOf(shopPod({ env, 'on-change': 'restart' }));
+  await serve(container);
+  const first = container.file('.vault-env');
+  await until('the probe fails', async () => (await probe(container, '/livez/app')) === 503);
+  assert.notEqual(container.file('.vault-env'), first);
+});
+
+test('the annotations of the injector give its names, modes and default template', async () => {
+  await it.vault.request('POST', 'old/shop/db', { user: 'shop', port: 5432 });
+  const pod = agentPod({
+    role: 'shop',
+    'agent-pre-populate-only': 'true',
+    'agent-inject-secret-db': '',
+    'agent-inject-secret-Plain': 'old/shop/db',
+    'agent-inject-secret-Kept': 'old/shop/db',
+    'preserve-secret-case-Kept': 'true',
+    'agent-inject-template-run':
+      ' {{ with secret "old/shop/db" }}{{ .Data.user }}{{ end }} $(POD_NAME)\n',
+    'agent-inject-file-run': '/bin/Run.sh',
+    'agent-inject-perms-run': '0750',
+  });
+  await using container = await containerOf(pod);
+  await serve(container);
+  assert.equal(await container.ended(), 0);
+  const file = (name: string) => [
+    container.file(name),
+    statSync(join(container.credentials, name)).mode & 0o777,
+  ];
+  assert.deepEqual(
+    container.files().filter((name) => !name.startsWith('..')),
+    ['Kept', 'bin', 'plain'],
+  );
+  assert.deepEqual(file('plain'), ['port: 5432\nuser: shop\n', 0o644]);
+  assert.deepEqual(file('bin/Run.sh'), [' shop $(POD_NAME)\n', 0o750]);
+});

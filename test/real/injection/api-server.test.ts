@@ -1,0 +1,195 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { after, test } from 'node:test';
+import { parse } from 'yaml';
+import { AGENT_LABEL } from '../../../src/inject/policy.ts';
+import { helmOn } from '../../support/chart/chart-cluster.ts';
+import { CHART } from '../../support/chart/helm.ts';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { envOf, injected } from '../../support/inject/inject.ts';
+import {
+  agentPod,
+  ENV,
+  LEFT_TO_THE_INJECTOR,
+  MISTAKES,
+  ourPod,
+  RESTART,
+  SERVED,
+  UNTOUCHED,
+  withApp,
+  workload,
+} from '../../support/inject/pods.ts';
+import { writeKubeconfig } from '../../support/installation/kubeconfig.ts';
+import { builtProgram } from '../../support/installation/programs.ts';
+import { startControlPlane } from '../../support/real/control-plane.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { until } from '../../support/until.ts';
+import { DEPLOY, kubectl } from '../manifests/kubectl.ts';
+
+const plane = await startControlPlane();
+const folder = new ScratchFolder('injection');
+const admin = writeKubeconfig(folder.file('kubeconfig'), plane, plane.adminToken);
+after(async () => {
+  await plane[Symbol.asyncDispose]();
+  folder.remove();
+});
+
+const NAMESPACES = {
+  shop: { [AGENT_LABEL]: 'enabled' },
+  strict: { 'pod-security.kubernetes.io/enforce': 'restricted' },
+  unwatched: {},
+  'kubernetes-vault': {},
+};
+for (const [name, labels] of Object.entries(NAMESPACES)) {
+  await plane.request('POST', '/api/v1/namespaces', { metadata: { name, labels } });
+}
+await helmOn(plane).run('install', CHART, '--values', join(import.meta.dirname, 'values.yaml'));
+await inEffect('shop');
+
+test('the API server and `inject` make the same pod', async () => {
+  const path = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies';
+  const policies: KubeObject = await plane.request('GET', path);
+  for (const pod of Object.values(SERVED)) {
+    const byServer = await admitted(pod);
+    assert.equal(byServer.spec.initContainers[0].name, 'kubernetes-vault');
+    assert.deepEqual(byServer, await admitted(await injected(policies, pod), 'unwatched'));
+  }
+  assert.equal(await warningsOf(...Object.values(SERVED), ...Object.values(UNTOUCHED)), '');
+});
+
+test('the init container has the settings of the chart', async () => {
+  const { initContainers, volumes } = (await admitted(SERVED.token)).spec;
+  assert.deepEqual(envOf(initContainers[0]), {
+    SECRETS_REFRESH: '1m',
+    VAULT_ADDR: 'https://vault.vault:8200',
+    VAULT_APPROLE: 'web',
+    VAULT_ROLE_ID: 'id-of-web',
+    VAULT_CACERT: '/var/run/kubernetes-vault/ca/ca.crt',
+    VAULT_CLIENT_CERT: '/var/run/kubernetes-vault/client/tls.crt',
+    VAULT_CLIENT_KEY: '/var/run/kubernetes-vault/client/tls.key',
+  });
+  assert.deepEqual(initContainers[0].resources.limits, { cpu: '500m', memory: '128Mi' });
+  assert.deepEqual(
+    [volumes[1].configMap.name, volumes[2].secret.secretName],
+    ['vault-ca', 'vault-client'],
+  );
+});
+
+test('other pods, other namespaces and pod templates stay as they are', async () => {
+  const pods = [...Object.values(UNTOUCHED), ...LEFT_TO_THE_INJECTOR.map(([pod]) => pod)];
+  for (const pod of pods) assert.deepEqual(await admitted(pod), await admitted(pod, 'unwatched'));
+  for (const namespace of ['unwatched', 'kube-system', 'kubernetes-vault']) {
+    assert.equal((await admitted(SERVED.token, namespace)).spec.initContainers, undefined);
+  }
+  const path = '/apis/apps/v1/namespaces/shop/deployments?dryRun=All';
+  const { spec }: KubeObject = await plane.request(
+    'POST',
+    path,
+    workload('Deployment', SERVED.token),
+  );
+  assert.equal(spec.template.spec.initContainers, undefined);
+});
+
+test('what is added meets the standard `restricted`', async () => {
+  const { securityContext } = (await admitted(SERVED.token)).spec.initContainers[0];
+  const locked = withApp({ securityContext });
+  await assert.rejects(admitted(ourPod(RESTART), 'strict'), /violates PodSecurity/);
+  assert.equal((await admitted(ourPod(RESTART, locked), 'strict')).spec.initContainers.length, 1);
+  // This namespace lacks the label.
+  assert.equal((await admitted(agentPod({}, locked), 'strict')).spec.initContainers, undefined);
+});
+
+test('kubectl warns of each mistake, and the pod is admitted', async () => {
+  const all = [...MISTAKES, ...LEFT_TO_THE_INJECTOR];
+  const ofPods = await warningsOf(...all.map(([pod]) => pod));
+  const ofWorkloads = await warningsOf(
+    ...all.map(([pod]) => workload(pod.spec.restartPolicy ? 'Job' : 'Deployment', pod)),
+  );
+  for (const [, warning] of all) {
+    for (const printed of [ofPods, ofWorkloads])
+      assert.ok(printed.includes(warning), `${warning}\n${printed}`);
+  }
+  const kinds = ['StatefulSet', 'DaemonSet', 'Job', 'CronJob'];
+  const printed = await warningsOf(...kinds.map((kind) => workload(kind, ourPod({ env: kind }))));
+  for (const kind of kinds) assert.ok(printed.includes(`the line "${kind}"`), printed);
+});
+
+test('no annotation of the largest size makes an expression fail', async () => {
+  const texts = ['x', 'x\n', '\n', 'x,', `${ENV}\n`, '"\\\0é'].map((text) =>
+    text.repeat(200_000 / text.length),
+  );
+  for (const name of ['approle', 'env', 'secrets', 'containers', 'role-id', 'init-port', 'renew']) {
+    for (const text of ['', ...texts]) await admitted(ourPod({ [name]: text }));
+  }
+});
+
+test('the program takes the policy from the cluster, and reports on a namespace', async () => {
+  const run = (input: string, ...args: string[]) =>
+    execFileSync(process.execPath, [builtProgram('kubernetes-vault'), 'inject', ...args], {
+      env: admin,
+      input,
+      encoding: 'utf8',
+    });
+  const { spec } = parse(run(JSON.stringify(SERVED.token)));
+  assert.equal(envOf(spec.initContainers[0]).VAULT_ROLE_ID, 'id-of-web');
+  const [[unsupported] = []] = LEFT_TO_THE_INJECTOR;
+  const items = [
+    workload('Deployment', SERVED.agent),
+    workload('CronJob', unsupported),
+    UNTOUCHED.agentInjected,
+  ];
+  await kubectl(
+    ['create', '--filename=-'],
+    admin,
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  );
+  assert.deepEqual(run('', '--report', '--namespace=shop').match(/[✓✗] \w+/g), [
+    '✓ Deployment',
+    '✗ CronJob',
+    '✓ Pod',
+  ]);
+});
+
+test('the component of the manifests installs the same policy with its settings', async () => {
+  const component = join(DEPLOY, 'components/injection');
+  copyFileSync(join(component, 'settings.yaml'), folder.file('settings.yaml'));
+  const overlay = { resources: ['settings.yaml'], components: [relative(folder.path, component)] };
+  writeFileSync(folder.file('kustomization.yaml'), JSON.stringify(overlay));
+  await kubectl(['apply', '--kustomize', folder.path], admin);
+  await inEffect('default');
+  const { initContainers, volumes } = (await admitted(SERVED.token, 'default')).spec;
+  assert.match(envOf(initContainers[0]).VAULT_ROLE_ID ?? '', /^313b0821/);
+  assert.equal(volumes[1].configMap.name, 'vault-ca');
+  assert.equal((await admitted(SERVED.token, 'unwatched')).spec.initContainers, undefined);
+});
+
+function within(namespace: string, object: KubeObject): KubeObject {
+  return { ...object, metadata: { ...object.metadata, namespace } };
+}
+
+async function admitted(pod: KubeObject, namespace = 'shop'): Promise<KubeObject> {
+  const path = `/api/v1/namespaces/${namespace}/pods?dryRun=All`;
+  const { metadata, spec }: KubeObject = await plane.request('POST', path, within(namespace, pod));
+  return { annotations: metadata.annotations, spec };
+}
+
+async function warningsOf(...items: KubeObject[]): Promise<string> {
+  const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+  return (
+    await kubectl(['create', '--dry-run=server', '--validate=false', '--filename=-'], admin, list)
+  ).stderr;
+}
+
+/** The API server loads new policies within a second or so. */
+async function inEffect(namespace: string): Promise<void> {
+  await until(
+    'pods are changed',
+    async () => (await admitted(SERVED.token, namespace)).spec.initContainers,
+  );
+  await until(
+    'mistakes are reported',
+    async () => (await warningsOf(within(namespace, ourPod({ env: 'A' })))) !== '',
+  );
+}

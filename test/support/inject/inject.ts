@@ -1,0 +1,65 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { parse } from 'yaml';
+import { type InjectCommand, runInject } from '../../../src/inject/run-inject.ts';
+import { CHART } from '../chart/helm.ts';
+import type { KubeObject } from '../chart/rendered-chart.ts';
+
+/** The chart's policy with these settings, each a value whose JSON is valid CEL. */
+export function policyWith(settings: Readonly<Record<string, unknown>>): KubeObject {
+  const policy = parse(readFileSync(join(CHART, 'files/injection/policy.yaml'), 'utf8'));
+  for (const one of [...policy.spec.variables, ...policy.spec.matchConditions]) {
+    if (one.name in settings) one.expression = JSON.stringify(settings[one.name]);
+  }
+  return policy;
+}
+
+/** Runs `kubernetes-vault inject --policy` in this process, with the manifest on its standard input. */
+export async function inject(
+  policy: object,
+  manifest: object | string,
+  options: Partial<InjectCommand> = {},
+) {
+  const input = typeof manifest === 'string' ? manifest : JSON.stringify(manifest);
+  const [stdout, stderr] = [[], []] as [string[], string[]];
+  const code = await runInject(
+    { namespace: 'default', policy: 'policy.json', filename: ['-'], ...options },
+    {
+      read: async (file) => (file === '-' ? input : JSON.stringify(policy)),
+      connect() {
+        throw new Error('there is no cluster');
+      },
+      print: (text) => stdout.push(text),
+      complain: (text) => stderr.push(text),
+    },
+  );
+  return { code, stdout: stdout.join(''), stderr: stderr.join('') };
+}
+
+/** @throws Error if `inject` reports anything */
+export async function injected(policy: object, object: object): Promise<KubeObject> {
+  const { stdout, stderr } = await inject(policy, object, { agentAnnotations: true });
+  if (stderr !== '') throw new Error(stderr);
+  return parse(stdout);
+}
+
+/** The variables of a container that have a value in its spec. */
+export function envOf({ env = [] }: KubeObject): Record<string, string> {
+  const plain: KubeObject[] = env.filter((one: KubeObject) => 'value' in one);
+  return Object.fromEntries(plain.map(({ name, value }) => [name, value]));
+}
+
+/** Does what a kubelet does for the injected container: projects the annotations into `folder`, and returns its variables. */
+export function prepareInitContainer(
+  { metadata, spec }: KubeObject,
+  folder: string,
+): Record<string, string> {
+  const projected = spec.volumes.flatMap((volume: KubeObject) => volume.downwardAPI?.items ?? []);
+  for (const { path } of projected) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), metadata.annotations[path]);
+  }
+  const env = envOf(spec.initContainers[0]);
+  const about = { POD_NAME: metadata.name, POD_NAMESPACE: metadata.namespace };
+  return 'ANNOTATIONS_PATH' in env ? { ...env, ...about, ANNOTATIONS_PATH: folder } : env;
+}

@@ -1,0 +1,200 @@
+import type { KubeObject } from '../chart/rendered-chart.ts';
+
+type Texts = Readonly<Record<string, string>>;
+
+export const APP = { name: 'app', image: 'app' };
+export const ENV = 'DB_PASSWORD = secret/shop/db#password';
+export const RESTART = { env: ENV, 'on-change': 'restart' };
+
+/** A pod in `shop` with our annotations, given without their prefix. Its AppRole is `web`. */
+export function ourPod(annotations: Texts = {}, spec: object = {}): KubeObject {
+  return pod('pod.boostport.com/vault-', { approle: 'web', ...annotations }, spec);
+}
+
+/** The same with the annotations of the Vault Agent Injector, and one secret. */
+export function agentPod(annotations: Texts = {}, spec: object = {}): KubeObject {
+  const usual = { 'agent-inject': 'true', role: 'web', 'agent-inject-secret-db': 'secret/shop/db' };
+  return pod('vault.hashicorp.com/', { ...usual, ...annotations }, spec);
+}
+
+function pod(prefix: string, texts: Texts, spec: object): KubeObject {
+  const named = Object.entries(texts).map(([name, text]) => [prefix + name, text]);
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web', namespace: 'shop', annotations: Object.fromEntries(named) },
+    spec: { containers: [APP], ...spec },
+  };
+}
+
+/** A spec whose only container has these fields. */
+export function withApp(fields: object): object {
+  return { containers: [{ ...APP, ...fields }] };
+}
+
+/** A workload with the pod as its template. */
+export function workload(kind: string, { metadata, spec }: KubeObject): KubeObject {
+  const { annotations, ...names } = metadata;
+  const labels = { app: 'web' };
+  const isJob = kind.endsWith('Job');
+  const restartPolicy = isJob ? 'Never' : 'Always';
+  const template = { metadata: { labels, annotations }, spec: { restartPolicy, ...spec } };
+  const own = isJob ? { template } : { selector: { matchLabels: labels }, template };
+  return {
+    apiVersion: isJob ? 'batch/v1' : 'apps/v1',
+    kind,
+    metadata: names,
+    spec: kind === 'CronJob' ? { schedule: '@daily', jobTemplate: { spec: own } } : own,
+  };
+}
+
+export function manyVariables(containers: number, variables: number): KubeObject {
+  const lines = Array.from({ length: variables }, (_, at) => `V${at} = secret/shop/db#v${at}`);
+  const apps = Array.from({ length: containers }, (_, at) => ({ ...APP, name: `app-${at}` }));
+  return ourPod({ env: lines.join('\n') }, { containers: apps });
+}
+
+/** Pods that the policy changes. */
+export const SERVED = {
+  token: ourPod(),
+  variables: ourPod(
+    { env: `# a comment\r\n${ENV}\r\n\r\n  LEVEL [optional]=secret/shop/app#level\r\n` },
+    {
+      initContainers: [{ ...APP, name: 'migrate' }],
+      volumes: [{ name: 'data', emptyDir: {} }],
+      ...withApp({
+        env: [{ name: 'LEVEL', value: 'debug' }],
+        volumeMounts: [{ name: 'data', mountPath: '/data' }],
+      }),
+    },
+  ),
+  files: ourPod({ secrets: 'tls.key [0400] = pki/issue/web#private_key common_name=$(POD_NAME)' }),
+  once: ourPod({ env: ENV, renew: 'false' }),
+  renewedToken: ourPod({ renew: 'true', 'init-port': '50123' }),
+  ownRoleId: ourPod({ approle: 'Other', 'role-id': 'id-$(HOME)' }),
+  chosen: ourPod(
+    { env: ENV, containers: 'b, c' },
+    { containers: [...'abc'].map((name) => ({ ...APP, name })) },
+  ),
+  root: ourPod({}, { securityContext: { runAsUser: 0 } }),
+  restart: ourPod(RESTART, {
+    initContainers: [
+      { ...APP, name: 'migrate' },
+      { ...APP, name: 'proxy', restartPolicy: 'Always' },
+    ],
+    containers: [
+      {
+        ...APP,
+        ports: [{ name: 'web', containerPort: 8443 }],
+        livenessProbe: {
+          httpGet: {
+            path: '/health?deep',
+            port: 'web',
+            scheme: 'HTTPS',
+            httpHeaders: [{ name: 'Host', value: 'shop.test' }],
+          },
+          failureThreshold: 1,
+        },
+      },
+      { ...APP, name: 'cache', livenessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 2 } },
+    ],
+  }),
+  largest: manyVariables(20, 100),
+  agent: agentPod(
+    {
+      'agent-inject-template-db':
+        '{{/* not run */}}run {{ with secret "a/b" }}{{ $x := .Data.run | toJSON }}{{ end }}',
+      'agent-inject-perms-db': '0400',
+      'agent-inject-token': 'true',
+      'agent-limits-cpu': '',
+      'secret-volume-path': '/etc/shop',
+      'template-static-secret-render-interval': '30s',
+    },
+    { initContainers: [{ ...APP, name: 'migrate' }] },
+  ),
+  agentOnce: agentPod(
+    {
+      'agent-pre-populate-only': 'true',
+      'agent-run-as-same-user': 'true',
+      'agent-run-as-group': '7',
+    },
+    withApp({ securityContext: { runAsUser: 1234 } }),
+  ),
+};
+
+/** Pods that it leaves alone, without a word. */
+export const UNTOUCHED = {
+  plain: pod('', {}, {}),
+  ownInitContainer: ourPod({ 'init-container': 'app' }),
+  agentOff: agentPod({ 'agent-inject': 'false' }),
+  agentInjected: agentPod({ 'agent-inject-status': 'injected' }),
+};
+
+const FOLDER = { name: 'own', mountPath: '/var/run/secrets/boostport.com' };
+
+/** Pods with a mistake, and a part of its warning. */
+export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
+  [
+    ourPod({ env: 'DB: secret/db#password' }),
+    'has the line "DB: secret/db#password": write NAME = PATH#FIELD',
+  ],
+  [ourPod({ env: `${ENV}\nDB = secret/db` }), 'vault-env has the line "DB = secret/db"'],
+  [ourPod({ env: '- 1 =\ta/b#c' }), 'vault-env has the line "- 1 =\\ta/b#c"'],
+  [ourPod({ secrets: 'database/creds/shop' }), '"database/creds/shop": write FILE = PATH'],
+  [ourPod({ approle: 'wbe' }), 'the AppRole "wbe" has no role_id in the namespace shop'],
+  [ourPod({ approle: 'billing' }), 'the AppRole "billing" has no role_id in the namespace shop'],
+  [ourPod({ secret: 'a = b/c' }), 'pod.boostport.com/vault-secret is unknown'],
+  [ourPod({ containers: 'ap' }), 'the pod has no container "ap"'],
+  [ourPod({ renew: 'no' }), 'vault-renew must be "true" or "false"'],
+  [ourPod({ env: ENV, 'init-container': 'app' }), 'no effect with an init container of your own'],
+  [pod('pod.boostport.com/vault-', { env: ENV }, {}), 'the pod names no AppRole'],
+  [
+    ourPod({}, { ...withApp({ volumeMounts: [FOLDER] }), volumes: [{ name: 'own' }] }),
+    'already has a volume at',
+  ],
+  [
+    ourPod({ env: ENV }, withApp({ ports: [{ containerPort: 50_000 }] })),
+    'uses the port of the sidecar',
+  ],
+  [manyVariables(21, 100), 'more than 2000 variables'],
+  [ourPod({ ...RESTART, 'on-change': 'reload' }), 'vault-on-change must be "restart"'],
+  [ourPod({ 'on-change': 'restart' }), 'has no secrets to follow'],
+  [ourPod({ ...RESTART, renew: 'false' }), 'vault-on-change needs the sidecar'],
+  [ourPod(RESTART, { restartPolicy: 'OnFailure' }), 'needs a pod with restartPolicy Always'],
+  [
+    ourPod(RESTART, withApp({ livenessProbe: { exec: { command: ['ok'] } } })),
+    'liveness probe of the container app',
+  ],
+  [ourPod(RESTART, withApp({ livenessProbe: { grpc: { port: 9 } } })), 'instead of exec, grpc'],
+];
+
+/** Pods that are left to the injector, and a part of the reason. */
+export const LEFT_TO_THE_INJECTOR: readonly (readonly [KubeObject, string])[] = [
+  [
+    agentPod({ 'agent-inject-command-db': 'reload' }),
+    'vault.hashicorp.com/agent-inject-command-db is not supported',
+  ],
+  [
+    agentPod({ 'agent-configmap': 'agent' }),
+    'vault.hashicorp.com/agent-configmap is not supported',
+  ],
+  [
+    agentPod({ 'agent-inject-template-file-db': '/db.tpl' }),
+    'agent-inject-template-file-db is not',
+  ],
+  [agentPod({ service: 'https://other:8200' }), 'vault.hashicorp.com/service is not supported'],
+  [agentPod({ 'agent-run-as-user': 'app' }), 'agent-run-as-user is not supported'],
+  [
+    agentPod({ 'agent-inject-template-db': '{{ "a" | plugin "b" }}' }),
+    'plugin in a template is not supported',
+  ],
+  [
+    agentPod({ 'agent-inject-template-db': `{{${' x'.repeat(8_000)}}}` }),
+    'x in a template is not supported',
+  ],
+  [
+    agentPod({ 'agent-inject-template-db': '{{ x }}'.repeat(30_000) }),
+    'more than 16 KiB of templates',
+  ],
+  [agentPod({ role: 'other' }), 'the AppRole "other" has no role_id'],
+];

@@ -1,0 +1,156 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { evaluate } from '../../../src/inject/cel.ts';
+import { policiesIn } from '../../../src/inject/policy.ts';
+import { functions, SPECIAL_FUNCTIONS } from '../../../src/secrets/template/functions.ts';
+import { envOf, inject, injected, policyWith } from '../../support/inject/inject.ts';
+import {
+  LEFT_TO_THE_INJECTOR,
+  MISTAKES,
+  SERVED,
+  UNTOUCHED,
+  workload,
+} from '../../support/inject/pods.ts';
+
+const roleIds = [
+  { approle: 'web', namespaces: '^shop$', roleId: 'id-of-web' },
+  { approle: 'billing', namespaces: '^billing$', roleId: 'id-of-billing' },
+];
+const policy = policyWith({ roleIds });
+const names = (list: { name: string }[] = []) => list.map(({ name }) => name);
+const initOf = async (pod: object, by = policy) => (await injected(by, pod)).spec.initContainers[0];
+
+test('vault-approle alone gives an ordinary init container with its pins, and the app its volume', async () => {
+  const { metadata, spec } = await injected(policy, SERVED.token);
+  const [init] = spec.initContainers;
+  assert.equal(metadata.annotations['pod.boostport.com/vault-init-container'], init.name);
+  assert.equal(init.restartPolicy, undefined);
+  assert.deepEqual(envOf(init), {
+    VAULT_ADDR: 'https://vault.vault:8200',
+    VAULT_APPROLE: 'web',
+    VAULT_ROLE_ID: 'id-of-web',
+  });
+  assert.deepEqual(spec.containers[0].volumeMounts, [{ ...init.volumeMounts[0], readOnly: true }]);
+  assert.deepEqual(spec.volumes, [{ name: 'kubernetes-vault', emptyDir: { medium: 'Memory' } }]);
+});
+
+test('all containers get the variables, before their own, which win', async () => {
+  const { initContainers, containers } = (await injected(policy, SERVED.variables)).spec;
+  assert.deepEqual(names(initContainers), ['kubernetes-vault', 'migrate']);
+  assert.deepEqual(names(initContainers[1].env), ['DB_PASSWORD', 'LEVEL']);
+  assert.deepEqual(names(containers[0].env), ['DB_PASSWORD', 'LEVEL']);
+  assert.deepEqual(envOf(containers[0]), { LEVEL: 'debug' });
+});
+
+test('containers that vault-containers leaves out get neither variables nor files', async () => {
+  const [a, b, c] = (await injected(policy, SERVED.chosen)).spec.containers;
+  assert.deepEqual(a, SERVED.chosen.spec.containers[0]);
+  assert.deepEqual(names([...b.env, ...c.env]), ['DB_PASSWORD', 'DB_PASSWORD']);
+});
+
+test('secrets get a sidecar, unless the pod or the settings say otherwise', async () => {
+  const never = policyWith({ roleIds, renew: false });
+  for (const [pod, by, isSidecar] of [
+    [SERVED.files, policy, true],
+    [SERVED.once, policy, false],
+    [SERVED.files, never, false],
+    [SERVED.renewedToken, never, true],
+    [SERVED.restart, never, true],
+    [SERVED.agent, never, true],
+    [SERVED.agentOnce, policy, false],
+  ] as const) {
+    const init = await initOf(pod, by);
+    const signs = [init.restartPolicy, envOf(init).KEEP_RENEWING, init.startupProbe];
+    assert.deepEqual(signs.map(Boolean), [isSidecar, isSidecar, isSidecar]);
+  }
+});
+
+test('a pod can name its role_id and port, and can run as root', async () => {
+  assert.equal(envOf(await initOf(SERVED.ownRoleId)).VAULT_ROLE_ID, 'id-$$(HOME)');
+  const moved = await initOf(SERVED.renewedToken);
+  assert.deepEqual(
+    [envOf(moved).LISTEN_PORT, moved.ports[0].containerPort, moved.startupProbe.httpGet.port],
+    ['50123', 50_123, 50_123],
+  );
+  assert.equal((await initOf(SERVED.root)).securityContext.runAsUser, 65_532);
+});
+
+test('vault-on-change sends liveness probes through the sidecar, with failures that span 15 s', async () => {
+  const { initContainers, containers } = (await injected(policy, SERVED.restart)).spec;
+  assert.equal(
+    envOf(initContainers[0]).RESTART_CONTAINERS,
+    'proxy 4\napp 3 HTTPS 8443 /health?deep\ncache 9 TCP 6379',
+  );
+  assert.equal(initContainers[1].livenessProbe, undefined);
+  assert.deepEqual(names(containers[0].livenessProbe.httpGet.httpHeaders), ['Host']);
+  assert.deepEqual(containers[1].livenessProbe, {
+    httpGet: { path: '/livez/cache', port: 50_000, scheme: 'HTTPS', httpHeaders: [] },
+    periodSeconds: 2,
+    failureThreshold: 9,
+  });
+});
+
+test('every kind of workload gets the same pod, and a second run changes nothing', async () => {
+  const expected = await initOf(SERVED.variables);
+  for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob']) {
+    const once = await injected(policy, workload(kind, SERVED.variables));
+    assert.deepEqual(
+      (once.spec.jobTemplate ?? once).spec.template.spec.initContainers[0],
+      expected,
+    );
+    assert.deepEqual(await injected(policy, once), once);
+  }
+});
+
+test('pods that ask for nothing, or have their init container, stay as they are', async () => {
+  for (const pod of Object.values(UNTOUCHED)) assert.deepEqual(await injected(policy, pod), pod);
+});
+
+test('each mistake is named', async () => {
+  const misplaced = { ...workload('Deployment', UNTOUCHED.plain), metadata: SERVED.token.metadata };
+  for (const [object, warning] of [
+    ...MISTAKES,
+    [misplaced, 'move them to its pod template'] as const,
+  ]) {
+    const { stderr } = await inject(policy, object);
+    assert.ok(stderr.includes(warning), `${warning}\n${stderr}`);
+  }
+});
+
+test('a pod of the injector gets its folder and owner, and the status that keeps the injector away', async () => {
+  const { metadata, spec } = await injected(policy, SERVED.agent);
+  assert.equal(metadata.annotations['vault.hashicorp.com/agent-inject-status'], 'injected');
+  assert.equal(metadata.annotations['pod.boostport.com/vault-approle'], 'web');
+  for (const { volumeMounts } of [spec.initContainers[1], spec.containers[0]]) {
+    assert.deepEqual(volumeMounts, [
+      { name: 'kubernetes-vault', mountPath: '/etc/shop', readOnly: false },
+    ]);
+  }
+  assert.partialDeepStrictEqual(spec.initContainers[0].securityContext, {
+    runAsUser: 100,
+    runAsGroup: 1000,
+  });
+  assert.partialDeepStrictEqual((await initOf(SERVED.agentOnce)).securityContext, {
+    runAsUser: 1234,
+    runAsGroup: 7,
+  });
+});
+
+test('a pod stays with the injector without the label, or if it uses what is not supported', async () => {
+  assert.deepEqual(parse((await inject(policy, SERVED.agent)).stdout), SERVED.agent);
+  for (const [pod, reason] of LEFT_TO_THE_INJECTOR) {
+    const { stdout, stderr } = await inject(policy, pod, { agentAnnotations: true });
+    assert.ok(stderr.includes(reason), `${reason}\n${stderr}`);
+    assert.deepEqual(parse(stdout), pod);
+  }
+});
+
+test('the policy knows the same template functions as the init container', () => {
+  const words = evaluate(policiesIn([policy])[0]?.variables['templateWords'] ?? '', {}) as string[];
+  const keywords = 'if else with range end break continue nil true false'.split(' ');
+  assert.deepEqual(
+    new Set(words),
+    new Set([...keywords, ...SPECIAL_FUNCTIONS, ...functions.keys()]),
+  );
+});
