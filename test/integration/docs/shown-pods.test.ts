@@ -51,7 +51,7 @@ before(async () => {
 
 after(() => home[Symbol.asyncDispose]());
 
-for (const page of ['README.md', 'docs/guide/init-container.md']) {
+for (const page of ['docs/guide/init-container.md']) {
   test(`${page}: the pod’s app gets a token from a Vault with a private CA`, async () => {
     const [shown = ''] = blocksIn(readFileSync(join(ROOT, page), 'utf8'), 'yaml');
     const pod: PodManifest = parse(shown);

@@ -66,5 +66,7 @@ for (const page of ['docs/guide/helm.md', 'README.md']) {
 }
 
 function words(command: string): string[] {
-  return [...command.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, bare]) => quoted ?? bare ?? '');
+  return [...command.matchAll(/['"]([^'"]*)['"]|(\S+)/g)].map(
+    ([, quoted, bare]) => quoted ?? bare ?? '',
+  );
 }
