@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
 import { builtArchives } from '../../e2e/cluster/cluster.ts';
+import { buildPeerImages } from '../../e2e/support/injector-images.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { unpackArchive } from '../../tools/images/engine/archive.ts';
 import { measured } from '../../tools/images/measure.ts';
 import { groups } from '../../tools/servers/groups.ts';
 import { servers } from '../../tools/servers/table.ts';
 import { type NodeProcess, requireNode, startOnNode } from '../node/on-node.ts';
-import { buildPeerImages } from '../node/peers/images.ts';
 import type { PodKind } from '../node/pod-kinds.ts';
 import type { Figure } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';

@@ -1,5 +1,13 @@
 import { spawn } from 'node:child_process';
-import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -7,8 +15,11 @@ import { commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
-/** In the guides, `vault` means the command line in the cluster's Vault, which has root rights in its pod. */
-const VAULT_CLI = 'vault() { kubectl exec -i -n vault deploy/vault -- bao "$@"; }';
+/** What the reader has installed. `vault` is the command line in the cluster's Vault, which has root rights in its pod. */
+const PROGRAMS = {
+  vault: 'kubectl exec -i -n vault deploy/vault -- bao',
+  'kubernetes-vault': `'${process.execPath}' '${join(ROOT, 'dist', 'kubernetes-vault.mjs')}'`,
+};
 
 /** A section of a page, or the whole page without a heading. */
 export interface Passage {
@@ -29,6 +40,10 @@ export class Reader {
   constructor() {
     const prefix = process.env['E2E_IMAGE_PREFIX'];
     cpSync(join(ROOT, 'deploy'), this.path('deploy'), { recursive: true });
+    mkdirSync(this.path('bin'));
+    for (const [name, program] of Object.entries(PROGRAMS)) {
+      writeFileSync(this.path('bin', name), `#!/bin/sh\nexec ${program} "$@"\n`, { mode: 0o755 });
+    }
     if (prefix) this.#takeImagesFrom(prefix);
   }
 
@@ -53,7 +68,7 @@ export class Reader {
   /** Like `types`, for commands outside of code blocks. */
   async typed(commands: string): Promise<string> {
     if (commands.trim() === '') throw new Error('there is no command');
-    const args = ['-euo', 'pipefail', '-c', `${VAULT_CLI}\n${commands}`];
+    const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${commands}`];
     const child = spawn('bash', args, { cwd: this.#folder, stdio: ['ignore', 'pipe', 'pipe'] });
     const ended = new Promise<number | null>((resolve, reject) => {
       child.once('error', reject);

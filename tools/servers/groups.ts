@@ -24,6 +24,9 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
   e2e: [
     'openbao',
     'nft',
+    'postgres',
+    'initdb',
+    'pgbench',
     'runc',
     'ptp',
     'host-local',
@@ -41,7 +44,7 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'coredns',
     'helm',
   ],
-  /** For `make bench`, with those of `make e2e`: the Vault Agent Injector, and a shell for its image. */
+  /** For `make e2e` and `make bench`: the Vault Agent Injector, and a shell for its image. */
   peers: ['busybox-static', 'vault-k8s'],
   /** For `make images`. */
   images: ['buildah'],

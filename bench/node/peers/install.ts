@@ -1,9 +1,7 @@
 import { APPS } from '../../../e2e/support/apps.ts';
-import { eventually } from '../../../e2e/support/eventually.ts';
+import { installInjector } from '../../../e2e/support/injector.ts';
 import { applyObjects, kubectl } from '../../../e2e/support/kubectl.ts';
-import { rolledOut } from '../../../e2e/support/users.ts';
 import { vaultCli } from '../../../e2e/support/vault-cli.ts';
-import { injectorObjects, NAMESPACE, WEBHOOK } from './injector.ts';
 import { AGENT_CONFIG_MAP, agentConfig, LOGIN_ROLE } from './pods.ts';
 
 /**
@@ -28,11 +26,6 @@ export async function installPeers(folder: string): Promise<void> {
     metadata: { name: AGENT_CONFIG_MAP, namespace: APPS },
     data: { 'agent.json': config },
   };
-  await applyObjects(agent, ...injectorObjects(ca));
-  await rolledOut(NAMESPACE, 'deployment/vault-agent-injector');
-  const authority = '--output=jsonpath={.webhooks[0].clientConfig.caBundle}';
-  await eventually(
-    'the API server can verify the injector',
-    async () => (await kubectl('get', 'mutatingwebhookconfiguration', WEBHOOK, authority)) !== '',
-  );
+  await applyObjects(agent);
+  await installInjector(ca);
 }

@@ -1,5 +1,6 @@
+import { INJECTED } from '../../../e2e/support/injector.ts';
+import { AGENT_IMAGE } from '../../../e2e/support/injector-images.ts';
 import type { InitContainer, Own } from '../pod-kinds.ts';
-import { AGENT_IMAGE } from './images.ts';
 
 /** The secret that each app gets, and what a template makes of it: the same file in each case. */
 const SECRET = 'secret/data/sample-app';
@@ -7,8 +8,6 @@ const TEMPLATE = `{{ with secret "${SECRET}" }}{{ .Data.data.greeting }}{{ end }
 
 /** The role of the Kubernetes auth method that the peers log in with. */
 export const LOGIN_ROLE = 'sample-app';
-/** Pods with this label are shown to the injector's webhook, so that it slows down no others. */
-export const INJECTED = { 'vault-agent-injector': 'asked' } as const;
 export const AGENT_CONFIG_MAP = 'vault-agent';
 
 /** The init container of kubernetes-vault, which writes the secret, too. */

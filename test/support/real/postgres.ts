@@ -18,7 +18,7 @@ export interface Login {
   readonly password: string;
 }
 
-/** A real PostgreSQL on loopback; disposing ends it and removes its files. */
+/** A real PostgreSQL; disposing ends it and removes its files. */
 export interface Postgres extends AsyncDisposable {
   readonly port: number;
   readonly admin: Login;
@@ -28,7 +28,7 @@ export interface Postgres extends AsyncDisposable {
   query(login: Login, sql: string, seconds: number): Promise<void>;
 }
 
-export async function startPostgres(): Promise<Postgres> {
+export async function startPostgres(address = '127.0.0.1'): Promise<Postgres> {
   const folder = new ScratchFolder('postgres');
   const admin = { username: 'admin', password: randomBytes(16).toString('hex') };
   writeFileSync(folder.file('password'), admin.password);
@@ -36,16 +36,17 @@ export async function startPostgres(): Promise<Postgres> {
   const how = [`--pwfile=${folder.file('password')}`, '--auth=scram-sha-256', '--no-sync'];
   const initdb = [findBinary('initdb'), '-D', data, '-U', admin.username, '--locale=C', ...how];
   await execute('unshare', [...AS_USER, ...initdb]);
-  const port = await freePort('127.0.0.1');
+  writeFileSync(`${data}/pg_hba.conf`, 'host all all all scram-sha-256\n');
+  const port = await freePort(address);
   const benchmark = async ({ username, password }: Login, sql: string, how: readonly string[]) => {
     const file = folder.file(`${createHash('sha256').update(sql).digest('hex')}.sql`);
     writeFileSync(file, sql);
-    const at = ['-h', '127.0.0.1', '-p', String(port), '-U', username, 'postgres'];
+    const at = ['-h', address, '-p', String(port), '-U', username, 'postgres'];
     const env = { PATH: process.env['PATH'], PGPASSWORD: password };
     await execute(findBinary('pgbench'), ['-n', '-f', file, ...how, ...at], { env });
   };
   const run = (sql: string) => benchmark(admin, sql, ['-t', '1']);
-  const settings = ['listen_addresses=127.0.0.1', 'fsync=off', `unix_socket_directories=`];
+  const settings = [`listen_addresses=${address}`, 'fsync=off', `unix_socket_directories=`];
   const server = new ServerProcess({
     name: 'postgres',
     path: 'unshare',

@@ -1,5 +1,5 @@
-import { buildScratchImage } from '../../../e2e/cluster/scratch-image.ts';
-import { findBinary } from '../../../test/support/real/process/binaries.ts';
+import { findBinary } from '../../test/support/real/process/binaries.ts';
+import { buildScratchImage } from '../cluster/scratch-image.ts';
 
 /** OpenBao's agent as `vault`, with the shell by which the injector starts it. */
 export const AGENT_IMAGE = 'docker.io/local/vault-agent:bench';

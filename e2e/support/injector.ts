@@ -1,9 +1,14 @@
-import { AGENT_IMAGE, INJECTOR_IMAGE } from './images.ts';
-import { INJECTED } from './pods.ts';
+import { eventually } from './eventually.ts';
+import { AGENT_IMAGE, INJECTOR_IMAGE } from './injector-images.ts';
+import { applyObjects, kubectl, kubectlWith } from './kubectl.ts';
+import { rolledOut } from './users.ts';
 
-export const NAMESPACE = 'vault-agent-injector';
+/** Pods with this label are shown to the injector's webhook, so that it slows down no others. */
+export const INJECTED = { 'vault-agent-injector': 'asked' } as const;
+
+const NAMESPACE = 'vault-agent-injector';
 const NAME = 'vault-agent-injector';
-export const WEBHOOK = 'vault-agent-injector-cfg';
+const WEBHOOK = 'vault-agent-injector-cfg';
 const PORT = 8_080;
 const RBAC = 'rbac.authorization.k8s.io';
 const metadata = { name: NAME, namespace: NAMESPACE } as const;
@@ -13,7 +18,22 @@ const labels = { app: NAME } as const;
  * The Vault Agent Injector with one replica, installed as its documentation says.
  * @param ca of Vault
  */
-export function injectorObjects(ca: string): object[] {
+export async function installInjector(ca: string): Promise<void> {
+  await applyObjects(...injectorObjects(ca));
+  await rolledOut(NAMESPACE, `deployment/${NAME}`);
+  const authority = '--output=jsonpath={.webhooks[0].clientConfig.caBundle}';
+  await eventually(
+    'the API server can verify the injector',
+    async () => (await kubectl('get', 'mutatingwebhookconfiguration', WEBHOOK, authority)) !== '',
+  );
+}
+
+export async function removeInjector(): Promise<void> {
+  const list = { apiVersion: 'v1', kind: 'List', items: injectorObjects('') };
+  await kubectlWith(JSON.stringify(list), 'delete', '--filename=-', '--ignore-not-found');
+}
+
+function injectorObjects(ca: string): object[] {
   const account = { kind: 'ServiceAccount', ...metadata };
   return [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } },
