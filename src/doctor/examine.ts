@@ -4,6 +4,7 @@ import { examineKubernetes, type Kubernetes } from './examine-kubernetes.ts';
 import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
 import { examineElection } from './kubernetes/election.ts';
+import { examineKubelets } from './kubernetes/kubelets.ts';
 import type { DoctorParts } from './parts.ts';
 import { checkPods, gatherPods, rolesOfWaiting } from './pods/waiting-pods.ts';
 import { examineRaftDir } from './raft-dir.ts';
@@ -28,6 +29,7 @@ export async function examine(parts: DoctorParts): Promise<Finding[]> {
   );
   return [
     ...kubernetes.findings,
+    ...(await examineKubelets(kubernetes.clients?.own)),
     ...leader,
     ...raftDir,
     ...vault.findings,

@@ -1,11 +1,12 @@
-import { elements, type Fields, fields, text } from '../kube/api/json.ts';
+import { elements, type Fields, fields } from '../kube/api/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
+import { collectionAt, listAll } from '../kube/list-watch.ts';
 import { POD_PATHS, type Policy, policiesIn } from './policy.ts';
 
 /** @throws KubeError, of the kind `notFound` before Kubernetes 1.36 */
 export async function installedPolicies(client: KubeClient): Promise<Policy[]> {
   const path = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies';
-  return policiesIn(await list(client, path));
+  return policiesIn(await listAll(collectionAt(client, path, fields)));
 }
 
 const WORKLOADS = {
@@ -21,7 +22,9 @@ const WORKLOADS = {
 export async function workloadsOf(client: KubeClient, namespace: string): Promise<Fields[]> {
   const lists = Object.entries(WORKLOADS).flatMap(([api, kinds]) =>
     kinds.map(async (kind) => {
-      const items = await list(client, `/${api}/namespaces/${namespace}/${kind.toLowerCase()}s`);
+      const items = await listAll(
+        collectionAt(client, `/${api}/namespaces/${namespace}/${kind.toLowerCase()}s`, fields),
+      );
       return items.filter(isOutermost).map((item) => ({ ...beforeInjection(item), kind }));
     }),
   );
@@ -41,16 +44,4 @@ function beforeInjection(object: Fields): Fields {
   return JSON.parse(
     JSON.stringify(object, (key, value) => (added.includes(key) ? undefined : value)),
   );
-}
-
-async function list(client: KubeClient, path: string): Promise<Fields[]> {
-  const name = `list ${path.split('/').at(-1)}`;
-  const items: Fields[] = [];
-  for (let next: string | undefined = ''; next !== undefined; ) {
-    const query = { limit: '100', continue: next };
-    const page = fields(await client.json({ name, path, query, deadlineMs: 30_000 }));
-    items.push(...elements(page['items']).map(fields));
-    next = text(fields(page['metadata'])['continue']);
-  }
-  return items;
 }

@@ -65,6 +65,32 @@ export async function listPage<T>(
   }
 }
 
+/**
+ * All objects of a collection, for commands that look only once.
+ * @throws KubeError
+ */
+export async function listAll<T>(collection: Collection<T>, parameters: Query = {}): Promise<T[]> {
+  const { signal } = new AbortController();
+  const objects: T[] = [];
+  let next: string | undefined;
+  do {
+    const query = { ...parameters, limit: '500', ...(next && { continue: next }) };
+    next = (await listPage(collection, query, (one) => objects.push(one), signal)).continueToken;
+  } while (next !== undefined);
+  return objects;
+}
+
+/** Everything at a path such as `/api/v1/nodes`. */
+export function collectionAt<T>(
+  client: KubeClient,
+  path: string,
+  decode: Collection<T>['decode'],
+): Collection<T> {
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  const rbacRule = `a role with {resources: [${name}], verbs: [list]}`;
+  return { client, name, path, selectors: {}, decode, rbacRule, listDeadlineMs: 30_000 };
+}
+
 export interface WatchEvent<T> {
   /** DELETED also means that the object no longer matches the selectors. */
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK';

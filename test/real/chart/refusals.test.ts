@@ -42,6 +42,19 @@ const REFUSED: readonly (readonly [values: readonly string[], messages: readonly
   ],
   // By the templates.
   [
+    [
+      'injection.enabled=true',
+      'watchNamespace="kube-system"',
+      'vault.ca.existingSecret="ca"',
+      'vault.addr="https://$HOST"',
+    ],
+    [
+      'injection.enabled: pods in kube-system',
+      "injection.ca: the pods need Vault's CA",
+      'injection.env.VAULT_ADDR: is required',
+    ],
+  ],
+  [
     ['vault.addr=""', 'watchNamespace=""', 'vault.auth.token.existingSecret=""'],
     ['vault.addr: is required', 'watchNamespace: is required', 'vault.auth: no login is set'],
   ],

@@ -4,10 +4,14 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { after, test } from 'node:test';
 import { parse } from 'yaml';
+import { systemClock } from '../../../src/base/clock.ts';
+import { examineKubelets } from '../../../src/doctor/kubernetes/kubelets.ts';
 import { AGENT_LABEL } from '../../../src/inject/policy.ts';
+import { findCredentials } from '../../../src/kube/api/credentials.ts';
+import { createKubeClient } from '../../../src/kube/api/kube-client.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import { CHART } from '../../support/chart/helm.ts';
-import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { type KubeObject, renderedText } from '../../support/chart/rendered-chart.ts';
 import { envOf, injected } from '../../support/inject/inject.ts';
 import {
   agentPod,
@@ -150,6 +154,24 @@ test('the program takes the policy from the cluster, and reports on a namespace'
     '✗ CronJob',
     '✓ Pod',
   ]);
+});
+
+test("with the chart's rights, the doctor names the nodes whose kubelet is too old", async () => {
+  for (const [name, kubeletVersion] of Object.entries({ new: 'v1.35.0', old: 'v1.34.2-eks-1' })) {
+    await plane.request('POST', '/api/v1/nodes', {
+      metadata: { name },
+      status: { nodeInfo: { kubeletVersion } },
+    });
+  }
+  const token = await plane.serviceAccountToken('kubernetes-vault', 'kv-kubernetes-vault');
+  const environment = writeKubeconfig(folder.file('doctor'), plane, token);
+  const client = createKubeClient(findCredentials(environment, '', systemClock), systemClock);
+  const [finding] = await examineKubelets(client).finally(() => client.close());
+  assert.match(finding?.reason ?? '', /^1 of 2 .*: old \(v1.34.2-eks-1\)$/);
+});
+
+test('a release from before the policy can be upgraded with its old values', async () => {
+  assert.doesNotMatch(await renderedText('token', '--set=injection=null'), /AdmissionPolicy/);
 });
 
 test('the component of the manifests installs the same policy with its settings', async () => {

@@ -1,0 +1,29 @@
+{{- if and .Values.rbac.create (.Values.injection).enabled -}}
+{{- $name := printf "%s:%s-nodes" .Release.Namespace (include "kubernetes-vault.fullname" .) -}}
+# Lets the doctor name the nodes whose kubelet is too old for variables.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name | quote }}
+  labels:
+    {{- include "kubernetes-vault.labels" . | nindent 4 }}
+rules:
+  - apiGroups: ['']
+    resources: [nodes]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name | quote }}
+  labels:
+    {{- include "kubernetes-vault.labels" . | nindent 4 }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
+    namespace: {{ .Release.Namespace | quote }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name | quote }}
+{{- end }}

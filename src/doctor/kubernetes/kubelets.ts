@@ -1,0 +1,35 @@
+import { sanitize } from '../../base/sanitize.ts';
+import { fields, text } from '../../kube/api/json.ts';
+import type { KubeClient } from '../../kube/api/kube-client.ts';
+import { isKubeError } from '../../kube/api/kube-error.ts';
+import { collectionAt, listAll } from '../../kube/list-watch.ts';
+import { about, type Finding } from '../finding.ts';
+import { ask } from './ask.ts';
+
+/**
+ * Names the nodes that would leave the variables of `vault-env` empty. There is no finding without the right to list
+ * nodes, which comes with the admission policy, or if the API server is old enough to refuse such pods itself.
+ */
+export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
+  if (client === undefined) return [];
+  const server = await ask(client, { name: 'get the version', path: '/version' });
+  if (isKubeError(server) || isTooOld(server['gitVersion'])) return [];
+  const all = collectionAt(client, '/api/v1/nodes', (node) => ({
+    name: text(fields(fields(node)['metadata'])['name']),
+    version: text(fields(fields(fields(node)['status'])['nodeInfo'])['kubeletVersion']),
+  }));
+  const nodes = await listAll(all).catch((error: unknown) =>
+    isKubeError(error) ? [] : Promise.reject(error),
+  );
+  if (nodes.length === 0) return [];
+  const it = about('kubernetes.kubelets');
+  const old = nodes.filter(({ version }) => isTooOld(version));
+  if (old.length === 0) return [it.ok('all of them can give apps the variables of vault-env')];
+  const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));
+  const reason = `${old.length} of ${nodes.length} cannot give apps the variables of vault-env: ${names}`;
+  return [it.warning(reason, 'upgrade these nodes to 1.35, or ask for files with vault-secrets')];
+}
+
+function isTooOld(version: unknown): boolean {
+  return Number(/^v1\.(\d+)/.exec(text(version) ?? '')?.[1]) < 35;
+}
