@@ -3,16 +3,19 @@ import { byAgent, byInjector, byUs } from './peers/pods.ts';
 
 /**
  * Which pods are started: the sample app's, whose init container waits for a credential; the same
- * without annotations, init container and volume; these with the volume; and with an init container
- * that ends at once besides. The last three find a secret in a file: from our init container, from
+ * without annotations, init container and volume, also without our admission policy in the cluster;
+ * these with the volume; and with an init container
+ * that ends at once besides. The last four find a secret in a file: from our init container or sidecar, from
  * Vault Agent as an init container, and from the Vault Agent Injector.
  */
 export type PodKind =
   | 'served'
   | 'plain'
+  | 'no-policy'
   | 'with-volume'
   | 'with-init'
   | 'secret'
+  | 'sidecar'
   | 'agent'
   | 'injector';
 
@@ -82,9 +85,11 @@ function ownOf(kind: PodKind, { metadata, spec }: Template, bareApp: object): Ow
     case 'with-volume':
       return { spec: { initContainers: [] } };
     case 'plain':
+    case 'no-policy':
       return { spec: bare };
     case 'secret':
-      return { annotations, spec: byUs(init) };
+    case 'sidecar':
+      return { annotations: byUs(kind === 'sidecar'), spec: bare };
     case 'agent':
       return { spec: byAgent(init, spec.volumes) };
     case 'injector':

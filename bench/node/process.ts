@@ -12,7 +12,8 @@ import { scale } from '../../e2e/support/users.ts';
 import type { ApiAccess } from '../rig/api.ts';
 import { serveParent } from '../rig/serve-parent.ts';
 import { installPeers } from './peers/install.ts';
-import type { Template } from './pod-kinds.ts';
+import { switchPolicy } from './peers/policy.ts';
+import { podOf, type Template } from './pod-kinds.ts';
 import { followRuntime } from './runtime-events.ts';
 import { runWave, type WaveOrder, type WaveResult } from './wave.ts';
 
@@ -23,7 +24,8 @@ await serveParent<WaveOrder, WaveResult>(async () => {
   const runtime = followRuntime();
   let made = 0;
   const template = await sampleApp();
-  if (process.argv.includes('peers')) await installPeers(folderOf(template));
+  const withPeers = process.argv.includes('peers');
+  if (withPeers) await installPeers(folderOf(template));
   const ground = {
     access: administrator(),
     template,
@@ -35,7 +37,13 @@ await serveParent<WaveOrder, WaveResult>(async () => {
   };
   return {
     versions: await versions(),
-    answer: (order) => runWave(ground, order),
+    async answer(order) {
+      await switchPolicy(
+        withPeers && order.kind !== 'no-policy',
+        podOf('secret', 'trial', template),
+      );
+      return await runWave(ground, order);
+    },
     [Symbol.asyncDispose]: async () => runtime[Symbol.dispose](),
   };
 });

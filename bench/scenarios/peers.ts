@@ -16,10 +16,12 @@ import type { Scenario, Values } from './scenario.ts';
 
 /** What is compared, each with the kind of its pods. */
 const PEERS = {
-  secret: 'kubernetes-vault',
+  sidecar: 'kubernetes-vault',
+  secret: 'kubernetes-vault, without sidecar',
   agent: 'Vault Agent as init container',
   injector: 'Vault Agent Injector',
   plain: 'no secret',
+  'no-policy': 'no secret, no admission policy',
 } as const satisfies Partial<Record<PodKind, string>>;
 
 type Peer = keyof typeof PEERS;
@@ -60,7 +62,7 @@ function methodOf({ singles, many }: OnNode): string {
   const { openbao, 'vault-k8s': injector } = servers;
   return (
     'The node of the section above. Each app finds the same secret of Vault in a file before it ' +
-    'starts. kubernetes-vault does this with `VAULT_SECRETS`. Vault Agent (that of OpenBao ' +
+    'starts. kubernetes-vault does this by annotations and its admission policy. Vault Agent (that of OpenBao ' +
     `${openbao.version}) logs in by the pod’s service account, and renders a template. The Vault ` +
     `Agent Injector (vault-k8s ${injector.version}) adds the same agent as an init container and ` +
     'as a sidecar, with its defaults except for requests and limits of CPU, which would let only ' +
@@ -124,6 +126,13 @@ async function imageSizes(lab: Lab, agent: string): Promise<Values> {
     layers.reduce((sum, { gzip }) => sum + gzip / 1e6, 0),
   );
   const [our = Number.NaN, agents = Number.NaN] = sizes;
-  const all: Record<Peer, number> = { secret: our, agent: agents, injector: agents, plain: 0 };
+  const all: Record<Peer, number> = {
+    sidecar: our,
+    secret: our,
+    agent: agents,
+    injector: agents,
+    plain: 0,
+    'no-policy': 0,
+  };
   return Object.fromEntries(KINDS.map((kind) => [idOf(kind, 'image'), all[kind]]));
 }

@@ -10,10 +10,13 @@ const TEMPLATE = `{{ with secret "${SECRET}" }}{{ .Data.data.greeting }}{{ end }
 export const LOGIN_ROLE = 'sample-app';
 export const AGENT_CONFIG_MAP = 'vault-agent';
 
-/** The init container of kubernetes-vault, which writes the secret, too. */
-export function byUs(init: InitContainer): object {
-  const secrets = { name: 'VAULT_SECRETS', value: `greeting = ${SECRET}#greeting` };
-  return { initContainers: [{ ...init, env: [...init.env, secrets] }] };
+/** The annotations for kubernetes-vault. */
+export function byUs(renews: boolean): Record<string, string> {
+  return {
+    'pod.boostport.com/vault-approle': 'sample-app',
+    'pod.boostport.com/vault-secrets': `greeting = ${SECRET}#greeting`,
+    'pod.boostport.com/vault-renew': String(renews),
+  };
 }
 
 /** Vault Agent, which ends when it has written the secret. */

@@ -1,0 +1,28 @@
+import { APPS } from '../../../e2e/support/apps.ts';
+import { eventually } from '../../../e2e/support/eventually.ts';
+import { kubectlWith } from '../../../e2e/support/kubectl.ts';
+import { ROLE_ID } from '../../../quick-start/up.ts';
+import { renderedText } from '../../../test/support/chart/rendered-chart.ts';
+
+let isInstalled = false;
+
+/**
+ * Installs or removes the chart's admission policies, and waits until the API server has noticed.
+ * @param annotated a pod that they change
+ */
+export async function switchPolicy(isWanted: boolean, annotated: object): Promise<void> {
+  if (isWanted === isInstalled) return;
+  isInstalled = isWanted;
+  const policies = await renderedText(
+    'quick-start',
+    '--show-only=templates/injection.yaml',
+    '--set=injection.enabled=true,injection.ca.configMap=vault-ca,vault.addr=https://vault.vault:8200',
+    `--set=authorization.rules[0].roleIds.sample-app=${ROLE_ID}`,
+  );
+  await kubectlWith(policies, isWanted ? 'create' : 'delete', '--filename=-');
+  const dryRun = ['create', '-n', APPS, '--dry-run=server', '--output=json', '--filename=-'];
+  await eventually('the API server has noticed', async () => {
+    const { spec } = JSON.parse(await kubectlWith(JSON.stringify(annotated), ...dryRun));
+    return 'initContainers' in spec === isWanted;
+  });
+}
