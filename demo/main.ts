@@ -5,7 +5,7 @@ import { startControllers } from './controllers.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { perform } from './play.ts';
 import { createScreen, type Screen } from './screen.ts';
-import { provideSecrets, SECRET_FILE, secretPath } from './secrets.ts';
+import { annotationsOf, provideSecrets } from './secrets.ts';
 import { createStage, type Scene, type Stage } from './stage.ts';
 import { podSummary, shortened, takeoverSummary, withoutValues } from './summary.ts';
 
@@ -77,12 +77,12 @@ function tellEnd(stage: Stage, scene: Scene, { line, paint }: Screen): void {
   const pod = stage.podOf(pods.find(({ state }) => state === 'served')?.part);
   if (pod) {
     const { namespace, name, role } = pod.part;
-    line(`  What ${paint('bold', `${namespace}/${name}`)} finds in vault-token (shortened here):`);
-    for (const text of shortened(pod.tokenFile()).split('\n')) line(paint('dim', `    ${text}`));
-    line(
-      `  and in ${paint('bold', SECRET_FILE)}, from ${secretPath(role)} (without the values here):`,
-    );
-    line(paint('dim', `    ${withoutValues(pod.secretFile())}`));
+    const dim = (text: string) => line(paint('dim', `    ${text}`));
+    line(`  ${paint('bold', `${namespace}/${name}`)} has two annotations:`);
+    for (const annotation of Object.entries(annotationsOf(role))) dim(annotation.join(': '));
+    line('  Its app gets this variable, and a token of its own (both shortened here):');
+    dim(withoutValues(pod.secretFile()));
+    for (const text of shortened(pod.tokenFile()).split('\n')) dim(text);
     line('');
   }
   for (const { part, state } of pods.filter(({ state }) => state !== 'served')) {

@@ -1,6 +1,8 @@
 import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ANNOTATION } from '../src/kube/pod-facts.ts';
+import { KUBELET_ENV_FILE } from '../src/secrets/kubelet-env.ts';
+import { injected, policyWith, prepareInitContainer } from '../test/support/inject/inject.ts';
 import { builtProgram } from '../test/support/installation/programs.ts';
 import { aPod } from '../test/support/kube/pods.ts';
 import { PodOnNode } from '../test/support/kubelet/pod-on-node.ts';
@@ -9,9 +11,9 @@ import { Program } from '../test/support/program.ts';
 import { freePort } from '../test/support/real/process/free-port.ts';
 import type { Part } from './cast.ts';
 import type { Cluster } from './cluster.ts';
-import { SECRET_FILE, secretPath } from './secrets.ts';
+import { annotationsOf } from './secrets.ts';
 
-const INIT_CONTAINER = 'vault-init';
+const INIT_CONTAINER = 'kubernetes-vault';
 /** All pods share it, on different ports: macOS has no other loopback address. */
 const POD_IP = '127.0.0.1';
 
@@ -28,7 +30,7 @@ export interface PodOnStage {
   tokenWrittenAt(): number | undefined;
   /** The text of `vault-token`. */
   tokenFile(): string;
-  /** The text of the file with the pod's secret. */
+  /** The text of the file from which a kubelet takes the app's variables. */
   secretFile(): string;
   /** What a person does who finds that the annotation names the wrong role. */
   annotate(role: string): Promise<void>;
@@ -52,11 +54,13 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
 
   const volume = join(volumes, namespace, name);
   mkdirSync(volume, { recursive: true });
+  const environment = await admit(part, cluster, `${volume}.annotations`);
+  const own = { CREDENTIALS_PATH: volume, LISTEN_ADDRESS: POD_IP, LISTEN_PORT: String(port) };
   const startedAt = Date.now();
   const program = new Program({
     name: `${namespace}/${name}`,
     file: builtProgram('kubernetes-vault-init'),
-    environment: initEnvironment(part, cluster, port, volume),
+    environment: { ...environment, ...own },
   });
   let exitCode: number | undefined;
   await node.runs(program);
@@ -71,22 +75,20 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
     exitCode: () => exitCode,
     tokenWrittenAt: () => statSync(file, { throwIfNoEntry: false })?.mtimeMs,
     tokenFile: () => readFileSync(file, 'utf8'),
-    secretFile: () => readFileSync(join(volume, SECRET_FILE), 'utf8'),
+    secretFile: () => readFileSync(join(volume, KUBELET_ENV_FILE), 'utf8'),
     annotate: (right) => writer.change(pod, { annotations: { [ANNOTATION.approle]: right } }),
   };
 }
 
-/** As the quick start's manifest has it, pins and all. */
-function initEnvironment(part: Part, cluster: Cluster, port: number, volume: string) {
-  return {
-    VAULT_ROLE_ID: cluster.roleIds.get(part.role) ?? '',
-    VAULT_ADDR: cluster.vaultAddr,
-    VAULT_CACERT: cluster.vaultCaFile,
-    VAULT_APPROLE: part.role,
-    VAULT_SECRETS: `${SECRET_FILE} = ${secretPath(part.role)}`,
-    WRITE_TOKEN: 'true',
-    CREDENTIALS_PATH: volume,
-    LISTEN_ADDRESS: POD_IP,
-    LISTEN_PORT: String(port),
-  };
+/** The variables of the init container that the chart's admission policy gives a pod with these annotations. */
+async function admit({ namespace, name, role }: Part, cluster: Cluster, folder: string) {
+  const policy = policyWith({
+    // The demo shows the token, too.
+    env: { VAULT_ADDR: cluster.vaultAddr, VAULT_CACERT: cluster.vaultCaFile, WRITE_TOKEN: 'true' },
+    roleIds: [{ approle: role, namespaces: namespace, roleId: cluster.roleIds.get(role) }],
+    renew: false,
+  });
+  const metadata = { namespace, name, annotations: annotationsOf(role) };
+  const pod = { kind: 'Pod', metadata, spec: { containers: [{ name: 'app' }] } };
+  return prepareInitContainer(await injected(policy, pod), folder);
 }

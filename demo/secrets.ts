@@ -2,11 +2,16 @@ import { randomBytes } from 'node:crypto';
 import { until } from '../test/support/until.ts';
 import type { Cluster } from './cluster.ts';
 
-/** The file with a secret that each pod gets besides its token. */
-export const SECRET_FILE = 'app.env';
+/** All that a pod of the role says about Vault. */
+export function annotationsOf(role: string): Record<string, string> {
+  return {
+    'pod.boostport.com/vault-approle': role,
+    'pod.boostport.com/vault-env': `DB_PASSWORD = ${secretPath(role)}#password`,
+  };
+}
 
 /** Where Vault has the secret of a role's pods. */
-export function secretPath(role: string): string {
+function secretPath(role: string): string {
   return `secret/data/${role}`;
 }
 
@@ -21,7 +26,7 @@ export async function provideSecrets(
     const policy = `path "${path}" { capabilities = ["read"] }`;
     await vault.request('PUT', `sys/policies/acl/${role}`, { policy });
     await vault.request('POST', `auth/approle/role/${role}`, { token_policies: ['default', role] });
-    const data = { DB_PASSWORD: randomBytes(16).toString('hex'), DB_USER: role };
+    const data = { password: randomBytes(16).toString('hex') };
     // OpenBao refuses to write for a moment after the mount.
     await until(`Vault has ${path}`, () => vault.request('POST', path, { data }));
   };

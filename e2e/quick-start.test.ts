@@ -51,7 +51,8 @@ test(
   diagnosed(async () => {
     const before = [await readyApps(5), await readyControllers(3)].flat();
     const said = await quickStart('up');
-    assert.equal(said.match(/^ +done$/gm)?.length, 2, said);
+    assert.equal(said.match(/^ +done$/gm)?.length, 4, said);
+    assert.match(said, /^GREETING: +5 characters$/m);
     const now = [await readyApps(5), await readyControllers(3)].flat();
     assert.deepEqual(now.map(uidOf).toSorted(), before.map(uidOf).toSorted());
   }),

@@ -50,6 +50,7 @@ function without(secret: string, text: string): string {
 export interface KubeObject {
   readonly metadata: {
     readonly name: string;
+    readonly namespace?: string;
     readonly labels?: Readonly<Record<string, string>>;
     readonly generation?: number;
     readonly creationTimestamp: string;

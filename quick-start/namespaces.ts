@@ -1,4 +1,5 @@
 import type { Kind } from './command-line.ts';
+import { REMOVE_POLICY } from './injection.ts';
 import { command, get, type Kubectl, type KubeObject } from './kubectl.ts';
 import type { Step } from './steps.ts';
 import { Trouble } from './trouble.ts';
@@ -9,6 +10,8 @@ export const NAMESPACES = ['vault', 'kubernetes-vault', 'sample-app'] as const;
 export const CLUSTER_WIDE = [
   'clusterrolebinding/kubernetes-vault-pods',
   'clusterrole/kubernetes-vault-pods',
+  'clusterrolebinding/kubernetes-vault-nodes',
+  'clusterrole/kubernetes-vault-nodes',
   'clusterrolebinding/vault-token-review',
   'clusterrole/vault-token-review',
 ] as const;
@@ -87,6 +90,7 @@ export function* down(): Iterable<Step> {
       throw new Trouble(what, 'find the release: helm list -A');
     },
   };
+  yield REMOVE_POLICY;
   yield {
     title: 'Remove the cluster roles and their bindings',
     why: 'they are outside of the namespaces',

@@ -1,4 +1,5 @@
 import type { Kind, Request } from './command-line.ts';
+import { ANNOTATED_APP } from './injection.ts';
 import { type Kubectl, output } from './kubectl.ts';
 import { down, NAMESPACES } from './namespaces.ts';
 import { status } from './status.ts';
@@ -104,4 +105,7 @@ async function showOnePod({ kubectl, say }: World): Promise<void> {
   say(`\n$ kubectl describe pod -n sample-app ${name}\n…\n${readable(events)}`);
   const log = await kubectl(['logs', '-n', 'sample-app', name, '-c', 'sample-app']);
   say(`\n$ kubectl logs -n sample-app ${name}\n${readable(log.stdout)}`);
+  const words = ['logs', '-n', 'sample-app', `deploy/${ANNOTATED_APP}`, '-c', 'app'];
+  const annotated = await kubectl(words);
+  if (annotated.code === 0) say(`\n$ kubectl ${words.join(' ')}\n${readable(annotated.stdout)}`);
 }

@@ -17,6 +17,7 @@ interface Described {
   readonly why: string;
   /** Not needed if everything works, so the guide leaves it out. */
   readonly isRepair?: true;
+  readonly whySkip?: (kubectl: Kubectl) => Promise<string | undefined>;
   readonly isDone?: Check;
 }
 
@@ -74,6 +75,8 @@ export async function carryOut(
     const end = clock.now() + timeoutMs;
     for (;;) {
       try {
+        const why = await step.whySkip?.(kubectl);
+        if (why !== undefined) return `skipped: ${why}`;
         if (await step.isDone?.(kubectl).catch(falseIfRefused)) return 'already done';
         return 'run' in step ? await act(step) : await waitFor(step);
       } catch (error) {

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Choice } from './command-line.ts';
+import { annotatedApp, installPolicy } from './injection.ts';
 import { command, get, getField, type Kubectl, output } from './kubectl.ts';
 import { createNamespaces } from './namespaces.ts';
 import { externalCa, kubernetesAuth, metricsCertificates, vaultsPart } from './secured.ts';
@@ -19,6 +20,7 @@ export function* up(choice: Choice): Iterable<Step> {
 
   yield* createNamespaces(choice.kind);
   if (isSecured) yield* externalCa(choice);
+  else yield installPolicy(choice);
   yield {
     title: 'Start Vault',
     why: 'in development mode, it starts empty and unsealed',
@@ -49,6 +51,7 @@ export function* up(choice: Choice): Iterable<Step> {
   const roles = 'one becomes the leader, the others are standbys';
   yield rollout('kubernetes-vault', 'Wait for the controllers', roles);
   yield* appsHaveTokens(vault);
+  if (!isSecured) yield* annotatedApp(choice);
 }
 
 /** What the app has in Vault: a secret, a policy to read it, and a role with that policy. */

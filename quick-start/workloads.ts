@@ -28,7 +28,9 @@ export function withImages(manifests: string, { imagePrefix, vaultImage, cli }: 
     if (image.startsWith('openbao/openbao:')) return vaultImage ?? image;
     return imagePrefix && image.startsWith('kubernetes-vault') ? `${imagePrefix}/${image}` : image;
   };
-  return manifests.replace(/(?<=^[ -]*image: )\S+$/gm, chosen).replace(/(?<=^ *- )bao$/gm, cli);
+  return manifests
+    .replace(/(?<=^[ -]*image: )\S+$|(?<=')kubernetes-vault-init:/gm, chosen)
+    .replace(/(?<=^ *- )bao$/gm, cli);
 }
 
 type Deployment = KubeObject & {
@@ -59,9 +61,16 @@ export interface Workload {
   readonly pods: readonly Pod[];
 }
 
-/** Each Deployment has the same name as its namespace and its label `app`. */
-export async function getWorkload(kubectl: Kubectl, app: string): Promise<Workload> {
-  const items = await get<Deployment | Pod>(kubectl, `deployments,pods -n ${app} -l app=${app}`);
+/** Each Deployment has the same name as its label `app`. */
+export async function getWorkload(
+  kubectl: Kubectl,
+  app: string,
+  namespace = app,
+): Promise<Workload> {
+  const items = await get<Deployment | Pod>(
+    kubectl,
+    `deployments,pods -n ${namespace} -l app=${app}`,
+  );
   const pods = items.filter((item) => item.kind === 'Pod');
   return {
     deployment: items.find((item) => item.kind === 'Deployment'),
@@ -69,9 +78,9 @@ export async function getWorkload(kubectl: Kubectl, app: string): Promise<Worklo
   };
 }
 
-export function rollout(app: string, title: string, why: string): Step {
-  const look = async (kubectl: Kubectl) => judgeRollout(await getWorkload(kubectl, app));
-  return { title, why, look, byHand: `kubectl rollout status -n ${app} deployment/${app}` };
+export function rollout(app: string, title: string, why: string, namespace = app): Step {
+  const look = async (kubectl: Kubectl) => judgeRollout(await getWorkload(kubectl, app, namespace));
+  return { title, why, look, byHand: `kubectl rollout status -n ${namespace} deployment/${app}` };
 }
 
 /** As `kubectl rollout status` judges it, with a reason. */
@@ -83,7 +92,9 @@ export function judgeRollout({ deployment, pods }: Workload): Verdict {
   const what = `${ready} of ${spec.replicas} are ready`;
   const isCurrent = observedGeneration === metadata.generation && replicas === updatedReplicas;
   if (isCurrent && ready >= spec.replicas) return { state: 'ready', what };
-  const stuck = pods.map((pod) => stuckContainer(pod, metadata.name)).find(Boolean);
+  const stuck = pods
+    .map((pod) => stuckContainer(pod, metadata.namespace ?? metadata.name))
+    .find(Boolean);
   return stuck ?? refusedPods(deployment) ?? { state: 'waiting', what };
 }
 

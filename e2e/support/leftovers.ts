@@ -4,7 +4,7 @@ import { kubectl } from './kubectl.ts';
 
 /** The kinds of objects outside of namespaces, and the namespaces. */
 const KINDS =
-  'namespaces,clusterroles,clusterrolebindings,persistentvolumes,customresourcedefinitions';
+  'namespaces,clusterroles,clusterrolebindings,persistentvolumes,customresourcedefinitions,mutatingadmissionpolicies,validatingadmissionpolicies';
 
 /** The names of all objects that remain after their namespaces. */
 export async function objectsOfCluster(): Promise<readonly string[]> {

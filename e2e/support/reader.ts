@@ -86,7 +86,7 @@ export class Reader {
   #takeImagesFrom(prefix: string): void {
     for (const file of globSync('**/*.yaml', { cwd: this.path('deploy') })) {
       const text = readFileSync(this.path('deploy', file), 'utf8');
-      const ours = /(\bimage: )(kubernetes-vault[\w-]*:)/g;
+      const ours = /(\bimage: (?:"')?)(kubernetes-vault[\w-]*:)/g;
       this.writes(join('deploy', file), text.replaceAll(ours, `$1${prefix}/$2`));
     }
   }

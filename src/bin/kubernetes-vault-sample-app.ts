@@ -38,7 +38,9 @@ function showAndWait(): void {
   const directory =
     cleanText(process.env['CREDENTIALS_PATH'] ?? '') || '/var/run/secrets/boostport.com';
   try {
-    console.log(describeCredential((name) => readIn(directory, name), namesIn(directory)));
+    console.log(
+      describeCredential((name) => readIn(directory, name), namesIn(directory), process.env),
+    );
   } catch (error) {
     if (!(error instanceof NoCredentialError)) throw error;
     console.error(`No credential in ${directory}: ${error.message}`);

@@ -57,6 +57,7 @@ const KINDS: readonly Kind[] = [
 export function describeCredential(
   read: ReadCredentialFile,
   names: readonly string[] = [],
+  environment: Readonly<Record<string, string | undefined>> = {},
 ): string {
   for (const kind of KINDS) {
     const content = read(kind.file);
@@ -66,8 +67,16 @@ export function describeCredential(
     const bundle = read('ca.crt') !== undefined;
     return [kind.title, ...aligned([...rows, ['CA Bundle Exists', String(bundle)]])].join('\n');
   }
-  const secrets = names.filter((name) => !name.startsWith('..') && name !== 'ca.crt');
-  if (secrets.length > 0) return ['Found files with secrets...', ...secrets].join('\n');
+  const secrets = names.filter((name) => !/^(?:\.\.|\.vault-env$|ca\.crt$)/.test(name));
+  // The kubelet's file only says which variables to show. Their values are those that this process has.
+  const variables = [...(read('.vault-env') ?? '').matchAll(/([\w.-]+)='[^']*'/g)].map(
+    ([, name = '']) => [name, `${environment[name]?.length ?? 0} characters`] as const,
+  );
+  const lines = [
+    ...(variables.length > 0 ? ['Found variables with secrets...', ...aligned(variables)] : []),
+    ...(secrets.length > 0 ? ['Found files with secrets...', ...secrets] : []),
+  ];
+  if (lines.length > 0) return lines.join('\n');
   const files = KINDS.map(({ file }) => file).join(', ');
   throw new NoCredentialError(`none of ${files} is there`);
 }

@@ -4,6 +4,7 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
   - ../../helm/kubernetes-vault/files/injection
+  - rbac.yaml
 replacements:
   - source: { name: kubernetes-vault-injection, fieldPath: data.watched }
     targets:

@@ -5,9 +5,11 @@ import { type InjectCommand, runInject } from '../../../src/inject/run-inject.ts
 import { CHART } from '../chart/helm.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 
+const POLICY = parse(readFileSync(join(CHART, 'files/injection/policy.yaml'), 'utf8'));
+
 /** The chart's policy with these settings, each a value whose JSON is valid CEL. */
 export function policyWith(settings: Readonly<Record<string, unknown>>): KubeObject {
-  const policy = parse(readFileSync(join(CHART, 'files/injection/policy.yaml'), 'utf8'));
+  const policy = structuredClone(POLICY);
   for (const one of [...policy.spec.variables, ...policy.spec.matchConditions]) {
     if (one.name in settings) one.expression = JSON.stringify(settings[one.name]);
   }

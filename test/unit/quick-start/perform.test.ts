@@ -7,6 +7,7 @@ test('up shows each step with its reason, command and result, and then a pod', a
   const { code, printed } = await new FakeCluster().run('up', async () => true);
   assert.equal(code, 0, printed);
   assert.match(printed, /\] Enable the AppRole .*: pods log in .*\n +\$ .* enable approle\n +done/);
+  assert.match(printed, /apply -k .*annotated-app\n +skipped: it needs Kubernetes 1.36/);
   assert.match(printed, /describe pod .*\n…\nEvents:\n.*Delivered\n\n.* logs .*\n.*Accessor:/);
 });
 

@@ -54,3 +54,9 @@ test('an app without a token sees the names of its secrets, and no content', () 
   const given = describeCredential(() => undefined, names);
   assert.equal(given, 'Found files with secrets...\napp.json\ngreeting');
 });
+
+test('an app with variables shows how long each is in its own environment', () => {
+  const read = (name: string) => (name === '.vault-env' ? "A='x\nB='\nKEY='old'\n" : undefined);
+  const given = describeCredential(read, ['.vault-env'], { KEY: 'hunter2' });
+  assert.equal(given, 'Found variables with secrets...\nA:    0 characters\nKEY:  7 characters');
+});

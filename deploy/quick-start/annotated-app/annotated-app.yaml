@@ -1,0 +1,36 @@
+# An app that knows nothing of Vault, and finds a secret in its environment.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: annotated-app
+  namespace: sample-app
+  labels:
+    app: annotated-app
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      app: annotated-app
+  template:
+    metadata:
+      labels:
+        app: annotated-app
+      annotations:
+        pod.boostport.com/vault-approle: sample-app
+        pod.boostport.com/vault-env: |
+          GREETING = secret/sample-app#greeting
+    spec:
+      serviceAccountName: sample-app
+      nodeSelector:
+        kubernetes.io/os: linux
+      containers:
+        - name: app
+          image: kubernetes-vault-sample-app:1.0.0-alpha.4
+          # The namespace enforces the Pod Security standard `restricted`.
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+            seccompProfile:
+              type: RuntimeDefault
