@@ -1,16 +1,3 @@
-/** How many attempts may be in each phase at once. */
-export interface Limits {
-  readonly minting: number;
-  readonly connecting: number;
-  readonly answering: number;
-}
-
-/**
- * More mints would only queue in Vault, and more TLS handshakes for the CPU. Waiting for answers is
- * cheap.
- */
-export const DEFAULT_LIMITS: Limits = { minting: 32, connecting: 64, answering: 1_024 };
-
 const HELD_PER_FREE_SLOT = 3;
 
 /**
@@ -109,8 +96,9 @@ export class PodMintLimit {
   }
 
   /** Failed mints do not count. */
-  takeBack(uid: string): void {
-    const mints = this.#mints.get(uid)?.slice(0, -1) ?? [];
+  takeBack(uid: string, recordedAt: number): void {
+    const all = this.#mints.get(uid) ?? [];
+    const mints = all.filter((_, index) => index !== all.indexOf(recordedAt));
     if (mints.length === 0) this.#mints.delete(uid);
     else this.#mints.set(uid, mints);
   }

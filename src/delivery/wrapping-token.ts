@@ -22,12 +22,7 @@ export interface WrappingToken {
 /** So long before it expires, a token is no longer pushed, and no longer suspicious if it is gone. */
 const MARGIN_MS = 5_000;
 
-/** Until when (ms, monotonic) the token may be pushed (S11). */
-export function usableUntil({ askedAt, ttlMs }: WrappingToken): number {
-  return askedAt + ttlMs - Math.min(MARGIN_MS, ttlMs / 4);
-}
-
-/** Whether a token that is gone by `now` was used, since it cannot have expired. */
-export function mustStillLive(token: WrappingToken, now: number): boolean {
-  return now < usableUntil(token);
+/** Whether the token cannot have expired by `now`: it may be pushed (S11), and if it is gone, it was used. */
+export function mustStillLive({ askedAt, ttlMs }: WrappingToken, now: number): boolean {
+  return now < askedAt + ttlMs - Math.min(MARGIN_MS, ttlMs / 4);
 }

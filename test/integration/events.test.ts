@@ -10,6 +10,7 @@ import {
 } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { exchanging, type Receiver, receiver } from '../support/installation/receiver.ts';
+import { freePort } from '../support/real/process/free-port.ts';
 import { until } from '../support/until.ts';
 
 let home: Installation;
@@ -148,6 +149,25 @@ test('a secret that the policy denies is reported once, with the line to add', a
   await pod.start(exchanging().image);
   await eventOf(pod, /was delivered/);
   assert.equal((await eventsOf(pod)).length, 2);
+});
+
+test('S41 pods that a killed leader has served get one Event each, even if it could not write it', async () => {
+  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
+  const successor = await home.controller({ ports });
+  const earlier = await (await home.pod()).served();
+  await eventOf(earlier, /was delivered/);
+  const init = receiver(() => undefined);
+  const pod = await home.pod({ image: init.image });
+  await controller.says({ msg: /^minted/, uid: pod.uid });
+  await controller.kill();
+  controller = successor;
+  init.exit(0);
+  await eventOf(pod, /was delivered/);
+  await eventOf(earlier, /status shows/);
+  assert.deepEqual(
+    (await eventsOf(earlier)).map(({ count }) => count),
+    [1],
+  );
 });
 
 test('S18 no Event contains a secret', async () => {

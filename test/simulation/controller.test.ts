@@ -73,6 +73,6 @@ test('S7 S41 controllers that are killed and stopped many times during faults lo
     assertNoneTwice(cluster);
     assertNoneMissing(cluster);
     await cluster.clock.advanceAsync(300 * SECOND);
-    assert.equal(last.counts().cleanups, 0);
+    assert.deepEqual([last.counts()['loans'], last.counts()['inFlight']], [0, 0]);
   });
 });

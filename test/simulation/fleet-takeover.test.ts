@@ -152,7 +152,12 @@ test('S42 between its takeover and its first push, a standby only mints', async 
         'no list, no read',
       );
       const mint = fleet.acts.find((act) => act.identity === began.identity);
-      assert.equal(mint?.at, began.at, 'the first mint starts with the term');
+      const { sender } = fleet.all.find(({ identity }) => identity === began.identity) ?? {};
+      const seen = fleet.cluster.startsSeen.find(
+        (one) => one.sender === sender && one.pod === mint?.pod,
+      );
+      const due = Math.max(began.at, seen?.at ?? 0);
+      assert.equal(mint?.at, due, 'the first mint starts with the term, or with the first pod');
     });
   }
 });

@@ -1,3 +1,4 @@
+import TinyQueue from 'tinyqueue';
 import type { Cancel, Clock } from '../../src/base/clock.ts';
 
 /** A clock that stands still until a test moves it. */
@@ -18,19 +19,22 @@ const MOST_AT_ONCE = 100_000;
 
 interface Timer {
   readonly at: number;
+  readonly order: number;
   readonly wake: () => void;
+  isCancelled: boolean;
 }
 
 /** A clock that starts at `start` ms (of `now()`), and moves only when a test advances it. */
 export function virtualClock(start = 0): VirtualClock {
   let now = start;
   let wakesAtOnce = 0;
-  const timers = new Set<Timer>();
+  let order = 0;
+  const timers = new TinyQueue<Timer>([], (a, b) => a.at - b.at || a.order - b.order);
 
   const takeNext = (until: number): Timer | undefined => {
     const due = earliest(timers);
     if (due === undefined || due.at > until) return undefined;
-    timers.delete(due);
+    timers.pop();
     wakesAtOnce = due.at > now ? 0 : wakesAtOnce + 1;
     if (wakesAtOnce > MOST_AT_ONCE) throw new Error(`time stands still at ${now}: something spins`);
     now = Math.max(now, due.at);
@@ -40,9 +44,9 @@ export function virtualClock(start = 0): VirtualClock {
     now: () => now,
     wallClock: () => VIRTUAL_EPOCH + Math.round(now - start),
     callAt(at, wake): Cancel {
-      const timer = { at, wake };
-      timers.add(timer);
-      return () => void timers.delete(timer);
+      const timer = { at, order: order++, wake, isCancelled: false };
+      timers.push(timer);
+      return () => void Object.assign(timer, { isCancelled: true });
     },
     advance(ms) {
       const until = now + ms;
@@ -62,11 +66,9 @@ export function virtualClock(start = 0): VirtualClock {
   };
 }
 
-/** A Set keeps the order of insertion, which breaks ties. */
-function earliest(timers: ReadonlySet<Timer>): Timer | undefined {
-  let first: Timer | undefined;
-  for (const timer of timers) if (first === undefined || timer.at < first.at) first = timer;
-  return first;
+function earliest(timers: TinyQueue<Timer>): Timer | undefined {
+  while (timers.peek()?.isCancelled) timers.pop();
+  return timers.peek();
 }
 
 /** Resolves when every promise that can settle without time or I/O has: microtasks run before an immediate. */

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { KubeClient } from '../api/kube-client.ts';
 import { asKubeError } from '../retries.ts';
 
@@ -9,6 +10,8 @@ export interface PodNotice {
   readonly reason: string;
   /** Notices with the same pod, reason and topic share one Event, which counts them. */
   readonly topic: string;
+  /** For what two controllers may both report: with the same pod and `sharedId`, they write one Event. */
+  readonly sharedId?: string;
   /** Sanitised. */
   readonly message: string;
   /**
@@ -51,14 +54,19 @@ const DEADLINE_MS = 10_000;
 /**
  * Events have whole seconds and are listed by name, so the name orders those of one second: by the
  * millisecond, then by `serial`. Its random end keeps the Events of two controllers apart.
+ * A shared Event cannot have a time in its name, and is the last of its second.
  */
 export function newEvent(
   { notice, firstAt, at }: Occurrence,
   serial: number,
   random: number,
 ): KnownEvent {
-  const suffix = hex(at, 11) + hex(serial, 6) + hex(random * 16 ** 3, 3);
-  const head = notice.pod.name.slice(0, LONGEST_NAME - suffix.length - 1).replace(/[-.]+$/, '');
+  const { pod, sharedId } = notice;
+  const suffix =
+    sharedId === undefined
+      ? hex(at, 11) + hex(serial, 6) + hex(random * 16 ** 3, 3)
+      : `f${hash('sha256', `${pod.uid} ${sharedId}`).slice(0, 19)}`;
+  const head = pod.name.slice(0, LONGEST_NAME - suffix.length - 1).replace(/[-.]+$/, '');
   return { name: `${head}.${suffix}`, firstAt, count: 0, exists: false };
 }
 
@@ -107,7 +115,7 @@ export async function writeEvent(
     const body = { contentType: 'application/json', value };
     await client.json({ name: 'create an Event', method: 'POST', path, body, ...limits });
   } catch (error) {
-    // Names are unique, so an earlier attempt created it and the response was lost.
+    // Another controller created it, or an earlier attempt whose response was lost.
     if (asKubeError(error).kind !== 'conflict') throw error;
     await patch();
   }

@@ -6,6 +6,8 @@ export interface ConfigChange {
   readonly kubernetes?: object;
   readonly authorization?: object | undefined;
   readonly prometheus?: object;
+  /** For a second controller. */
+  readonly ports?: ConfigInput['ports'];
   /** How controllers elect the leader. */
   readonly election?: { readonly election: string; readonly cluster?: object };
 }
@@ -23,7 +25,8 @@ export interface ConfigInput {
 
 /** The controller's configuration file as in the quick start, except for names, ports and folders. */
 export function configText(input: ConfigInput, change: ConfigChange = {}): string {
-  const { home, podNamespaces: namespaces, roles: approles, ports } = input;
+  const { home, podNamespaces: namespaces, roles: approles } = input;
+  const { ports = input.ports } = change;
   const tls = input.vaultCaFile === undefined ? {} : { tls: { caCert: input.vaultCaFile } };
   return stringify({
     raftDir: input.raftDir,

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileGlob } from '../../../src/base/pattern.ts';
-import { driveDelivery } from '../../support/delivery/delivery-driver.ts';
-import { aPod, type PodBuilder } from '../../support/delivery/pods.ts';
-
-const WEB = aPod().named('web-1').inNamespace('shop').asking('web');
+import type { PodBuilder } from '../../support/delivery/pods.ts';
+import { leading, minted, WEB } from '../../support/delivery/rig.ts';
 
 const authorization = [
   {
@@ -14,18 +12,15 @@ const authorization = [
   },
 ];
 
-const drivers = () => driveDelivery({ authorization }).leads();
-
-test('S9 a pod that no rule allows is refused, with a reason, and nothing is minted for it', () => {
+test('S9 a pod that no rule allows is refused, with a reason, and nothing is minted for it', async () => {
   const thief = WEB.inNamespace('evil').at('10.0.0.2');
-  const drive = drivers().sees(
-    thief,
-    WEB.asking('vault-admin').named('web-2'),
-    WEB.onHostNetwork(),
+  const rig = await leading(
+    [thief, WEB.asking('vault-admin').named('web-2'), WEB.onHostNetwork()],
+    { authorization },
   );
-  drive.advance(3_600_000);
-  assert.deepEqual(drive.asked('mint'), []);
-  const refused = drive
+  await rig.advance(3_600_000);
+  assert.deepEqual(rig.asked('mint'), []);
+  const refused = rig
     .reports('ineligible')
     .map(({ pod, reason, detail }) => [pod.uid, reason, detail]);
   assert.deepEqual(refused, [
@@ -42,47 +37,52 @@ const CHANGES: readonly [what: string, changed: PodBuilder][] = [
 ];
 
 for (const [what, changed] of CHANGES) {
-  test(`S9 a mint in flight is discarded when the pod then asks ${what}`, () => {
-    const drive = drivers().sees(WEB);
-    drive.sees(changed);
-    drive.mints(WEB, { accessor: 'of-web' });
-    assert.deepEqual(drive.asked('push'), []);
-    assert.deepEqual(drive.destroyed(), ['of-web']);
+  test(`S9 a mint in flight is discarded when the pod then asks ${what}`, async () => {
+    const rig = await leading([WEB], { authorization });
+    await rig.sees(changed);
+    await rig.mints(WEB);
+    assert.deepEqual(rig.asked('push'), []);
+    assert.deepEqual(rig.destroyed(), ['accessor-1']);
   });
 
-  test(`S9 a waiting token is destroyed when the pod then asks ${what}`, () => {
-    const drive = drivers().sees(WEB);
-    drive.mints(WEB, { accessor: 'of-web' });
-    drive.refuses(WEB).forget().sees(changed).advance(60_000);
-    assert.deepEqual(drive.asked('push'), []);
-    assert.deepEqual(drive.destroyed(), ['of-web']);
+  test(`S9 a waiting token is destroyed when the pod then asks ${what}`, async () => {
+    const rig = await minted({ authorization });
+    await rig.refuses(WEB);
+    await rig.sees(changed);
+    await rig.advance(60_000);
+    assert.equal(rig.asked('push').length, 1);
+    assert.deepEqual(rig.destroyed(), ['accessor-1']);
   });
 
-  test(`S9 a push in flight is aborted when the pod then asks ${what}`, () => {
-    const drive = drivers().sees(WEB);
-    drive.mints(WEB, { accessor: 'of-web' });
-    drive.connects(WEB).sees(changed);
-    assert.equal(drive.asked('abort').length, 1);
+  test(`S9 a push in flight is aborted when the pod then asks ${what}`, async () => {
+    const rig = await minted({ authorization });
+    await rig.connects(WEB);
+    await rig.sees(changed);
+    assert.deepEqual(rig.open('push'), []);
     // It was sent, so the init container can be using it until it expires.
-    drive.sees(changed.ended(1)).advance(60_000 + 25_000 - 1);
-    assert.deepEqual(drive.destroyed(), []);
-    drive.advance(1);
-    assert.deepEqual(drive.destroyed(), ['of-web']);
+    await rig.sees(changed.ended(1));
+    await rig.advance(60_000 + 25_000 - 1);
+    assert.deepEqual(rig.destroyed(), []);
+    await rig.advance(1);
+    assert.deepEqual(rig.destroyed(), ['accessor-1']);
   });
 }
 
-test('S9 a pod that changes to another allowed role gets that one', () => {
+test('S9 a pod that changes to another allowed role gets that one', async () => {
   const changed = WEB.asking('shop-db');
-  const drive = drivers().sees(WEB, changed);
-  drive.mints(WEB);
-  const mints = drive.asked('mint').map(({ role }) => role);
+  const rig = await leading([WEB, changed], { authorization });
+  await rig.mints(WEB);
+  const mints = rig.asked('mint').map(({ role }) => role);
   assert.deepEqual(mints, ['web', 'shop-db']);
-  assert.equal(drive.exchanges(changed).role, 'shop-db');
+  assert.equal((await rig.mints(changed)).role, 'shop-db');
 });
 
-test('S9 the same role name in another case is not a change', () => {
-  const drive = drivers().sees(WEB);
-  drive.mints(WEB);
-  drive.connects(WEB).sees(WEB.asking('Web'));
-  assert.deepEqual(drive.asked('abort'), []);
+test('S9 the same role name in another case is not a change', async () => {
+  const rig = await minted({ authorization });
+  await rig.connects(WEB);
+  await rig.sees(WEB.asking('Web'));
+  assert.deepEqual(
+    rig.asked('push').filter(({ signal }) => signal.aborted),
+    [],
+  );
 });

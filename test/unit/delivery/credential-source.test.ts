@@ -237,13 +237,15 @@ test('S14 a lookup of the own token tells an invalid token from an unavailable V
   const own = { data: { policies: ['default'], renewable: true, ttl: 60, creation_ttl: 60 } };
   const denied = new FinalVaultError('denied', 'look up', 'permission denied');
   const away = new RetryableVaultError('unreachable', 'look up', 'ECONNREFUSED');
-  assert.deepEqual(await sourceWith([own]).source.lookUpSelf(), { kind: 'valid' });
+  assert.deepEqual(await sourceWith([own]).source.lookUpSelf(), undefined);
   assert.deepEqual(await sourceWith([denied]).source.lookUpSelf(), {
-    kind: 'invalid',
+    kind: 'vault-unavailable',
+    problem: 'token-invalid',
     detail: 'permission denied',
   });
   assert.deepEqual(await sourceWith([away]).source.lookUpSelf(), {
-    kind: 'unknown',
-    failure: { kind: 'unreachable', retryable: true, detail: 'ECONNREFUSED' },
+    kind: 'vault-unavailable',
+    problem: 'unreachable',
+    detail: 'ECONNREFUSED',
   });
 });

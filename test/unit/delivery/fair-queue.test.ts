@@ -144,7 +144,7 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     weight: 3,
     arbitrary: fc.record({
       kind: fc.constant('take' as const),
-      barred: fc.constantFrom('nobody', ...NAMES.namespace),
+      barred: fc.constantFrom('none', ...NAMES.namespace),
     }),
   },
   {
@@ -163,7 +163,7 @@ test('S17 the queue behaves like a simple list of lists', () => {
       for (const command of commands) run(queue, naive, command);
       for (const role of NAMES.role) {
         const waiting = naive.waiting.filter((one) => one.role === role).map(({ uid }) => uid);
-        assert.deepEqual([...queue.waitingFor(role)].sort(), waiting.sort());
+        assert.deepEqual([...queue.waitingFor(role)].map(({ uid }) => uid).sort(), waiting.sort());
         assert.equal(queue.has(role), waiting.length > 0);
       }
     }),

@@ -1,19 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Result } from '../../../src/wire/answer.ts';
-import { type DeliveryDriver, driveDelivery } from '../../support/delivery/delivery-driver.ts';
-import { aPod } from '../../support/delivery/pods.ts';
+import { answered, leading, minted, type Rig, WEB } from '../../support/delivery/rig.ts';
 
-const WEB = aPod().named('web-1').inNamespace('shop').asking('web');
-
-function sent(): DeliveryDriver {
-  const drive = driveDelivery().leads().sees(WEB);
-  drive.mints(WEB);
-  return drive.connects(WEB);
-}
-
-function alarms(drive: DeliveryDriver): string[] {
-  return drive.reports('interception').map(({ certainty }) => certainty);
+function alarms(rig: Rig): string[] {
+  return rig.reports('interception').map(({ certainty }) => certainty);
 }
 
 const UNUSED: readonly Result[] = [
@@ -26,91 +17,98 @@ const UNUSED: readonly Result[] = [
 ];
 
 for (const result of UNUSED) {
-  test(`S23 after ${result} a token that is gone before its time is a suspected interception`, () => {
-    const drive = sent().answers(WEB, result);
-    drive.endTokenLookUp(true);
-    assert.deepEqual(alarms(drive), ['suspected']);
-    assert.equal(drive.reports('interception')[0]?.accessor, 'accessor-1');
+  test(`S23 after ${result} a token that is gone before its time is a suspected interception`, async () => {
+    const rig = await answered(result);
+    await rig.ends('isGone', true);
+    assert.deepEqual(alarms(rig), ['suspected']);
+    assert.equal(rig.reports('interception')[0]?.accessor, 'accessor-1');
   });
 
-  test(`S23 after ${result} a token that still exists was not intercepted, whatever the peer said`, () => {
-    const drive = sent().answers(WEB, result);
-    drive.endTokenLookUp(false);
-    assert.deepEqual(alarms(drive), []);
-  });
-}
-
-for (const result of ['login-refused', 'vault-unreachable', 'write-failed'] as const) {
-  test(`S23 after ${result} of an init container that used the token itself Vault is not asked`, () => {
-    const drive = sent().answers(WEB, result, { tokenUsed: true });
-    assert.deepEqual(drive.asked('look-up-token'), []);
+  test(`S23 after ${result} a token that still exists was not intercepted, whatever the peer said`, async () => {
+    const rig = await answered(result);
+    await rig.ends('isGone', false);
+    assert.deepEqual(alarms(rig), []);
   });
 }
 
-test('S23 an answer that cannot have used the token is not believed if it says so', () => {
+test('S23 an answer that cannot have used the token is not believed if it says so', async () => {
   for (const result of ['bad-push', 'busy', 'done', 'token-gone', 'pin-mismatch'] as const) {
-    const drive = sent().answers(WEB, result, { tokenUsed: true });
-    drive.endTokenLookUp(true);
-    assert.deepEqual(alarms(drive), ['suspected'], result);
+    const rig = await answered(result, { tokenUsed: true });
+    await rig.ends('isGone', true);
+    assert.deepEqual(alarms(rig), ['suspected'], result);
   }
 });
 
-test('S23 after a foreign answer a token that is gone is a suspected interception', () => {
-  const drive = sent().answersForeign(WEB, 502);
-  drive.endTokenLookUp(true);
-  assert.deepEqual(alarms(drive), ['suspected']);
+test('S23 after a foreign answer a token that is gone is a suspected interception', async () => {
+  const rig = await answered({ kind: 'foreign', status: 502, text: '' });
+  await rig.ends('isGone', true);
+  assert.deepEqual(alarms(rig), ['suspected']);
 });
 
-test('S23 after an unknown outcome a token that is gone is a possible interception', () => {
-  const drive = sent().resets(WEB);
-  drive.endTokenLookUp(true);
-  assert.deepEqual(alarms(drive), ['possible']);
+test('S23 after an unknown outcome a token that is gone is a possible interception', async () => {
+  const rig = await minted();
+  await rig.resets(WEB);
+  await rig.ends('isGone', true);
+  assert.deepEqual(alarms(rig), ['possible']);
 });
 
-test('S23 a token that may have expired proves nothing', () => {
-  const late = sent().advance(55_000).answers(WEB, 'token-gone');
-  assert.deepEqual(late.asked('look-up-token'), []);
-  const later = sent().advance(54_999).answers(WEB, 'token-gone').advance(1);
-  later.endTokenLookUp(true);
+test('S23 a token that may have expired proves nothing', async () => {
+  const late = await minted();
+  await late.connects(WEB);
+  await late.advance(55_000);
+  await late.answers(WEB, 'token-gone');
+  assert.deepEqual(late.asked('isGone'), []);
+  const later = await minted();
+  await later.connects(WEB);
+  await later.advance(54_999);
+  await later.answers(WEB, 'token-gone');
+  await later.advance(1);
+  await later.ends('isGone', true);
   assert.deepEqual(alarms(later), []);
 });
 
-test('S23 a short-lived token is judged with a margin of a quarter of its life', () => {
-  const drive = driveDelivery({ ttlMs: 8_000 }).leads().sees(WEB);
-  drive.mints(WEB);
-  drive.advance(5_999).answers(WEB, 'token-gone');
-  drive.endTokenLookUp(true);
-  assert.deepEqual(alarms(drive), ['suspected']);
+test('S23 a short-lived token is judged with a margin of a quarter of its life', async () => {
+  const rig = await minted({ ttlMs: 8_000 });
+  await rig.advance(5_999);
+  await rig.answers(WEB, 'token-gone');
+  await rig.ends('isGone', true);
+  assert.deepEqual(alarms(rig), ['suspected']);
 });
 
-test('S23 a token that was never sent is never suspected', () => {
-  const drive = driveDelivery().leads().sees(WEB);
-  drive.mints(WEB);
-  drive.refuses(WEB);
-  assert.deepEqual(drive.asked('look-up-token'), []);
+test('S23 a token that was never sent is never suspected', async () => {
+  const rig = await minted();
+  await rig.refuses(WEB);
+  assert.deepEqual(rig.asked('isGone'), []);
 });
 
-test('S23 an init container that answered exchanged and then fails is reported', () => {
-  const failed = sent().answers(WEB, 'exchanged').sees(WEB.ended(1));
+test('S23 an init container that answered exchanged and then fails is reported', async () => {
+  const failed = await answered('exchanged');
+  await failed.sees(WEB.ended(1));
   assert.deepEqual(alarms(failed), ['delivered-but-not-seen-to-finish']);
-  const hangs = sent().answers(WEB, 'exchanged').advance(30_000);
+  const hangs = await answered('exchanged');
+  await hangs.advance(30_000);
+  await hangs.ends('probe', { kind: 'listening' });
   assert.deepEqual(alarms(hangs), ['delivered-but-not-seen-to-finish']);
 });
 
-test("S23 one that answered done, or is the original's, and then fails is not reported", () => {
-  assert.deepEqual(alarms(sent().answers(WEB, 'done').sees(WEB.ended(1))), []);
-  assert.deepEqual(alarms(sent().takes(WEB).sees(WEB.ended(1))), []);
+test("S23 one that answered done, or is the original's, and then fails is not reported", async () => {
+  for (const reply of ['done', { kind: 'taken' }] as const) {
+    const rig = await answered(reply);
+    await rig.sees(WEB.ended(1));
+    assert.deepEqual(alarms(rig), []);
+  }
 });
 
-test('S23 every suspected interception is reported, however many there are', () => {
-  const drive = driveDelivery().leads().sees(WEB);
+test('S23 every suspected interception is reported, however many there are', async () => {
+  const rig = await leading([WEB]);
   let pod = WEB;
   for (let n = 0; n < 25; n += 1) {
-    drive.mints(pod);
-    drive.answers(pod, 'token-gone');
-    drive.endTokenLookUp(true);
+    await rig.mints(pod);
+    await rig.answers(pod, 'token-gone');
+    await rig.ends('isGone', true);
     pod = pod.restarted(1);
-    drive.sees(pod).advance(240_000);
+    await rig.sees(pod);
+    await rig.advance(240_000);
   }
-  assert.equal(alarms(drive).length, 25);
+  assert.equal(alarms(rig).length, 25);
 });

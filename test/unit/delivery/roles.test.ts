@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { vaultFailure } from '../../support/delivery/core-harness.ts';
-import { type DeliveryDriver, driveDelivery } from '../../support/delivery/delivery-driver.ts';
 import { aPod, manyPods } from '../../support/delivery/pods.ts';
+import {
+  answered,
+  leading,
+  type Rig,
+  vaultError,
+  vaultProblem,
+  WEB,
+} from '../../support/delivery/rig.ts';
 
-const WEB = aPod().named('web-1').inNamespace('shop').asking('web');
 const TYPO = aPod().named('typo-1').inNamespace('shop').asking('wbe').at('10.0.0.2');
 
 /** Pods of one namespace, each with another role that Vault does not have. */
@@ -13,167 +18,177 @@ function strangers(count: number) {
 }
 
 /** Answers every mint of a role that Vault does not have, and counts them. */
-function refuseUnknown(drive: DeliveryDriver): number {
-  let refused = 0;
-  for (const { attempt, role } of drive.open('mint')) {
-    if (!role.startsWith('nothing-')) continue;
-    drive.endMint(attempt, vaultFailure('missing'));
-    refused += 1;
-  }
-  return refused;
+function refuseUnknown(rig: Rig): number {
+  const mints = rig.open('mint').filter(({ role }) => role.startsWith('nothing-'));
+  for (const mint of mints) mint.end(vaultError('missing'));
+  return mints.length;
 }
 
-test('S14 a missing role is tried again with backoff; role, pod and Vault’s words are named', () => {
-  const drive = driveDelivery().leads().sees(TYPO);
-  const pauses: number[] = [];
+test('S14 a missing role is tried again with backoff; role, pod and Vault’s words are named', async () => {
+  const rig = await leading([TYPO]);
+  const pauses: unknown[] = [];
   for (let n = 0; n < 7; n += 1) {
-    drive.mintFails(TYPO, 'missing');
-    const before = drive.now;
-    drive.advanceTo(drive.core.nextWake() ?? assert.fail());
-    pauses.push(drive.now - before);
+    await rig.mintFails(TYPO, 'missing');
+    pauses.push(await rig.until('mint'));
   }
   assert.deepEqual(pauses, [750, 1_500, 3_000, 6_000, 12_000, 22_500, 22_500]);
-  const [told] = drive.reports('waiting');
+  const [told] = rig.reports('waiting');
   assert.equal(told?.pod.name, 'typo-1');
   assert.deepEqual(told?.reason, {
     kind: 'role-missing',
     role: 'wbe',
     detail: 'Vault says missing',
   });
-  assert.equal(drive.reports('waiting').length, 1);
+  assert.equal(rig.reports('waiting').length, 1);
+  await rig.exchanges(TYPO);
+  await rig.sees(TYPO.restarted());
+  await rig.mintFails(TYPO, 'missing');
+  assert.equal(await rig.until('mint'), 750, 'after a success, the pauses are short again');
 });
 
-test('S14 a role that is created later is served within its backoff', () => {
-  const drive = driveDelivery().leads().sees(TYPO);
-  for (let n = 0; n < 200; n += 1) drive.mintFails(TYPO, 'missing').advance(30_000);
-  drive.exchanges(TYPO);
+test('S14 a role that is created later is served within its backoff', async () => {
+  const rig = await leading([TYPO]);
+  for (let n = 0; n < 200; n += 1) {
+    await rig.mintFails(TYPO, 'missing');
+    await rig.advance(30_000);
+  }
+  await rig.exchanges(TYPO);
 });
 
-test('S14 a missing role costs one mint for all its pods, and delays no other role', () => {
+test('S14 a missing role costs one mint for all its pods, and delays no other role', async () => {
   const typos = manyPods(100, (n) => TYPO.named(`typo-${n}`));
-  const drive = driveDelivery()
-    .leads()
-    .sees(...typos, WEB);
-  drive.exchanges(WEB);
-  drive.mintFails(typos[0] ?? TYPO, 'missing').advance(700);
-  assert.equal(drive.asked('mint').filter(({ role }) => role === 'wbe').length, 1);
-  assert.equal(new Set(drive.reports('waiting').map(({ pod }) => pod.uid)).size, 100);
+  const rig = await leading([...typos, WEB]);
+  await rig.exchanges(WEB);
+  await rig.mintFails(typos[0] ?? TYPO, 'missing');
+  await rig.advance(700);
+  assert.equal(rig.asked('mint').filter(({ role }) => role === 'wbe').length, 1);
+  assert.equal(new Set(rig.reports('waiting').map(({ pod }) => pod.uid)).size, 100);
 });
 
-test('S14 the pods of a deleted role wait until it exists again', () => {
+test('S14 the pods of a deleted role wait until it exists again', async () => {
   const [first, second] = [WEB, WEB.named('web-2').at('10.0.0.2')];
-  const drive = driveDelivery().leads().sees(first);
-  drive.exchanges(first);
-  drive.sees(second).mintFails(second, 'missing');
-  assert.deepEqual(drive.underwayFor(second), []);
-  drive.advance(750);
-  drive.exchanges(second);
+  const rig = await leading([first]);
+  await rig.exchanges(first);
+  await rig.sees(second);
+  await rig.mintFails(second, 'missing');
+  assert.deepEqual(rig.underway(second), []);
+  await rig.advance(750);
+  await rig.exchanges(second);
 });
 
-test('S14 five thousand roles that do not exist cost a bounded number of mints a second', () => {
-  const drive = driveDelivery()
-    .leads()
-    .sees(...strangers(5_000));
-  let refused = refuseUnknown(drive);
+test('S14 five thousand roles that do not exist cost a bounded number of mints a second', async () => {
+  const rig = await leading();
+  await rig.lists(...strangers(5_000));
+  let refused = refuseUnknown(rig);
   for (let second = 0; second < 30; second += 1) {
     const before = refused;
     for (let tick = 0; tick < 50; tick += 1) {
-      drive.advance(20);
-      refused += refuseUnknown(drive);
+      await rig.advance(20);
+      refused += refuseUnknown(rig);
     }
     assert.ok(refused - before <= (second === 0 ? 250 : 51), `${refused - before} in a second`);
   }
 });
 
-test('S14 meanwhile all other roles are served at full speed, and new ones in their turn', () => {
-  const drive = driveDelivery().leads().sees(WEB);
-  drive.exchanges(WEB);
-  drive.sees(...strangers(5_000));
+test('S14 meanwhile all other roles are served at full speed, and new ones in their turn', async () => {
+  const rig = await answered('exchanged');
+  await rig.lists(...strangers(5_000));
   for (let n = 0; n < 200; n += 1) {
-    refuseUnknown(drive);
-    drive.advance(20);
+    refuseUnknown(rig);
+    await rig.advance(20);
     const known = WEB.named(`known-${n}`).at(`10.8.0.${n}`);
-    drive.sees(known);
-    drive.exchanges(known);
+    await rig.sees(known);
+    await rig.exchanges(known);
   }
   const fresh = aPod().named('fresh').inNamespace('bank').asking('money').at('10.9.0.1');
-  drive.sees(fresh).advance(40);
-  drive.exchanges(fresh);
+  await rig.sees(fresh);
+  await rig.advance(40);
+  await rig.exchanges(fresh);
 });
 
-test("S14 after a 403, one lookup of the controller's token decides for all refused roles", () => {
+test("S14 after a 403, one lookup of the controller's token decides for all refused roles", async () => {
   const roles = manyPods(20, (n) => aPod().named(`p-${n}`).asking(`role-${n}`));
-  const drive = driveDelivery()
-    .leads()
-    .sees(...roles);
-  for (const pod of roles) drive.mintFails(pod, 'denied');
-  assert.equal(drive.asked('look-up-self').length, 1);
-  assert.equal(drive.reports('role-problem').length, 0);
-  drive.sees(WEB);
-  drive.exchanges(WEB);
-  drive.ownTokenIs('valid');
-  assert.equal(drive.reports('role-problem').length, 20);
-  assert.ok(drive.reports('role-problem').every(({ problem }) => problem.kind === 'role-denied'));
+  const rig = await leading(roles);
+  for (const pod of roles) await rig.mintFails(pod, 'denied');
+  assert.equal(rig.asked('lookUpSelf').length, 1);
+  assert.equal(rig.reports('role-problem').length, 0);
+  await rig.sees(WEB);
+  await rig.exchanges(WEB);
+  await rig.ends('lookUpSelf', undefined);
+  assert.equal(rig.reports('role-problem').length, 20);
+  assert.ok(rig.reports('role-problem').every(({ problem }) => problem.kind === 'role-denied'));
 });
 
-test('S14 a role that is denied for long is served soon after the policy allows it', () => {
-  const drive = driveDelivery().leads().sees(WEB);
-  for (let n = 0; n < 100; n += 1)
-    drive.mintFails(WEB, 'denied').ownTokenIs('valid').advance(30_000);
-  drive.exchanges(WEB);
+test('S14 a role that is denied for long is served soon after the policy allows it', async () => {
+  const rig = await leading([WEB]);
+  for (let n = 0; n < 100; n += 1) {
+    await rig.mintFails(WEB, 'denied');
+    await rig.ends('lookUpSelf', undefined);
+    await rig.advance(30_000);
+  }
+  await rig.exchanges(WEB);
 });
 
-test("S30 if the controller's token is invalid, all mints pause until there is a new one", () => {
+test("S30 if the controller's token is invalid, all mints pause until there is a new one", async () => {
   const other = aPod().named('other').inNamespace('bank').asking('money').at('10.0.0.3');
-  const drive = driveDelivery().leads().sees(WEB);
-  drive.exchanges(WEB);
+  const rig = await answered('exchanged');
   const next = WEB.named('web-2').at('10.0.0.2');
-  drive.sees(next).mintFails(next, 'denied').ownTokenIs('invalid').sees(other);
-  assert.deepEqual([...drive.underway.values()], []);
-  const [paused] = drive.reports('vault-paused');
+  await rig.sees(next);
+  await rig.mintFails(next, 'denied');
+  await rig.ends('lookUpSelf', vaultProblem('token-invalid'));
+  await rig.sees(other);
+  assert.deepEqual(rig.underway(), []);
+  const [paused] = rig.reports('vault-paused');
   assert.equal(paused?.problem.problem, 'token-invalid');
   assert.equal(paused?.namespace, undefined);
   assert.deepEqual(
-    drive
+    rig
       .reports('waiting')
       .map(({ pod }) => pod.name)
       .sort(),
     ['other', 'web-2'],
   );
-  drive.advance(400);
-  assert.equal(drive.underway.size, 1);
-  const [tries] = drive.underway.values();
-  const first = tries?.kind === 'mint' && tries.pod.uid === next.uid ? next : other;
-  drive.exchanges(first);
-  drive.exchanges(first === next ? other : next);
-  assert.equal(drive.reports('vault-resumed').length, 1);
+  await rig.advance(400);
+  assert.deepEqual(rig.underway(), ['mint']);
+  const first = rig.first('mint').pod.uid === next.uid ? next : other;
+  await rig.exchanges(first);
+  await rig.exchanges(first === next ? other : next);
+  assert.equal(rig.reports('vault-resumed').length, 1);
 });
 
-test('S15 if that lookup fails, all mints wait for Vault', () => {
-  const drive = driveDelivery().leads().sees(WEB).mintFails(WEB, 'denied').ownTokenIs('unknown');
+test('S15 if that lookup fails, all mints wait for Vault', async () => {
+  const rig = await leading([WEB]);
+  await rig.mintFails(WEB, 'denied');
+  await rig.ends('lookUpSelf', vaultProblem('unavailable'));
   assert.deepEqual(
-    drive.reports('vault-paused').map(({ problem }) => problem.problem),
+    rig.reports('vault-paused').map(({ problem }) => problem.problem),
     ['unavailable'],
   );
-  drive.advance(400);
-  drive.exchanges(WEB);
+  await rig.advance(400);
+  await rig.exchanges(WEB);
 });
 
-test('S16 a role that Vault has never accepted is not named where metrics count failed mints', () => {
-  const drive = driveDelivery().leads().sees(TYPO).mintFails(TYPO, 'missing').sees(WEB);
-  drive.exchanges(WEB);
+test('S16 a role that Vault has never accepted is not named where metrics count failed mints', async () => {
+  const rig = await leading([TYPO]);
+  await rig.mintFails(TYPO, 'missing');
+  await rig.sees(WEB);
+  await rig.exchanges(WEB);
   const next = WEB.named('web-2').at('10.0.0.3');
-  drive.sees(next).mintFails(next, 'unavailable');
+  await rig.sees(next);
+  await rig.mintFails(next, 'unavailable');
   assert.deepEqual(
-    drive.reports('mint-failed').map(({ role }) => role),
+    rig.reports('mint-failed').map(({ role }) => role),
     [undefined, 'web'],
   );
 });
 
-test("S3 Vault's answer for a role is forgotten when no pod asks for the role any more", () => {
-  const drive = driveDelivery().leads().sees(TYPO).mintFails(TYPO, 'missing').loses(TYPO);
-  drive.advance(60_000);
-  assert.equal(drive.core.nextWake(), undefined);
-  drive.sees(TYPO).mintFails(TYPO, 'missing');
-  assert.equal(drive.reports('role-problem').at(-1)?.retryInMs, 750);
+test("S3 Vault's answer for a role is forgotten when no pod asks for the role any more", async () => {
+  const rig = await leading([TYPO]);
+  await rig.mintFails(TYPO, 'missing');
+  await rig.loses(TYPO);
+  await rig.advance(60_000);
+  assert.equal(rig.clock.nextWake(), undefined);
+  await rig.sees(TYPO);
+  await rig.mintFails(TYPO, 'missing');
+  assert.equal(rig.reports('role-problem').at(-1)?.retryInMs, 750);
 });

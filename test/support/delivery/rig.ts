@@ -1,0 +1,319 @@
+import assert from 'node:assert/strict';
+import { Secret } from '../../../src/base/secret.ts';
+import { DeliveryController } from '../../../src/delivery/controller.ts';
+import type { CredentialSource } from '../../../src/delivery/credential-source.ts';
+import type { AuthorizationRule } from '../../../src/delivery/eligibility.ts';
+import type { ProbeOutcome, Pusher, PushOutcome, Target } from '../../../src/delivery/pusher.ts';
+import type { PodRef, Report, VaultProblem } from '../../../src/delivery/report.ts';
+import type { WrappingToken } from '../../../src/delivery/wrapping-token.ts';
+import type { PodEvent } from '../../../src/kube/pod-events.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+  type VaultErrorKind,
+} from '../../../src/vault/client/vault-error.ts';
+import type { Reply, Result } from '../../../src/wire/answer.ts';
+import type { RoleName } from '../../../src/wire/role-name.ts';
+import { virtualClock } from '../virtual-clock.ts';
+import { aPod, type PodBuilder } from './pods.ts';
+
+export const WEB = aPod();
+/** Part of every secret that is created here, so that one search finds a leak. */
+export const SECRET_MARK = 'hvs.SECRET';
+export const REFUSED = { kind: 'unreachable', detail: 'ECONNREFUSED' } as const;
+
+/** What the controller asks of Vault and of pods, and what each can answer. */
+interface Requests {
+  mint: [{ role: RoleName; pod: PodRef }, WrappingToken];
+  destroy: [{ token: WrappingToken }, undefined];
+  isGone: [{ token: WrappingToken }, boolean];
+  lookUpSelf: [object, VaultProblem | undefined];
+  probe: [Target, ProbeOutcome];
+  push: [Target & { token: WrappingToken; signal: AbortSignal; connect(): void }, PushOutcome];
+}
+
+/** A request, which stays open until the test ends it. */
+export type Call<Kind extends keyof Requests> = Requests[Kind][0] & {
+  readonly kind: Kind;
+  readonly at: number;
+  isOpen: boolean;
+  end(result: Requests[Kind][1] | Error): void;
+};
+
+interface RigOptions {
+  readonly authorization?: readonly AuthorizationRule[];
+  /** For jitter; without it, the middle. */
+  readonly random?: () => number;
+  /** Of every wrapping token. */
+  readonly ttlMs?: number;
+  readonly onCall?: { readonly [Kind in keyof Requests]?: (call: Call<Kind>) => void };
+  readonly onReport?: (report: Report) => void;
+}
+
+/** A controller on virtual time. The test plays the watch, Vault and the pods; each move resolves when it is handled. */
+export class Rig {
+  readonly clock = virtualClock(1_000_000);
+  readonly controller: DeliveryController;
+  readonly reported: Report[] = [];
+  /** The tokens that have left the controller. */
+  readonly sent = new Set<WrappingToken>();
+  /** `isOver` ends it without a signal, as a pause of the process does. */
+  term = { abort: new AbortController(), isOver: true };
+  isStopped = false;
+  readonly #calls: { [Kind in keyof Requests]: Call<Kind>[] } = {
+    mint: [],
+    destroy: [],
+    isGone: [],
+    lookUpSelf: [],
+    probe: [],
+    push: [],
+  };
+  readonly #options: RigOptions;
+  #minted = 0;
+
+  constructor(options: RigOptions = {}) {
+    this.#options = options;
+    const { authorization, random = () => 0.5, onReport } = options;
+    const vault: CredentialSource = {
+      mint: (role, pod) => this.#call('mint', { role, pod }),
+      destroy: (token) => this.#call('destroy', { token }),
+      isGone: (token) => this.#call('isGone', { token }),
+      lookUpSelf: () => this.#call('lookUpSelf', {}),
+    };
+    const pusher: Pusher = {
+      probe: ({ ip, port }, signal) => this.#call('probe', { ip, port }, signal, () => REFUSED),
+      push: ({ ip, port }, token, { signal, onConnected }) => {
+        const connect = () => {
+          if (!this.sent.has(token)) onConnected();
+          if (!signal.aborted) this.sent.add(token);
+        };
+        return this.#call('push', { ip, port, token, signal, connect }, signal, () =>
+          this.broken(token),
+        );
+      },
+    };
+    const report = (one: Report) => {
+      this.reported.push(one);
+      onReport?.(one);
+    };
+    const parts = { vault, pusher, report, random, clock: this.clock };
+    this.controller = new DeliveryController({ ...parts, authorization, allowLoopback: false });
+  }
+
+  #call<Kind extends keyof Requests>(
+    kind: Kind,
+    request: Requests[Kind][0],
+    signal?: AbortSignal,
+    ifAborted?: () => Requests[Kind][1],
+  ): Promise<Requests[Kind][1]> {
+    const { promise, resolve, reject } = Promise.withResolvers<Requests[Kind][1]>();
+    const abort = () => end(ifAborted?.());
+    const end = (result: Requests[Kind][1] | Error) => {
+      call.isOpen = false;
+      signal?.removeEventListener('abort', abort);
+      return result instanceof Error ? reject(result) : resolve(result);
+    };
+    const call: Call<Kind> = Object.assign(request, { kind, at: this.now, isOpen: true, end });
+    signal?.addEventListener('abort', abort);
+    this.#calls[kind].push(call);
+    this.#options.onCall?.[kind]?.(call);
+    return promise;
+  }
+
+  get now(): number {
+    return this.clock.now();
+  }
+
+  advance(ms = 0): Promise<void> {
+    return this.clock.advanceAsync(ms);
+  }
+
+  /** Lets time pass until the next call of one of these kinds. Returns the ms; undefined after two hours. */
+  async until(...kinds: readonly (keyof Requests)[]): Promise<number | undefined> {
+    const count = () => kinds.flatMap((kind) => this.asked(kind)).length;
+    const [start, before] = [this.now, count()];
+    while (count() === before) {
+      const at = this.clock.nextWake() ?? Infinity;
+      if (at > start + 7_200_000) return undefined;
+      await this.advance(at - this.now);
+    }
+    return this.now - start;
+  }
+
+  leads(term = { abort: new AbortController(), isOver: false }): Promise<void> {
+    this.term = term;
+    this.controller.lead({ signal: term.abort.signal, isValid: () => !term.isOver });
+    return this.advance();
+  }
+
+  /** The term ends unexpectedly. */
+  lapses(): Promise<void> {
+    this.term.isOver = true;
+    this.term.abort.abort();
+    return this.advance();
+  }
+
+  /** SIGTERM, with 5 s for what is in flight. */
+  stops(): Promise<void> {
+    void this.controller.stop(5_000).then(() => {
+      this.isStopped = true;
+    });
+    return this.lapses();
+  }
+
+  watchSays(...events: readonly PodEvent[]): Promise<void> {
+    for (const event of events) this.controller.take(event);
+    return this.advance();
+  }
+
+  async sees(...pods: readonly PodBuilder[]): Promise<void> {
+    for (const pod of pods) await this.watchSays({ kind: 'pod', facts: pod.facts() });
+  }
+
+  loses({ uid }: PodBuilder): Promise<void> {
+    return this.watchSays({ kind: 'gone', uid });
+  }
+
+  /** A complete list shows these pods, and no others. */
+  lists(...pods: readonly PodBuilder[]): Promise<void> {
+    const events = pods.map((pod): PodEvent => ({ kind: 'pod', facts: pod.facts() }));
+    return this.watchSays({ kind: 'sync-started' }, ...events, { kind: 'sync-finished' });
+  }
+
+  /** Ends the oldest open call of a kind. */
+  ends<Kind extends keyof Requests>(
+    kind: Kind,
+    result: Requests[Kind][1] | Error,
+    pod?: PodBuilder,
+  ): Promise<void> {
+    this.first(kind, pod).end(result);
+    return this.advance();
+  }
+
+  async mints(pod: PodBuilder, change: Partial<WrappingToken> = {}): Promise<WrappingToken> {
+    const token = { ...this.tokenFor(this.first('mint', pod)), ...change };
+    await this.ends('mint', token, pod);
+    return token;
+  }
+
+  mintFails(pod: PodBuilder, kind: VaultErrorKind): Promise<void> {
+    return this.ends('mint', vaultError(kind), pod);
+  }
+
+  connects(pod: PodBuilder): Promise<void> {
+    this.first('push', pod).connect();
+    return this.advance();
+  }
+
+  /** Nothing listens at the pod's address. */
+  refuses(pod: PodBuilder): Promise<void> {
+    return this.ends('push', { kind: 'unsent', detail: 'ECONNREFUSED' }, pod);
+  }
+
+  /** The pod takes the push, and the connection breaks. */
+  async resets(pod: PodBuilder): Promise<void> {
+    await this.connects(pod);
+    await this.ends('push', { kind: 'unanswered', detail: 'ECONNRESET' }, pod);
+  }
+
+  async answers(pod: PodBuilder, reply: Result | Reply, more = {}): Promise<void> {
+    await this.connects(pod);
+    await this.ends('push', replied(reply, more), pod);
+  }
+
+  /** Vault mints, and the init container answers that it has its credential. */
+  async exchanges(pod: PodBuilder): Promise<void> {
+    await this.mints(pod);
+    await this.answers(pod, 'exchanged');
+  }
+
+  tokenFor({ role }: Call<'mint'>): WrappingToken {
+    const { ttlMs = 60_000 } = this.#options;
+    const accessor = `accessor-${++this.#minted}`;
+    const secret = new Secret(`${SECRET_MARK}-${this.#minted}`);
+    return { secret, role, accessor, creationTime: '', ttlMs, askedAt: this.now };
+  }
+
+  /** The outcome of a push whose connection breaks now. */
+  broken(token: WrappingToken): PushOutcome {
+    return { kind: this.sent.has(token) ? 'unanswered' : 'unsent', detail: 'ECONNRESET' };
+  }
+
+  asked<Kind extends keyof Requests>(kind: Kind): Call<Kind>[] {
+    return this.#calls[kind];
+  }
+
+  open<Kind extends keyof Requests>(kind: Kind, pod?: PodBuilder): Call<Kind>[] {
+    return this.asked(kind).filter((call) => call.isOpen && (!pod || isFor(pod, call)));
+  }
+
+  first<Kind extends keyof Requests>(kind: Kind, pod?: PodBuilder): Call<Kind> {
+    return (
+      this.open(kind, pod)[0] ?? assert.fail(`no ${kind} is open for ${pod?.uid ?? 'any pod'}`)
+    );
+  }
+
+  underway(pod?: PodBuilder): string[] {
+    const kinds = ['mint', 'push', 'probe'] as const;
+    return kinds.flatMap((kind) => this.open(kind, pod).map(() => kind));
+  }
+
+  /** The accessors of the secret_ids that Vault was asked to destroy. */
+  destroyed(): (string | undefined)[] {
+    return this.asked('destroy').map(({ token }) => token.accessor);
+  }
+
+  reports<Kind extends Report['kind']>(kind: Kind): (Report & { kind: Kind })[] {
+    return this.reported.filter((one): one is Report & { kind: Kind } => one.kind === kind);
+  }
+
+  /** What the controller keeps in memory, apart from the mints of the last hour. */
+  remembered(): string[] {
+    const counts = Object.entries({ ...this.controller.counts(), mintedFor: 0 });
+    return counts.filter(([, count]) => count > 0).map(([kind]) => kind);
+  }
+}
+
+/** A leader that has seen these pods. */
+export async function leading(
+  pods: readonly PodBuilder[] = [],
+  options: RigOptions = {},
+): Promise<Rig> {
+  const rig = new Rig(options);
+  await rig.leads();
+  await rig.sees(...pods);
+  return rig;
+}
+
+/** A leader that is connecting to `WEB`, with the token of `accessor-1`. */
+export async function minted(options: RigOptions = {}): Promise<Rig> {
+  const rig = await leading([WEB], options);
+  await rig.mints(WEB);
+  return rig;
+}
+
+/** A leader whose first push `WEB` has answered. */
+export async function answered(reply: Result | Reply, more = {}): Promise<Rig> {
+  const rig = await minted();
+  await rig.answers(WEB, reply, more);
+  return rig;
+}
+
+export function replied(result: Result | Reply, more = {}): PushOutcome {
+  if (typeof result !== 'string') return { kind: 'replied', reply: result };
+  return replied({ kind: 'answered', result, reason: 'its words', tokenUsed: false, ...more });
+}
+
+export function vaultError(kind: VaultErrorKind): Error {
+  return kind === 'denied' || kind === 'missing' || kind === 'rejected'
+    ? new FinalVaultError(kind, 'a request', `Vault says ${kind}`)
+    : new RetryableVaultError(kind, 'a request', `Vault says ${kind}`);
+}
+
+export function vaultProblem(problem: VaultProblem['problem']): VaultProblem {
+  return { kind: 'vault-unavailable', problem, detail: 'its words' };
+}
+
+function isFor(pod: PodBuilder, call: { kind: string; pod?: PodRef; ip?: string }): boolean {
+  return call.pod === undefined ? call.ip === pod.facts().ips[0] : call.pod.uid === pod.uid;
+}
