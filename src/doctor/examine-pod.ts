@@ -1,4 +1,4 @@
-import { unfitPodIp } from '../base/ip.ts';
+import { hostPort, unfitPodIp } from '../base/ip.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isStartedSidecar, type PodFacts } from '../kube/pod-facts.ts';
 import { podScope } from '../kube/pods-api.ts';
@@ -7,10 +7,17 @@ import { examineKubernetes } from './examine-kubernetes.ts';
 import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
 import { checkElectionForPod, examineElection } from './kubernetes/election.ts';
-import { tlsProbe } from './net/probe.ts';
+import { httpProbe, tlsProbe } from './net/probe.ts';
 import type { DoctorParts } from './parts.ts';
 import { examineLastEvent } from './pods/last-event.ts';
-import { checkSteps, eligibilityIfRunning, findPod, type PodName } from './pods/pod-steps.ts';
+import {
+  checkSteps,
+  eligibilityIfRunning,
+  type Found,
+  findPod,
+  ineligible,
+  type PodName,
+} from './pods/pod-steps.ts';
 import { checkPort } from './pods/port.ts';
 import { examineAppRole } from './vault/roles.ts';
 
@@ -29,7 +36,7 @@ export async function examinePod(parts: DoctorParts, name: PodName): Promise<Fin
   return [
     ...seen,
     ...checkSteps(found, podScope(watch), eligibility, clock.wallClock()),
-    ...(isServed(pod) ? [] : await examineDelivery(parts, clients.controller, pod)),
+    ...(isServed(pod) ? [] : await examineDelivery(parts, clients.controller, found)),
     await examineLastEvent(clients.own, pod, clock.wallClock()),
   ];
 }
@@ -46,11 +53,11 @@ function isServed({ container }: PodFacts): boolean {
 async function examineDelivery(
   parts: DoctorParts,
   client: KubeClient,
-  pod: PodFacts,
+  found: Found,
 ): Promise<Finding[]> {
   const { settings, clock } = parts;
   const vault = await examineVault(parts);
-  const role = parseRoleName(pod.approle ?? '');
+  const role = parseRoleName(found.pod.approle ?? '');
   const roles =
     role === undefined
       ? []
@@ -59,13 +66,13 @@ async function examineDelivery(
     ...vault.findings,
     ...roles,
     checkElectionForPod(await examineElection(client, settings.kubernetes, clock)),
-    await examinePort(parts, pod),
+    await examinePort(parts, found),
   ];
 }
 
 async function examinePort(
   { eligibility, inPod, clock }: DoctorParts,
-  pod: PodFacts,
+  { pod, isNativeSidecar }: Found,
 ): Promise<Finding> {
   const it = about('pod.port');
   const [ip] = pod.ips;
@@ -76,5 +83,12 @@ async function examinePort(
   const eligible = eligibilityIfRunning(pod, eligibility);
   if (typeof eligible === 'string') return it.skipped('the controller would not connect to it');
   const target = { ip, port: eligible.port };
-  return checkPort({ ...target, probe: await tlsProbe(target, clock) }, inPod);
+  const port = checkPort({ ...target, probe: await tlsProbe(target, clock) }, inPod);
+  if (port.result !== 'ok' || isNativeSidecar) return port;
+  // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
+  const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
+  const keepsRenewing = ready.kind === 'answered' && ready.body === 'ok';
+  return keepsRenewing
+    ? ineligible(port.check, 'sidecar-not-native', pod.initContainer ?? '')
+    : port;
 }

@@ -2,6 +2,13 @@ import { sanitize } from '../../base/sanitize.ts';
 import { elements, type Fields, fields, text } from '../../kube/api/json.ts';
 import { about, type Finding } from '../finding.ts';
 
+/** The init container of this name, if it has `restartPolicy: Always`. */
+export function nativeSidecar(pod: unknown, container: string | undefined): Fields | undefined {
+  return elements(fields(fields(pod)['spec'])['initContainers'])
+    .map(fields)
+    .find(({ name, restartPolicy }) => name === container && restartPolicy === 'Always');
+}
+
 /**
  * The containers that mount a part of a volume of the native sidecar by `subPath`. They keep seeing the first
  * files, also after the sidecar has replaced them.
@@ -9,10 +16,7 @@ import { about, type Finding } from '../finding.ts';
  */
 export function containersWithSubPath(pod: unknown, sidecar: string | undefined): string[] {
   const spec = fields(fields(pod)['spec']);
-  const own = elements(spec['initContainers'])
-    .map(fields)
-    .find(({ name, restartPolicy }) => name === sidecar && restartPolicy === 'Always');
-  const volumes = mountsOf(own)
+  const volumes = mountsOf(nativeSidecar(pod, sidecar))
     .filter(({ readOnly }) => readOnly !== true)
     .map(({ name }) => name);
   const isPart = ({ name, subPath, subPathExpr }: Fields) =>

@@ -180,6 +180,17 @@ test('the doctor shows the controller’s last Event about a pod, and that a ser
   assert.ok(told.includes(ended), told.join('\n'));
 });
 
+test('the doctor names restartPolicy for a KEEP_RENEWING that the pod’s spec does not show', async () => {
+  await using own = await startInstallation();
+  const controller = await own.controller();
+  const image: Image = (place, printed) =>
+    waiting({ ...place, environment: { ...place.environment, KEEP_RENEWING: 'true' } }, printed);
+  const pod = await own.pod({ image });
+  await controller.says({ msg: /^pushed/, uid: pod.uid });
+  const { findings } = await examined(own, { args: ['pod', pod.name] });
+  assert.match(findings.join('\n'), /^failed pod\.port: .*KEEP_RENEWING.*restartPolicy: Always/m);
+});
+
 test('S18 it prints no secret', () => {
   assert.deepEqual(home.leaks(), []);
 });

@@ -19,6 +19,7 @@ function found(pod: PodBuilder, more: Partial<Found> = {}) {
     pod: pod.facts(),
     waitingFor: undefined,
     selected: true,
+    isNativeSidecar: false,
     withSubPath: [],
     ...more,
   } as const;
