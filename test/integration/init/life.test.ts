@@ -95,7 +95,7 @@ test('S28 if all pushes before TIMEOUT failed, it says why the last one did', as
 
 test('S28 if Vault does not answer before TIMEOUT, it answers the push, and the log says why', async () => {
   await using vault = await answeringServer(() => json({}), { https: true });
-  const environment = { VAULT_ADDR: vault.origin, TIMEOUT: '1s' };
+  const environment = { VAULT_ADDR: vault.origin, TIMEOUT: '4s' };
   await using container = await InitContainer.listening({ environment });
   const reply = await container.push(goodPush(vault.origin));
   assert.equal(await container.ended(), 1);
@@ -104,7 +104,7 @@ test('S28 if Vault does not answer before TIMEOUT, it answers the push, and the 
   assert.match(reply.reason, why);
   const last = container.log.at(-1);
   assert.equal(last?.level, 'error');
-  assert.match(last.msg, /^no credential after 1s \(TIMEOUT\); pushes: 1, the last answered with/);
+  assert.match(last.msg, /^no credential after 4s \(TIMEOUT\); pushes: 1, the last answered with/);
   assert.match(last.msg, why);
 });
 
