@@ -1,23 +1,12 @@
+import type { Metric } from '../../src/telemetry/metrics/metric-kit.ts';
 import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
 import { replacePart } from './replace-part.ts';
 
 const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
 
-interface MetricDescription {
-  readonly name: string;
-  readonly type: string;
-  readonly labels: readonly string[];
-  readonly help: string;
-}
-
 /** Every metric that the controller has. */
-export function listedMetrics(): MetricDescription[] {
-  const { registry } = createMetrics({ version: '', runtime: '' }, USAGE);
-  return registry.getMetricsAsArray().map((metric) => {
-    // The library's type leaves the names of the labels out.
-    const { name, type, help, labelNames } = { labelNames: [], ...metric };
-    return { name, type: String(type), labels: labelNames, help };
-  });
+export function listedMetrics(): readonly Metric[] {
+  return createMetrics({ version: '', runtime: '' }, USAGE).all;
 }
 
 /** The page with its table from the current code. */

@@ -131,7 +131,7 @@ export function measureElection(
     switch (report.kind) {
       case 'holder':
         election.leader.reset();
-        election.leaderSince.remove();
+        election.leaderSince.reset();
         if (report.holder === undefined) return;
         cluster.raftLeaderChanges.inc();
         election.leader.set({ leader: report.holder }, 1);

@@ -1,52 +1,132 @@
-import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-
 const PREFIX = 'kubernetesvault_';
 
-/** Creates metrics. Names are given without the prefix `kubernetesvault_`. */
-export interface MetricKit {
-  counter<L extends string = never>(name: string, help: string, labels?: readonly L[]): Counter<L>;
-  gauge<L extends string = never>(name: string, help: string, labels?: readonly L[]): Gauge<L>;
-  /** A gauge without a sample until it is set, because 0 would be a wrong value. */
-  unknownGauge(name: string, help: string): Gauge<never>;
-  histogram<L extends string = never>(
-    name: string,
-    help: string,
-    about: { readonly buckets: readonly number[]; readonly labels?: readonly L[] },
-  ): Histogram<L>;
-  /**
-   * A gauge without our prefix, under a name that is common to many programs. `value` is called at
-   * each scrape.
-   */
-  standardGauge(name: string, help: string, value: () => number): void;
-  /** The same for a counter. */
-  standardCounter(name: string, help: string, value: () => number): void;
+/** Prometheus' text format. */
+export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+
+type Labels<L extends string> = Readonly<Record<L, string>>;
+type Measurement<L extends string> = [value: number] | [labels: Labels<L>, value: number];
+type Sample = readonly [series: string, value: number];
+
+/** A metric. One without labels starts at 0; one with labels has no samples until it is used. */
+export interface Metric {
+  readonly type: 'counter' | 'gauge' | 'histogram';
+  readonly name: string;
+  readonly help: string;
+  readonly labels: readonly string[];
+  samples(): Sample[];
 }
 
-export function metricKit(registry: Registry): MetricKit {
-  const options = <L extends string>(name: string, help: string, labels: readonly L[] = []) => {
-    return { name, help, labelNames: [...labels], registers: [registry] };
+export type MetricKit = ReturnType<typeof metricKit>;
+
+/** Creates metrics, and adds them to `all`. Names are given without the prefix `kubernetesvault_`. */
+export function metricKit(all: Metric[]) {
+  const add = <M extends Metric>(metric: M): M => {
+    all.push(metric);
+    return metric;
   };
-  const own = (name: string) => `${PREFIX}${name}`;
   return {
-    counter: (name, help, labels) => new Counter(options(own(name), help, labels)),
-    gauge: (name, help, labels) => new Gauge(options(own(name), help, labels)),
-    unknownGauge(name, help) {
-      const gauge = new Gauge(options(own(name), help));
-      gauge.remove();
-      return gauge;
+    counter: <L extends string = never>(name: string, help: string, labels: readonly L[] = []) =>
+      add(counter(PREFIX + name, help, labels)),
+    gauge<L extends string = never>(name: string, help: string, labels: readonly L[] = []) {
+      const metric = add(gauge(PREFIX + name, help, labels));
+      if (labels.length === 0) metric.set(0);
+      return metric;
     },
-    histogram: (name, help, { buckets, labels }) =>
-      new Histogram({ ...options(own(name), help, labels), buckets: [...buckets] }),
-    standardGauge(name, help, value) {
-      const collect = () => gauge.set(value());
-      const gauge: Gauge = new Gauge({ ...options(name, help), collect });
-    },
-    standardCounter(name, help, value) {
-      const collect = () => {
-        counter.reset();
-        counter.inc(value());
-      };
-      const counter: Counter = new Counter({ ...options(name, help), collect });
+    /** A gauge without a sample until it is set, because 0 would be a wrong value. */
+    unknownGauge: (name: string, help: string) => add(gauge(PREFIX + name, help, [])),
+    histogram: <L extends string = never>(
+      name: string,
+      help: string,
+      { buckets, labels = [] }: { buckets: readonly number[]; labels?: readonly L[] },
+    ) => add(histogram(PREFIX + name, help, labels, buckets)),
+    /** Without our prefix, under a name that is common to many programs. Each scrape calls `value`. */
+    standard: (type: Metric['type'], name: string, help: string, value: () => number) =>
+      add({ type, name, help, labels: [], samples: () => [[name, value()]] }),
+  };
+}
+
+function counter<L extends string>(name: string, help: string, labels: readonly L[]) {
+  const counts = new Map<string, number>(labels.length === 0 ? [[name, 0]] : []);
+  const metric: Metric = { type: 'counter', name, help, labels, samples: () => [...counts] };
+  return {
+    ...metric,
+    inc(values?: Labels<L>, amount = 1): void {
+      const key = series(name, pairsOf(labels, values));
+      counts.set(key, (counts.get(key) ?? 0) + amount);
     },
   };
+}
+
+function gauge<L extends string>(name: string, help: string, labels: readonly L[]) {
+  const latest = new Map<string, number>();
+  const metric: Metric = { type: 'gauge', name, help, labels, samples: () => [...latest] };
+  return {
+    ...metric,
+    set(...measured: Measurement<L>): void {
+      const [values, value] = measured.length === 1 ? [undefined, measured[0]] : measured;
+      latest.set(series(name, pairsOf(labels, values)), value);
+    },
+    /** Removes all samples. */
+    reset: () => latest.clear(),
+  };
+}
+
+function histogram<L extends string>(
+  name: string,
+  help: string,
+  labels: readonly L[],
+  bounds: readonly number[],
+) {
+  const empty = () => ({
+    sum: 0,
+    count: 0,
+    buckets: [...bounds, Number.POSITIVE_INFINITY].map((bound) => ({ bound, count: 0 })),
+  });
+  const byLabels = new Map(labels.length === 0 ? [['', empty()]] : []);
+  const samples = () =>
+    [...byLabels].flatMap(([pairs, { sum, count, buckets }]): Sample[] => [
+      ...buckets.map(({ bound, count }): Sample => {
+        return [series(`${name}_bucket`, `le="${numberText(bound)}"`, pairs), count];
+      }),
+      [series(`${name}_sum`, pairs), sum],
+      [series(`${name}_count`, pairs), count],
+    ]);
+  const metric: Metric = { type: 'histogram', name, help, labels, samples };
+  return {
+    ...metric,
+    observe(...measured: Measurement<L>): void {
+      const [values, value] = measured.length === 1 ? [undefined, measured[0]] : measured;
+      const pairs = pairsOf(labels, values);
+      const seen = byLabels.get(pairs) ?? empty();
+      byLabels.set(pairs, seen);
+      seen.sum += value;
+      seen.count += 1;
+      for (const bucket of seen.buckets) if (value <= bucket.bound) bucket.count += 1;
+    },
+  };
+}
+
+/** The lines of a metric in the response to a scrape. */
+export function exposition({ name, help, type, samples }: Metric): string {
+  const lines = samples().map(([series, value]) => `${series} ${numberText(value)}\n`);
+  return `# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n${lines.join('')}`;
+}
+
+function series(name: string, ...pairs: string[]): string {
+  const inBraces = pairs.filter((pair) => pair !== '').join(',');
+  return inBraces === '' ? name : `${name}{${inBraces}}`;
+}
+
+/** Such as `protocol="raft",reason="late"`, always in the same order. */
+function pairsOf<L extends string>(labels: readonly L[], values: Labels<L> | undefined): string {
+  const quoted = (text = '') => `"${escaped(text).replaceAll('"', '\\"')}"`;
+  return labels.map((label) => `${label}=${quoted(values?.[label])}`).join(',');
+}
+
+function escaped(text: string): string {
+  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
+}
+
+function numberText(value: number): string {
+  return value === Number.POSITIVE_INFINITY ? '+Inf' : String(value);
 }

@@ -1,5 +1,4 @@
-import { Registry } from 'prom-client';
-import { type MetricKit, metricKit } from './metric-kit.ts';
+import { CONTENT_TYPE, exposition, type Metric, type MetricKit, metricKit } from './metric-kit.ts';
 
 /** All metrics. docs/guide/metrics.md lists them. */
 export interface Metrics {
@@ -7,7 +6,7 @@ export interface Metrics {
   readonly credentials: CredentialMetrics;
   readonly cluster: ClusterMetrics;
   readonly election: ElectionMetrics;
-  readonly registry: Registry;
+  readonly all: readonly Metric[];
   /** Calls `measure` before each scrape, to update gauges. */
   onScrape(measure: () => void): void;
   /** The response to a scrape, in the format `contentType`. */
@@ -22,9 +21,8 @@ interface BuildInfo {
 }
 
 export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
-  // Not the global registry of prom-client.
-  const registry = new Registry();
-  const kit = metricKit(registry);
+  const all: Metric[] = [];
+  const kit = metricKit(all);
   const measures: (() => void)[] = [];
   const groups = {
     delivery: deliveryMetrics(kit),
@@ -38,13 +36,13 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
   processMetrics(kit, usage);
   return {
     ...groups,
-    registry,
+    all,
     onScrape: (measure) => void measures.push(measure),
-    expose() {
+    async expose() {
       for (const measure of measures) measure();
-      return registry.metrics();
+      return all.map(exposition).join('\n');
     },
-    contentType: registry.contentType,
+    contentType: CONTENT_TYPE,
   };
 }
 
@@ -259,15 +257,18 @@ interface ProcessUsage {
   readonly startedAt: number;
 }
 
-/**
- * The standard process metrics that dashboards use. prom-client's own set also measures the event
- * loop, with a timer that would wake the process a hundred times a second.
- */
-function processMetrics({ standardGauge, standardCounter }: MetricKit, usage: ProcessUsage): void {
-  standardCounter('process_cpu_seconds_total', 'CPU time, in seconds', usage.cpuSeconds);
-  standardGauge('process_resident_memory_bytes', 'Resident memory, in bytes', usage.residentBytes);
-  standardGauge('process_open_fds', 'Open file descriptors', usage.openFiles);
-  standardGauge(
+/** The standard process metrics that dashboards use. */
+function processMetrics({ standard }: MetricKit, usage: ProcessUsage): void {
+  standard('counter', 'process_cpu_seconds_total', 'CPU time, in seconds', usage.cpuSeconds);
+  standard(
+    'gauge',
+    'process_resident_memory_bytes',
+    'Resident memory, in bytes',
+    usage.residentBytes,
+  );
+  standard('gauge', 'process_open_fds', 'Open file descriptors', usage.openFiles);
+  standard(
+    'gauge',
     'process_start_time_seconds',
     'When the process started (Unix time)',
     () => usage.startedAt,
