@@ -40,6 +40,7 @@ export class Retries {
     const { backoff, slowBackoff, longestMs = Infinity, givesUpOn } = this.#policy;
     if (error !== undefined && givesUpOn?.(error)) throw error;
     const isNew = error !== undefined && error.kind !== this.#reported;
+    // An expired version needs no person: the caller asks for another one.
     const isSlow = slowBackoff !== undefined && error?.retryable === false && error.kind !== 'gone';
     // An API server that has just restarted refuses permitted requests for a moment. They must not
     // inherit the long backoff of the outage.

@@ -32,9 +32,11 @@ export const MAX_PODS = 11_000;
 /** The Events to write. Pods overtake each other, but the Events of one pod keep their order. */
 export class EventQueue {
   readonly #pods = new Map<string, WaitingPod>();
+  /** Pods by rank, so that a burst does not search the whole queue for each notice. */
+  readonly #counts: number[] = Object.values(RANK).map(() => 0);
 
-  get size(): number {
-    return this.#pods.size;
+  podsOfRank(rank: number): number {
+    return this.#counts[rank] ?? 0;
   }
 
   entriesOf(uid: string): readonly Entry[] {
@@ -51,7 +53,7 @@ export class EventQueue {
     const earlier = this.entriesOf(uid).filter((one) => one !== same);
     for (const one of earlier) one.dueAt = Math.min(one.dueAt, entry.dueAt);
     this.#set(uid, [...earlier, entry]);
-    return this.size > MAX_USUAL_PODS ? this.#overflow() : [];
+    return this.#overflow();
   }
 
   putBack(entry: Entry): void {
@@ -77,22 +79,26 @@ export class EventQueue {
   }
 
   #set(uid: string, entries: readonly Entry[]): void {
+    const before = this.#pods.get(uid);
+    if (before !== undefined) this.#counts[before.rank] = this.podsOfRank(before.rank) - 1;
     const [first, ...others] = entries;
+    if (first === undefined) return void this.#pods.delete(uid);
     const rank = Math.max(...entries.map((entry) => entry.rank));
-    if (first === undefined) this.#pods.delete(uid);
-    else this.#pods.set(uid, { uid, entries: [first, ...others], rank });
+    this.#counts[rank] = this.podsOfRank(rank) + 1;
+    this.#pods.set(uid, { uid, entries: [first, ...others], rank });
   }
 
   #overflow(): readonly Entry[] {
-    let least: WaitingPod | undefined;
-    let usual = 0;
-    for (const pod of this.#pods.values()) {
-      if (least === undefined || pod.rank < least.rank) least = pod;
-      if (pod.rank < RANK.correction) usual += 1;
+    const { size } = this.#pods;
+    const usual = size - this.podsOfRank(RANK.correction) - this.podsOfRank(RANK.urgent);
+    if (usual <= MAX_USUAL_PODS && size <= MAX_PODS) return [];
+    const lowest = this.#counts.findIndex((count) => count > 0);
+    for (const { uid, rank, entries } of this.#pods.values()) {
+      if (rank !== lowest) continue;
+      this.#set(uid, []);
+      return entries;
     }
-    if (least === undefined || (usual <= MAX_USUAL_PODS && this.size <= MAX_PODS)) return [];
-    this.#pods.delete(least.uid);
-    return least.entries;
+    return [];
   }
 }
 

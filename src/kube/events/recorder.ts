@@ -32,7 +32,7 @@ interface Parts extends EventsApi, Timing {
 const WRITES_PER_SECOND = 10;
 const EACH_POD = { perSecond: 1 / 60, burst: 15 };
 /**
- * With more pods than this in the queue, deliveries have priority: one Normal Event is written each
+ * With more Normal Events than this in the queue, deliveries have priority: one is written each
  * QUIET_MS, until no new one has arrived for QUIET_MS.
  */
 const BACKLOG = 20;
@@ -92,7 +92,8 @@ export class EventRecorder {
     const rank = this.#rankOf(notice);
     const entry = { key, notice, firstAt: at, at, dueAt, count: 1, attempts: 0, rank };
     for (const dropped of this.#queue.add(entry)) this.#countDropped(dropped.notice);
-    this.#sleeper.wake();
+    // Behind a backlog, the loop already waits for the right time.
+    if (!this.#isInBacklog(rank)) this.#sleeper.wake();
   }
 
   /**
@@ -174,9 +175,12 @@ export class EventRecorder {
   #allowedAt(rank: number, now: number): number {
     if (rank === RANK.urgent || this.#finishing) return now;
     const { noticedAt, writtenAt } = this.#lastNormal;
-    const yields = rank === RANK.normal && this.#queue.size > BACKLOG;
-    const quietAt = yields ? Math.min(noticedAt, writtenAt) + QUIET_MS : now;
+    const quietAt = this.#isInBacklog(rank) ? Math.min(noticedAt, writtenAt) + QUIET_MS : now;
     return Math.max(quietAt, this.#rate.allowsAt(now));
+  }
+
+  #isInBacklog(rank: number): boolean {
+    return rank === RANK.normal && this.#queue.podsOfRank(rank) > BACKLOG;
   }
 
   /** Returns the error if the API server does not work. A refusal shows that it does. */

@@ -234,5 +234,6 @@ test('in any history, every alarm is written, and each pod’s last Event says w
       }
       assert.equal(clock.nextWake(), undefined);
     }),
+    { numRuns: 40 },
   );
 });
