@@ -18,3 +18,12 @@ export function compileGlob(source: string): Pattern {
 export type WatchedNamespaces =
   | { readonly kind: 'one'; readonly name: string }
   | { readonly kind: 'matching'; readonly regex: RegExp };
+
+/** Lets pods have AppRoles. All given fields must match. */
+export interface AuthorizationRule {
+  readonly approles: readonly Pattern[];
+  readonly namespaces: readonly Pattern[];
+  readonly serviceAccounts?: readonly Pattern[];
+  /** Whether it includes pods with hostNetwork, for which any process of the node can answer. */
+  readonly hostNetwork: boolean;
+}

@@ -1,4 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import type { Secret } from './secret.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/g;
 /** `-----BEGIN` in base64, as the values of a Secret are. */
@@ -64,4 +65,19 @@ export function checkPrivateKey(pem: string, certificate: string | undefined): v
   if (certificate !== undefined && !new X509Certificate(certificate).checkPrivateKey(key)) {
     throw new UnfitKeyError('holds the key of another certificate');
   }
+}
+
+export interface ClientCertificateFiles {
+  readonly certFile: string;
+  readonly keyFile: string;
+  /** The content at start. */
+  readonly first: ClientCertificate;
+}
+
+/** For a Vault that requires one. */
+export interface ClientCertificate {
+  /** PEM: the certificate, then its intermediates. */
+  readonly chain: string;
+  /** PEM. */
+  readonly key: Secret;
 }

@@ -76,3 +76,8 @@ const NOT_ONE_CREDENTIAL: readonly [RegExp, string][] = [
 export function credentialProblem(text: string): string | undefined {
   return NOT_ONE_CREDENTIAL.find(([form]) => form.test(text))?.[1];
 }
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** @throws what the file system does */
+export type ReadFile = (path: string) => string;

@@ -1,5 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
+import type { ClientCertificate } from '../base/pem.ts';
 import {
   certificateBundle,
   checkPrivateKey,
@@ -9,12 +10,10 @@ import {
 } from '../base/pem.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
+import type { ReadFile } from '../base/user-text.ts';
 import { keyPath, type Path, type Problem, repeatable } from './problem.ts';
 import { file } from './values.ts';
 import { type Scalar, type Tree, valueAt } from './yaml/tree.ts';
-
-/** Reads a text file; throws what Node throws. */
-export type ReadFile = (path: string) => string;
 
 /** The content of the files that the configuration names. */
 export interface ConfiguredFiles {
@@ -23,12 +22,6 @@ export interface ConfiguredFiles {
   /** The certificate that the controller shows to Vault, and its key. */
   readonly vaultClient: ClientCertificate | undefined;
   readonly clusterKeys: ClusterKeys | undefined;
-}
-
-/** PEM. `chain` is the certificate, then its intermediates. */
-export interface ClientCertificate {
-  readonly chain: string;
-  readonly key: Secret;
 }
 
 /** The first key encrypts, the others are only accepted. */

@@ -1,10 +1,11 @@
+import type { Environment, ReadFile } from '../base/user-text.ts';
 import { endsInApiPath } from '../wire/vault-address.ts';
-import { type ReadFile, readConfiguredFiles } from './files.ts';
+import { readConfiguredFiles } from './files.ts';
 import { inFileOrder, MISSING, type Problem } from './problem.ts';
 import { contradictions, equalPorts, idleRaftKeys, TOKENS } from './rules.ts';
 import { checkValues } from './schema/check-values.ts';
 import { type Settings, toSettings } from './settings.ts';
-import { type Environment, expandTree } from './yaml/expand.ts';
+import { expandTree } from './yaml/expand.ts';
 import { parseTree } from './yaml/parse-tree.ts';
 import { foreignComment } from './yaml/syntax-problem.ts';
 import { isEmpty, isSet, type Mapping, type Tree } from './yaml/tree.ts';

@@ -1,6 +1,7 @@
-import type { Pattern, WatchedNamespaces } from '../base/pattern.ts';
+import type { AuthorizationRule, WatchedNamespaces } from '../base/pattern.ts';
+import type { ClientCertificateFiles } from '../base/pem.ts';
 import type { Secret } from '../base/secret.ts';
-import type { ClientCertificate, ClusterKeys, ConfiguredFiles } from './files.ts';
+import type { ClusterKeys, ConfiguredFiles } from './files.ts';
 import { defaultMetricsPort } from './rules.ts';
 import type { ValidConfiguration } from './schema/configuration.ts';
 import type { BINDINGS, METADATA } from './schema/vault.ts';
@@ -55,13 +56,6 @@ interface VaultSettings {
   readonly clientCertificate: ClientCertificateFiles | undefined;
 }
 
-interface ClientCertificateFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-  /** The content at start. */
-  readonly first: ClientCertificate;
-}
-
 /** Where the controller's own token comes from. */
 type OwnTokenSettings =
   | { readonly kind: 'token'; readonly token: Secret }
@@ -94,14 +88,6 @@ type VaultCa =
       readonly mounts: readonly string[];
       readonly sha256: readonly string[];
     };
-
-/** A rule applies to a pod if all of its fields match. */
-interface AuthorizationRule {
-  readonly approles: readonly Pattern[];
-  readonly namespaces: readonly Pattern[];
-  readonly serviceAccounts?: readonly Pattern[];
-  readonly hostNetwork: boolean;
-}
 
 interface PrometheusSettings {
   /** Undefined: all addresses. */

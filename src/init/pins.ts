@@ -1,11 +1,12 @@
 import { messageOf } from '../base/errors.ts';
+import type { ClientCertificateFiles } from '../base/pem.ts';
 import { certificateBundle } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
+import type { ReadFile } from '../base/user-text.ts';
 import { parseNamespace } from '../vault/client/vault-settings.ts';
-import type { ClientCertificate } from '../vault/client/vault-tls.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import { endsInApiPath } from '../wire/vault-address.ts';
-import type { EnvironmentReader, ReadFile } from './variables.ts';
+import type { EnvironmentReader } from './variables.ts';
 import * as parse from './variables.ts';
 
 /**
@@ -78,13 +79,6 @@ function readCa(reader: EnvironmentReader, readFile: ReadFile): string | undefin
     reader.complain('VAULT_CACERT_BYTES', messageOf(error));
     return undefined;
   }
-}
-
-export interface ClientCertificateFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-  /** The content at start. */
-  readonly first: ClientCertificate;
 }
 
 export function readClientCertificate(

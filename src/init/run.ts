@@ -5,6 +5,7 @@ import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
 import type { Random } from '../base/random.ts';
 import { sanitize } from '../base/sanitize.ts';
+import type { Environment, ReadFile } from '../base/user-text.ts';
 import { routesOf } from '../vault/client/vault-route.ts';
 import type { ClientToken } from '../vault/login.ts';
 import type { Answer } from '../wire/answer.ts';
@@ -23,7 +24,7 @@ import { type SelfSigned, selfSignedCertificate } from './self-signed-certificat
 import { readSettings, type Settings } from './settings.ts';
 import { createSidecar, type Sidecar, type SidecarEnd } from './sidecar.ts';
 import { targets } from './target.ts';
-import type { Environment, Problem, ReadFile } from './variables.ts';
+import type { Problem } from './variables.ts';
 
 /** What the init container takes from its machine. */
 export interface Machine {

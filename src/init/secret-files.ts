@@ -1,11 +1,12 @@
 import type { IncomingMessage } from 'node:http';
+import type { Environment } from '../base/user-text.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/login.ts';
 import type { EndError } from '../wire/termination.ts';
 import type { Renewal } from './renewal.ts';
 import type { RetryParts } from './retry.ts';
 import type { Settings } from './settings.ts';
-import type { Environment, Problem } from './variables.ts';
+import type { Problem } from './variables.ts';
 
 /**
  * What `src/secrets` does for the init container. Only pods that ask for secrets load it, so nothing here

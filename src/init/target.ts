@@ -1,19 +1,20 @@
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
-import { certificateBundle, checkPrivateKey } from '../base/pem.ts';
+import type { ClientCertificate } from '../base/pem.ts';
+import { type ClientCertificateFiles, certificateBundle, checkPrivateKey } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
+import type { ReadFile } from '../base/user-text.ts';
 import { liveAgents } from '../vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
 import type { FindRoute } from '../vault/client/vault-route.ts';
 import { VaultSettingError } from '../vault/client/vault-settings.ts';
-import type { ClientCertificate } from '../vault/client/vault-tls.ts';
 import { BadPushError, type Push } from '../wire/push.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import { parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
 import type { Log } from './log.ts';
-import { type ClientCertificateFiles, DEFAULT_MOUNT, type Pins } from './pins.ts';
+import { DEFAULT_MOUNT, type Pins } from './pins.ts';
 import type { Settings } from './settings.ts';
-import { bundle, type ReadFile } from './variables.ts';
+import { bundle } from './variables.ts';
 
 /** The Vault that a push is exchanged at. */
 export interface Target {

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { parseGoDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
 import { certificateBundle, checkPrivateKey } from '../base/pem.ts';
+import type { Environment, ReadFile } from '../base/user-text.ts';
 import {
   cleanText,
   credentialProblem,
@@ -16,11 +17,6 @@ import { unknownVariables } from './unknown-variables.ts';
 
 /** The longest duration in Go, in which the original is written: 292 years. */
 const LONGEST_TIMEOUT_MS = 2 ** 63 / 1e6;
-
-/** @throws what the file system does */
-export type ReadFile = (path: string) => string;
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A variable whose value cannot be used, and what it should be. */
 export interface Problem {

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../base/sanitize.ts';
+import type { Environment } from '../base/user-text.ts';
 import { parseBoolean } from '../base/user-text.ts';
-import type { Environment } from '../init/variables.ts';
 import { isFileName, parseSecrets, type SecretFile } from './grammar.ts';
 import { KUBELET_ENV_FILE } from './kubelet-env.ts';
 

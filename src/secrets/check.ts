@@ -1,4 +1,4 @@
-import type { Environment } from '../init/variables.ts';
+import type { Environment } from '../base/user-text.ts';
 import { planSecrets, requestsOf } from './plan.ts';
 import type { Wanted } from './read-secret.ts';
 import { policyLine } from './request.ts';

@@ -2,10 +2,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { decodeUnicode } from '../base/user-text.ts';
+import { decodeUnicode, type Environment } from '../base/user-text.ts';
 import type { Settings } from '../init/settings.ts';
 import {
-  type Environment,
   type EnvironmentReader,
   environmentReader,
   type Problem,

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type Clock, every } from '../../base/clock.ts';
 import { readText as read } from '../../base/follow-file.ts';
+import type { ClientCertificate } from '../../base/pem.ts';
 import { systemRandom as random } from '../../base/random.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Check } from '../../telemetry/health.ts';
@@ -23,7 +24,6 @@ import {
 } from '../../vault/client/vault-client.ts';
 import { FinalVaultError } from '../../vault/client/vault-error.ts';
 import { routesOf } from '../../vault/client/vault-route.ts';
-import type { ClientCertificate } from '../../vault/client/vault-tls.ts';
 import { TokenKeeper } from '../../vault/own-token/keeper.ts';
 import {
   appRoleLogin,

@@ -1,8 +1,7 @@
+import type { Environment } from '../../base/user-text.ts';
 import { cleanText, unexpandedVariable } from '../../base/user-text.ts';
 import { keyPath, type Path, type Problem, repeatable } from '../problem.ts';
 import type { Entry, Scalar, Tree } from './tree.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
  * Replaces `$NAME` and `${NAME}` in all values by environment variables, and cleans the result like

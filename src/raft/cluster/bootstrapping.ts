@@ -1,6 +1,5 @@
 import { isMajority, votersOf } from '../consensus/core/configuration.ts';
-import type { ServerInfo } from '../consensus/messages.ts';
-import type { ClusterName } from './cluster-lease.ts';
+import type { ClusterName, ServerInfo } from '../consensus/messages.ts';
 import {
   type Ask,
   type ClusterState,

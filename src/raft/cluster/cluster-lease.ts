@@ -11,14 +11,7 @@ import {
   leaseFields,
   microTime,
 } from '../../kube/lease-api.ts';
-
-/** The name of a Raft cluster. */
-export interface ClusterName {
-  /** A random UUID. */
-  readonly id: string;
-  /** Counts from 1. It grows each time the cluster starts again with new, empty servers. */
-  readonly epoch: number;
-}
+import type { ClusterName } from '../consensus/messages.ts';
 
 /** What the controllers read of the Lease (coordination.k8s.io/v1) that names the current cluster. */
 export interface ClusterLease {

@@ -1,6 +1,6 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
 import type { RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterName } from './cluster-lease.ts';
+import type { ClusterName } from '../consensus/messages.ts';
 import type {
   BootstrapCause,
   ClusterAction,

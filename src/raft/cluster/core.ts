@@ -1,5 +1,5 @@
+import type { ClusterName } from '../consensus/messages.ts';
 import { bootstrap, readSigns, type Signs } from './bootstrapping.ts';
-import type { ClusterName } from './cluster-lease.ts';
 import {
   type Ask,
   type ClusterState,

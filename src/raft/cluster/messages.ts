@@ -2,7 +2,8 @@ import type { KubeError } from '../../kube/api/kube-error.ts';
 import type { LeaseSight } from '../../kube/leader-lease.ts';
 import type { LeaseAnswer, LeaseRequest } from '../../kube/lease-api.ts';
 import type { Change, RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterLease, ClusterLeaseChange, ClusterName } from './cluster-lease.ts';
+import type { ClusterName } from '../consensus/messages.ts';
+import type { ClusterLease, ClusterLeaseChange } from './cluster-lease.ts';
 
 /** Times are milliseconds on this machine's monotonic clock. */
 export interface ClusterSettings {

@@ -1,5 +1,5 @@
 import type { RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterName } from './cluster-lease.ts';
+import type { ClusterName } from '../consensus/messages.ts';
 import {
   hasData,
   isDue,

@@ -124,3 +124,10 @@ export interface Snapshot {
   readonly configurationIndex: number;
   readonly data: Uint8Array;
 }
+
+/** The cluster. Servers of different clusters cannot connect, even if they share a key. */
+export interface ClusterName {
+  readonly id: string;
+  /** Grows when the cluster starts again with new servers. Servers of the old epoch are left out. */
+  readonly epoch: number;
+}

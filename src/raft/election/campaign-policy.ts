@@ -1,5 +1,5 @@
-import type { ClusterName } from '../cluster/cluster-lease.ts';
 import type { RaftStatus } from '../consensus/core/io.ts';
+import type { ClusterName } from '../consensus/messages.ts';
 import type { Claim } from './claim.ts';
 
 /** What decides whether this controller campaigns for the Lease. Times are ms, monotonic. */

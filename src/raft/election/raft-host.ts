@@ -1,5 +1,5 @@
 import { type Clock, pause } from '../../base/clock.ts';
-import type { ClusterName } from '../cluster/cluster-lease.ts';
+import type { ClusterName } from '../consensus/messages.ts';
 import type { RaftNode } from '../consensus/node/raft-node.ts';
 import { hasConfiguration } from '../consensus/storage/kept-state.ts';
 import type { Storage } from '../consensus/storage/storage.ts';

@@ -3,7 +3,7 @@ import type { WakeTimer } from '../../base/driver.ts';
 import type { Random } from '../../base/random.ts';
 import type { LeaseElection, LeaseHooks } from '../../election/lease/lease-election.ts';
 import { requestLease } from '../../kube/lease-api.ts';
-import type { ClusterLeasesApi, ClusterName } from '../cluster/cluster-lease.ts';
+import type { ClusterLeasesApi } from '../cluster/cluster-lease.ts';
 import type { ClusterCore } from '../cluster/core.ts';
 import type {
   ClusterAction,
@@ -11,6 +11,7 @@ import type {
   ClusterSettings,
   Description,
 } from '../cluster/messages.ts';
+import type { ClusterName } from '../consensus/messages.ts';
 import type { RaftNode } from '../consensus/node/raft-node.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';
 import type { SerfChange, SerfMember } from '../gossip/serf/surface.ts';

@@ -1,6 +1,5 @@
-import type { ClusterName } from '../cluster/cluster-lease.ts';
 import type { RaftStatus } from '../consensus/core/io.ts';
-import type { ServerInfo } from '../consensus/messages.ts';
+import type { ClusterName, ServerInfo } from '../consensus/messages.ts';
 import type { Claim } from '../election/claim.ts';
 import { clusterMember, describedBy } from '../election/self-description.ts';
 import type { SerfMember } from '../gossip/serf/surface.ts';

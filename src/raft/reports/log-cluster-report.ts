@@ -1,7 +1,7 @@
 import type { Logger } from '../../telemetry/logger.ts';
-import type { ClusterName } from '../cluster/cluster-lease.ts';
 import type { ClusterReport } from '../cluster/messages.ts';
 import type { Change } from '../consensus/core/io.ts';
+import type { ClusterName } from '../consensus/messages.ts';
 import type { RaftElectionReport } from '../election/reports.ts';
 import { describedBy } from '../election/self-description.ts';
 import type { SerfChange, SerfMember } from '../gossip/serf/surface.ts';

@@ -1,4 +1,4 @@
-import type { Environment } from '../../init/variables.ts';
+import type { Environment } from '../../base/user-text.ts';
 import { keyOf, requestProblem, type SecretRequest } from '../request.ts';
 import { evaluate } from './evaluate.ts';
 import { type Node, type Operand, type Pipe, parse } from './parse.ts';

@@ -8,16 +8,8 @@ import {
   type SecureContext,
   setDefaultCACertificates,
 } from 'node:tls';
-import type { Secret } from '../../base/secret.ts';
+import type { ClientCertificate } from '../../base/pem.ts';
 import { parseCaBundle } from './vault-settings.ts';
-
-/** For a Vault that requires one. */
-export interface ClientCertificate {
-  /** PEM: the certificate, then its intermediates. */
-  readonly chain: string;
-  /** PEM. */
-  readonly key: Secret;
-}
 
 /** What a connection to Vault is verified by, and what it shows. */
 export interface VaultTls {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ClusterLease, ClusterName } from '../../../src/raft/cluster/cluster-lease.ts';
+import type { ClusterLease } from '../../../src/raft/cluster/cluster-lease.ts';
 import { createClusterCore } from '../../../src/raft/cluster/core.ts';
 import {
   type ClusterInput,
@@ -7,7 +7,7 @@ import {
   DEFAULT_CLUSTER_TIMES,
 } from '../../../src/raft/cluster/messages.ts';
 import type { RaftStatus } from '../../../src/raft/consensus/core/io.ts';
-import type { ServerInfo } from '../../../src/raft/consensus/messages.ts';
+import type { ClusterName, ServerInfo } from '../../../src/raft/consensus/messages.ts';
 import { apiServerInputs } from './lease.ts';
 import { type Inputs, option, type Subject, type Words } from './rules.ts';
 

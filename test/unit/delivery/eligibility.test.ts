@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { compileGlob } from '../../../src/base/pattern.ts';
-import {
-  type AuthorizationRule,
-  checkEligibility,
-  type IneligibleReason,
-} from '../../../src/delivery/eligibility.ts';
+import { type AuthorizationRule, compileGlob } from '../../../src/base/pattern.ts';
+import { checkEligibility, type IneligibleReason } from '../../../src/delivery/eligibility.ts';
 import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
 import { ANNOTATION, decodePod, type PodFacts } from '../../../src/kube/pod-facts.ts';
 import { aPod, type PodBuilder } from '../../support/delivery/pods.ts';

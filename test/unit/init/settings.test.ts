@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Environment } from '../../../src/base/user-text.ts';
 import { selfSignedCertificate } from '../../../src/init/self-signed-certificate.ts';
 import { readSettings, type Settings } from '../../../src/init/settings.ts';
-import type { Environment } from '../../../src/init/variables.ts';
 
 const SHORT = { addresses: [], now: 0, validForMs: 1 };
 const [CA, OWN] = [selfSignedCertificate(SHORT).certificate, selfSignedCertificate(SHORT)];

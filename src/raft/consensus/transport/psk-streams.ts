@@ -1,5 +1,6 @@
 import { hkdfSync, type KeyObject } from 'node:crypto';
 import { connect, createServer, type TLSSocket } from 'node:tls';
+import type { ClusterName } from '../messages.ts';
 import { connected, parseHostPort, SOCKET_OPTIONS, type Streams } from './streams.ts';
 
 /** The first key is used to connect. All of them are accepted from others. */
@@ -70,13 +71,6 @@ function proven(socket: TLSSocket): TLSSocket {
 interface Psk {
   readonly identity: string;
   readonly psk: Buffer;
-}
-
-/** The cluster. Servers of different clusters cannot connect, even if they share a key. */
-export interface ClusterName {
-  readonly id: string;
-  /** Grows when the cluster starts again with new servers. Servers of the old epoch are left out. */
-  readonly epoch: number;
 }
 
 const PSK_BYTES = 32;
