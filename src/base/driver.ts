@@ -23,37 +23,27 @@ interface DriverParts<Input, Action> {
   readonly clock: Clock;
   readonly random: Random;
   readonly perform: (action: Action) => void;
-  /** Called before each `wake`, for inputs that only the time brings about. */
-  readonly beforeWake?: () => void;
-  /** Called when the actions of an input are performed. */
-  readonly afterStep?: () => void;
 }
 
 /** Runs a core: gives it inputs, has its actions performed, and wakes it in time. */
 export interface Driver<Input> {
   /** An input that comes while actions are performed waits until they are done. */
   feed(input: Input | Wake): void;
-  /** Wakes the core no more, but still takes inputs. */
-  stopTimer(): void;
   /** Ends everything: later inputs have no effect, and the remaining actions are not performed. */
   stop(): void;
 }
 
 export function drive<Input, Action>(parts: DriverParts<Input, Action>): Driver<Input> {
-  const { core, clock, random, perform, beforeWake, afterStep } = parts;
+  const { core, clock, random, perform } = parts;
   const waiting: (Input | Wake)[] = [];
   let isStopped = false;
-  const timer = wakeTimer(clock, () => {
-    beforeWake?.();
-    feed({ kind: 'wake' });
-  });
+  const timer = wakeTimer(clock, () => feed({ kind: 'wake' }));
   const step = (input: Input | Wake) => {
     for (const action of core.step(input, clock.now(), random())) {
       if (isStopped) return;
       perform(action);
     }
     timer.set(core.nextWake());
-    afterStep?.();
   };
   const feed = (input: Input | Wake) => {
     if (isStopped) return;
@@ -67,7 +57,6 @@ export function drive<Input, Action>(parts: DriverParts<Input, Action>): Driver<
   };
   return {
     feed,
-    stopTimer: timer.stop,
     stop() {
       isStopped = true;
       timer.stop();

@@ -34,10 +34,9 @@ test('an input that comes during an action waits until all actions are performed
       done.push(action);
       if (action === 'a/1') driver.feed(say('b'));
     },
-    afterStep: () => void done.push('end'),
   });
   driver.feed(say('a'));
-  assert.deepEqual(done, ['a/1', 'a/2', 'end', 'b/1', 'b/2', 'end']);
+  assert.deepEqual(done, ['a/1', 'a/2', 'b/1', 'b/2']);
 });
 
 test('a driver wakes its core in time, and not after it was stopped', () => {
@@ -50,27 +49,6 @@ test('a driver wakes its core in time, and not after it was stopped', () => {
   driver.feed(say('b'));
   clock.advance(10_000);
   assert.deepEqual(core.heard, ['0 a', '300 wake', '600 wake']);
-});
-
-test('a driver whose timer is stopped still takes inputs', () => {
-  const clock = virtualClock();
-  const core = aCore(300);
-  const driver = drive({ core, clock, random, perform: () => {} });
-  driver.feed(say('a'));
-  driver.stopTimer();
-  driver.feed(say('b'));
-  clock.advance(10_000);
-  assert.deepEqual(core.heard, ['0 a', '0 b']);
-});
-
-test('an input fed before a wake comes first', () => {
-  const clock = virtualClock();
-  const core = aCore(300);
-  const beforeWake = () => driver.feed(say('first'));
-  const driver: Driver<Input> = drive({ core, clock, random, perform: () => {}, beforeWake });
-  driver.feed(say('a'));
-  clock.advance(300);
-  assert.deepEqual(core.heard, ['0 a', '300 first', '300 wake']);
 });
 
 test('an action that stops the driver is the last one', () => {
