@@ -2,8 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Fleet, Member } from './fleet/fleet.ts';
 import { actsOf, fleetOf, leaderOf, silenceAfter, underLoad } from './fleet/fleet-driver.ts';
-import { assertHeals, assertSound, leaders } from './fleet/fleet-judgement.ts';
-import { lastHold, RENEW_DEADLINE_MS } from './lease/contest-judgement.ts';
+import {
+  assertHeals,
+  assertSound,
+  lastHold,
+  leaders,
+  RENEW_DEADLINE_MS,
+} from './fleet/fleet-judgement.ts';
 import { forEachSeed } from './seeds.ts';
 
 const SECOND = 1_000;

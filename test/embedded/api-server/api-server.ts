@@ -21,6 +21,8 @@ export interface ApiServer extends Writer {
   expireHistory(): void;
   /** Ends all running watches. */
   endWatches(how: WatchEnd): void;
+  /** A backup of etcd. After it is restored, versions are used a second time. */
+  backUp(): { restore(): void };
   watchCount(): number;
   /** The version of the latest change to anything. */
   version(): number;
@@ -44,6 +46,15 @@ export function createApiServer(clock: Clock, random: Random): ApiServer {
     watch: (kind, query, watcher) => watches.watch(kind, query, watcher),
     expireHistory: () => store.forgetHistory(),
     endWatches: (how) => watches.endAll(how),
+    backUp() {
+      const restoreStore = store.backUp();
+      return {
+        restore() {
+          restoreStore();
+          watches.endAll('broken');
+        },
+      };
+    },
     watchCount: () => watches.count(),
     version: () => store.version(),
   };

@@ -16,7 +16,7 @@ export interface History {
   record(change: Change): void;
   /** The changes after `version`, or undefined when they are no longer all known. */
   since(version: number): readonly Change[] | undefined;
-  /** Forgets everything up to `version`. */
+  /** Forgets everything, and continues at `version`. */
   forget(version: number): void;
   /** Every listener sees every change, in order, even when one of them makes the next. */
   onChange(listener: (change: Change) => void): Cancel;
@@ -57,7 +57,7 @@ export function createHistory(): History {
         ? undefined
         : changes.slice(changes.findLastIndex((change) => change.version <= version) + 1),
     forget(version) {
-      changes = changes.filter((change) => change.version > version);
+      changes = [];
       forgotten = version;
     },
     onChange(listener) {

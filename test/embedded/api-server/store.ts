@@ -19,12 +19,14 @@ export interface Store {
   changesSince(version: number): readonly Change[] | undefined;
   /** Forgets the history up to now, as a compaction does. */
   forgetHistory(): void;
+  /** Returns the function that restores the present objects and version, without a history. */
+  backUp(): () => void;
   /** Every listener sees every change, in order, even when one of them makes the next. */
   onChange(listener: (change: Change) => void): Cancel;
 }
 
 export function createStore(): Store {
-  const kinds = new Map<Kind, Map<string, KubeObject>>();
+  let kinds = new Map<Kind, Map<string, KubeObject>>();
   const history = createHistory();
   let version = 0;
 
@@ -62,8 +64,19 @@ export function createStore(): Store {
     },
     changesSince: (version) => history.since(version),
     forgetHistory: () => history.forget(version),
+    backUp() {
+      const saved = { version, kinds: copyOf(kinds) };
+      return () => {
+        [version, kinds] = [saved.version, copyOf(saved.kinds)];
+        history.forget(version);
+      };
+    },
     onChange: (listener) => history.onChange(listener),
   };
+}
+
+function copyOf(kinds: ReadonlyMap<Kind, Map<string, KubeObject>>) {
+  return new Map([...kinds].map(([kind, objects]) => [kind, new Map(objects)]));
 }
 
 function undo(

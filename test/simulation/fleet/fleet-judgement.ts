@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
+import { parseClaim } from '../../../src/raft/election/claim.ts';
 import { assertAllServed, assertNoneTwice } from '../controller/judgement.ts';
-import {
-  assertProbesAreRare,
-  isProbe,
-  lastHold,
-  RENEW_DEADLINE_MS,
-} from '../lease/contest-judgement.ts';
-import { BY_HAND, type Commit } from '../lease/lease-register.ts';
 import type { Act, Fleet } from './fleet.ts';
+import { BY_HAND, type Commit } from './lease-history.ts';
+import { SILENCE_MS } from './sim-raft.ts';
+
+/** Measured by clocks that are wrong by half a percent, plus rounding. */
+export const RENEW_DEADLINE_MS = 4_000 / 0.995 + 1;
+const PROBE_MARK_MS = 30_000 / 1.005 - 1;
 
 /** What must be true after every run. */
 export function assertSound(fleet: Fleet): void {
@@ -18,17 +18,56 @@ export function assertSound(fleet: Fleet): void {
   assertPushedAgainOnlyBySuccessors(fleet);
 }
 
-/** S40 S43 S44: a controller that mints or pushes holds the Lease, and has renewed it within the renew deadline. */
-export function assertActsAreAllowed({ acts, register: { commits } }: Fleet): void {
-  for (const act of acts) {
+/** S40 S43 S44: a controller that leads, mints or pushes holds the Lease, and has renewed it within the renew deadline. */
+export function assertActsAreAllowed({ acts, leads, register: { commits } }: Fleet): void {
+  for (const act of [...acts, ...leads]) {
     const hold = lastHold(commits, act.identity, act.at);
     const detail = `${act.identity} does ${act.kind} for ${act.pod} at ${act.at}`;
     assert.ok(hold !== undefined, `S40 ${detail} and never held the Lease`);
     const since = commits.slice(commits.indexOf(hold) + 1).filter(({ at }) => at <= act.at);
     if (isFinishing(act, since)) continue;
     assert.ok(act.at <= hold.startedAt + RENEW_DEADLINE_MS, `S43 ${detail} past its time`);
-    const isExcused = since.some((commit) => commit.by === BY_HAND || isProbe(commit));
+    const isExcused = since.some(
+      (commit) => commit.by === BY_HAND || isProbe(commit) || deposes(commit, act),
+    );
     assert.ok(since.length === 0 || isExcused, `S40 ${detail} after ${since[0]?.by} has written`);
+  }
+}
+
+/** S43: the part of that which holds even if versions of the Lease are used twice. */
+export function assertTermsEndInTime({ leads, register }: Fleet): void {
+  for (const { identity, at } of leads) {
+    const hold = lastHold(register.commits, identity, at);
+    assert.ok(hold && at <= hold.startedAt + RENEW_DEADLINE_MS, `S43 ${identity} leads at ${at}`);
+  }
+}
+
+/** Its last successful write of the Lease until then. */
+export function lastHold(commits: readonly Commit[], who: string, at: number): Commit | undefined {
+  return commits.findLast((one) => one.by === who && one.at <= at && one.after?.holder === who);
+}
+
+function isProbe({ by, before, after }: Commit): boolean {
+  if (before?.holder === undefined || after?.holder !== by) return false;
+  return after.isTakenByProbe && !before.isTakenByProbe;
+}
+
+/** Leaders of one Raft cluster may overlap until the older one misses its majority (docs/adr/0016). */
+function deposes(commit: Commit, act: Act): boolean {
+  const [older, newer] = [parseClaim(act.claim), parseClaim(commit.after?.claim)];
+  if (older === undefined || newer?.epoch !== older.epoch) return false;
+  return older.term < newer.term && act.at <= commit.at + SILENCE_MS;
+}
+
+/** S43: in 30 seconds at most one takes over by probe, unless people have edited the Lease. */
+function assertProbesAreRare({ register }: Fleet): void {
+  let last: Commit | undefined;
+  for (const commit of register.commits) {
+    if (commit.by === BY_HAND) last = undefined;
+    if (!isProbe(commit)) continue;
+    const since = commit.at - (last?.at ?? Number.NEGATIVE_INFINITY);
+    assert.ok(since >= PROBE_MARK_MS, `S43 ${commit.by} took over by probe after ${since} ms`);
+    last = commit;
   }
 }
 
@@ -64,7 +103,7 @@ function assertPushedAgainOnlyBySuccessors({ cluster: { sendings }, all, registe
   }
 }
 
-/** S46: within that time there is a leader. It stays, and every pod is served. */
+/** S46: within that time there is a leader, and every pod is served. */
 export async function assertHeals(fleet: Fleet, withinMs: number): Promise<void> {
   const { clock } = fleet.cluster;
   const goodAt = clock.now();
@@ -77,6 +116,16 @@ export async function assertHeals(fleet: Fleet, withinMs: number): Promise<void>
   }
   await fleet.cluster.untilAllServed(2 * 3_600_000);
   assertAllServed(fleet.cluster);
+}
+
+/** S46: once the last delayed requests have arrived and their Lease has expired, nothing changes. */
+export async function assertLeaderStays(fleet: Fleet): Promise<void> {
+  await fleet.cluster.clock.advanceAsync(15_000);
+  const [leader] = leaders(fleet);
+  for (let second = 0; second < 10; second += 1) {
+    await fleet.cluster.clock.advanceAsync(1_000);
+    assert.deepEqual(leaders(fleet), [leader], 'S46 the leader stays the same');
+  }
 }
 
 export function leaders(fleet: Fleet): string[] {

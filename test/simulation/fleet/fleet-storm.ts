@@ -1,10 +1,10 @@
 import type { Fault } from '../../embedded/faults.ts';
-import { storm } from '../controller/storm.ts';
 import type { Fleet, Member } from './fleet.ts';
 
 type Happening = readonly [chance: number, happen: (fleet: Fleet, one: Member) => void];
 
 const MOST = 5;
+const FORGED_CLAIM = { 'lease.boostport.com/raft-term': 'c/1/1000' };
 const FAULTS: readonly Fault[] = [
   { kind: 'drop' },
   { kind: 'lose' },
@@ -15,7 +15,7 @@ const FAULTS: readonly Fault[] = [
   { kind: 'answer', status: 403, body: '{"message":"forbidden"}' },
 ];
 
-/** The possible events, and how likely each is in about a second. */
+/** The possible events, and how likely each is in a round. */
 const HAPPENINGS: readonly Happening[] = [
   [0.2, (fleet) => fleet.candidates().length < MOST && fleet.start()],
   [0.04, (fleet, one) => fleet.kill(one)],
@@ -44,6 +44,7 @@ const HAPPENINGS: readonly Happening[] = [
   [0.01, (fleet) => fleet.editLease({ spec: { holderIdentity: 'someone' } })],
   [0.01, (fleet) => fleet.editLease({ spec: { leaseDurationSeconds: 86_400 } })],
   [0.01, (fleet) => fleet.editLease({ metadata: { annotations: null } })],
+  [0.01, (fleet) => fleet.editLease({ metadata: { annotations: FORGED_CLAIM } })],
 ];
 
 /** The kubelet restarts the container in the same pod. */
@@ -60,16 +61,23 @@ function everywhere(fleet: Fleet, state: Parameters<Member['link']['become']>[0]
   for (const { link } of fleet.alive()) link.become(state);
 }
 
-/** Some seconds with many faults, while pods come and go. */
-export async function stormOfFleet(fleet: Fleet, seconds: number): Promise<void> {
+/** A minute of faults for one to five controllers. `round` lets time pass between the faults. */
+export async function stormOfFleet(
+  fleet: Fleet,
+  seed: number,
+  round: () => Promise<void>,
+): Promise<void> {
   const { cluster } = fleet;
-  const end = cluster.clock.now() + seconds * 1_000;
-  while (cluster.clock.now() < end) {
-    await storm(cluster, 1);
+  for (let n = 0; n <= seed % MOST; n += 1) fleet.start();
+  while (cluster.clock.now() < 60_000) {
+    await round();
+    fleet.noteLeaders();
     for (const [chance, happen] of HAPPENINGS) {
       const [...alive] = fleet.alive();
       if (alive.length === 0) fleet.start();
       else if (cluster.random() < chance) happen(fleet, cluster.pick(alive));
     }
   }
+  fleet.becomeGood();
+  if (fleet.candidates().length === 0) fleet.start();
 }

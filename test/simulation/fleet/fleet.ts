@@ -1,3 +1,4 @@
+import type { Term } from '../../../src/base/term.ts';
 import type { LeaseReport } from '../../../src/election/lease/messages.ts';
 import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
@@ -10,6 +11,7 @@ import { leaseHistory } from './lease-history.ts';
 import { type SimLink, simLink } from './sim-link.ts';
 import { LEASE, type MemberProgram, runMember } from './sim-member.ts';
 import { simPeers } from './sim-peers.ts';
+import type { SimRaft } from './sim-raft.ts';
 
 /** A controller of the fleet. */
 export interface Member {
@@ -22,6 +24,8 @@ export interface Member {
   readonly link: SimLink;
   /** Of the API server's answers to it. */
   readonly faults: FaultPlan;
+  /** Undefined if the Lease alone elects it. */
+  readonly raft: SimRaft | undefined;
   readonly program: MemberProgram;
   /** Whether it is being stopped. */
   readonly isLeaving: boolean;
@@ -31,8 +35,10 @@ export interface Member {
 export interface Act {
   readonly identity: string;
   readonly at: number;
-  readonly kind: 'mint' | 'connect' | 'push';
+  readonly kind: 'lead' | 'mint' | 'connect' | 'push';
   readonly pod: string;
+  /** The Raft term in which the controller believes that it leads. */
+  readonly claim: string | undefined;
 }
 
 const WATCH_ENDS = ['closed', 'broken', 'expired'] as const;
@@ -42,6 +48,11 @@ export class Fleet {
   readonly cluster: SimCluster;
   readonly all: (Member & { isLeaving: boolean })[] = [];
   readonly acts: Act[] = [];
+  /** Who had a valid term, whenever one began and at each `noteLeaders`. */
+  readonly leads: Act[] = [];
+  readonly #terms = new Map<string, Term>();
+  /** New controllers get these in turn: a Raft cluster, or the Lease alone. */
+  engines: readonly (SimRaft | undefined)[] = [];
   readonly asked: {
     readonly identity: string;
     readonly at: number;
@@ -77,6 +88,14 @@ export class Fleet {
     return this.alive().find(({ program }) => program.election.leader()?.isUs === true);
   }
 
+  noteLeaders(): void {
+    const at = this.cluster.clock.now();
+    for (const { identity, process, raft } of this.alive()) {
+      if (!this.#terms.get(identity)?.isValid(process.clock.now())) continue;
+      this.leads.push({ identity, at, kind: 'lead', pod: 'all', claim: raft?.claimOf(identity) });
+    }
+  }
+
   /** Adds a controller, at the address of another one or at a new one. */
   start(host?: string): Member {
     const { clock, random } = this.cluster;
@@ -87,20 +106,28 @@ export class Fleet {
     const { register } = this;
     const handlerAt = (at: number) => withFaults(register.handlerFor(identity, at), faults, clock);
     const link = simLink({ clock, random, handlerAt });
-    const place = host ?? `10.9.0.${sender}`;
-    const program = this.#run({ identity, sender, host: place, process, link });
-    const member = { identity, sender, host: place, process, link, faults, program };
-    const started = { ...member, isLeaving: false };
+    const raft = this.engines[sender % this.engines.length];
+    const member = { identity, sender, host: host ?? `10.9.0.${sender}`, process, link, raft };
+    const onReady = () => (raft ? raft.servers.push(started) : started.program.election.campaign());
+    const started: Member = {
+      ...member,
+      faults,
+      program: this.#run(member, onReady),
+      isLeaving: false,
+    };
     this.all.push(started);
     return started;
   }
 
-  #run(member: Pick<Member, 'identity' | 'sender' | 'host' | 'process' | 'link'>): MemberProgram {
+  #run(
+    member: Omit<Member, 'faults' | 'program' | 'isLeaving'>,
+    onReady: () => void,
+  ): MemberProgram {
     const { cluster, peers, acts } = this;
     const { clock, random, nodes, podWeather: weather, sendings, vault } = cluster;
-    const { identity, sender, host, process, link } = member;
+    const { identity, sender, host, process, link, raft } = member;
     const note = (kind: Act['kind'], pod: string) =>
-      void acts.push({ identity, at: clock.now(), kind, pod });
+      void acts.push({ identity, at: clock.now(), kind, pod, claim: raft?.claimOf(identity) });
     const pusher = simPusher({ clock, random, nodes, weather, sendings }, sender, process);
     const podAt = (ip: string) => nodes.at(ip)?.name ?? ip;
     return runMember({
@@ -125,6 +152,12 @@ export class Fleet {
             },
           });
         },
+      },
+      raft,
+      onReady,
+      onTerm: (term) => {
+        this.#terms.set(identity, term);
+        this.noteLeaders();
       },
       onMint: (pod) => note('mint', pod),
       onPodEvent: cluster.startsSeenBy(sender),

@@ -4,7 +4,18 @@ import { apiHandler } from '../../embedded/api-server/handler.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
 import type { WatchEvent } from '../../embedded/api-server/watch.ts';
 import type { Handler } from '../../embedded/exchange.ts';
-import { BY_HAND, type Commit } from '../lease/lease-register.ts';
+
+export const BY_HAND = 'by hand';
+
+/** A change of the Lease. Times are those of the world's clock. */
+export interface Commit {
+  readonly at: number;
+  readonly startedAt: number;
+  /** The identity of the writer, or `BY_HAND`. */
+  readonly by: string;
+  readonly before: KubeLease | undefined;
+  readonly after: KubeLease | undefined;
+}
 
 /** The writer of each version of the Lease, and when the write began. */
 export interface LeaseHistory {
@@ -24,10 +35,11 @@ export function leaseHistory(api: ApiServer, now: () => number): LeaseHistory {
     const before = lease;
     lease = type === 'DELETED' ? undefined : decodeLease(object);
     const { by, startedAt } = asking ?? { by: BY_HAND, startedAt: now() };
-    const version = Number(object.metadata.resourceVersion);
-    commits.push({ at: now(), startedAt, by, before, after: lease, version });
+    commits.push({ at: now(), startedAt, by, before, after: lease });
   };
   const watch = () => {
+    // A restored backup changes the Lease without an event.
+    [lease] = api.list(KINDS.leases).items.map(decodeLease);
     const resourceVersion = String(api.version());
     api.watch(KINDS.leases, { resourceVersion }, { event: note, end: watch });
   };
