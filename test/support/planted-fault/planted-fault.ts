@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 /** A rule that is left out on purpose, by replacing a part of a source file. */
@@ -16,6 +17,7 @@ const MOST_MEGABYTES = 512;
 
 /** Variables of the outer tests that must not reach the inner ones. */
 const ALONE = {
+  UPDATE_RULES: undefined,
   SEED: undefined,
   FIRST_SEED: undefined,
   NODE_TEST_CONTEXT: undefined,
@@ -38,10 +40,21 @@ export function assertShown(
   assert.match(stdout, /ERR_ASSERTION/);
 }
 
-/** Asserts that the same tests pass without a fault. Otherwise they would seem to notice every fault. */
-export function assertPasses(tests: URL, environment: Readonly<Record<string, string>>): void {
-  const { stdout, status } = run([fileURLToPath(tests)], environment);
-  assert.equal(status, 0, stdout);
+/** Tests that a file below `test` notices each fault. Their titles continue "… notices code that". */
+export function noticedBy(
+  name: string,
+  environment: Readonly<Record<string, string>>,
+  faults: readonly (PlantedFault & { readonly title: string })[],
+): void {
+  const tests = new URL(`../../${name}.test.ts`, import.meta.url);
+  // Otherwise it would seem to notice every fault.
+  test(`${name} passes without a fault`, () => {
+    const { stdout, status } = run([fileURLToPath(tests)], environment);
+    assert.equal(status, 0, stdout);
+  });
+  for (const fault of faults) {
+    test(`${name} notices code that ${fault.title}`, () => assertShown(fault, tests, environment));
+  }
 }
 
 function run(args: readonly string[], environment: Readonly<Record<string, string>>) {
