@@ -89,22 +89,18 @@ export interface PodMore {
   readonly [field: string]: unknown;
 }
 
-export function pod(name: string | undefined, { nodeName, ...metadata }: PodMore = {}) {
+export function pod(name: string, { nodeName, ...metadata }: PodMore = {}) {
   const containers = [{ name: 'app', image: 'app' }];
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { ...(name === undefined ? {} : { name }), ...metadata },
+    metadata: { name, ...metadata },
     spec: { containers, ...(nodeName === undefined ? {} : { nodeName }) },
   };
 }
 
 export function initStatus(state: object) {
   return { name: 'init', state, image: 'i', imageID: '', ready: false, restartCount: 0 };
-}
-
-export function conditionsOf(status: { conditions: { type: string; status: string }[] }) {
-  return Object.fromEntries(status.conditions.map(({ type, status }) => [type, status]));
 }
 
 export function lease(name: string, metadata: object = {}, holderIdentity = 'nobody') {

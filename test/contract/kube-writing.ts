@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  conditionsOf,
   conflictOn,
   expectStatus,
   initStatus,
   type KubeFixture,
-  LEASES,
-  lease,
   MERGE,
   names,
   pod,
@@ -36,59 +33,22 @@ export function writing(on: KubeFixture): void {
     assert.equal(made.status.phase, 'Pending');
     assert.match(made.metadata.uid, /^[0-9a-f-]{36}$/);
     assert.match(made.metadata.creationTimestamp, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
-    const generated = await on.ask('POST', pods, pod(undefined, { generateName: 'job-' }));
-    assert.match(generated.json.metadata.name, /^job-[a-z0-9]{5}$/);
   });
 
-  test('a kubelet writes a pod’s status by strategic merge, which changes nothing else', async () => {
+  test('a kubelet replaces a pod’s status and nothing else, and only a kubelet can', async () => {
     const pods = await on.freshPods();
     await on.create(pods, 'a');
-    const condition = { type: 'Initialized', status: 'False' };
+    const write = (fields: object) => {
+      const status = { $patch: 'replace', phase: 'Pending', ...fields };
+      return on.ask('PATCH', `${pods}/a/status`, { status, spec: { nodeName: 'x' } }, STRATEGIC);
+    };
+    assert.equal((await write({ message: 'first' })).json.status.message, 'first');
     const running = { running: { startedAt: '2026-01-01T00:00:00Z' } };
-    const first = await on.ask(
-      'PATCH',
-      `${pods}/a/status`,
-      {
-        status: {
-          podIP: '10.0.0.1',
-          podIPs: [{ ip: '10.0.0.1' }],
-          conditions: [condition, { type: 'Ready', status: 'False' }],
-          initContainerStatuses: [initStatus(running)],
-        },
-        spec: { nodeName: 'elsewhere' },
-      },
-      STRATEGIC,
-    );
-    assert.equal(first.status, 200, first.text);
-    assert.equal(first.json.spec.nodeName, undefined);
-    const ended = { terminated: { exitCode: 0, reason: 'Completed' } };
-    const second = await on.ask(
-      'PATCH',
-      `${pods}/a/status`,
-      {
-        status: {
-          '$setElementOrder/conditions': [{ type: 'Initialized' }, { type: 'Ready' }],
-          conditions: [{ ...condition, status: 'True' }],
-          podIPs: [{ ip: '10.0.0.1' }],
-          initContainerStatuses: [initStatus(ended)],
-        },
-      },
-      STRATEGIC,
-    );
-    const { status } = second.json;
-    assert.deepEqual(status.podIPs, [{ ip: '10.0.0.1' }]);
-    assert.deepEqual(conditionsOf(status), { Initialized: 'True', Ready: 'False' });
-    assert.equal(status.initContainerStatuses[0].state.running, undefined);
-    assert.equal(status.initContainerStatuses[0].state.terminated.exitCode, 0);
-    const main = await on.ask(
-      'PATCH',
-      `${pods}/a`,
-      {
-        metadata: { annotations: { a: 'b' } },
-        status: { phase: 'Failed' },
-      },
-      MERGE,
-    );
+    const { spec, status } = (await write({ initContainerStatuses: [initStatus(running)] })).json;
+    assert.deepEqual([spec.nodeName, status.message], [undefined, undefined]);
+    assert.deepEqual(status.initContainerStatuses[0].state, running);
+    const patch = { metadata: { annotations: { a: 'b' } }, status: { phase: 'Failed' } };
+    const main = await on.ask('PATCH', `${pods}/a`, patch, MERGE);
     assert.deepEqual(
       [main.json.metadata.annotations, main.json.status.phase],
       [{ a: 'b' }, 'Pending'],
@@ -124,41 +84,8 @@ export function writing(on: KubeFixture): void {
     assert.equal(ending.json.metadata.deletionGracePeriodSeconds, 30);
     assert.match(ending.json.metadata.deletionTimestamp, /Z$/);
     assert.equal((await on.ask('GET', `${pods}/bound`)).status, 200);
-    const wrong = { preconditions: { uid: 'other' }, gracePeriodSeconds: 0 };
-    expectStatus(await on.ask('DELETE', `${pods}/bound`, wrong), 409, 'Conflict');
     assert.equal((await on.ask('DELETE', `${pods}/bound?gracePeriodSeconds=0`)).status, 200);
     expectStatus(await on.ask('GET', `${pods}/bound`), 404, 'NotFound');
-  });
-
-  test('a Lease is changed by compare-and-swap with its resourceVersion', async () => {
-    const made = await on.ask('POST', LEASES, lease('swap'));
-    assert.equal(made.status, 201, made.text);
-    const { resourceVersion } = made.json.metadata;
-    const held = await on.ask('PUT', `${LEASES}/swap`, lease('swap', { resourceVersion }, 'one'));
-    assert.equal(held.json.spec.holderIdentity, 'one');
-    const late = await on.ask('PUT', `${LEASES}/swap`, lease('swap', { resourceVersion }, 'two'));
-    expectStatus(late, 409, 'Conflict', conflictOn('leases.coordination.k8s.io "swap"'));
-    assert.deepEqual(late.json.details, {
-      name: 'swap',
-      group: 'coordination.k8s.io',
-      kind: 'leases',
-    });
-    const blind = await on.ask('PUT', `${LEASES}/swap`, lease('swap'));
-    expectStatus(blind, 422, 'Invalid');
-    assert.equal((await on.ask('GET', `${LEASES}/swap`)).json.spec.holderIdentity, 'one');
-    const astray = await on.ask('PUT', `${LEASES}/swap`, lease('other'));
-    expectStatus(astray, 400, 'BadRequest');
-  });
-
-  test('a PUT creates a missing Lease, even with the version of a deleted one', async () => {
-    const made = await on.ask('PUT', `${LEASES}/new`, lease('new'));
-    assert.equal(made.status, 201, made.text);
-    const gone = await on.ask('DELETE', `${LEASES}/new`);
-    assert.deepEqual([gone.json.kind, gone.json.status], ['Status', 'Success']);
-    const { resourceVersion } = made.json.metadata;
-    const back = await on.ask('PUT', `${LEASES}/new`, lease('new', { resourceVersion }));
-    assert.equal(back.status, 201, back.text);
-    assert.notEqual(back.json.metadata.uid, made.json.metadata.uid);
   });
 
   test('Events can be created and patched, and Endpoints and EndpointSlices can be read', async () => {

@@ -90,11 +90,6 @@ export function conflict(kind: Kind, name: string): ApiError {
   return failure(409, 'Conflict', message, { kind, name });
 }
 
-export function uidConflict(kind: Kind, name: string, wanted: string, actual: string): ApiError {
-  const message = `Operation cannot be fulfilled on ${kind.kind} "${name}": the UID in the precondition (${wanted}) does not match the UID in record (${actual}). The object might have been deleted and then recreated`;
-  return failure(409, 'Conflict', message, { more: { name, kind: kind.kind } });
-}
-
 /** A watch, or a list, from a version that the history no longer reaches. */
 export function expired(message: string, metadata: Status['metadata'] = {}): ApiError {
   return failure(410, 'Expired', message, { metadata });

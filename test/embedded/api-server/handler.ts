@@ -1,5 +1,5 @@
 import { type Handler, type Responder, type SimRequest, send, sendJson } from '../exchange.ts';
-import { isRecord, plainText } from '../json.ts';
+import { isRecord } from '../json.ts';
 import { type Access, refusal } from './access.ts';
 import { ApiError, badRequest, methodNotAllowed, unsupportedMediaType } from './api-error.ts';
 import type { ApiServer } from './api-server.ts';
@@ -63,10 +63,6 @@ function answer(verb: string, call: Call): { status: number; body: unknown } {
     case 'create':
       if (path.name !== undefined) throw methodNotAllowed();
       return { status: 201, body: server.create(path.kind, path.namespace, objectIn(call)) };
-    case 'update': {
-      const { object, created } = server.update(target(path), objectIn(call), path.subresource);
-      return { status: created ? 201 : 200, body: object };
-    }
     case 'patch':
       return { status: 200, body: patch(call) };
     case 'delete':
@@ -160,12 +156,10 @@ function patch(call: Call): KubeObject {
 function remove(call: Call): unknown {
   const { server, path, query, request } = call;
   const body = request.body === '' ? {} : objectIn(call);
-  const preconditions = isRecord(body['preconditions']) ? body['preconditions'] : {};
   const grace = query.get('gracePeriodSeconds') ?? body['gracePeriodSeconds'];
   const { kind } = path;
   const gone = server.delete(target(path), {
     ...(grace === null || grace === undefined ? {} : { gracePeriodSeconds: Number(grace) }),
-    ...(preconditions['uid'] === undefined ? {} : { uid: plainText(preconditions['uid']) }),
   });
   if (kind.returnsDeleted) return gone;
   const { name, uid } = gone.metadata;

@@ -9,8 +9,6 @@ export interface Kind {
   readonly status: boolean;
   /** Fields that a field selector may name, besides metadata.name and metadata.namespace. */
   readonly fields: readonly string[];
-  /** What PUT does without a resourceVersion, and where there is no object yet. */
-  readonly update: { readonly unconditional: boolean; readonly creates: boolean };
   /** DELETE answers with the object; otherwise with a Status. */
   readonly returnsDeleted: boolean;
 }
@@ -20,7 +18,6 @@ const usual = {
   namespaced: true,
   status: false,
   fields: [],
-  update: { unconditional: true, creates: false },
   returnsDeleted: false,
 };
 
@@ -52,7 +49,6 @@ export const KINDS = {
     group: '',
     plural: 'endpoints',
     kind: 'Endpoints',
-    update: { unconditional: true, creates: true },
   },
   events: {
     ...usual,
@@ -67,14 +63,12 @@ export const KINDS = {
       'reason',
       'type',
     ],
-    update: { unconditional: true, creates: true },
   },
   leases: {
     ...usual,
     group: 'coordination.k8s.io',
     plural: 'leases',
     kind: 'Lease',
-    update: { unconditional: false, creates: true },
   },
   endpointslices: {
     ...usual,

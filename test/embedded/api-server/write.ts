@@ -3,14 +3,7 @@ import type { Clock } from '../../../src/base/clock.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { uuid } from '../identifiers.ts';
 import { isRecord, plainText } from '../json.ts';
-import {
-  alreadyExists,
-  badRequest,
-  conflict,
-  invalid,
-  notFound,
-  uidConflict,
-} from './api-error.ts';
+import { alreadyExists, badRequest, conflict, invalid, notFound } from './api-error.ts';
 import { apiVersionOf, KINDS, type Kind } from './kinds.ts';
 import { checkLease, unreadableLease } from './lease-rules.ts';
 import type { KubeObject, ObjectInput } from './object.ts';
@@ -29,19 +22,11 @@ export type Subresource = 'status' | undefined;
 
 interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
-  /** Refused with 409 unless the object has this UID. */
-  readonly uid?: string;
 }
 
 /** What the API server makes of writes; every method throws an ApiError for what it refuses. */
 export interface Writer {
   create(kind: Kind, namespace: string, input: ObjectInput): KubeObject;
-  /** PUT; a resourceVersion in it must be the current one. */
-  update(
-    target: Target,
-    input: ObjectInput,
-    subresource?: Subresource,
-  ): { object: KubeObject; created: boolean };
   patch(
     target: Target,
     patch: unknown,
@@ -66,26 +51,6 @@ export function createWriter(tools: Tools): Writer {
   const { store } = tools;
   return {
     create: (kind, namespace, input) => createObject(tools, kind, namespace, input),
-    update(target, input, subresource) {
-      const { kind, namespace, name } = target;
-      checkPlace(target, input);
-      checkReadable(kind, input);
-      const old = store.find(kind, namespace, name);
-      if (!old) {
-        if (!kind.update.creates) throw notFound(kind, name);
-        return { object: store.write(kind, fresh(tools, kind, namespace, input)), created: true };
-      }
-      const version = input.metadata?.['resourceVersion'] ?? '';
-      if (version === '' && !kind.update.unconditional) {
-        throw invalid(
-          kind,
-          name,
-          'metadata.resourceVersion',
-          'Invalid value: 0: must be specified for an update',
-        );
-      }
-      return { object: replace(store, kind, old, input, subresource), created: false };
-    },
     patch: (target, patch, type, subresource) =>
       patchObject(store, target, patch, type, subresource),
     delete: (target, options = {}) => deleteObject(tools, target, options),
@@ -144,16 +109,6 @@ function existing(store: Store, { kind, namespace, name }: Target): KubeObject {
   return object;
 }
 
-function checkPlace({ namespace, name }: Target, input: ObjectInput): void {
-  const given = plainText(input.metadata?.['name']);
-  if (given !== name) {
-    throw badRequest(
-      `the name of the object (${given}) does not match the name on the URL (${name})`,
-    );
-  }
-  checkNamespace(namespace, input);
-}
-
 function checkNamespace(namespace: string, input: ObjectInput): void {
   const given = input.metadata?.['namespace'];
   if (given !== undefined && given !== '' && given !== namespace) {
@@ -167,9 +122,7 @@ function checkNamespace(namespace: string, input: ObjectInput): void {
 function fresh(tools: Tools, kind: Kind, namespace: string, input: ObjectInput): KubeObject {
   checkNamespace(namespace, input);
   const given = structuredClone(input.metadata ?? {});
-  const prefix = plainText(given['generateName']);
-  const generated = prefix && `${prefix}${uuid(tools.random).slice(0, 5)}`;
-  const name = plainText(given['name']) || generated;
+  const name = plainText(given['name']);
   if (name === '') {
     throw invalid(kind, '', 'metadata.name', 'Required value: name or generateName is required');
   }
@@ -237,9 +190,6 @@ function unchangeable({ metadata }: KubeObject) {
 function deleteObject(tools: Tools, target: Target, options: DeleteOptions): KubeObject {
   const { store, clock } = tools;
   const old = existing(store, target);
-  if (options.uid !== undefined && options.uid !== old.metadata.uid) {
-    throw uidConflict(target.kind, target.name, options.uid, old.metadata.uid);
-  }
   if (target.kind !== KINDS.pods) return store.remove(target.kind, old);
   const grace = graceSeconds(old, options.gracePeriodSeconds);
   if (old.metadata.deletionTimestamp !== undefined && grace > 0) return old;
