@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { execute } from '../test/support/execute.ts';
 import { APPS, readyApps, servedEach, tokensWork } from './support/apps.ts';
 import { CONTROLLERS, leader, readyControllers } from './support/controllers.ts';
 import { diagnosed, diagnosedHook } from './support/diagnostics.ts';
@@ -127,9 +125,5 @@ function options(): string[] {
 
 /** Runs helm as a user does: on PATH, for the cluster of KUBECONFIG. */
 async function helm(...args: readonly string[]): Promise<string> {
-  const child = spawn('helm', args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = once(child, 'close');
-  const [output, said, [code]] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
-  if (code === 0) return output;
-  throw new Error(`helm ${args.join(' ')} ended with ${code}: ${said}${output}`);
+  return (await execute('helm', args)).stdout;
 }

@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import { text } from 'node:stream/consumers';
+import { execute } from '../../test/support/execute.ts';
 import { isOwnCluster } from './own-cluster.ts';
 
 // A test file that is run by hand would otherwise install into the developer's current context.
@@ -8,15 +7,10 @@ if (!isOwnCluster() && !(E2E_KUBECONFIG && KUBECONFIG === E2E_KUBECONFIG)) {
   throw new Error('no cluster is chosen for these tests: run them with `make e2e FILES=…`');
 }
 
-/** kubectl did not exit with 0. The message is its output. */
-export class KubectlFailed extends Error {
-  override readonly name = 'KubectlFailed';
-}
-
 /**
  * Runs kubectl as a user does: on PATH, for the cluster of KUBECONFIG.
  * @returns its output
- * @throws KubectlFailed
+ * @throws Error with its output
  */
 export function kubectl(...args: readonly string[]): Promise<string> {
   return kubectlWith('', ...args);
@@ -24,15 +18,7 @@ export function kubectl(...args: readonly string[]): Promise<string> {
 
 /** Like `kubectl`, with `input` on its standard input. */
 export async function kubectlWith(input: string, ...args: readonly string[]): Promise<string> {
-  const child = spawn('kubectl', args, { stdio: ['pipe', 'pipe', 'pipe'] });
-  const ended = new Promise<number | null>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', resolve);
-  });
-  child.stdin.end(input);
-  const [code, output, said] = await Promise.all([ended, text(child.stdout), text(child.stderr)]);
-  if (code === 0) return output;
-  throw new KubectlFailed(`kubectl ${args.join(' ')}: ${said.trim() || output.trim()}`);
+  return (await execute('kubectl', args, { input })).stdout;
 }
 
 /** The output of `kubectl get … --output=json`. */

@@ -1,7 +1,5 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { execute } from '../../test/support/execute.ts';
 
 const PROGRAM = join(import.meta.dirname, '..', '..', 'quick-start', 'quick-start.mjs');
 
@@ -21,9 +19,5 @@ export async function quickStart(
   const prefix = process.env['E2E_IMAGE_PREFIX'];
   if (verb === 'up' && prefix) options.push(`--image-prefix=${prefix}`);
   const words = [PROGRAM, verb, '--yes', ...options];
-  const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = once(child, 'close');
-  const [output, said, [code]] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
-  if (code === 0) return output;
-  throw new Error(`quick-start ${verb} ended with ${code}:\n${output}${said}`);
+  return (await execute(process.execPath, words)).stdout;
 }

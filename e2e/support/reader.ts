@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import {
   cpSync,
   globSync,
@@ -10,8 +9,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
+import { execute } from '../../test/support/execute.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -69,14 +68,7 @@ export class Reader {
   async typed(commands: string): Promise<string> {
     if (commands.trim() === '') throw new Error('there is no command');
     const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${commands}`];
-    const child = spawn('bash', args, { cwd: this.#folder, stdio: ['ignore', 'pipe', 'pipe'] });
-    const ended = new Promise<number | null>((resolve, reject) => {
-      child.once('error', reject);
-      child.once('close', resolve);
-    });
-    const [code, output, said] = await Promise.all([ended, text(child.stdout), text(child.stderr)]);
-    if (code === 0) return output;
-    throw new Error(`these commands exited with ${code}:\n${commands}\n${output}${said}`);
+    return (await execute('bash', args, { cwd: this.#folder })).stdout;
   }
 
   remove(): void {

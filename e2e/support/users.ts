@@ -1,4 +1,4 @@
-import { KubectlFailed, kubectl } from './kubectl.ts';
+import { kubectl } from './kubectl.ts';
 
 /** Common tasks on a cluster, with the usual commands. */
 
@@ -37,7 +37,7 @@ export async function endContainer(
     await kubectl('exec', ...where, '--', '/usr/bin/node', '--eval', end);
   } catch (error) {
     // This process ends with the container.
-    if (!(error instanceof KubectlFailed && /exit code 137/.test(error.message))) throw error;
+    if (!/exit code 137/.test(String(error))) throw error;
   }
 }
 

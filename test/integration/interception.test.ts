@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { encodePush, type Push } from '../../src/wire/push.ts';
+import { post } from '../support/init/post.ts';
 import type { Controller } from '../support/installation/controller.ts';
 import { unwrap } from '../support/installation/exchange.ts';
 import { type Image, initWithin, startingWhen } from '../support/installation/image.ts';
 import { type Installation, startInstallation } from '../support/installation/installation.ts';
-import { post } from '../support/installation/post.ts';
 import {
   EXCHANGED,
   exchanging,
@@ -35,7 +35,11 @@ function thiefBefore(image: Image): Image {
     const { ended } = image({ ...place, ip: behind, environment }, printed);
     const thief = receiver(async ({ push, before, answer }) => {
       if (before === 0) await unwrap(home.servers.vault, push.token.reveal());
-      const { status, body } = await post(behind, place.port, encodePush(push));
+      const { status, body } = await post({
+        host: behind,
+        port: place.port,
+        body: encodePush(push),
+      });
       answer(status, body);
     });
     thief.listen(place.ip, place.port);

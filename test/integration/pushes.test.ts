@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
+import { post } from '../support/init/post.ts';
 import type { Controller } from '../support/installation/controller.ts';
 import { logIn, mint, unwrap } from '../support/installation/exchange.ts';
 import { initProcess, initWithin, startingWhen } from '../support/installation/image.ts';
 import { type Installation, startInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
-import { post } from '../support/installation/post.ts';
 import { EXCHANGED, exchanging, receiver } from '../support/installation/receiver.ts';
 import { until } from '../support/until.ts';
 
@@ -145,7 +145,8 @@ test('our init container accepts the push of an original controller', async () =
   // It is never reported as running: only the original controller knows of it.
   const ended = pod.startUnseen();
   const push = { token, creationTime, ttl, vaultAddr: home.vaultAddr, vaultCAs: null };
-  const { status } = await until('the push is taken', () => post(pod.ip, home.initPort, push));
+  const request = { host: pod.ip, port: home.initPort, body: JSON.stringify(push) };
+  const { status } = await until('the push is taken', () => post(request));
   assert.equal(status, 200);
   assert.equal(await ended, 0);
   await home.lookedUp(pod.token().clientToken);

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
+import { execute } from '../support/execute.ts';
 import { findBinary } from '../support/real/process/binaries.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -11,7 +10,7 @@ const workflows = globSync('.github/workflows/*.yml', { cwd: ROOT });
 
 test('actionlint finds nothing wrong with the workflows', async () => {
   assert.ok(workflows.length > 1);
-  const checking = promisify(execFile)(findBinary('actionlint'), workflows, { cwd: ROOT });
+  const checking = execute(findBinary('actionlint'), workflows, { cwd: ROOT });
   const said = await checking.then(
     ({ stdout }) => stdout,
     ({ stdout, message }) => stdout || message,

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { promisify } from 'node:util';
 import { commandsIn, sectionOf } from '../../support/docs/markdown.ts';
+import { execute } from '../../support/execute.ts';
 import { type OpenBao, startOpenBao } from '../../support/real/openbao.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 
@@ -29,7 +28,7 @@ async function run(commands: string, token = vault.rootToken): Promise<string> {
     HOME: '/none',
   };
   const bash = ['-euo', 'pipefail', '-c', script];
-  const { stdout } = await promisify(execFile)('bash', bash, { cwd: ROOT, env });
+  const { stdout } = await execute('bash', bash, { cwd: ROOT, env });
   return stdout.trim();
 }
 

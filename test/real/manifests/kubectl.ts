@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { execute } from '../../support/execute.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
@@ -13,7 +12,6 @@ export const OVERLAYS: readonly Overlay[] = ['base', 'quick-start', 'secured-ext
 
 export const DEPLOY = fileURLToPath(new URL('../../../deploy', import.meta.url));
 
-const LARGEST_OUTPUT = 16 * 1024 * 1024;
 let home: ScratchFolder | undefined;
 
 /** Its output. Warnings of the API server are in `stderr`. */
@@ -34,10 +32,7 @@ export async function kubectl(
   // It has its cache there, and finds none of the user's own files.
   home ??= new ScratchFolder('kubectl');
   const env = { PATH: '/usr/bin:/bin', HOME: home.path, ...environment };
-  const options = { env, maxBuffer: LARGEST_OUTPUT };
-  const running = promisify(execFile)(findBinary('kubectl'), [...args], options);
-  running.child.stdin?.end(input);
-  return await running;
+  return execute(findBinary('kubectl'), args, { env, input });
 }
 
 /** The objects of a folder, as `kubectl kustomize` renders them. */

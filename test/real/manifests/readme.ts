@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { blocksIn, commandsIn, sectionOf } from '../../support/docs/markdown.ts';
+import { execute } from '../../support/execute.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 import { DEPLOY, type Overlay } from './kubectl.ts';
 
@@ -44,7 +43,7 @@ export async function carryOut(
   const servers = { KUBECTL: findBinary('kubectl'), OPENBAO: findBinary('openbao') };
   const env = { PATH: '/usr/bin:/bin', HOME: folder, ...servers, ...environment };
   const bash = ['-euo', 'pipefail', '-c', `${KUBECTL}\n${script}`];
-  await promisify(execFile)('bash', bash, { cwd: folder, env });
+  await execute('bash', bash, { cwd: folder, env });
 }
 
 /** @throws Error if the text to replace is missing */

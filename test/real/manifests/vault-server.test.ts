@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { execute } from '../../support/execute.ts';
 import { AdminClient } from '../../support/real/admin-client.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 import { freePort, requireFree } from '../../support/real/process/free-port.ts';
@@ -52,7 +51,7 @@ async function freePortOfServer(): Promise<number> {
 async function policiesOfCli(folder: ScratchFolder, address: string): Promise<string[]> {
   const env = { HOME: folder.path, VAULT_ADDR: address };
   const args = ['token', 'lookup', '-format=json'];
-  const { stdout } = await promisify(execFile)(findBinary('openbao'), args, { env });
+  const { stdout } = await execute(findBinary('openbao'), args, { env });
   return JSON.parse(stdout).data.policies;
 }
 

@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { execute } from '../execute.ts';
 import { findBinary } from '../real/process/binaries.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
 
@@ -15,16 +14,15 @@ export interface HelmOutcome {
   readonly stderr: string;
 }
 
-const LARGEST_OUTPUT = 16 * 1024 * 1024;
 let home: ScratchFolder | undefined;
 
 /** Runs the real helm, without the user's settings and cluster. */
 export async function helm(...args: readonly string[]): Promise<HelmOutcome> {
   home ??= new ScratchFolder('helm');
   const env = { HOME: home.path, PATH: '/usr/bin:/bin', KUBECONFIG: home.file('none') };
-  const options = { env, cwd: home.path, maxBuffer: LARGEST_OUTPUT };
+  const options = { env, cwd: home.path };
   try {
-    const { stdout, stderr } = await promisify(execFile)(findBinary('helm'), [...args], options);
+    const { stdout, stderr } = await execute(findBinary('helm'), args, options);
     return { ok: true, stdout, stderr };
   } catch (error) {
     if (!(error instanceof Error && 'stdout' in error && 'stderr' in error)) throw error;

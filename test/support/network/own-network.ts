@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
-import { promisify } from 'node:util';
+import { execute } from '../execute.ts';
 
 /** The namespace in which tools/in-own-network was called. */
 const OUTER = 'KUBERNETES_VAULT_OUTER_NETWORK';
@@ -20,7 +19,7 @@ export function requireOwnNetwork(): void {
  * @throws Error with its output, if it does not exit with 0
  */
 export async function command(program: string, ...args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(program, [...args])).stdout;
+  return (await execute(program, args)).stdout;
 }
 
 /** Like `command`, with the arguments as a command line. */

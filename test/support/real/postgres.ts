@@ -1,14 +1,11 @@
-import { execFile } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { promisify } from 'node:util';
+import { execute } from '../execute.ts';
 import { findBinary } from './process/binaries.ts';
 import { dyingWithUs } from './process/dying-with-us.ts';
 import { freePort } from './process/free-port.ts';
 import { ServerProcess } from './process/server-process.ts';
 import { ScratchFolder } from './scratch-folder.ts';
-
-const execute = promisify(execFile);
 
 /** PostgreSQL refuses to run as root, so it sees another user, who owns the same files. */
 const AS_USER = ['--user', '--map-user=1000', '--map-group=1000'];

@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import { stringify } from 'yaml';
+import { execute } from '../execute.ts';
 import { AdminClient } from './admin-client.ts';
 import { findBinary } from './process/binaries.ts';
 import { freePort } from './process/free-port.ts';
@@ -79,5 +78,5 @@ export async function startPrometheus(config: object): Promise<Prometheus> {
  * @throws Error with its output if it finds a problem
  */
 export async function promtool(...args: readonly string[]): Promise<void> {
-  await promisify(execFile)(findBinary('promtool'), [...args]);
+  await execute(findBinary('promtool'), args);
 }

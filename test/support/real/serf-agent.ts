@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { hostPort } from '../../../src/base/ip.ts';
 import type { Endpoint } from '../../../src/raft/gossip/messages.ts';
+import { execute } from '../execute.ts';
 import { findBinary } from './process/binaries.ts';
 import { freePort } from './process/free-port.ts';
 import { ServerProcess } from './process/server-process.ts';
@@ -57,7 +56,7 @@ export async function startSerfAgent(options: SerfAgentOptions): Promise<SerfAge
   const process = new ServerProcess({ name: 'serf', path, args, cwd: folder.path, log });
   const run = async (command: string, ...rest: readonly string[]) => {
     const words = [command, `-rpc-addr=${rpc}`, ...rest];
-    return (await promisify(execFile)(path, words)).stdout;
+    return (await execute(path, words)).stdout;
   };
   const members = async () => {
     const { members: all } = JSON.parse(await run('members', '-format=json')) as {

@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 import type { ReadSecret } from '../../../src/secrets/template/template.ts';
+import { execute } from '../execute.ts';
 import type { OpenBao } from '../real/openbao.ts';
 import { findBinary } from '../real/process/binaries.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
@@ -42,7 +41,7 @@ export async function renderWithAgent(
   const args = ['agent', `-config=${folder.file('config.json')}`];
   // An inherited VAULT_ADDR would override the address in the configuration.
   const env = { HOME: folder.path };
-  await promisify(execFile)(findBinary('openbao'), args, {
+  await execute(findBinary('openbao'), args, {
     timeout: 60_000,
     cwd: folder.path,
     env,
