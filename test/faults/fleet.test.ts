@@ -1,18 +1,11 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { type Cluster, startCluster } from './rig/cluster.ts';
+import { test } from 'node:test';
 import { expectWays } from './rig/election.ts';
 import { underLoad, WARM } from './rig/load.ts';
+import { cluster } from './rig/shared-cluster.ts';
 import { onStage } from './rig/stage.ts';
 
 const LOAD = 20;
-
-let cluster: Cluster;
-
-before(async () => {
-  cluster = await startCluster();
-});
-after(() => cluster[Symbol.asyncDispose]());
 
 test('S45 three controllers are restarted one after another under load, and no pod waits for long', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {

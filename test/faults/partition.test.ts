@@ -1,19 +1,12 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { initWithin, startingWhen } from '../support/installation/image.ts';
 import { SERVERS } from '../support/network/network.ts';
-import { type Cluster, startCluster } from './rig/cluster.ts';
 import { ENGINE, expectWays } from './rig/election.ts';
 import { underLoad, WARM } from './rig/load.ts';
+import { cluster } from './rig/shared-cluster.ts';
 import { onStage } from './rig/stage.ts';
-
-let cluster: Cluster;
-
-before(async () => {
-  cluster = await startCluster();
-});
-after(() => cluster[Symbol.asyncDispose]());
 
 for (const way of ['both', 'in', 'out'] as const) {
   const lost = { both: 'nothing passes', in: 'answers get lost', out: 'requests get lost' }[way];

@@ -1,16 +1,9 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { type Cluster, startCluster } from './rig/cluster.ts';
+import { test } from 'node:test';
 import { expectWays } from './rig/election.ts';
 import { underLoad, WARM } from './rig/load.ts';
+import { cluster } from './rig/shared-cluster.ts';
 import { onStage } from './rig/stage.ts';
-
-let cluster: Cluster;
-
-before(async () => {
-  cluster = await startCluster();
-});
-after(() => cluster[Symbol.asyncDispose]());
 
 test('S41 the leader is killed, and a standby serves the pods long before its Lease expires', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {

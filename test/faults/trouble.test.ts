@@ -1,19 +1,12 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { until } from '../support/until.ts';
-import { type Cluster, startCluster } from './rig/cluster.ts';
 import { expectWays } from './rig/election.ts';
 import { ARRIVALS, underLoad, WARM } from './rig/load.ts';
+import { cluster } from './rig/shared-cluster.ts';
 import { onStage } from './rig/stage.ts';
 
 const CROWD = 5_000;
-
-let cluster: Cluster;
-
-before(async () => {
-  cluster = await startCluster();
-});
-after(() => cluster[Symbol.asyncDispose]());
 
 test('S40 S7 the API server is killed and restarted, and there is one leader as before', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {

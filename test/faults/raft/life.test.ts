@@ -1,22 +1,15 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { until } from '../../support/until.ts';
-import { type Cluster, startCluster } from '../rig/cluster.ts';
 import { expectWays } from '../rig/election.ts';
 import { underLoad, WARM } from '../rig/load.ts';
 import type { Node } from '../rig/node.ts';
+import { cluster } from '../rig/shared-cluster.ts';
 import { type SmallDisk, smallDisk } from '../rig/small-disk.ts';
 import { onStage, type Stage } from '../rig/stage.ts';
 
 /** Pods a second while all controllers are replaced. */
 const LOAD = 10;
-
-let cluster: Cluster;
-
-before(async () => {
-  cluster = await startCluster();
-});
-after(() => cluster[Symbol.asyncDispose]());
 
 test('S45 five controllers are restarted one after another under load, each with its disk', (t) =>
   onStage(cluster, t, { controllers: 5 }, async (stage) => {
