@@ -72,7 +72,8 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
           CONTROLLERS,
           'deploy/kubernetes-vault',
           '--',
-          'kubernetes-vault',
+          '/usr/bin/node',
+          '/app/kubernetes-vault.mjs',
           'version',
         );
       const hasIt = async () =>

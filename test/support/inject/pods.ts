@@ -39,7 +39,7 @@ export function workload(kind: string, { metadata, spec }: KubeObject): KubeObje
   const isJob = kind.endsWith('Job');
   const restartPolicy = isJob ? 'Never' : 'Always';
   const template = { metadata: { labels, annotations }, spec: { restartPolicy, ...spec } };
-  const own = isJob ? { template } : { selector: { matchLabels: labels }, template };
+  const own = isJob ? { template } : { selector: { matchLabels: { ...labels } }, template };
   return {
     apiVersion: isJob ? 'batch/v1' : 'apps/v1',
     kind,
