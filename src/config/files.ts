@@ -1,5 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
+import { messageOf } from '../base/errors.ts';
 import type { ClientCertificate } from '../base/pem.ts';
 import {
   certificateBundle,
@@ -99,18 +100,23 @@ export function whyUnreadable(error: unknown): string {
   return REASONS[code] ?? `cannot be read (${sanitize(code)})`;
 }
 
-const CONTENT_ERRORS = [NoCertificatesError, UnfitKeyError, ClusterKeysError];
-
-function isOfContent(error: unknown): error is Error {
-  return CONTENT_ERRORS.some((kind) => error instanceof kind);
+/** Undefined if the error is not about the content of a PEM file. */
+function adviceOnPem(error: unknown): string | undefined {
+  if (error instanceof UnfitKeyError) return "name the certificate's own key, as unencrypted PEM";
+  if (!(error instanceof NoCertificatesError)) return undefined;
+  return error.cause === undefined
+    ? 'name a file with PEM certificates'
+    : 'replace that certificate with an intact copy, or remove it';
 }
 
 function fileProblem(path: Path, named: Scalar, what: string, error: unknown): Problem {
-  const reason = isOfContent(error) ? error.message : whyUnreadable(error);
+  const advice = adviceOnPem(error);
+  const wasRead = advice !== undefined || error instanceof ClusterKeysError;
+  const reason = wasRead ? messageOf(error) : whyUnreadable(error);
   return {
     at: named.at,
     key: keyPath(path),
     wrong: `the file "${repeatable(named.expandedFrom ?? named.text)}" ${reason}`,
-    write: `name a ${what} that this process can read, and mount it into the pod`,
+    write: advice ?? `name a ${what} that this process can read, and mount it into the pod`,
   };
 }

@@ -1,6 +1,7 @@
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import { endsInApiPath } from '../wire/vault-address.ts';
 import { readConfiguredFiles } from './files.ts';
+import { ignoredVariables } from './ignored-variables.ts';
 import { inFileOrder, MISSING, type Problem } from './problem.ts';
 import { contradictions, equalPorts, idleRaftKeys, TOKENS } from './rules.ts';
 import { checkValues } from './schema/check-values.ts';
@@ -42,7 +43,8 @@ function load(text: string, environment: Environment, readFile: ReadFile): Loade
   if (unread.length > 0 || settings === undefined) {
     return { ok: false, problems: inFileOrder([...unread, ...withoutKeysOf(unread, problems)]) };
   }
-  return { ok: true, settings, warnings: settingsWarnings(settings, expanded.tree) };
+  const warnings = settingsWarnings(settings, expanded.tree);
+  return { ok: true, settings, warnings: [...warnings, ...ignoredVariables(tree, environment)] };
 }
 
 function validate(

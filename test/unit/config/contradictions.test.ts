@@ -14,6 +14,8 @@ before(makeFiles);
 
 const ISSUED = ['vaultCertBackend: pki', 'vaultCertRole: kv'];
 const PEM = 'name a PEM file that this process can read, and mount it into the pod';
+const KEY = "name the certificate's own key, as unencrypted PEM";
+const CERTIFICATES = 'name a file with PEM certificates';
 const TOKEN = 'write `token: $VAULT_TOKEN`, or `tokenFile`, or one of the keys of `auth`';
 const TWO = 'keep one of the two';
 const BOTH = 'write both, or neither';
@@ -50,7 +52,7 @@ const BAD: readonly [what: string, text: string, problems: readonly string[]][] 
     'the key of another client certificate',
     inVault('tls:\n  clientCert: /cert\n  clientKey: /other-key'),
     [
-      `6:16 vault.tls.clientKey: the file "/other-key" holds the key of another certificate; ${PEM}`,
+      `6:16 vault.tls.clientKey: the file "/other-key" holds the key of another certificate; ${KEY}`,
     ],
   ],
   [
@@ -222,37 +224,37 @@ const BAD: readonly [what: string, text: string, problems: readonly string[]][] 
   [
     'a file without certificates',
     inVault('tls: {caCert: /text}'),
-    [`4:17 vault.tls.caCert: the file "/text" holds no PEM certificate; ${PEM}`],
+    [`4:17 vault.tls.caCert: the file "/text" holds no PEM certificate; ${CERTIFICATES}`],
   ],
   [
     'an empty file',
     inVault('tls: {caCert: /empty}'),
-    [`4:17 vault.tls.caCert: the file "/empty" holds no PEM certificate; ${PEM}`],
+    [`4:17 vault.tls.caCert: the file "/empty" holds no PEM certificate; ${CERTIFICATES}`],
   ],
   [
     'a certificate that is broken',
     inVault('tls: {caCert: /broken}'),
     [
-      `4:17 vault.tls.caCert: the file "/broken" holds a PEM certificate that cannot be read; ${PEM}`,
+      '4:17 vault.tls.caCert: the file "/broken" holds a PEM certificate that cannot be read; replace that certificate with an intact copy, or remove it',
     ],
   ],
   [
     'a key where a certificate belongs',
     inMetricsTls('certFile: /key', 'certKey: /key'),
-    [`10:15 prometheus.tls.certFile: the file "/key" holds no PEM certificate; ${PEM}`],
+    [`10:15 prometheus.tls.certFile: the file "/key" holds no PEM certificate; ${CERTIFICATES}`],
   ],
   [
     'a certificate where a key belongs',
     inMetricsTls('certFile: /cert', 'certKey: /cert'),
     [
-      `11:14 prometheus.tls.certKey: the file "/cert" holds no PEM private key without a passphrase; ${PEM}`,
+      `11:14 prometheus.tls.certKey: the file "/cert" holds no PEM private key without a passphrase; ${KEY}`,
     ],
   ],
   [
     'a key of another certificate',
     inMetricsTls('certFile: /cert', 'certKey: /other-key'),
     [
-      `11:14 prometheus.tls.certKey: the file "/other-key" holds the key of another certificate; ${PEM}`,
+      `11:14 prometheus.tls.certKey: the file "/other-key" holds the key of another certificate; ${KEY}`,
     ],
   ],
   [
