@@ -1,4 +1,4 @@
-import { elements, type Fields, fields } from '../kube/api/json.ts';
+import { elements, type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../kube/list-watch.ts';
 import { POD_PATHS, type Policy, policiesIn } from './policy.ts';

@@ -1,6 +1,6 @@
 import { type Document, parseAllDocuments, stringify, type Tags } from 'yaml';
 import { messageOf } from '../base/errors.ts';
-import { elements, type Fields, fields } from '../kube/api/json.ts';
+import { elements, type Fields, fields } from '../base/json.ts';
 
 /** A mistake in what `inject` was given. The message says what to do. */
 export class InputError extends Error {

@@ -1,4 +1,4 @@
-import { elements, type Fields, fields, text } from '../kube/api/json.ts';
+import { elements, type Fields, fields, text } from '../base/json.ts';
 import { evaluate } from './cel.ts';
 
 /** Our MutatingAdmissionPolicy (deploy/helm/kubernetes-vault/files/injection/policy.yaml): its expressions by name. */

@@ -1,5 +1,5 @@
+import { fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { fields, text } from '../kube/api/json.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { AGENT_LABEL, type Review } from './policy.ts';
 

@@ -1,6 +1,6 @@
 import { messageOf } from '../base/errors.ts';
+import { type Fields, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { type Fields, fields, text } from '../kube/api/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { CelError } from './cel.ts';

@@ -1,5 +1,5 @@
 import type { Timing } from '../base/clock.ts';
-import { fields, text } from './api/json.ts';
+import { fields, text } from '../base/json.ts';
 import { MalformedJsonError } from './api/json-stream.ts';
 import { withRbacHint } from './api/kube-error.ts';
 import {

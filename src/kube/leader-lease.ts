@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.ts';
+import { count, text } from '../base/json.ts';
 import type { Random } from '../base/random.ts';
-import { count, text } from './api/json.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import {
   createLeaseApi,

@@ -1,7 +1,7 @@
 import { inBackground } from '../base/background.ts';
 import type { Clock } from '../base/clock.ts';
+import { type Fields, fields, text } from '../base/json.ts';
 import type { Random } from '../base/random.ts';
-import { type Fields, fields, text } from './api/json.ts';
 import { MalformedJsonError } from './api/json-stream.ts';
 import type { KubeClient, KubeRequest } from './api/kube-client.ts';
 import { FinalKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';

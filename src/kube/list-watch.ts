@@ -1,5 +1,5 @@
 import type { Cancel, Timing } from '../base/clock.ts';
-import { count, elements, fields, text } from './api/json.ts';
+import { count, elements, fields, text } from '../base/json.ts';
 import { lineSplitter, listScanner, MalformedJsonError, parseJson } from './api/json-stream.ts';
 import { type KubeClient, LARGEST_OBJECT_BYTES } from './api/kube-client.ts';
 import {

@@ -1,7 +1,7 @@
 import { isIP, isIPv4 } from 'node:net';
 import { inBackground } from '../base/background.ts';
 import { pause, type Timing } from '../base/clock.ts';
-import { elements, type Fields, fields, text } from './api/json.ts';
+import { elements, type Fields, fields, text } from '../base/json.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { isKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
 import { followObjects } from './follow-objects.ts';

@@ -3,7 +3,7 @@ import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import type { RetryParts } from '../init/retry.ts';
 import type { Access } from '../init/secret-files.ts';
-import { numberField, objectField, parseFields } from '../vault/client/answer-fields.ts';
+import { ask, parseFields } from '../vault/client/vault-client.ts';
 import { FinalVaultError, isVaultError } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
 import { isObject, type SecretData } from './formats.ts';
@@ -96,8 +96,7 @@ export class SecretReader {
     try {
       const request = { name, method: 'POST', path, token: login.token, body } as const;
       const deadlineMs = Math.max(QUICK_MS, Math.min(SLOW_MS, lifetime.ms / 4));
-      const text = await vault.send(request, { deadlineMs });
-      return numberField(parseFields(name, text), 'lease_duration') * 1_000;
+      return (await ask(vault, request, { deadlineMs })).number('lease_duration') * 1_000;
     } catch (error) {
       if (error instanceof FinalVaultError) return undefined;
       throw error;
@@ -180,8 +179,8 @@ export class SecretReader {
     const path = `sys/internal/ui/mounts/${of}`;
     const name = `read ${sanitize(path)}`;
     try {
-      const text = await vault.send({ name, method: 'GET', path, token: login.token });
-      return objectField(parseFields(name, text), 'data').values;
+      const answer = await ask(vault, { name, method: 'GET', path, token: login.token });
+      return answer.object('data').values;
     } catch (error) {
       if (isVaultError(error) && unknownAfter.includes(error.kind)) return {};
       throw error;

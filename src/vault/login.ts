@@ -1,15 +1,6 @@
 import { Secret } from '../base/secret.ts';
 import { saysSecretIdRejected } from '../wire/answer.ts';
-import {
-  booleanField,
-  numberField,
-  objectField,
-  optionalNumberField,
-  optionalTextField,
-  parseFields,
-  textField,
-} from './client/answer-fields.ts';
-import type { CallOptions, VaultClient } from './client/vault-client.ts';
+import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
 import { FinalVaultError } from './client/vault-error.ts';
 
 export interface AppRoleCredentials {
@@ -92,24 +83,21 @@ async function logIn(
 ): Promise<ClientToken> {
   const path = `auth/${mount}/login`;
   const request = { name, method: 'POST', path, token: 'none', upToDate: true, body } as const;
-  let answer: string;
-  try {
-    answer = await client.send(request, options);
-  } catch (error) {
+  const answer = await ask(client, request, options).catch((error: unknown) => {
     if (!(error instanceof FinalVaultError && error.kind === 'denied')) throw error;
     throw new FinalVaultError('denied', name, `${error.detail}; ${ifDenied}`);
-  }
-  const auth = objectField(parseFields(name, answer), 'auth');
+  });
+  const auth = answer.object('auth');
   if (auth.values['mfa_requirement'] && !auth.values['client_token']) {
     const remedy = 'exempt it from the login enforcement (identity/mfa/login-enforcement)';
     const detail = `auth/${mount} enforces login MFA, which a program cannot pass: ${remedy}`;
     throw new FinalVaultError('rejected', name, detail);
   }
   return {
-    token: new Secret(textField(auth, 'client_token')),
-    accessor: optionalTextField(auth, 'accessor') ?? '',
-    leaseDurationSeconds: numberField(auth, 'lease_duration'),
-    renewable: booleanField(auth, 'renewable'),
-    uses: optionalNumberField(auth, 'num_uses'),
+    token: new Secret(auth.text('client_token')),
+    accessor: auth.optionalText('accessor') ?? '',
+    leaseDurationSeconds: auth.number('lease_duration'),
+    renewable: auth.boolean('renewable'),
+    uses: auth.number('num_uses', 0),
   };
 }

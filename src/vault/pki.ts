@@ -2,8 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/errors.ts';
 import { parseCertificates } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
-import { objectField, parseFields, textField, textsField } from './client/answer-fields.ts';
-import type { CallOptions, VaultClient } from './client/vault-client.ts';
+import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
 import { RetryableVaultError } from './client/vault-error.ts';
 
 export interface CertificateRequest {
@@ -34,24 +33,13 @@ export async function issueCertificate(
   options?: CallOptions,
 ): Promise<IssuedCertificate> {
   const name = `issue a certificate of ${mount}/issue/${role}`;
-  const body = await client.send(
-    {
-      name,
-      method: 'POST',
-      path: `${mount}/issue/${role}`,
-      body: {
-        common_name: commonName,
-        alt_names: altNames.join(','),
-        ip_sans: ipSans.join(','),
-      },
-    },
-    options,
-  );
-  const data = objectField(parseFields(name, body), 'data');
-  const between = data.values['ca_chain'] === undefined ? [] : textsField(data, 'ca_chain');
+  const body = { common_name: commonName, alt_names: altNames.join(), ip_sans: ipSans.join() };
+  const request = { name, method: 'POST', path: `${mount}/issue/${role}`, body } as const;
+  const data = (await ask(client, request, options)).object('data');
+  const between = data.values['ca_chain'] === undefined ? [] : data.texts('ca_chain');
   return {
-    chain: `${[textField(data, 'certificate'), ...between].map((pem) => pem.trim()).join('\n')}\n`,
-    key: new Secret(textField(data, 'private_key')),
+    chain: `${[data.text('certificate'), ...between].map((pem) => pem.trim()).join('\n')}\n`,
+    key: new Secret(data.text('private_key')),
   };
 }
 
@@ -67,8 +55,8 @@ export async function readCaCertificate(
 ): Promise<string> {
   const name = `read the CA certificate of ${mount}`;
   const request = { name, method: 'GET', path: `${mount}/cert/ca`, token: 'none' } as const;
-  const data = objectField(parseFields(name, await client.send(request, options)), 'data');
-  return requireCa(name, textField(data, 'certificate'));
+  const data = (await ask(client, request, options)).object('data');
+  return requireCa(name, data.text('certificate'));
 }
 
 function requireCa(name: string, text: string): string {

@@ -1,14 +1,6 @@
 import { Secret } from '../base/secret.ts';
 import { secretIdPath } from '../wire/role-name.ts';
-import {
-  numberField,
-  objectField,
-  optionalNumberField,
-  optionalTextField,
-  parseFields,
-  textField,
-} from './client/answer-fields.ts';
-import type { CallOptions, VaultClient } from './client/vault-client.ts';
+import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
 import { FinalVaultError, isVaultError } from './client/vault-error.ts';
 
 export interface MintRequest {
@@ -49,28 +41,21 @@ export async function mintSecretId(
   options?: CallOptions,
 ): Promise<MintedSecretId> {
   const name = `mint a secret_id for role ${mint.role}`;
-  const body = await client.send(
-    {
-      name,
-      method: 'POST',
-      path: secretIdPath(mint.mount, mint.role),
-      wrappingTtlSeconds: mint.wrappingTtlSeconds,
-      body: bodyOf(mint),
-    },
-    options,
-  );
-  const answer = parseFields(name, body);
+  const { mount, role, wrappingTtlSeconds } = mint;
+  const path = secretIdPath(mount, role);
+  const request = { name, method: 'POST', path, wrappingTtlSeconds, body: bodyOf(mint) } as const;
+  const answer = await ask(client, request, options);
   if (answer.values['data'] && !answer.values['wrap_info']) {
     const cause = 'a proxy may remove the header X-Vault-Wrap-TTL';
     throw new FinalVaultError('rejected', name, `Vault did not wrap the secret_id: ${cause}`);
   }
-  const wrapInfo = objectField(answer, 'wrap_info');
+  const wrapInfo = answer.object('wrap_info');
   return {
-    token: new Secret(textField(wrapInfo, 'token')),
-    accessor: optionalTextField(wrapInfo, 'wrapped_accessor'),
-    creationTime: textField(wrapInfo, 'creation_time'),
-    ttlSeconds: numberField(wrapInfo, 'ttl'),
-    creationPath: optionalTextField(wrapInfo, 'creation_path'),
+    token: new Secret(wrapInfo.text('token')),
+    accessor: wrapInfo.optionalText('wrapped_accessor'),
+    creationTime: wrapInfo.text('creation_time'),
+    ttlSeconds: wrapInfo.number('ttl'),
+    creationPath: wrapInfo.optionalText('creation_path'),
   };
 }
 
@@ -106,15 +91,13 @@ export async function lookupWrappingToken(
 ): Promise<WrappingLookup> {
   const name = 'look up a wrapping token';
   try {
-    const body = await client.send(
-      { name, method: 'POST', path: 'sys/wrapping/lookup', token: 'none', body: { token } },
-      options,
-    );
-    const data = objectField(parseFields(name, body), 'data');
+    const path = 'sys/wrapping/lookup';
+    const request = { name, method: 'POST', path, token: 'none', body: { token } } as const;
+    const data = (await ask(client, request, options)).object('data');
     return {
       kind: 'found',
-      creationPath: optionalTextField(data, 'creation_path'),
-      creationTtlSeconds: numberField(data, 'creation_ttl'),
+      creationPath: data.optionalText('creation_path'),
+      creationTtlSeconds: data.number('creation_ttl'),
     };
   } catch (error) {
     if (saysTokenGone(error)) return { kind: 'gone' };
@@ -145,16 +128,13 @@ export async function unwrapSecretId(
 ): Promise<Unwrapped> {
   const name = 'unwrap a secret_id';
   try {
-    const body = await client.send(
-      { name, method: 'POST', path: 'sys/wrapping/unwrap', token },
-      options,
-    );
-    const data = objectField(parseFields(name, body), 'data');
+    const request = { name, method: 'POST', path: 'sys/wrapping/unwrap', token } as const;
+    const data = (await ask(client, request, options)).object('data');
     return {
       kind: 'unwrapped',
-      secretId: new Secret(textField(data, 'secret_id')),
-      accessor: textField(data, 'secret_id_accessor'),
-      uses: optionalNumberField(data, 'secret_id_num_uses'),
+      secretId: new Secret(data.text('secret_id')),
+      accessor: data.text('secret_id_accessor'),
+      uses: data.number('secret_id_num_uses', 0),
     };
   } catch (error) {
     if (saysTokenGone(error)) return { kind: 'gone' };
@@ -191,16 +171,11 @@ export async function destroySecretId(
   { mount, role, accessor }: MintedAccessor,
   options?: CallOptions,
 ): Promise<void> {
+  const name = `destroy a secret_id of role ${role}`;
+  const path = `${secretIdPath(mount, role)}-accessor/destroy`;
+  const body = { secret_id_accessor: accessor };
   try {
-    await client.send(
-      {
-        name: `destroy a secret_id of role ${role}`,
-        method: 'POST',
-        path: `${secretIdPath(mount, role)}-accessor/destroy`,
-        body: { secret_id_accessor: accessor },
-      },
-      options,
-    );
+    await client.send({ name, method: 'POST', path, body }, options);
   } catch (error) {
     if (!isGone(error)) throw error;
   }

@@ -1,16 +1,6 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
-import {
-  booleanField,
-  numberField,
-  objectField,
-  optionalBooleanField,
-  optionalNumberField,
-  optionalTextField,
-  parseFields,
-  textsField,
-} from './client/answer-fields.ts';
-import type { CallOptions, VaultClient } from './client/vault-client.ts';
+import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
 
 /** The result of a token's lookup of itself. */
 export interface OwnToken {
@@ -42,19 +32,18 @@ export async function lookupSelf(
   options?: CallOptions,
 ): Promise<OwnToken> {
   const name = 'look up the token';
-  const asked = { name, method: 'GET', path: 'auth/token/lookup-self' } as const;
-  const body = await client.send(token === undefined ? asked : { ...asked, token }, options);
-  const data = objectField(parseFields(name, body), 'data');
+  const request = { name, method: 'GET', path: 'auth/token/lookup-self', token } as const;
+  const data = (await ask(client, request, options)).object('data');
   return {
-    policies: textsField(data, 'policies'),
+    policies: data.texts('policies'),
     // A token without a lease, such as the root token of `operator init`, has no such field.
-    renewable: optionalBooleanField(data, 'renewable'),
-    ttlSeconds: numberField(data, 'ttl'),
-    creationTtlSeconds: numberField(data, 'creation_ttl'),
-    periodSeconds: optionalNumberField(data, 'period'),
-    explicitMaxTtlSeconds: optionalNumberField(data, 'explicit_max_ttl'),
-    usesLeft: optionalNumberField(data, 'num_uses'),
-    role: optionalTextField(data, 'role'),
+    renewable: data.boolean('renewable', false),
+    ttlSeconds: data.number('ttl'),
+    creationTtlSeconds: data.number('creation_ttl'),
+    periodSeconds: data.number('period', 0),
+    explicitMaxTtlSeconds: data.number('explicit_max_ttl', 0),
+    usesLeft: data.number('num_uses', 0),
+    role: data.optionalText('role'),
   };
 }
 
@@ -75,14 +64,11 @@ export async function renewSelf(
   options?: CallOptions,
 ): Promise<RenewedToken> {
   const name = 'renew the token';
-  const body = await client.send(
-    { name, method: 'POST', path: 'auth/token/renew-self', token, body: {} },
-    options,
-  );
-  const auth = objectField(parseFields(name, body), 'auth');
+  const request = { name, method: 'POST', path: 'auth/token/renew-self', token, body: {} } as const;
+  const auth = (await ask(client, request, options)).object('auth');
   return {
-    ttlSeconds: numberField(auth, 'lease_duration'),
-    renewable: booleanField(auth, 'renewable'),
+    ttlSeconds: auth.number('lease_duration'),
+    renewable: auth.boolean('renewable'),
   };
 }
 
@@ -123,13 +109,11 @@ export async function readTokenRole(
   options?: CallOptions,
 ): Promise<TokenRole> {
   const name = `read the token role ${sanitize(role)}`;
-  const path = `auth/token/roles/${role}`;
-  const body = await client.send({ name, method: 'GET', path, token }, options);
-  const data = objectField(parseFields(name, body), 'data');
-  const eitherOf = (field: string) =>
-    optionalNumberField(data, `token_${field}`) || optionalNumberField(data, field);
+  const request = { name, method: 'GET', path: `auth/token/roles/${role}`, token } as const;
+  const data = (await ask(client, request, options)).object('data');
+  const eitherOf = (field: string) => data.number(`token_${field}`, 0) || data.number(field, 0);
   return {
-    renewable: booleanField(data, 'renewable'),
+    renewable: data.boolean('renewable'),
     periodSeconds: eitherOf('period'),
     explicitMaxTtlSeconds: eitherOf('explicit_max_ttl'),
   };
@@ -150,8 +134,8 @@ export async function readCapabilities(
 ): Promise<Capabilities[]> {
   const name = 'look up what the token may do';
   const request = { name, method: 'POST', path: 'sys/capabilities-self', body: { paths } } as const;
-  const data = objectField(parseFields(name, await client.send(request, options)), 'data');
-  return paths.map((path) => textsField(data, path));
+  const data = (await ask(client, request, options)).object('data');
+  return paths.map((path) => data.texts(path));
 }
 
 /** Whether one of these, or everything, is allowed. */

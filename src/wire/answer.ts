@@ -1,3 +1,5 @@
+import { fieldsIn } from '../base/json.ts';
+
 /**
  * The results of a push, with their HTTP statuses. An init container of the original answers 200 with an
  * empty body as soon as it has read the push.
@@ -55,14 +57,7 @@ export function parseReply(status: number, body: string): Reply {
 }
 
 function parseAnswer(body: string): Answer | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(body);
-  } catch {
-    return undefined;
-  }
-  if (typeof value !== 'object' || value === null) return undefined;
-  const { result, reason, tokenUsed } = value as Record<string, unknown>;
+  const { result, reason, tokenUsed } = fieldsIn(body);
   if (typeof result !== 'string' || !Object.hasOwn(STATUS_OF, result)) return undefined;
   return {
     result: result as Result,

@@ -1,4 +1,5 @@
 import { Secret } from '../base/secret.ts';
+import { StrictFields } from '../base/strict-fields.ts';
 
 /** The port an init container listens on unless its pod's annotation names another. */
 export const DEFAULT_INIT_PORT = 50_000;
@@ -45,57 +46,29 @@ export class BadPushError extends Error {
  * @throws BadPushError that names what is wrong
  */
 export function parsePush(body: string): Push {
-  const fields = parseObject(body);
+  const fields = StrictFields.parse('the body', body, (problem) => new BadPushError(problem));
   return {
-    token: new Secret(text(fields, 'token')),
-    creationTime: optionalText(fields, 'creationTime') ?? '',
+    token: new Secret(fields.text('token')),
+    creationTime: fields.optionalText('creationTime') ?? '',
     ttl: seconds(fields),
-    vaultAddr: text(fields, 'vaultAddr'),
+    vaultAddr: fields.text('vaultAddr'),
     vaultCas: certificates(fields),
-    role: optionalText(fields, 'role'),
-    appRoleMount: optionalText(fields, 'appRoleMount'),
-    vaultNamespace: optionalText(fields, 'vaultNamespace'),
+    role: fields.optionalText('role'),
+    appRoleMount: fields.optionalText('appRoleMount'),
+    vaultNamespace: fields.optionalText('vaultNamespace'),
   };
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-function parseObject(body: string): Fields {
-  let value: unknown;
-  try {
-    value = JSON.parse(body);
-  } catch {
-    throw new BadPushError('the body is not JSON');
-  }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new BadPushError('the body is not a JSON object');
-  }
-  return value as Fields;
-}
-
-function optionalText(fields: Fields, name: string): string | undefined {
-  const value = fields[name];
-  if (value === undefined || value === null || value === '') return undefined;
-  if (typeof value !== 'string') throw new BadPushError(`${name} is not a string`);
-  return value;
-}
-
-function text(fields: Fields, name: string): string {
-  const value = optionalText(fields, name);
-  if (value === undefined) throw new BadPushError(`${name} is missing`);
-  return value;
-}
-
-function seconds(fields: Fields): number {
-  const value = fields['ttl'];
+function seconds(fields: StrictFields): number {
+  const value = fields.values['ttl'];
   if (typeof value !== 'number' || !Number.isFinite(value) || value <= 0) {
     throw new BadPushError('ttl is not a positive number of seconds');
   }
   return value;
 }
 
-function certificates(fields: Fields): string | undefined {
-  const encoded = optionalText(fields, 'vaultCAs');
+function certificates(fields: StrictFields): string | undefined {
+  const encoded = fields.optionalText('vaultCAs');
   if (encoded === undefined) return undefined;
   const pem = Buffer.from(encoded, 'base64').toString('utf8');
   if (!pem.includes('-----BEGIN CERTIFICATE-----')) {

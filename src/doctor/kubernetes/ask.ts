@@ -1,4 +1,4 @@
-import { type Fields, fields } from '../../kube/api/json.ts';
+import { type Fields, fields } from '../../base/json.ts';
 import type { KubeClient, KubeRequest } from '../../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../../kube/api/kube-error.ts';
 

@@ -1,7 +1,7 @@
 import { type Clock, pause } from '../../base/clock.ts';
 import { formatDuration } from '../../base/duration.ts';
+import { fields, text, time } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { fields, text, time } from '../../kube/api/json.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { isKubeError } from '../../kube/api/kube-error.ts';
 import { about, type Finding } from '../finding.ts';

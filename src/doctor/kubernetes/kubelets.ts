@@ -1,5 +1,5 @@
+import { fields, text } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { fields, text } from '../../kube/api/json.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { isKubeError } from '../../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../kube/list-watch.ts';

@@ -1,6 +1,6 @@
+import { type Fields, fields, text } from '../../base/json.ts';
 import type { WatchedNamespaces } from '../../base/pattern.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { type Fields, fields, text } from '../../kube/api/json.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../../kube/api/kube-error.ts';
 import { about, type Finding } from '../finding.ts';

@@ -1,6 +1,6 @@
 import { formatDuration } from '../../base/duration.ts';
+import { count, elements, fields, text, time } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { count, elements, fields, text, time } from '../../kube/api/json.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { isKubeError } from '../../kube/api/kube-error.ts';
 import type { PodFacts } from '../../kube/pod-facts.ts';

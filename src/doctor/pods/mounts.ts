@@ -1,5 +1,5 @@
+import { elements, type Fields, fields, text } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { elements, type Fields, fields, text } from '../../kube/api/json.ts';
 import { about, type Finding } from '../finding.ts';
 
 /** The init container of this name, if it has `restartPolicy: Always`. */

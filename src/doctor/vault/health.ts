@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 import { CONNECTION_REMEDY } from '../../base/connection-problem.ts';
+import { type Fields, fieldsIn, text } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Settings } from '../../config/settings.ts';
-import { type Fields, fieldsIn, text } from '../../kube/api/json.ts';
 import { CaFetchError, fetchCaBundle } from '../../vault/ca/ca-bundle.ts';
 import { type AgentOptions, vaultAgents } from '../../vault/client/vault-agents.ts';
 import { about, type Finding } from '../finding.ts';

@@ -2,6 +2,7 @@ import { connect } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
 import { type Driver, drive } from '../../base/driver.ts';
 import { type HostPort, parseHostPort } from '../../base/ip.ts';
+import { fieldsIn } from '../../base/json.ts';
 import type { Random } from '../../base/random.ts';
 import type { Holder } from '../lease/messages.ts';
 import { type ConnectionEnd, createPeerWatch, type Hello, type PeerInput } from './core.ts';
@@ -75,14 +76,10 @@ export const LONGEST_HELLO_BYTES = 1_024;
 
 /** Undefined if the line is not a hello. */
 export function readHello(line: string): Hello | undefined {
-  try {
-    const { identity, heartbeatMs } = (JSON.parse(line) ?? {}) as Record<string, unknown>;
-    if (typeof identity !== 'string' || identity === '') return undefined;
-    const isInterval = typeof heartbeatMs === 'number' && heartbeatMs >= 100;
-    return { identity, heartbeatMs: isInterval ? heartbeatMs : undefined };
-  } catch {
-    return undefined;
-  }
+  const { identity, heartbeatMs } = fieldsIn(line);
+  if (typeof identity !== 'string' || identity === '') return undefined;
+  const isInterval = typeof heartbeatMs === 'number' && heartbeatMs >= 100;
+  return { identity, heartbeatMs: isInterval ? heartbeatMs : undefined };
 }
 
 export const tcpTransport: PeerTransport = {

@@ -3,35 +3,27 @@ export class MalformedJsonError extends Error {
   override readonly name = 'MalformedJsonError';
 }
 
-/** Joins chunks of bytes that were split at arbitrary places. */
-interface ByteCollector {
-  /** @throws MalformedJsonError above the size limit */
-  add(part: Buffer): void;
-  /** All bytes since the last `take`. */
-  take(): Buffer;
-  /** The number of bytes since the last `take`. */
-  size(): number;
-}
-
-/** `what` names the content in errors. */
-function byteCollector(what: string, limit: number): ByteCollector {
+/** Joins chunks of bytes that were split at arbitrary places. `what` names the content in errors. */
+export function byteCollector(what: string, limit: number) {
   let parts: Buffer[] = [];
   let size = 0;
   return {
-    add(part) {
+    /** @throws MalformedJsonError above the size limit */
+    add(part: Buffer): void {
       if (part.length === 0) return;
       size += part.length;
       if (size > limit) throw new MalformedJsonError(`${what} is longer than ${limit} bytes`);
       parts.push(part);
     },
-    take() {
+    /** All bytes since the last `take`. */
+    take(): Buffer {
       const [first] = parts;
       const whole = parts.length === 1 && first !== undefined ? first : Buffer.concat(parts, size);
       parts = [];
       size = 0;
       return whole;
     },
-    size: () => size,
+    size: (): number => size,
   };
 }
 
@@ -46,22 +38,15 @@ export function parseJson(bytes: Buffer): unknown {
 
 const NEWLINE = 0x0a;
 
-/** Splits a stream of bytes into lines. */
-interface LineSplitter {
-  /**
-   * Returns the lines that end within this chunk, without their newlines.
-   * @throws MalformedJsonError for a line above the size limit
-   */
-  push(chunk: Buffer): Buffer[];
-  /** The number of bytes since the last newline. */
-  pendingBytes(): number;
-}
-
-/** Buffers at most one unfinished line, of up to `longest` bytes. */
-export function lineSplitter(longest: number): LineSplitter {
+/** Splits a stream of bytes into lines. Buffers at most one unfinished line, of up to `longest` bytes. */
+export function lineSplitter(longest: number) {
   const line = byteCollector('a line', longest);
   return {
-    push(chunk) {
+    /**
+     * Returns the lines that end within this chunk, without their newlines.
+     * @throws MalformedJsonError for a line above the size limit
+     */
+    push(chunk: Buffer): Buffer[] {
       const lines: Buffer[] = [];
       let from = 0;
       for (let to = chunk.indexOf(NEWLINE); to >= 0; to = chunk.indexOf(NEWLINE, from)) {
@@ -72,7 +57,8 @@ export function lineSplitter(longest: number): LineSplitter {
       line.add(chunk.subarray(from));
       return lines;
     },
-    pendingBytes: () => line.size(),
+    /** The number of bytes since the last newline. */
+    pendingBytes: (): number => line.size(),
   };
 }
 

@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { failedConnection } from '../../base/connection-problem.ts';
 import type { KubeCredentials } from './credentials.ts';
 import { type HttpRequest, httpExchange } from './http-exchange.ts';
-import { MalformedJsonError, parseJson } from './json-stream.ts';
+import { byteCollector, MalformedJsonError, parseJson } from './json-stream.ts';
 import {
   FinalKubeError,
   isKubeError,
@@ -197,14 +197,9 @@ function statusObject(bytes: Buffer): unknown {
 }
 
 async function whole(body: AsyncIterable<Buffer>, limit: number): Promise<Buffer> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of body) {
-    size += part.length;
-    if (size > limit) throw new MalformedJsonError(`the answer is longer than ${limit} bytes`);
-    parts.push(part);
-  }
-  return Buffer.concat(parts, size);
+  const bytes = byteCollector('the answer', limit);
+  for await (const part of body) bytes.add(part);
+  return bytes.take();
 }
 
 function kubeError(request: KubeRequest, error: unknown): KubeError {

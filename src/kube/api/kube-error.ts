@@ -1,7 +1,7 @@
 import { RequestError } from '../../base/errors.ts';
+import { count, fields, text } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
-import { count, fields, text } from './json.ts';
 import { MalformedJsonError } from './json-stream.ts';
 
 /**

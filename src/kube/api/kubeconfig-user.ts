@@ -6,8 +6,8 @@ import { text as readAll } from 'node:stream/consumers';
 import { isatty } from 'node:tty';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
+import { count, elements, type Fields, fields, fieldsIn, text, time } from '../../base/json.ts';
 import { readTextSync } from '../../base/user-text.ts';
-import { count, elements, type Fields, fields, fieldsIn, text, time } from './json.ts';
 
 /** A part of a kubeconfig, and the directory that its paths are relative to. */
 export interface Entry {

@@ -4,10 +4,10 @@ import type { RequestOptions } from 'node:https';
 import { delimiter, dirname, join } from 'node:path';
 import { parse, YAMLError } from 'yaml';
 import { messageOf } from '../../base/errors.ts';
+import { elements, type Fields, fields, text } from '../../base/json.ts';
 import { parseProxy, proxyVariable, type WebProxy } from '../../base/proxy.ts';
 import { Secret } from '../../base/secret.ts';
 import { parseBoolean, readTextSync } from '../../base/user-text.ts';
-import { elements, type Fields, fields, text } from './json.ts';
 import {
   type Entry,
   KubeconfigError,

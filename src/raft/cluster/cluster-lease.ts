@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
+import { text } from '../../base/json.ts';
 import type { Random } from '../../base/random.ts';
-import { text } from '../../kube/api/json.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import {
   createLeaseApi,

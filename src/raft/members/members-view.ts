@@ -1,4 +1,4 @@
-import { count, elements, fields, text } from '../../kube/api/json.ts';
+import { count, elements, fields, text } from '../../base/json.ts';
 
 const MEMBER_STATES = ['alive', 'leaving', 'left', 'failed', 'unknown'] as const;
 const MEMBER_ROLES = ['leader', 'voter', 'nonvoter', 'joining'] as const;

@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { Secret } from '../../base/secret.ts';
+import { StrictFields } from '../../base/strict-fields.ts';
 import { type HttpAnswer, type HttpCall, HttpFailure, roundTrip } from './http-round-trip.ts';
 import { type AgentOptions, type VaultAgents, vaultAgents } from './vault-agents.ts';
 import { errorOfAnswer, FinalVaultError, RetryableVaultError } from './vault-error.ts';
@@ -33,7 +34,7 @@ export interface VaultRequest {
   /** Sent as JSON. Its Secrets are sent in clear, and removed from Vault's error texts. */
   readonly body?: Readonly<Record<string, unknown>>;
   /** Instead of the client's own; `none` sends no X-Vault-Token at all. */
-  readonly token?: Secret | 'none';
+  readonly token?: Secret | 'none' | undefined;
   readonly wrappingTtlSeconds?: number;
   /** Whether a standby that lags behind this client's last answer must not answer: it would not know a new secret_id. */
   readonly upToDate?: boolean;
@@ -88,6 +89,24 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     },
     close: () => agents.destroy(),
   };
+}
+
+/** Sends a request whose answer is a JSON object. Throws as `send` and `parseFields` do. */
+export async function ask(
+  client: VaultClient,
+  request: VaultRequest,
+  options?: CallOptions,
+): Promise<StrictFields> {
+  return parseFields(request.name, await client.send(request, options));
+}
+
+/** @throws RetryableVaultError `malformed`, as do the readers of the result */
+export function parseFields(request: string, body: string): StrictFields {
+  // The HTTP status was a success, so Vault may have carried the request out.
+  const malformed = (detail: string) =>
+    new RetryableVaultError('malformed', request, detail, { maybeDone: true });
+  if (body.trim() === '') throw malformed('the answer is empty');
+  return StrictFields.parse('the answer', body, malformed);
 }
 
 function requireHeaderText(name: string, token: Secret | undefined): void {

@@ -1,4 +1,5 @@
 import { RequestError } from '../../base/errors.ts';
+import { fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
 import type { HttpAnswer } from './http-round-trip.ts';
@@ -132,13 +133,9 @@ export const CIDR_MISMATCH = 'failed to verify subset relationship between CIDR 
  * secret, Vault answers 404 without errors.
  */
 function errorsIn(body: string): string | undefined {
-  try {
-    const { errors, request_id: id } = JSON.parse(body) as Record<string, unknown>;
-    if (!Array.isArray(errors)) return typeof id === 'string' ? '' : undefined;
-    const texts = errors.filter((error) => typeof error === 'string').join('; ');
-    // Vault puts most errors into a list with a heading, even a single one.
-    return texts.replace(/^\d+ errors? occurred:\s*\* /, '').replace(/\s+/g, ' ');
-  } catch {
-    return undefined;
-  }
+  const { errors, request_id: id } = fieldsIn(body);
+  if (!Array.isArray(errors)) return typeof id === 'string' ? '' : undefined;
+  const texts = errors.filter((error) => typeof error === 'string').join('; ');
+  // Vault puts most errors into a list with a heading, even a single one.
+  return texts.replace(/^\d+ errors? occurred:\s*\* /, '').replace(/\s+/g, ' ');
 }

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { systemClock } from '../../../src/base/clock.ts';
+import { fields } from '../../../src/base/json.ts';
 import type { WatchedNamespaces } from '../../../src/base/pattern.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { examineApiServer } from '../../../src/doctor/kubernetes/api-server.ts';
@@ -14,7 +15,6 @@ import {
   rightsOfInstaller,
 } from '../../../src/doctor/kubernetes/rights.ts';
 import { impersonating } from '../../../src/kube/api/credentials.ts';
-import { fields } from '../../../src/kube/api/json.ts';
 import { FinalKubeError } from '../../../src/kube/api/kube-error.ts';
 import { answering } from '../../support/doctor/answering-client.ts';
 import { inShort } from '../../support/doctor/findings.ts';

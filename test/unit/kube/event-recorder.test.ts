@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { fields } from '../../../src/kube/api/json.ts';
+import { fields } from '../../../src/base/json.ts';
 import { RecentMap } from '../../../src/kube/events/event-queue.ts';
 import type { PodNotice } from '../../../src/kube/events/events-api.ts';
 import { EventRecorder, type RecorderReport } from '../../../src/kube/events/recorder.ts';
