@@ -1,3 +1,4 @@
+import { codeOf } from './errors.ts';
 import { sanitize } from './sanitize.ts';
 
 /**
@@ -54,7 +55,7 @@ export function failedConnection(error: Error): FailedConnection {
   // If several addresses fail, Node throws an AggregateError without a message of its own.
   const [first] = error instanceof AggregateError ? (error.errors as unknown[]) : [];
   const told = first instanceof Error ? first : error;
-  const code = 'code' in told ? String(told.code) : '';
+  const code = codeOf(told);
   if (code.startsWith('HPE_'))
     return { problem: 'not-http', detail: 'the server does not use HTTP' };
   if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {

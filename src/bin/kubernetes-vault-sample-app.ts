@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../base/errors.ts';
+import { codeOf, messageOf } from '../base/errors.ts';
 import { cleanText } from '../base/user-text.ts';
 import { version } from '../base/version.ts';
 import { describeCredential, NoCredentialError } from '../sample/describe-credential.ts';
@@ -19,7 +19,7 @@ function readIn(directory: string, name: string): string | undefined {
   try {
     return readFileSync(join(directory, name), 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (codeOf(error) === 'ENOENT') return undefined;
     throw new NoCredentialError(`${name}: ${messageOf(error)}`);
   }
 }

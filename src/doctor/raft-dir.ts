@@ -1,5 +1,6 @@
 import { access, constants } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { codeOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { about, type Finding } from './finding.ts';
 
@@ -18,7 +19,7 @@ export async function examineRaftDir(raftDir: string, inPod: boolean): Promise<F
       await access(path, constants.W_OK | constants.X_OK);
       return it.ok(`${sanitize(raftDir)} can be written`);
     } catch (error) {
-      const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown';
+      const code = codeOf(error) || 'unknown';
       // Raft creates what is missing, so the first parent that exists decides.
       if (code === 'ENOENT' && dirname(path) !== path) continue;
       const reason = REASONS[code] ?? `the system says ${sanitize(code)}`;

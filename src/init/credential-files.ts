@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { messageOf } from '../base/errors.ts';
+import { codeOf, messageOf } from '../base/errors.ts';
 import { Secret } from '../base/secret.ts';
 import type { ClientToken } from '../vault/login.ts';
 import type { Files } from './files.ts';
@@ -134,7 +134,7 @@ export function orFail(variable: Place['variable'], path: string, act: () => voi
   try {
     act();
   } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'no code';
+    const code = codeOf(cause) || 'no code';
     const advice = ADVICE[code] ?? messageOf(cause);
     const message = `cannot write ${path} (${variable}): ${advice} (${code})`;
     throw new CredentialFileError(message, { cause });

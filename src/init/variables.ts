@@ -24,11 +24,6 @@ export interface Problem {
   readonly problem: string;
 }
 
-/** What a value's parser throws; the message follows the variable's name: `is not a port`. */
-class BadValueError extends Error {
-  override readonly name = 'BadValueError';
-}
-
 /**
  * Reads variables, cleaned, and collects what is wrong with them: one problem for each. An empty
  * variable counts as unset.
@@ -40,7 +35,7 @@ export interface EnvironmentReader {
   text(variable: string): string | undefined;
   /** A value that may be the content of a file. */
   content(variable: string): string | undefined;
-  /** The parsed variable; undefined if it is unset or `parse` throws. */
+  /** The parsed variable; undefined if it is unset, or `parse` throws what follows its name: `is not a port`. */
   parsed<T>(variable: string, parse: (text: string) => T): T | undefined;
   complain(variable: string, problem: string): void;
   warn(variable: string, problem: string): void;
@@ -101,13 +96,13 @@ export function environmentReader(environment: Environment): EnvironmentReader {
 export function boolean(text: string): boolean {
   const value = parseBoolean(text);
   if (value !== undefined) return value;
-  throw new BadValueError('is neither true nor false: write one of these words');
+  throw new Error('is neither true nor false: write one of these words');
 }
 
 /** Only JSON is refused: an AppRole may have any other text as its role_id. */
 export function oneId(text: string): string {
   if (!/^[[{]/.test(text)) return text;
-  throw new BadValueError(credentialProblem(text) ?? '');
+  throw new Error(credentialProblem(text) ?? '');
 }
 
 /** Octal, as chmod takes it. Kubernetes shows modes as decimal numbers: 0440 as 288. */
@@ -116,7 +111,7 @@ export function fileMode(text: string): number {
   const decimal = /^[1-9]\d\d$/.test(text) ? Number(text) : Number.NaN;
   const mode = [Number.parseInt(octal, 8), decimal].find(isAllowedMode);
   if (mode !== undefined) return mode;
-  throw new BadValueError('is not an octal mode within 0664 that its owner may read, such as 0440');
+  throw new Error('is not an octal mode within 0664 that its owner may read, such as 0440');
 }
 
 /** The bits beyond 0664 are executable, writable by all, and set-id. */
@@ -127,31 +122,31 @@ function isAllowedMode(mode: number): boolean {
 export function timeout(text: string): number {
   const ms = parseGoDuration(text);
   if (ms !== undefined && ms > 0 && ms <= LONGEST_TIMEOUT_MS) return ms;
-  throw new BadValueError('is not a duration above 0, such as 5m or 1m30s');
+  throw new Error('is not a duration above 0, such as 5m or 1m30s');
 }
 
 export function logLevel(text: string): LogLevel {
   const level = LOG_LEVELS.find((known) => known === text.toLowerCase());
   if (level !== undefined) return level;
-  throw new BadValueError(`is none of ${LOG_LEVELS.join(', ')}`);
+  throw new Error(`is none of ${LOG_LEVELS.join(', ')}`);
 }
 
 export function ipAddress(text: string): string {
   const address = text.replace(/^\[(.*)\]$/, '$1');
   if (isIP(address) !== 0 && !address.includes('%')) return address;
-  throw new BadValueError('is not an IP address');
+  throw new Error('is not an IP address');
 }
 
 export function port(text: string): number {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (number >= 1 && number <= 65_535) return number;
-  throw new BadValueError('is not a port from 1 to 65535');
+  throw new Error('is not a port from 1 to 65535');
 }
 
 export function vaultAddress(text: string): VaultAddress {
   const address = readVaultAddress(text);
   if ('wrong' in address) {
-    throw new BadValueError(
+    throw new Error(
       `${address.wrong}: write it as ${address.meant ?? 'https://vault.example:8200'}`,
     );
   }
@@ -160,7 +155,7 @@ export function vaultAddress(text: string): VaultAddress {
 
 export function hostName(text: string): string {
   if (/^[\w.-]+$/.test(text) || isIP(text) !== 0) return text.replace(/\.$/, '');
-  throw new BadValueError('is not a host name without scheme and port, such as vault.example');
+  throw new Error('is not a host name without scheme and port, such as vault.example');
 }
 
 export function bundle(path: string, readFile: ReadFile): string {
@@ -184,23 +179,23 @@ function pemFile(path: string, readFile: ReadFile, read: (pem: string) => string
   try {
     pem = readFile(path);
   } catch (error) {
-    throw new BadValueError(`names a file that cannot be read: ${messageOf(error)}`);
+    throw new Error(`names a file that cannot be read: ${messageOf(error)}`);
   }
   try {
     return read(pem);
   } catch (error) {
-    throw new BadValueError(`names a file that ${messageOf(error)}`);
+    throw new Error(`names a file that ${messageOf(error)}`);
   }
 }
 
 export function mount(text: string): string {
   const path = parseAuthMount(text);
   if (path !== undefined) return path;
-  throw new BadValueError('is not the path of an auth method, such as approle');
+  throw new Error('is not the path of an auth method, such as approle');
 }
 
 export function role(text: string): RoleName {
   const name = parseRoleName(text);
   if (name !== undefined) return name;
-  throw new BadValueError('is not the name of a role, such as web');
+  throw new Error('is not the name of a role, such as web');
 }

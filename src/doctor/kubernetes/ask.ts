@@ -1,6 +1,7 @@
 import { type Fields, fields } from '../../base/json.ts';
 import type { KubeClient, KubeRequest } from '../../kube/api/kube-client.ts';
-import { isKubeError, type KubeError } from '../../kube/api/kube-error.ts';
+import type { KubeError } from '../../kube/api/kube-error.ts';
+import { asKubeError } from '../../kube/retries.ts';
 
 const DEADLINE_MS = 10_000;
 
@@ -9,10 +10,5 @@ export async function ask(
   client: KubeClient,
   request: Omit<KubeRequest, 'deadlineMs'>,
 ): Promise<Fields | KubeError> {
-  try {
-    return fields(await client.json({ ...request, deadlineMs: DEADLINE_MS }));
-  } catch (error) {
-    if (isKubeError(error)) return error;
-    throw error;
-  }
+  return await client.json({ ...request, deadlineMs: DEADLINE_MS }).then(fields, asKubeError);
 }

@@ -3,6 +3,7 @@ import { sanitize } from '../../base/sanitize.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { isKubeError } from '../../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../kube/list-watch.ts';
+import { asKubeError } from '../../kube/retries.ts';
 import { about, type Finding } from '../finding.ts';
 import { ask } from './ask.ts';
 
@@ -18,10 +19,8 @@ export async function examineKubelets(client: KubeClient | undefined): Promise<F
     name: text(fields(fields(node)['metadata'])['name']),
     version: text(fields(fields(fields(node)['status'])['nodeInfo'])['kubeletVersion']),
   }));
-  const nodes = await listAll(all).catch((error: unknown) =>
-    isKubeError(error) ? [] : Promise.reject(error),
-  );
-  if (nodes.length === 0) return [];
+  const nodes = await listAll(all).catch(asKubeError);
+  if (isKubeError(nodes) || nodes.length === 0) return [];
   const it = about('kubernetes.kubelets');
   const old = nodes.filter(({ version }) => isTooOld(version));
   if (old.length === 0) return [it.ok('all of them can give apps the variables of vault-env')];

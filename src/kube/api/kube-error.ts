@@ -19,7 +19,6 @@ type FinalKind = 'unauthorized' | 'forbidden' | 'notFound' | 'conflict' | 'gone'
 export class RetryableKubeError extends RequestError<RetryableKind> {
   override readonly name = 'RetryableKubeError';
   override readonly retryable = true;
-  readonly kind: RetryableKind;
   /** From the Retry-After header, in milliseconds. */
   readonly retryAfterMs: number;
 
@@ -29,8 +28,7 @@ export class RetryableKubeError extends RequestError<RetryableKind> {
     detail: string,
     options: ErrorOptions & { readonly retryAfterMs?: number } = {},
   ) {
-    super(request, detail, options);
-    this.kind = kind;
+    super(kind, request, detail, options);
     this.retryAfterMs = options.retryAfterMs ?? 0;
   }
 }
@@ -42,12 +40,6 @@ export class RetryableKubeError extends RequestError<RetryableKind> {
 export class FinalKubeError extends RequestError<FinalKind> {
   override readonly name = 'FinalKubeError';
   override readonly retryable = false;
-  readonly kind: FinalKind;
-
-  constructor(kind: FinalKind, request: string, detail: string, options?: ErrorOptions) {
-    super(request, detail, options);
-    this.kind = kind;
-  }
 }
 
 export type KubeError = RetryableKubeError | FinalKubeError;

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { chmod } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { connectionLimit } from '../../base/connection-limit.ts';
+import { codeOf } from '../../base/errors.ts';
 import { nodeFolder } from '../consensus/storage/folder.ts';
 import { storageError } from '../consensus/storage/storage-error.ts';
 import { encodeView, type MembersView } from './members-view.ts';
@@ -54,7 +55,7 @@ async function listenOn(server: Server, path: string): Promise<void> {
   } catch (error) {
     server.close();
     // Another process was faster.
-    const isInUse = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
+    const isInUse = codeOf(error) === 'EADDRINUSE';
     throw isInUse ? new RaftDirInUseError(path) : storageError(path, error);
   }
 }

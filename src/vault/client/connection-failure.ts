@@ -1,4 +1,5 @@
 import { CONNECTION_REMEDY, failedConnection } from '../../base/connection-problem.ts';
+import { codeOf } from '../../base/errors.ts';
 import { sanitize } from '../../base/sanitize.ts';
 
 const OTHER_CA =
@@ -27,7 +28,7 @@ const CERTIFICATE_PROBLEMS: Readonly<Record<string, string>> = {
 
 /** Whether a Node error means that a peer's certificate was not accepted. */
 export function isUntrusted(error: unknown): boolean {
-  return error instanceof Error && Object.hasOwn(CERTIFICATE_PROBLEMS, codeOf(error));
+  return Object.hasOwn(CERTIFICATE_PROBLEMS, codeOf(error));
 }
 
 /**
@@ -41,10 +42,6 @@ export function explainFailure(error: Error, address: string): string {
   }
   const { problem, detail } = failedConnection(error);
   return `${address}: ${detail}${problem === 'other' ? '' : `; ${CONNECTION_REMEDY[problem]}`}`;
-}
-
-function codeOf(error: Error): string {
-  return 'code' in error ? String(error.code) : '';
 }
 
 /** The names of a certificate that is for another host. */

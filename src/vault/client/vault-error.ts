@@ -24,13 +24,11 @@ interface RetryableOptions extends ErrorOptions {
 export class RetryableVaultError extends RequestError<RetryableKind> {
   override readonly name = 'RetryableVaultError';
   override readonly retryable = true;
-  readonly kind: RetryableKind;
   /** Whether Vault may have carried out the request: it was sent, but its result was lost. */
   readonly maybeDone: boolean;
 
   constructor(kind: RetryableKind, request: string, detail: string, options?: RetryableOptions) {
-    super(request, detail, options);
-    this.kind = kind;
+    super(kind, request, detail, options);
     this.maybeDone = options?.maybeDone ?? false;
   }
 }
@@ -39,12 +37,6 @@ export class RetryableVaultError extends RequestError<RetryableKind> {
 export class FinalVaultError extends RequestError<FinalKind> {
   override readonly name = 'FinalVaultError';
   override readonly retryable = false;
-  readonly kind: FinalKind;
-
-  constructor(kind: FinalKind, request: string, detail: string, options?: ErrorOptions) {
-    super(request, detail, options);
-    this.kind = kind;
-  }
 }
 
 export type VaultError = RetryableVaultError | FinalVaultError;

@@ -1,4 +1,4 @@
-import { messageOf } from '../../../base/errors.ts';
+import { codeOf, messageOf } from '../../../base/errors.ts';
 import { sanitize } from '../../../base/sanitize.ts';
 
 /** Why the storage has failed. */
@@ -48,7 +48,7 @@ const ADVICE: Readonly<Record<StorageProblem, string>> = {
 /** Says what went wrong with the file at `path`, and what to do about it. */
 export function storageError(path: string, cause: unknown): StorageError {
   if (cause instanceof StorageError) return cause;
-  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
+  const code = codeOf(cause);
   const problem = PROBLEMS[code] ?? 'failed';
   const message = `${path}: ${ADVICE[problem]} (${sanitize(messageOf(cause))})`;
   return new StorageError(problem, message, { cause });
