@@ -31,13 +31,10 @@ export async function runDoctor(
 ): Promise<number> {
   const { variables } = environment;
   const loaded = loadSettings(configText, variables, readTextSync);
-  const config = configFindings(configName, loaded);
-  if (!loaded.ok) {
-    print(config, command, environment);
-    return EXIT.badConfiguration;
-  }
-  const found = [...config, ...(await examined(command, loaded.settings, variables))];
+  const found = configFindings(configName, loaded);
+  if (loaded.ok) found.push(...(await examined(command, loaded.settings, variables)));
   print(found, command, environment);
+  if (!loaded.ok) return EXIT.badConfiguration;
   return hasFailed(found) ? EXIT.failed : EXIT.fine;
 }
 

@@ -1,5 +1,5 @@
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest, type RequestOptions } from 'node:https';
+import { get as httpGet, type IncomingMessage } from 'node:http';
+import { get as httpsGet, type RequestOptions } from 'node:https';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import {
@@ -39,14 +39,19 @@ const LARGEST_BODY = 64 * 1024;
  * Sends a GET request for public information. It continues with an invalid certificate, to be able
  * to report it. No secret is sent.
  */
-export async function httpProbe(
-  url: URL,
-  probeOptions: ProbeOptions,
-  clock: Clock,
-): Promise<HttpProbe> {
+export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Promise<HttpProbe> {
   const askedAt = clock.wallClock();
+  const isSecure = url.protocol === 'https:';
+  const headers = { accept: 'application/json', ...given.headers };
+  const options = { agent: false, ...given, headers, rejectUnauthorized: false };
   try {
-    const { response, certificate } = await open(url, probeOptions, clock);
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const get = isSecure ? httpsGet : httpGet;
+      const request = get(url, options, resolve).on('error', reject);
+      const giveUp = () => request.destroy(new LateError(HTTP_DEADLINE_MS));
+      request.once('close', clock.callAt(clock.now() + HTTP_DEADLINE_MS, giveUp));
+    });
+    const certificate = isSecure ? seenCertificate(response.socket as TLSSocket) : undefined;
     const body = await head(response);
     const skewMs = skewOf(response.headers.date, (askedAt + clock.wallClock()) / 2);
     return { kind: 'answered', status: response.statusCode ?? 0, body, certificate, skewMs };
@@ -54,33 +59,6 @@ export async function httpProbe(
     if (!(error instanceof Error)) throw error;
     return { kind: 'failed', ...failedConnection(error) };
   }
-}
-
-interface Opened {
-  readonly response: IncomingMessage;
-  readonly certificate: SeenCertificate | undefined;
-}
-
-function open(url: URL, { headers, ...given }: ProbeOptions, clock: Clock): Promise<Opened> {
-  return new Promise((resolve, reject) => {
-    const accepted = { accept: 'application/json', ...headers };
-    const options = { agent: false, headers: accepted, ...given };
-    const request =
-      url.protocol === 'https:'
-        ? httpsRequest(url, { ...options, rejectUnauthorized: false })
-        : httpRequest(url, options);
-    const cancel = clock.callAt(clock.now() + HTTP_DEADLINE_MS, () =>
-      request.destroy(new LateError(HTTP_DEADLINE_MS)),
-    );
-    request.once('response', (response) => {
-      const isSecure = url.protocol === 'https:';
-      const certificate = isSecure ? seenCertificate(response.socket as TLSSocket) : undefined;
-      resolve({ response, certificate });
-    });
-    request.on('error', reject);
-    request.once('close', cancel);
-    request.end();
-  });
 }
 
 async function head(response: IncomingMessage): Promise<string> {

@@ -1,11 +1,9 @@
 import { join } from 'node:path';
-import type { Clock } from '../../base/clock.ts';
 import { formatDuration } from '../../base/duration.ts';
 import { messageOf } from '../../base/errors.ts';
 import { readText as read } from '../../base/follow-file.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
-import type { Settings } from '../../config/settings.ts';
 import { serviceAccountDir } from '../../kube/api/credentials.ts';
 import type { VaultClient } from '../../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../vault/client/vault-error.ts';
@@ -21,50 +19,29 @@ import { revokeSelf } from '../../vault/token.ts';
 import { about, type Finding } from '../finding.ts';
 import type { VaultParts } from '../parts.ts';
 
-/** Where the controller's own token comes from. */
-interface TokenSource {
-  /** Its key in the configuration. */
-  readonly from: string;
-  readonly requirements: TokenRequirements;
-  /** Whether the doctor logs in for the token, and must revoke it. */
-  readonly isLogin: boolean;
-  /** @throws VaultError, or another error with a message that is safe to show */
-  obtain(client: VaultClient): Promise<Secret>;
-}
+/** The key in the configuration for each source of the token. */
+const KEYS = {
+  token: 'vault.token',
+  file: 'vault.tokenFile',
+  approle: 'vault.auth.approle',
+  kubernetes: 'vault.auth.kubernetes',
+} as const;
 
-function tokenSource(
-  { ownToken, skipTokenRoleNameValidation }: Settings['vault'],
-  variables: NodeJS.ProcessEnv,
-  clock: Clock,
-): TokenSource {
-  const given = {
-    isLogin: false,
-    requirements: { renewable: true, role: !skipTokenRoleNameValidation },
-  };
-  const login = { isLogin: true, requirements: { renewable: false, role: false } };
+/** @throws VaultError, or another error with a message that is safe to show */
+async function obtain(client: VaultClient, parts: VaultParts): Promise<Secret> {
+  const { settings, variables, clock } = parts;
+  const { ownToken } = settings.vault;
   const { signal } = new AbortController();
   switch (ownToken.kind) {
     case 'token':
-      return { ...given, from: 'vault.token', obtain: async () => ownToken.token };
+      return ownToken.token;
     case 'file':
-      return {
-        ...given,
-        from: 'vault.tokenFile',
-        obtain: () => readCredential(ownToken.path, read),
-      };
+      return await readCredential(ownToken.path, read);
     case 'approle':
-      return {
-        ...login,
-        from: 'vault.auth.approle',
-        obtain: (client) => appRoleLogin(client, ownToken, { read, clock }).logIn(signal),
-      };
+      return await appRoleLogin(client, ownToken, { read, clock }).logIn(signal);
     case 'kubernetes': {
       const { mount, role, jwtFile = join(serviceAccountDir(variables), 'token') } = ownToken;
-      return {
-        ...login,
-        from: 'vault.auth.kubernetes',
-        obtain: (client) => kubernetesLogin(client, { mount, role, jwtFile }, read).logIn(signal),
-      };
+      return await kubernetesLogin(client, { mount, role, jwtFile }, read).logIn(signal);
     }
   }
 }
@@ -74,12 +51,16 @@ const it = about('vault.token');
 /** The findings about the controller's token, and the token itself if Vault accepts it. */
 export async function examineOwnToken(
   client: VaultClient,
-  { settings, variables, clock, atEnd }: VaultParts,
+  parts: VaultParts,
 ): Promise<{ findings: Finding[]; token?: Secret }> {
-  const { from, requirements, isLogin, obtain } = tokenSource(settings.vault, variables, clock);
+  const { settings, atEnd } = parts;
+  const { ownToken, skipTokenRoleNameValidation } = settings.vault;
+  const from = KEYS[ownToken.kind];
+  const isLogin = ownToken.kind === 'approle' || ownToken.kind === 'kubernetes';
+  const requirements = { renewable: !isLogin, role: !isLogin && !skipTokenRoleNameValidation };
   let token: Secret;
   try {
-    token = await obtain(client);
+    token = await obtain(client, parts);
   } catch (error) {
     const reason = `${from} gives no token: ${sanitize(messageOf(error))}`;
     return { findings: [it.failed(reason, `correct ${from}`)] };
