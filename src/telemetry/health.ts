@@ -21,38 +21,29 @@ export interface Check {
 export type CheckState = 'ok' | { readonly reason: string };
 
 /** Ready once something has been loaded, and while no work on it fails. */
-export interface SeeingCheck<Work extends string> extends Check {
-  /** It has been loaded. */
-  seen(): void;
-  /** Reports why some work fails (no secrets). Undefined: it works again. */
-  trouble(of: Work, error: Pick<Error, 'message'> | undefined): void;
-}
+export class Readiness<Work extends string> {
+  readonly #troubles = new Map<Work, string>();
+  #unseen: string | undefined;
 
-/** @param unseen the reason while it has not been loaded yet */
-export function seeingCheck<Work extends string>({
-  name,
-  unseen,
-}: {
-  readonly name: string;
-  readonly unseen: string;
-}): SeeingCheck<Work> {
-  const troubles = new Map<Work, string>();
-  let isSeen = false;
-  return {
-    name,
-    seen() {
-      isSeen = true;
-    },
-    trouble(of, error) {
-      if (error === undefined) troubles.delete(of);
-      else troubles.set(of, error.message);
-    },
-    state(): CheckState {
-      const [trouble] = troubles.values();
-      if (trouble !== undefined) return { reason: trouble };
-      return isSeen ? 'ok' : { reason: unseen };
-    },
-  };
+  /** @param unseen the reason while it has not been loaded yet */
+  constructor(unseen: string) {
+    this.#unseen = unseen;
+  }
+
+  seen(): void {
+    this.#unseen = undefined;
+  }
+
+  /** Reports why some work fails (no secrets). Undefined: it works again. */
+  trouble(of: Work, error: Error | undefined): void {
+    if (error === undefined) this.#troubles.delete(of);
+    else this.#troubles.set(of, error.message);
+  }
+
+  state(): CheckState {
+    const [reason = this.#unseen] = this.#troubles.values();
+    return reason === undefined ? 'ok' : { reason };
+  }
 }
 
 /**

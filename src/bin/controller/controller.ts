@@ -48,12 +48,9 @@ export async function startController(
   starting.use(await serveMetrics({ ...common, vault: vault.client }));
   const reporting = starting.use(startReporting({ ...common, kube }));
   const delivery = createDelivery({ ...common, vault, report: reporting.report });
-  const election = await startElection({
-    ...common,
-    kube,
-    onTerm: (term) => delivery.lead(term),
-  });
-  starting.defer(() => election.stop());
+  const { election } = starting.use(
+    await startElection({ ...common, kube, onTerm: (term) => delivery.lead(term) }),
+  );
   const pods = podsCheck();
   const checks = [CONFIG_CHECK, vault.check, pods, election.check];
   starting.use(await serveHealth(settings.health.port, checks, logger));

@@ -7,11 +7,7 @@ import { systemRandom as random } from '../../base/random.ts';
 import type { Term } from '../../base/term.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Election } from '../../election/election.ts';
-import {
-  type LeaseElection,
-  type LeaseHooks,
-  startLeaseElection,
-} from '../../election/lease/lease-election.ts';
+import { LeaseElection, type LeaseHooks } from '../../election/lease/lease-election.ts';
 import { DEFAULT_TIMES } from '../../election/lease/messages.ts';
 import { startPeerServer } from '../../election/peer/server.ts';
 import { tcpTransport, watchPeer } from '../../election/peer/watch-peer.ts';
@@ -39,8 +35,10 @@ interface ElectionParts {
  * @throws ListenError or GossipListenError if a port is in use
  * @throws StorageError or RaftDirInUseError if Raft cannot use its directory
  */
-export async function startElection(parts: ElectionParts): Promise<Election> {
-  const { settings, variables, kube, clock, logger } = parts;
+export async function startElection(
+  parts: ElectionParts,
+): Promise<{ readonly election: Election } & Disposable> {
+  const { settings, variables, kube, clock, logger, metrics } = parts;
   const { peerPort: port, election: engine } = settings;
   const self = selfOf(variables);
   const endpoint = { port, address: undefined, portKey: 'peerPort', addressKey: 'peerPort' };
@@ -52,24 +50,24 @@ export async function startElection(parts: ElectionParts): Promise<Election> {
   };
   const api = createLeasesApi(kube, service, clock, random);
   const startLease = (hooks: Partial<LeaseHooks>) => startByLease(parts, self, api, hooks);
-  const election = starting.use(
-    engine.kind === 'raft'
-      ? await (await loadRaft()).electByRaft({
-          ...parts,
-          settings: engine,
-          self,
-          service,
-          startLease,
-          followPods: (see) => followControllers(parts, (all) => see(all.map(({ ip }) => ip))),
-        })
-      : countingControllers(parts, startLease({})),
-  );
+  let election: Election;
+  if (engine.kind === 'raft') {
+    const { electByRaft } = await loadRaft();
+    const followPods = (see: (ips: string[]) => void) =>
+      followControllers(parts, (all) => see(all.map(({ ip }) => ip)));
+    const raftParts = { ...parts, settings: engine, self, service, startLease, followPods };
+    election = starting.use(await electByRaft(raftParts));
+  } else {
+    election = starting.adopt(startLease({}), (lease) => lease.stop());
+    // The Lease does not show how many controllers there are, so the metric comes from the Service.
+    starting.use(followControllers(parts, (all) => metrics.cluster.raftNodes.set(all.length)));
+  }
   const abort = new AbortController();
   starting.defer(() => abort.abort());
   // A standby that takes over needs an open connection to the API server (S42).
   starting.use(every(clock, KEEP_CONNECTED_MS, () => void api.read(abort.signal).catch(() => {})));
   const running = starting.move();
-  return { ...election, stop: () => running.dispose() };
+  return { election, [Symbol.dispose]: () => running.dispose() };
 }
 
 /**
@@ -103,7 +101,7 @@ function startByLease(
 ): LeaseElection {
   const measure = measureElection(metrics, clock);
   const peer = hostPort(address, settings.peerPort);
-  return startLeaseElection({
+  return new LeaseElection({
     api,
     settings: { ...DEFAULT_TIMES, identity, peer, supersedes },
     watchPeer: (holder, report) =>
@@ -118,20 +116,6 @@ function startByLease(
     random,
     ...hooks,
   });
-}
-
-/** The Lease does not show how many controllers there are, so the metric comes from the Service. */
-function countingControllers(parts: ElectionParts, election: LeaseElection): Election & Disposable {
-  const { cluster } = parts.metrics;
-  const controllers = followControllers(parts, (all) => cluster.raftNodes.set(all.length));
-  return {
-    ...election,
-    campaign: () => election.campaign(),
-    [Symbol.dispose]() {
-      election.stop();
-      controllers[Symbol.dispose]();
-    },
-  };
 }
 
 /** Calls `see` with the controllers behind the Service, whenever they change. */

@@ -4,9 +4,9 @@ import type { Random } from '../../base/random.ts';
 import type { Term } from '../../base/term.ts';
 import type { LeasesApi } from '../../kube/leader-lease.ts';
 import { requestLease } from '../../kube/lease-api.ts';
-import { type SeeingCheck, seeingCheck } from '../../telemetry/health.ts';
-import type { Election } from '../election.ts';
-import { createLeaseCore } from './core.ts';
+import { type Check, Readiness } from '../../telemetry/health.ts';
+import { type Election, type Leader } from '../election.ts';
+import { createLeaseCore, type LeaseCore } from './core.ts';
 import type {
   Holder,
   LeaseAction,
@@ -42,173 +42,124 @@ export interface LeaseElectionParts extends Partial<Pick<LeaseHooks, 'mayLead' |
   readonly random: Random;
 }
 
-/** An election by a Kubernetes Lease. Another engine can control it by claims (docs/adr/0016). */
-export interface LeaseElection extends Election {
-  /** @param claim replaces the claim before; undefined: the Lease alone elects */
-  campaign(claim?: string): void;
-  /** Releases the lead, and does not take it again before the next `campaign`. */
-  stepDown(): void;
-  /** The claim of the Lease's holder, which may be this controller. */
-  claim(): string | undefined;
-}
-
-/** Follows the leader at once, and may lead after `campaign`. */
-export function startLeaseElection(parts: LeaseElectionParts): LeaseElection {
-  const { clock, random } = parts;
-  const core = createLeaseCore(parts.settings);
-  const perform = (action: LeaseAction) => performAction(runner, action);
-  const driver: Driver<LeaseInput> = drive({ core, clock, random, perform });
-  const runner: Runner = {
-    parts,
-    driver,
-    check: leaseCheck(),
-    abort: new AbortController(),
-    ended: Promise.withResolvers(),
-    leaseWatch: undefined,
-    peerWatch: undefined,
-    term: undefined,
-  };
-  runner.leaseWatch = watchLease(runner);
-  return {
-    leader: () => (runner.abort.signal.aborted ? undefined : core.leader()),
-    campaign: (claim) => driver.feed({ kind: 'campaign', claim }),
-    stepDown: () => driver.feed({ kind: 'step-down' }),
-    claim: () => core.claim(),
-    handOver() {
-      runner.check.stopping();
-      driver.feed({ kind: 'hand-over' });
-      return runner.ended.promise;
-    },
-    check: runner.check,
-    stop: () => stop(runner),
-  };
-}
-
-interface Runner {
-  readonly parts: LeaseElectionParts;
-  readonly driver: Driver<LeaseInput>;
-  readonly check: LeaseCheck;
-  readonly abort: AbortController;
-  readonly ended: PromiseWithResolvers<void>;
-  leaseWatch: Disposable | undefined;
-  peerWatch: Disposable | undefined;
-  term: RunningTerm | undefined;
-}
-
-function watchLease({ parts, check, driver }: Runner): Disposable {
-  return parts.api.follow(
-    (sight) => {
-      check.seen();
-      driver.feed({ kind: 'seen', sight });
-    },
-    (error) => check.trouble('watch', error),
-  );
-}
-
-function performAction(runner: Runner, action: LeaseAction): void {
-  switch (action.kind) {
-    case 'lead':
-      return lead(runner, action.until);
-    case 'stop-leading':
-      return stopLeading(runner);
-    case 'follow':
-      return watchHolder(runner, action.holder);
-    case 'leader-gone':
-      return runner.parts.onLeaderGone?.(action.claim);
-    case 'report':
-      return report(runner, action.report);
-    case 'ended':
-      return stop(runner);
-    default:
-      return void request(runner, action);
-  }
-}
-
-async function request(
-  { parts, abort, check, driver }: Runner,
-  action: Extract<LeaseAction, { request: number }>,
-): Promise<void> {
-  const answer = await requestLease(parts.api, action, abort.signal);
-  if (answer === undefined) return;
-  if (answer.kind !== 'failed') check.seen();
-  driver.feed(answer);
-}
-
-function lead(runner: Runner, until: number): void {
-  if (runner.term !== undefined) return runner.term.extend(until);
-  const { mayLead = () => true, onTerm } = runner.parts;
-  runner.term = startTerm(until, mayLead);
-  onTerm(runner.term);
-}
-
-function stopLeading(runner: Runner): void {
-  const { term } = runner;
-  runner.term = undefined;
-  term?.end();
-}
-
-function watchHolder(runner: Runner, holder: Holder | undefined): void {
-  runner.peerWatch?.[Symbol.dispose]();
-  const { driver, parts } = runner;
-  runner.peerWatch =
-    holder &&
-    parts.watchPeer(holder, (sign) =>
-      driver.feed({ kind: `holder-${sign}`, holder: holder.identity }),
-    );
-}
-
-function report({ check, parts }: Runner, content: LeaseReport): void {
-  if (content.kind === 'failing') check.trouble('requests', content.error);
-  if (content.kind === 'recovered') check.trouble('requests', undefined);
-  parts.report(content);
-}
-
-function stop(runner: Runner): void {
-  runner.check.stopping();
-  runner.abort.abort();
-  runner.driver.stop();
-  stopLeading(runner);
-  runner.peerWatch?.[Symbol.dispose]();
-  runner.leaseWatch?.[Symbol.dispose]();
-  runner.ended.resolve();
-}
-
-interface RunningTerm extends Term {
-  /** Milliseconds, monotonic. */
-  extend(until: number): void;
-  end(): void;
-}
-
-function startTerm(until: number, mayLead: (now: number) => boolean): RunningTerm {
-  const controller = new AbortController();
-  const { signal } = controller;
-  let validUntil = until;
-  return {
-    signal,
-    isValid: (now) => !signal.aborted && now < validUntil && mayLead(now),
-    extend(until) {
-      validUntil = until;
-    },
-    end: () => controller.abort(),
-  };
-}
-
-/** Ready when the state of the Lease is known, and requests and the watch work. */
-interface LeaseCheck extends SeeingCheck<'requests' | 'watch'> {
-  stopping(): void;
-}
-
-function leaseCheck(): LeaseCheck {
-  const check = seeingCheck<'requests' | 'watch'>({
+/**
+ * An election by a Kubernetes Lease. It follows the leader at once, and may lead after `campaign`.
+ * Another engine can control it by claims (docs/adr/0016).
+ */
+export class LeaseElection implements Election {
+  /** Ready when the state of the Lease is known, and requests and the watch work. */
+  readonly check: Check = {
     name: 'election',
-    unseen: 'the Lease has not been seen yet',
-  });
-  let isStopping = false;
-  return {
-    ...check,
-    stopping() {
-      isStopping = true;
-    },
-    state: () => (isStopping ? { reason: 'stopping' } : check.state()),
+    state: () => (this.#isStopping ? { reason: 'stopping' } : this.#readiness.state()),
   };
+  readonly #readiness = new Readiness<'requests' | 'watch'>('the Lease has not been seen yet');
+  readonly #parts: LeaseElectionParts;
+  readonly #core: LeaseCore;
+  readonly #driver: Driver<LeaseInput>;
+  readonly #abort = new AbortController();
+  readonly #ended = Promise.withResolvers<void>();
+  readonly #leaseWatch: Disposable;
+  #peerWatch: Disposable | undefined;
+  #term: AbortController | undefined;
+  /** The end of the term (ms, monotonic). */
+  #leadsUntil = 0;
+  #isStopping = false;
+
+  constructor(parts: LeaseElectionParts) {
+    this.#parts = parts;
+    this.#core = createLeaseCore(parts.settings);
+    this.#driver = drive({ ...parts, core: this.#core, perform: (one) => this.#perform(one) });
+    this.#leaseWatch = parts.api.follow(
+      (sight) => {
+        this.#readiness.seen();
+        this.#driver.feed({ kind: 'seen', sight });
+      },
+      (error) => this.#readiness.trouble('watch', error),
+    );
+  }
+
+  leader(): Leader | undefined {
+    return this.#abort.signal.aborted ? undefined : this.#core.leader();
+  }
+
+  /** @param claim replaces the claim before; undefined: the Lease alone elects */
+  campaign(claim?: string): void {
+    this.#driver.feed({ kind: 'campaign', claim });
+  }
+
+  /** Releases the lead, and does not take it again before the next `campaign`. */
+  stepDown(): void {
+    this.#driver.feed({ kind: 'step-down' });
+  }
+
+  /** The claim of the Lease's holder, which may be this controller. */
+  claim(): string | undefined {
+    return this.#core.claim();
+  }
+
+  handOver(): Promise<void> {
+    this.#isStopping = true;
+    this.#driver.feed({ kind: 'hand-over' });
+    return this.#ended.promise;
+  }
+
+  stop(): void {
+    this.#isStopping = true;
+    this.#abort.abort();
+    this.#driver.stop();
+    this.#term?.abort();
+    this.#peerWatch?.[Symbol.dispose]();
+    this.#leaseWatch[Symbol.dispose]();
+    this.#ended.resolve();
+  }
+
+  #perform(action: LeaseAction): void {
+    switch (action.kind) {
+      case 'lead':
+        return this.#lead(action.until);
+      case 'stop-leading':
+        return this.#term?.abort();
+      case 'follow':
+        return this.#watchHolder(action.holder);
+      case 'leader-gone':
+        return this.#parts.onLeaderGone?.(action.claim);
+      case 'report':
+        return this.#report(action.report);
+      case 'ended':
+        return this.stop();
+      default:
+        return void this.#request(action);
+    }
+  }
+
+  async #request(action: Extract<LeaseAction, { request: number }>): Promise<void> {
+    const answer = await requestLease(this.#parts.api, action, this.#abort.signal);
+    if (answer === undefined) return;
+    if (answer.kind !== 'failed') this.#readiness.seen();
+    this.#driver.feed(answer);
+  }
+
+  #lead(until: number): void {
+    this.#leadsUntil = until;
+    if (this.#term !== undefined && !this.#term.signal.aborted) return;
+    this.#term = new AbortController();
+    const { signal } = this.#term;
+    const { mayLead = () => true, onTerm } = this.#parts;
+    onTerm({ signal, isValid: (now) => !signal.aborted && now < this.#leadsUntil && mayLead(now) });
+  }
+
+  #watchHolder(holder: Holder | undefined): void {
+    this.#peerWatch?.[Symbol.dispose]();
+    this.#peerWatch =
+      holder &&
+      this.#parts.watchPeer(holder, (sign) =>
+        this.#driver.feed({ kind: `holder-${sign}`, holder: holder.identity }),
+      );
+  }
+
+  #report(report: LeaseReport): void {
+    if (report.kind === 'failing') this.#readiness.trouble('requests', report.error);
+    if (report.kind === 'recovered') this.#readiness.trouble('requests', undefined);
+    this.#parts.report(report);
+  }
 }

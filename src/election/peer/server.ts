@@ -1,5 +1,5 @@
 import { createServer, type Socket } from 'node:net';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, every } from '../../base/clock.ts';
 import { connectionLimit } from '../../base/connection-limit.ts';
 import { type Endpoint, listen } from '../../telemetry/http-server.ts';
 import type { Logger } from '../../telemetry/logger.ts';
@@ -35,7 +35,8 @@ export async function startPeerServer(options: PeerServerOptions): Promise<Dispo
     socket.on('error', () => {});
     limitInput(socket);
     socket.write(hello);
-    sendHeartbeats(socket, clock);
+    const heartbeats = every(clock, HEARTBEAT_MS, () => socket.write('\n'));
+    socket.once('close', () => heartbeats[Symbol.dispose]());
   });
   await listen(server, endpoint);
   server.on('error', (error) => logger.warn({ error }, 'cannot accept a connection of a standby'));
@@ -45,16 +46,6 @@ export async function startPeerServer(options: PeerServerOptions): Promise<Dispo
       connections[Symbol.dispose]();
     },
   };
-}
-
-function sendHeartbeats(socket: Socket, clock: Clock): void {
-  const next = () =>
-    clock.callAt(clock.now() + HEARTBEAT_MS, () => {
-      socket.write('\n');
-      cancel = next();
-    });
-  let cancel = next();
-  socket.once('close', () => cancel());
 }
 
 function limitInput(socket: Socket): void {

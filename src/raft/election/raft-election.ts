@@ -1,6 +1,5 @@
 import { wakeTimer } from '../../base/driver.ts';
 import type { Election } from '../../election/election.ts';
-import type { LeaseElection } from '../../election/lease/lease-election.ts';
 import type { Check, CheckState } from '../../telemetry/health.ts';
 import { createClusterCore } from '../cluster/core.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';
@@ -15,6 +14,7 @@ import { statusNews } from './reports.ts';
 import {
   campaignOrStepDown,
   describe,
+  type Fence,
   feed,
   lookAtRaft,
   metaOf,
@@ -74,7 +74,7 @@ function createRunning(parts: RaftElectionParts): Running {
   return running;
 }
 
-function startFence(parts: RaftElectionParts, running: () => Running): LeaseElection {
+function startFence(parts: RaftElectionParts, running: () => Running): Fence {
   return parts.startFence({
     mayLead(now) {
       const until = running().host.node()?.status().leadsUntil;

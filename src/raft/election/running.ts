@@ -21,6 +21,9 @@ import type { NodeRun, RaftHost, RaftHostParts } from './raft-host.ts';
 import type { RaftElectionReport, statusNews } from './reports.ts';
 import { clusterMember, describedBy, encodeDescription } from './self-description.ts';
 
+/** The election by Lease, which Raft controls by claims. */
+export type Fence = Pick<LeaseElection, keyof LeaseElection>;
+
 export interface RaftElectionParts {
   readonly settings: RaftElectionSettings;
   /** The newest cluster that the disk has data of. */
@@ -28,7 +31,7 @@ export interface RaftElectionParts {
   /** The Lease that names the current cluster. */
   readonly api: ClusterLeasesApi;
   /** Starts the election by the Lease whose holder serves pods. */
-  readonly startFence: (hooks: LeaseHooks) => LeaseElection;
+  readonly startFence: (hooks: LeaseHooks) => Fence;
   readonly startGossip: (hooks: GossipHooks) => Promise<GossipNode>;
   readonly open: RaftHostParts['open'];
   /** `changed` is called when the server's status may have changed. */
@@ -56,7 +59,7 @@ export interface GossipHooks {
 export interface Running {
   readonly parts: RaftElectionParts;
   readonly core: ClusterCore;
-  readonly fence: LeaseElection;
+  readonly fence: Fence;
   readonly host: RaftHost;
   readonly policy: CampaignPolicy;
   readonly news: ReturnType<typeof statusNews>;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Term } from '../../../src/base/term.ts';
 import {
+  LeaseElection,
   type LeaseElectionParts,
-  startLeaseElection,
 } from '../../../src/election/lease/lease-election.ts';
 import {
   DEFAULT_TIMES,
@@ -68,7 +68,7 @@ export function electing(change: Partial<LeaseElectionParts> = {}) {
       return closing(watch);
     },
   };
-  const election = startLeaseElection({
+  const election = new LeaseElection({
     api,
     watchPeer(holder, reportSign) {
       const peer = { holder, gone: () => reportSign('gone'), isOpen: true };

@@ -32,7 +32,7 @@ function inSources(pattern: string, text: RegExp): string[] {
 
 /** The readiness checks are made where their types are imported. */
 const checks = [...sources('src/**/*.ts').values()]
-  .filter((source) => /\b(?:Check|seeingCheck)\b.* from '.*\/telemetry\/health\.ts'/.test(source))
+  .filter((source) => /\bCheck\b.* from '.*\/telemetry\/health\.ts'/.test(source))
   .flatMap((source) => [...source.matchAll(/\bname: '([\w-]+)'/g)].map(([, name = '']) => name));
 
 const FINDING = /'(config|pods|(?:kubernetes|raft|vault|pods?)\.[a-z-]+)'/g;
