@@ -1,11 +1,12 @@
 #!/usr/bin/env -S node --max-semi-space-size=1 --v8-pool-size=1
 import { systemClock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
+import type { Logger } from '../base/logger.ts';
 import { readTextSync } from '../base/user-text.ts';
 import { version } from '../base/version.ts';
 import { type Loaded, loadSettings } from '../config/load-settings.ts';
 import { formatProblems } from '../config/problem.ts';
-import { createLogger, type Logger } from '../telemetry/logger.ts';
+import { createLogger } from '../telemetry/logger.ts';
 import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
 import { startController } from './controller/controller.ts';
 import { loadRaft } from './controller/election.ts';

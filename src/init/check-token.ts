@@ -1,3 +1,4 @@
+import type { Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { CallOptions } from '../vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
@@ -5,7 +6,6 @@ import { lookupWrappingToken } from '../vault/secret-id.ts';
 import type { Push } from '../wire/push.ts';
 import { type RoleName, roleOfCreationPath, secretIdPath } from '../wire/role-name.ts';
 import type { LookUpOutcome } from './admission.ts';
-import type { Log } from './log.ts';
 import type { Target } from './target.ts';
 
 /**
@@ -15,7 +15,7 @@ import type { Target } from './target.ts';
 export async function checkToken(
   push: Push,
   target: Target,
-  log: Log,
+  log: Logger,
   options: CallOptions,
 ): Promise<LookUpOutcome> {
   const wrongNamespace = checkNamespace(push, target, log);
@@ -35,7 +35,7 @@ export async function checkToken(
  * A parent namespace looks a token up and unwraps it, too, but then refuses the login, and the secret_id is lost.
  * @returns why the token is refused; undefined if it may be used
  */
-function checkNamespace(push: Push, { namespace }: Target, log: Log): string | undefined {
+function checkNamespace(push: Push, { namespace }: Target, log: Logger): string | undefined {
   const { vaultNamespace: pushed } = push;
   if (pushed === undefined || pathOf(pushed) === pathOf(namespace ?? '')) return undefined;
   const difference = `VAULT_NAMESPACE is ${namespace ?? 'not set'}, but the controller uses the Vault namespace ${sanitize(pushed)}`;
@@ -50,7 +50,7 @@ function pathOf(namespace: string): string {
 }
 
 /** Vault before 0.8 has no lookup without a token, so a pinned role cannot be checked. */
-function lookUpRefused(error: FinalVaultError, { role }: Target, log: Log): LookUpOutcome {
+function lookUpRefused(error: FinalVaultError, { role }: Target, log: Logger): LookUpOutcome {
   if (role === undefined) {
     log.warn({ reason: error.detail }, 'Vault does not look tokens up: unwrapping it unchecked');
     return { kind: 'accepted' };
@@ -58,7 +58,7 @@ function lookUpRefused(error: FinalVaultError, { role }: Target, log: Log): Look
   return mismatch(`VAULT_APPROLE is ${role}, but Vault does not look tokens up: ${error.detail}`);
 }
 
-function outcomeOf(verdict: CreationPathCheck, log: Log): LookUpOutcome {
+function outcomeOf(verdict: CreationPathCheck, log: Logger): LookUpOutcome {
   if (verdict.kind === 'refused') return mismatch(verdict.reason);
   if (verdict.kind === 'unchecked') {
     log.warn({}, 'Vault does not tell which role the token is for: unwrapping it unchecked');

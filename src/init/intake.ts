@@ -1,6 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import { type Driver, drive } from '../base/driver.ts';
 import { messageOf } from '../base/errors.ts';
+import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { CallOptions } from '../vault/client/vault-client.ts';
 import { type Answer, EXCHANGE_BUDGET_MS } from '../wire/answer.ts';
@@ -12,7 +13,6 @@ import {
   type LookUpOutcome,
   type PushId,
 } from './admission.ts';
-import type { Log } from './log.ts';
 import type { Target } from './target.ts';
 
 /** How long one lookup of a token may take. */
@@ -31,7 +31,7 @@ export interface IntakeParts {
   /** On the clock: no push waits longer for its exchange to begin. */
   readonly until: number;
   readonly random: Random;
-  readonly log: Log;
+  readonly log: Logger;
   /** @throws BadPushError */
   readonly targetOf: (push: Push) => Target;
   lookUp(job: Job, options: CallOptions): Promise<LookUpOutcome>;

@@ -3,9 +3,9 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
+import type { Logger } from '../base/logger.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../wire/answer.ts';
 import { BadPushError, LARGEST_PUSH_BYTES, type Push, parsePush } from '../wire/push.ts';
-import type { Log } from './log.ts';
 import type { SecretFiles } from './secret-files.ts';
 import type { SelfSigned } from './self-signed-certificate.ts';
 
@@ -26,7 +26,7 @@ const AS_EXPECTED: readonly Result[] = ['exchanged', 'busy', 'done'];
 export interface ReceiverParts {
   readonly identity: SelfSigned;
   readonly clock: Clock;
-  readonly log: Log;
+  readonly log: Logger;
   /** @throws BadPushError */
   readonly take: (push: Push) => Promise<Answer>;
   /**
@@ -84,7 +84,7 @@ function listen(
   server: Server,
   address: string | undefined,
   port: number,
-  log: Log,
+  log: Logger,
 ): Promise<AddressInfo> {
   const { promise, resolve, reject } = Promise.withResolvers<AddressInfo>();
   server.once('error', reject);

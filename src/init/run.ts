@@ -3,6 +3,7 @@ import { type Clock, pause } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
+import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
@@ -15,7 +16,7 @@ import { CredentialFileError, requireDirectories, writeCa } from './credential-f
 import { type DeliverParts, deliver } from './exchange.ts';
 import { type Files, randomName } from './files.ts';
 import { Intake, type Job } from './intake.ts';
-import { createLog, type Log } from './log.ts';
+import { createLog } from './log.ts';
 import { createReceiver, type Receiver } from './receiver.ts';
 import { REVOKE_MS } from './renewal.ts';
 import { revoke } from './retry.ts';
@@ -106,7 +107,7 @@ function endOf(error: unknown): EndError {
 interface Work {
   readonly machine: Machine;
   readonly settings: Settings;
-  readonly log: Log;
+  readonly log: Logger;
   readonly secrets: SecretFiles | undefined;
   readonly sidecar: Sidecar | undefined;
   /** When TIMEOUT has passed, on the clock. */
@@ -125,7 +126,7 @@ interface Seen {
 async function serve(
   machine: Machine,
   settings: Settings,
-  log: Log,
+  log: Logger,
   secrets: SecretFiles | undefined,
 ): Promise<number> {
   const { clock } = machine;
@@ -252,7 +253,7 @@ async function outcome(
   intake: Intake,
   clock: Clock,
   until: number,
-  log: Log,
+  log: Logger,
 ): Promise<Answer | undefined> {
   const { promise: timedOut, resolve } = Promise.withResolvers<undefined>();
   const cancel = clock.callAt(until, () => {

@@ -1,10 +1,10 @@
 import { basename, dirname, join } from 'node:path';
+import type { LogLevel } from '../base/logger.ts';
 import type { ClientCertificateFiles } from '../base/pem.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import { parseBoolean } from '../base/user-text.ts';
 import { DEFAULT_INIT_PORT } from '../wire/push.ts';
 import type { Files } from './files.ts';
-import type { LogLevel } from './log.ts';
 import { type Pins, readClientCertificate, readPins } from './pins.ts';
 import type { EnvironmentReader, Problem } from './variables.ts';
 import * as parse from './variables.ts';

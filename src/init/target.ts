@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
+import type { Logger } from '../base/logger.ts';
 import type { ClientCertificate } from '../base/pem.ts';
 import { type ClientCertificateFiles, certificateBundle, checkPrivateKey } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
@@ -11,7 +12,6 @@ import { VaultSettingError } from '../vault/client/vault-settings.ts';
 import { BadPushError, type Push } from '../wire/push.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import { parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
-import type { Log } from './log.ts';
 import { DEFAULT_MOUNT, type Pins } from './pins.ts';
 import type { Settings } from './settings.ts';
 import { bundle } from './variables.ts';
@@ -36,7 +36,7 @@ export interface TargetParts {
   readonly routes: FindRoute;
   readonly readFile: ReadFile;
   readonly clock: Clock;
-  readonly log: Log;
+  readonly log: Logger;
   /** Called when the file of VAULT_CACERT has other certificates than before. */
   readonly caChanged?: (ca: string) => void;
 }

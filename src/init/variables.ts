@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { parseGoDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
+import { LOG_LEVELS, type LogLevel } from '../base/logger.ts';
 import { certificateBundle, checkPrivateKey } from '../base/pem.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import {
@@ -12,7 +13,6 @@ import {
 } from '../base/user-text.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
 import { parseAuthMount, readVaultAddress, type VaultAddress } from '../wire/vault-address.ts';
-import { LOG_LEVELS, type LogLevel } from './log.ts';
 import { unknownVariables } from './unknown-variables.ts';
 
 /** The longest duration in Go, in which the original is written: 292 years. */

@@ -10,9 +10,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../base/errors.ts';
+import type { Logger } from '../base/logger.ts';
 import { CredentialFileError, orFail } from '../init/credential-files.ts';
 import { createFile, randomName } from '../init/files.ts';
-import type { Log } from '../init/log.ts';
 import type { RetryParts } from '../init/retry.ts';
 import type { RenderedFile } from './formats.ts';
 
@@ -75,7 +75,7 @@ function linkNames(root: string, folder: string): void {
 }
 
 /** Removes what a process that was killed has left: every set but the current one. */
-export function removeLeftovers(root: string, log: Log): void {
+export function removeLeftovers(root: string, log: Logger): void {
   const current = currentSet(root);
   for (const name of readdirSync(root)) {
     if (name.startsWith('..') && name !== DATA && name !== current) removeSet(root, name, log);
@@ -83,7 +83,7 @@ export function removeLeftovers(root: string, log: Log): void {
 }
 
 /** An old set that stays is no reason to keep the app from starting. */
-function removeSet(root: string, folder: string, log: Log): void {
+function removeSet(root: string, folder: string, log: Logger): void {
   try {
     change(join(root, folder), (path) => rmSync(path, { recursive: true, force: true }));
   } catch (error) {

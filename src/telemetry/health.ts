@@ -1,4 +1,5 @@
 import { createServer } from 'node:http';
+import type { Logger } from '../base/logger.ts';
 import {
   type Endpoint,
   listen,
@@ -8,7 +9,6 @@ import {
   type TextAnswer,
   textHandler,
 } from './http-server.ts';
-import type { Logger } from './logger.ts';
 
 /** A condition for the controller to be ready. */
 export interface Check {

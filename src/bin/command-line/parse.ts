@@ -1,9 +1,9 @@
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
+import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import { whyUnreadable } from '../../config/files.ts';
 import type { DoctorCommand } from '../../doctor/parts.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
-import { LOG_LEVELS, type LogLevel } from '../../telemetry/logger.ts';
 import {
   addDoctorCommand,
   addInjectCommand,

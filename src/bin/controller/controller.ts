@@ -1,9 +1,9 @@
 import { systemClock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { Settings } from '../../config/settings.ts';
 import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
 import { createKubeClient } from '../../kube/api/kube-client.ts';
 import { type Check, startHealthServer } from '../../telemetry/health.ts';
-import type { Logger } from '../../telemetry/logger.ts';
 import { createDelivery, podsCheck, startReporting, watchPods } from './delivery.ts';
 import { startElection } from './election.ts';
 import { processMetrics, serveMetrics } from './metrics.ts';

@@ -3,11 +3,11 @@ import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import type { Clock } from '../../base/clock.ts';
 import { readText as read } from '../../base/follow-file.ts';
 import { ownAddresses, unfitPodIp } from '../../base/ip.ts';
+import type { Logger } from '../../base/logger.ts';
 import { systemRandom } from '../../base/random.ts';
 import { version } from '../../base/version.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LeaseReport } from '../../election/lease/messages.ts';
-import type { Logger } from '../../telemetry/logger.ts';
 import {
   type CredentialMetrics,
   createMetrics,

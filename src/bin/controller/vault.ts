@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { type Clock, every } from '../../base/clock.ts';
 import { readText as read } from '../../base/follow-file.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { ClientCertificate } from '../../base/pem.ts';
 import { systemRandom as random } from '../../base/random.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Check } from '../../telemetry/health.ts';
-import type { Logger } from '../../telemetry/logger.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
 import { keepIdentityOfFiles } from '../../telemetry/tls/certificates.ts';
 import { type CaMounts, fetchCaBundle, fetchUnverifiedCaBundle } from '../../vault/ca/ca-bundle.ts';

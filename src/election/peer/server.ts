@@ -1,8 +1,8 @@
 import { createServer, type Socket } from 'node:net';
 import { type Clock, every } from '../../base/clock.ts';
 import { connectionLimit } from '../../base/connection-limit.ts';
+import type { Logger } from '../../base/logger.ts';
 import { type Endpoint, listen } from '../../telemetry/http-server.ts';
-import type { Logger } from '../../telemetry/logger.ts';
 
 export interface PeerServerOptions {
   readonly endpoint: Endpoint;

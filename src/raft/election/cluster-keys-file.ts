@@ -1,8 +1,8 @@
 import { parseClusterKeys } from '../../base/cluster-keys.ts';
 import { messageOf } from '../../base/errors.ts';
 import { type FileReading, followFile } from '../../base/follow-file.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { RaftSettings } from '../../config/settings.ts';
-import type { Logger } from '../../telemetry/logger.ts';
 
 type Keys = NonNullable<RaftSettings['keyFile']>['keys'];
 

@@ -1,4 +1,4 @@
-import type { Logger } from '../../telemetry/logger.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { ClusterReport } from '../cluster/messages.ts';
 import type { Change } from '../consensus/core/io.ts';
 import type { ClusterName } from '../consensus/messages.ts';

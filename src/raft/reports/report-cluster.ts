@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import type { Logger } from '../../telemetry/logger.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
 import type { RaftNodeReport } from '../consensus/node/running.ts';
 import type { RaftElectionReport, ShapeReport } from '../election/reports.ts';

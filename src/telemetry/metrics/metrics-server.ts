@@ -3,6 +3,7 @@ import { createServer as createHttpServer, type RequestListener, type Server } f
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
+import type { Logger } from '../../base/logger.ts';
 import {
   type Endpoint,
   listen,
@@ -10,7 +11,6 @@ import {
   SERVER_LIMITS,
   textHandler,
 } from '../http-server.ts';
-import type { Logger } from '../logger.ts';
 import type { ServerIdentity } from '../tls/certificates.ts';
 import type { Metrics } from './metrics.ts';
 

@@ -2,9 +2,9 @@ import { X509Certificate } from 'node:crypto';
 import { type Backoff, keepFresh, renewalDelay } from '../../base/backoff.ts';
 import type { Cancel, Timing } from '../../base/clock.ts';
 import { followText, type TextSource } from '../../base/follow-file.ts';
+import type { Logger } from '../../base/logger.ts';
 import { checkPrivateKey, parseCertificates } from '../../base/pem.ts';
 import { Secret } from '../../base/secret.ts';
-import type { Logger } from '../logger.ts';
 
 interface RefreshParts extends Timing {
   readonly logger: Logger;

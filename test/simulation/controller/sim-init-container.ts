@@ -1,10 +1,10 @@
 import type { Clock } from '../../../src/base/clock.ts';
+import type { Logger } from '../../../src/base/logger.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { checkToken } from '../../../src/init/check-token.ts';
 import { deliver } from '../../../src/init/exchange.ts';
 import type { Files } from '../../../src/init/files.ts';
 import { Intake } from '../../../src/init/intake.ts';
-import type { Log } from '../../../src/init/log.ts';
 import type { Settings } from '../../../src/init/settings.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { parsePush } from '../../../src/wire/push.ts';
@@ -22,7 +22,7 @@ export interface SimInitContainer {
   kill(): void;
 }
 
-const SILENT: Log = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+const SILENT: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const DIRECTORY = '/credentials';
 
 interface Parts {

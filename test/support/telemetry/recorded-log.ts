@@ -1,5 +1,6 @@
 import type { Clock } from '../../../src/base/clock.ts';
-import { createLogger, type Logger } from '../../../src/telemetry/logger.ts';
+import type { Logger } from '../../../src/base/logger.ts';
+import { createLogger } from '../../../src/telemetry/logger.ts';
 import { virtualClock } from '../virtual-clock.ts';
 
 export interface RecordedLog {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LOG_LEVELS, type LogLevel } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { createLog, LOG_LEVELS, type LogLevel } from '../../../src/init/log.ts';
+import { createLog } from '../../../src/init/log.ts';
 import { VIRTUAL_EPOCH, virtualClock } from '../../support/virtual-clock.ts';
 
 function lines(level: LogLevel): string[] {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import type { LogLevel } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { createLogger, type LogLevel } from '../../../src/telemetry/logger.ts';
+import { createLogger } from '../../../src/telemetry/logger.ts';
 
 /** A logger at 2026-01-02T03:04:05.006Z and the lines it wrote. */
 function aLogger(level: LogLevel = 'debug') {
@@ -53,16 +54,9 @@ for (const [level, written] of Object.entries(WRITTEN_AT)) {
 test('S18 a secret prints as [secret], however deeply it is nested', () => {
   const { logger, lines } = aLogger();
   const token = new Secret('hvs.very-secret');
-  logger.child({ own: token }).info({ token, deep: { list: [token] } }, `minted ${String(token)}`);
+  logger.info({ own: token, token, deep: { list: [token] } }, `minted ${String(token)}`);
   assert.doesNotMatch(lines.join(''), /very-secret/);
   assert.equal(lines.join('').match(/\[secret\]/g)?.length, 4);
-});
-
-test("a child's lines have its fields and its parents'", () => {
-  const { logger, read } = aLogger();
-  logger.child({ part: 'watch' }).child({ pod: 'a/b' }).warn({ n: 1 }, 'odd');
-  const { part, pod, n } = read() as Record<string, unknown>;
-  assert.deepEqual({ part, pod, n }, { part: 'watch', pod: 'a/b', n: 1 });
 });
 
 test('text from outside cannot split a line', () => {
