@@ -2,8 +2,9 @@ import { isIP, isIPv4 } from 'node:net';
 import { inBackground } from '../base/background.ts';
 import { pause, type Timing } from '../base/clock.ts';
 import { elements, type Fields, fields, text } from '../base/json.ts';
+import type { Logger } from '../base/logger.ts';
 import type { KubeClient } from './api/kube-client.ts';
-import { isKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
+import { isKubeError, withRbacHint } from './api/kube-error.ts';
 import { followObjects } from './follow-objects.ts';
 import { BOOKMARK_SILENCE_MS, type Collection } from './list-watch.ts';
 import { asKubeError, Retries, type RetryPolicy, type RetryReport } from './retries.ts';
@@ -41,19 +42,6 @@ function inOrder(a: Peer, b: Peer): number {
 const SOURCES = ['endpointslices', 'endpoints', 'endpoints by get'] as const;
 type Source = (typeof SOURCES)[number];
 
-/** For the log. */
-export type PeersReport =
-  /** `source` is forbidden or missing in this cluster. Reported once, until a source works. */
-  | {
-      readonly kind: 'closed';
-      readonly source: Source;
-      readonly next: Source;
-      readonly error: KubeError;
-    }
-  /** The last source is closed too. All are tried again after a pause. */
-  | { readonly kind: 'all-closed'; readonly error: KubeError }
-  | (RetryReport & { readonly source: Source });
-
 /** The controllers' own headless Service. */
 interface PeerPlace {
   readonly namespace: string;
@@ -76,15 +64,16 @@ export function followPeers(
   place: PeerPlace,
   timing: Timing,
   onPeers: (peers: readonly Peer[]) => void,
-  report: (report: PeersReport) => void,
+  logger: Logger,
 ): Disposable {
+  /** Sources that are forbidden or missing in this cluster. Each is logged once, until one works. */
   const reported = new Set<Source>();
   const onChange = (peers: readonly Peer[][]) => {
     reported.clear();
     onPeers(distinctPeers(peers.flat()));
   };
   const followUntilClosed = async (source: Source, signal: AbortSignal): Promise<never> => {
-    const retries = new Retries(RETRY, timing, (one) => report({ ...one, source }));
+    const retries = new Retries(RETRY, timing, (one) => logRetry(logger, source, one));
     if (source !== 'endpoints by get') {
       const collection = (source === 'endpoints' ? endpoints : endpointSlices)(client, place);
       const silenceMs = BOOKMARK_SILENCE_MS;
@@ -107,11 +96,19 @@ export function followPeers(
         if (reported.has(source)) continue;
         reported.add(source);
         const next = SOURCES[index + 1];
-        report(next ? { kind: 'closed', source, next, error } : { kind: 'all-closed', error });
+        if (next) logger.info({ error }, `${NOT_FOUND} by ${source}; trying ${next}`);
+        else logger.warn({ error }, `${NOT_FOUND}: ${error.message}`);
       }
       await pause(timing.clock, ALL_CLOSED_PAUSE_MS, signal);
     }
   });
+}
+
+const NOT_FOUND = 'cannot find other controllers';
+
+function logRetry(logger: Logger, source: Source, report: RetryReport): void {
+  if (report.kind === 'recovered') logger.info({}, `can find other controllers by ${source} again`);
+  else logger.warn({ error: report.error }, `${NOT_FOUND} by ${source}: ${report.error.message}`);
 }
 
 function endpointSlices(client: KubeClient, { namespace, service }: PeerPlace): Collection<Peer[]> {

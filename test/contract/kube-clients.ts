@@ -104,12 +104,13 @@ export function ourClients(on: KubeFixture): void {
   test('S46 peers are found and followed by the EndpointSlices of their Service', async () => {
     using kube = client();
     const told: string[] = [];
+    const fail = (_: unknown, message: string) => assert.fail(message);
     using _following = followPeers(
       kube,
       { namespace: 'default', service: 'ours' },
       { clock: systemClock, random: systemRandom },
       (peers) => void told.push(peers.map(({ ip, podName }) => `${podName}@${ip}`).join()),
-      (report) => assert.fail(report.kind),
+      { debug: fail, info: fail, warn: fail, error: fail },
     );
     await until('it is seen that there are none', () => told.length > 0);
     await on.ask('POST', SLICES, slice('ours-1', 'ours', { ready: false }));

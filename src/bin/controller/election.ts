@@ -16,7 +16,7 @@ import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { createLeasesApi, type LeasesApi } from '../../kube/leader-lease.ts';
 import { followPeers, type Peer } from '../../kube/peers.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
-import { logLeaseReport, logPeersReport } from './log-reports.ts';
+import { logLeaseReport } from './log-reports.ts';
 import { measureElection } from './metrics.ts';
 import { KEEP_CONNECTED_MS } from './vault.ts';
 
@@ -124,14 +124,9 @@ function followControllers(
   see: (controllers: readonly Peer[]) => void,
 ): Disposable {
   const { serviceNamespace: namespace, service } = settings.kubernetes;
-  return followPeers(
-    kube,
-    { namespace, service },
-    { clock, random },
-    (controllers) => {
-      metrics.cluster.discoveredNodes.set(controllers.length);
-      see(controllers);
-    },
-    (report) => logPeersReport(logger, report),
-  );
+  const onPeers = (controllers: readonly Peer[]) => {
+    metrics.cluster.discoveredNodes.set(controllers.length);
+    see(controllers);
+  };
+  return followPeers(kube, { namespace, service }, { clock, random }, onPeers, logger);
 }

@@ -32,7 +32,7 @@ import {
   type TokenSource,
   tokenInFile,
 } from '../../vault/own-token/sources.ts';
-import { logTokenReport, logTrustReport } from './log-reports.ts';
+import { logTokenReport } from './log-reports.ts';
 import { measureToken, measureTokenTtl, measuringVault } from './metrics.ts';
 
 interface VaultAccessParts {
@@ -181,13 +181,12 @@ function trustFor(
   { settings, clock, logger }: VaultAccessParts,
   connection: () => CaMounts['connection'],
 ): VaultTrust {
-  const report = (one: Parameters<typeof logTrustReport>[1]) => logTrustReport(logger, one);
   const { ca, address, namespace, url } = settings;
   if (ca.kind === 'file') {
-    return fileTrust({ path: ca.path, first: ca.pem }, { read, clock, random }, report);
+    return fileTrust({ path: ca.path, first: ca.pem }, { read, clock, random }, logger);
   }
   // An http:// address has no certificate. The start has already warned about it.
-  if (ca.kind === 'system' || url.protocol === 'http:') return systemTrust(report);
+  if (ca.kind === 'system' || url.protocol === 'http:') return systemTrust(logger);
   const place = () => ({ address, namespace, mounts: ca.mounts, connection: connection() });
   return mountTrust({
     fetch: () => fetchCaBundle(place(), clock),
@@ -195,7 +194,7 @@ function trustFor(
     sha256: ca.sha256,
     clock,
     random,
-    report,
+    logger,
   });
 }
 

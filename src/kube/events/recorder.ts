@@ -1,10 +1,12 @@
 import { inBackground, Sleeper } from '../../base/background.ts';
 import type { Cancel, Timing } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
 import { TokenBucket } from '../../base/token-bucket.ts';
 import type { KubeError } from '../api/kube-error.ts';
-import { asKubeError, Retries, type RetryPolicy, type RetryReport } from '../retries.ts';
+import { asKubeError, Retries, type RetryPolicy } from '../retries.ts';
 import { type Entry, EventQueue, MAX_PODS, RANK, RecentMap } from './event-queue.ts';
 import {
+  EVENTS_RBAC_RULE,
   type EventsApi,
   type KnownEvent,
   newEvent,
@@ -12,19 +14,8 @@ import {
   writeEvent,
 } from './events-api.ts';
 
-/** For the log. */
-export type RecorderReport =
-  | RetryReport
-  /** The service account may not write Events. Reported once, until it may again. */
-  | { readonly kind: 'forbidden'; readonly error: KubeError; readonly retryInMs: number }
-  | { readonly kind: 'allowed-again' }
-  /** The API server rejected this Event. */
-  | { readonly kind: 'refused'; readonly error: KubeError }
-  /** The number of Events dropped since the last such report. */
-  | { readonly kind: 'dropped'; readonly normal: number; readonly warning: number };
-
 interface Parts extends EventsApi, Timing {
-  readonly report: (report: RecorderReport) => void;
+  readonly logger: Logger;
 }
 
 // The limits are lower than in client-go: after an outage thousands of pods have the same problem,
@@ -135,7 +126,12 @@ export class EventRecorder {
   }
 
   async #run(signal: AbortSignal): Promise<never> {
-    const retries = new Retries(RETRY, this.#parts, this.#parts.report);
+    const { logger } = this.#parts;
+    const retries = new Retries(RETRY, this.#parts, (report) => {
+      if (report.kind === 'recovered') return logger.info({}, 'can write Events again');
+      const { error, retryInMs } = report;
+      logger.warn({ error, retryInMs }, `cannot write Events: ${error.message}`);
+    });
     for (;;) {
       const { entries, nextAt } = this.#takeDue();
       if (entries.length === 0) {
@@ -207,20 +203,24 @@ export class EventRecorder {
     if (this.#forbiddenUntil.has(namespace)) {
       // If one namespace allows Events again, the others probably do, too.
       this.#forbiddenUntil.clear();
-      this.#parts.report({ kind: 'allowed-again' });
+      this.#parts.logger.info({}, 'the controller may write Events again');
     }
     return undefined;
   }
 
   #refused(notice: PodNotice, error: KubeError): void {
-    const { clock, report } = this.#parts;
+    const { clock, logger } = this.#parts;
     // Nothing can be created in a namespace that is being deleted, whatever the permissions are.
     if (error.kind !== 'forbidden' || error.detail.includes('because it is being terminated')) {
       this.#countDropped(notice);
-      return report({ kind: 'refused', error });
+      return logger.debug({ error }, 'the API server refused an Event');
     }
     const retryInMs = FORBIDDEN_MS;
-    if (this.#forbiddenUntil.size === 0) report({ kind: 'forbidden', error, retryInMs });
+    if (this.#forbiddenUntil.size === 0) {
+      const remedy = `grant the controller's service account the rule ${EVENTS_RBAC_RULE}`;
+      const message = `the controller may not write Events; pods get their credentials without them: ${error.detail}`;
+      logger.warn({ error, retryInMs, remedy }, message);
+    }
     this.#forbiddenUntil.set(notice.pod.namespace, clock.now() + retryInMs);
   }
 
@@ -229,10 +229,12 @@ export class EventRecorder {
   }
 
   #countDropped({ type }: PodNotice): void {
-    const { clock, report } = this.#parts;
+    const { clock, logger } = this.#parts;
     this.#dropped[type === 'Normal' ? 'normal' : 'warning'] += 1;
     this.#cancelDropReport ??= clock.callAt(clock.now() + REPORT_DROPS_AFTER_MS, () => {
-      report({ kind: 'dropped', ...this.#dropped });
+      const message = 'some Events were not written: there were too many, or they were refused';
+      const { normal, warning } = this.#dropped;
+      logger.info({ normal, warning }, message);
       this.#dropped = { normal: 0, warning: 0 };
       this.#cancelDropReport = undefined;
     });

@@ -8,6 +8,7 @@ import {
   followFile,
   followText,
 } from '../../base/follow-file.ts';
+import type { Logger } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { isUntrusted } from '../client/connection-failure.ts';
 import type { VaultClient } from '../client/vault-client.ts';
@@ -30,30 +31,17 @@ export interface VaultTrust {
   stop(): void;
 }
 
-/** Events for the log. */
-export type TrustReport =
-  /** The mounts have returned their CA certificates; `verified` where fingerprints are configured. */
-  | {
-      readonly kind: 'pinned';
-      readonly fingerprints: readonly string[];
-      readonly verified: boolean;
-    }
-  /** The file has changed, and its new certificates are in use. */
-  | { readonly kind: 'replaced'; readonly fingerprints: readonly string[] }
-  /** The mounts now return other certificates. The pinned ones stay in use. */
-  | { readonly kind: 'changed'; readonly fingerprints: readonly string[] }
-  /** The certificates could not be read. Those read before, if any, stay in use. */
-  | { readonly kind: 'unreadable'; readonly words: string; readonly othersInUse: boolean }
-  /** Vault's certificate was not accepted. */
-  | { readonly kind: 'refused'; readonly words: string };
+const REFUSED = 'Vault cannot be verified';
+const UNREADABLE = 'cannot read the CA certificates for Vault';
+const OLD_STAY = 'the old ones stay in use';
 
 /** Verifies Vault by the system's root certificates. */
-export function systemTrust(report: (report: TrustReport) => void): VaultTrust {
+export function systemTrust(logger: Logger): VaultTrust {
   return {
     pem: () => undefined,
     ready: Promise.resolve(),
     missing: () => undefined,
-    doubt: (words) => report({ kind: 'refused', words }),
+    doubt: (words) => logger.error({}, `${REFUSED}: ${words}`),
     stop: () => {},
   };
 }
@@ -66,7 +54,7 @@ export function systemTrust(report: (report: TrustReport) => void): VaultTrust {
 export function fileTrust(
   { path, first }: { readonly path: string; readonly first: string },
   reading: FileReading,
-  report: (report: TrustReport) => void,
+  logger: Logger,
 ): VaultTrust {
   let { pem } = caBundle([first]);
   const file = followFile(path, reading, {
@@ -74,11 +62,12 @@ export function fileTrust(
       const bundle = caBundle([text]);
       if (bundle.pem === pem) return;
       pem = bundle.pem;
-      report({ kind: 'replaced', fingerprints: bundle.fingerprints });
+      const { fingerprints } = bundle;
+      logger.info({ fingerprints }, 'vault.tls.caCert has changed, and is in use');
     },
     failed(error) {
       const words = sanitize(`${path}: ${messageOf(error)}`);
-      report({ kind: 'unreadable', words, othersInUse: true });
+      logger.warn({}, `${UNREADABLE}: ${words}; ${OLD_STAY}`);
     },
   });
   return {
@@ -86,7 +75,7 @@ export function fileTrust(
     ready: Promise.resolve(),
     missing: () => undefined,
     doubt(words) {
-      report({ kind: 'refused', words });
+      logger.error({}, `${REFUSED}: ${words}`);
       file.look();
     },
     stop: () => file.stop(),
@@ -100,7 +89,7 @@ export interface MountTrustParts extends Timing {
   readonly fetch: () => Promise<CaBundle>;
   /** SHA-256 fingerprints of the only certificates to accept, in lower-case hex; empty to accept any. */
   readonly sha256: readonly string[];
-  readonly report: (report: TrustReport) => void;
+  readonly logger: Logger;
 }
 
 const RETRY: Backoff = { baseMs: 500, capMs: 5_000 };
@@ -110,7 +99,7 @@ const RETRY: Backoff = { baseMs: 500, capMs: 5_000 };
  * life of the process: a later change is only reported.
  */
 export function mountTrust(parts: MountTrustParts): VaultTrust {
-  const { report, sha256, clock, random } = parts;
+  const { logger, sha256, clock, random } = parts;
   const { promise: ready, resolve, reject } = Promise.withResolvers<void>();
   // Not an unhandled rejection where nothing awaits it.
   ready.catch(() => {});
@@ -123,12 +112,12 @@ export function mountTrust(parts: MountTrustParts): VaultTrust {
         const { pem, fingerprints } = requireListed(await parts.fetch(), sha256);
         if (signal.aborted) return;
         pinned = { pem, watch: watchMounts(parts, fingerprints) };
-        report({ kind: 'pinned', fingerprints, verified: sha256.length > 0 });
+        logPinned(parts, fingerprints);
         return resolve();
       } catch (error) {
         if (signal.aborted) return;
         const words = messageOf(error);
-        if (words !== missing) report({ kind: 'unreadable', words, othersInUse: false });
+        if (words !== missing) logger.error({}, `${UNREADABLE}: ${words}`);
         missing = words;
         if (!(error instanceof CaFetchError && error.retryable)) return reject(error);
         await pause(clock, backoffDelay(RETRY, failures, random()), signal);
@@ -140,7 +129,7 @@ export function mountTrust(parts: MountTrustParts): VaultTrust {
     ready,
     missing: () => (pinned === undefined ? missing : undefined),
     doubt(words) {
-      report({ kind: 'refused', words });
+      logger.error({}, `${REFUSED}: ${words}`);
       pinned?.watch.look();
     },
     stop() {
@@ -158,19 +147,35 @@ function requireListed(bundle: CaBundle, sha256: readonly string[]): CaBundle {
   throw new CaFetchError(problem, false);
 }
 
+function logPinned({ logger, sha256 }: MountTrustParts, fingerprints: readonly string[]): void {
+  const message = 'the CA certificates for Vault were fetched from vault.tls.vaultCABackends';
+  if (sha256.length > 0) return logger.info({ fingerprints }, message);
+  const remedy = `if they are the right ones, write in vault.tls: ${pinsOf(fingerprints)}`;
+  logger.warn({ remedy }, `${message}, but could not be verified`);
+}
+
+/** As written in the configuration. */
+function pinsOf(fingerprints: readonly string[]): string {
+  return `caSHA256: [${fingerprints.map((one) => `"${one}"`).join(', ')}]`;
+}
+
 /** A CA is replaced once in years. */
 const EVERY_MS = 10 * 60_000;
 
 /** Reports each change of the mounts' certificates away from the pinned ones. */
 function watchMounts(parts: MountTrustParts, pinned: readonly string[]): FollowedText {
-  const { look, report } = parts;
+  const { look, logger } = parts;
   const load = async () => (await look()).fingerprints.join();
   const retry = { baseMs: EVERY_MS / 10, capMs: EVERY_MS };
   return followText({ load, everyMs: EVERY_MS, retry }, parts, {
     changed(text) {
-      if (text !== pinned.join()) report({ kind: 'changed', fingerprints: text.split(',') });
+      if (text === pinned.join()) return;
+      const remedy = `if that was intended, write in vault.tls: ${pinsOf(text.split(','))}, and restart the controller`;
+      const message =
+        'vault.tls.vaultCABackends have other certificates than at start, which are not used';
+      logger.error({ remedy }, message);
     },
-    failed: (error) => report({ kind: 'unreadable', words: messageOf(error), othersInUse: true }),
+    failed: (error) => logger.warn({}, `${UNREADABLE}: ${messageOf(error)}; ${OLD_STAY}`),
   });
 }
 

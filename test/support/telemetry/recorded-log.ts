@@ -1,5 +1,5 @@
 import type { Clock } from '../../../src/base/clock.ts';
-import type { Logger } from '../../../src/base/logger.ts';
+import type { LogFields, Logger } from '../../../src/base/logger.ts';
 import { createLogger } from '../../../src/telemetry/logger.ts';
 import { virtualClock } from '../virtual-clock.ts';
 
@@ -20,4 +20,16 @@ export function recordedLog(clock: Clock = virtualClock()): RecordedLog {
     lines.push(`${level}: ${msg}`);
   };
   return { logger: createLogger({ level: 'debug', clock, sink: { write } }), lines, written };
+}
+
+/** A logger that gives each line the name of the pattern that matches its `level: message`. */
+export function namingLog(patterns: Readonly<Record<string, RegExp>>) {
+  const reports: (LogFields & { readonly kind: string })[] = [];
+  const at = (level: string) => (fields: LogFields, message: string) => {
+    const line = `${level}: ${message}`;
+    const kind = Object.keys(patterns).find((name) => patterns[name]?.test(line)) ?? line;
+    reports.push({ kind, ...fields });
+  };
+  const logger = { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
+  return { logger, reports };
 }

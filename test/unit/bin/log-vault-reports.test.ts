@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logTokenReport, logTrustReport } from '../../../src/bin/controller/log-reports.ts';
-import type { TrustReport } from '../../../src/vault/ca/vault-trust.ts';
+import { logTokenReport } from '../../../src/bin/controller/log-reports.ts';
 import type { TokenFailure, TokenReport } from '../../../src/vault/own-token/status.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 
@@ -90,51 +89,3 @@ test('S30 each rule that a token breaks has its line, with the remedy', () => {
     );
   }
 });
-
-const fingerprints = ['3f'.repeat(32), 'a0'.repeat(32)];
-const AS_WRITTEN = `caSHA256: ["${fingerprints.join('", "')}"]`;
-
-/** The start of the line, and its remedy. */
-const TRUST_LINES: readonly [TrustReport, string, string | undefined][] = [
-  [
-    { kind: 'pinned', fingerprints, verified: false },
-    'warn: the CA certificates for Vault were fetched from vault.tls.vaultCABackends, but',
-    `if they are the right ones, write in vault.tls: ${AS_WRITTEN}`,
-  ],
-  [
-    { kind: 'pinned', fingerprints, verified: true },
-    'info: the CA certificates for Vault were fetched from vault.tls.vaultCABackends',
-    undefined,
-  ],
-  [{ kind: 'replaced', fingerprints }, 'info: vault.tls.caCert has changed', undefined],
-  [
-    { kind: 'changed', fingerprints },
-    'error: vault.tls.vaultCABackends have other certificates than at start',
-    `if that was intended, write in vault.tls: ${AS_WRITTEN}, and restart the controller`,
-  ],
-  [
-    { kind: 'unreadable', words: 'ENOENT', othersInUse: true },
-    'warn: cannot read the CA certificates for Vault: ENOENT; the old ones stay in use',
-    undefined,
-  ],
-  [
-    { kind: 'unreadable', words: 'pki/ca/pem: HTTP 503', othersInUse: false },
-    'error: cannot read the CA certificates for Vault: pki/ca/pem: HTTP 503',
-    undefined,
-  ],
-  [
-    { kind: 'refused', words: 'self-signed' },
-    'error: Vault cannot be verified: self-signed',
-    undefined,
-  ],
-];
-
-for (const [report, begins, remedy] of TRUST_LINES) {
-  test(`S32 the log says: ${begins}`, () => {
-    const log = recordedLog();
-    logTrustReport(log.logger, report);
-    assert.equal(log.lines.length, 1);
-    assert.ok(log.lines[0]?.startsWith(begins), log.lines[0]);
-    assert.equal(JSON.parse(log.written[0] ?? '').remedy, remedy);
-  });
-}

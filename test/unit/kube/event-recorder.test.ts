@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { fields } from '../../../src/base/json.ts';
 import { RecentMap } from '../../../src/kube/events/event-queue.ts';
 import type { PodNotice } from '../../../src/kube/events/events-api.ts';
-import { EventRecorder, type RecorderReport } from '../../../src/kube/events/recorder.ts';
+import { EventRecorder } from '../../../src/kube/events/recorder.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
 import type { Fault } from '../../embedded/faults.ts';
 import {
@@ -15,6 +15,7 @@ import {
   refusal,
   throttled,
 } from '../../support/kube/in-memory-kube.ts';
+import { namingLog } from '../../support/telemetry/recorded-log.ts';
 
 const SOURCE = { component: 'kubernetes-vault', host: 'kubernetes-vault-0' };
 const SLOW: Fault = { kind: 'delay', ms: 100 };
@@ -35,12 +36,15 @@ const many = (length: number, make: typeof served, namespace?: string) =>
 
 function recording() {
   const kube = inMemoryKube();
-  const reports: RecorderReport[] = [];
-  const recorder = new EventRecorder({
-    ...kube,
-    source: SOURCE,
-    report: (one) => reports.push(one),
+  const { logger, reports } = namingLog({
+    failing: /^warn: cannot write Events: /,
+    recovered: /^info: can write Events again$/,
+    forbidden: /^warn: the controller may not write Events; /,
+    'allowed-again': /^info: the controller may write Events again$/,
+    refused: /^debug: the API server refused an Event$/,
+    dropped: /^info: some Events were not written: /,
   });
+  const recorder = new EventRecorder({ ...kube, source: SOURCE, logger });
   const events = () => kube.server.list(KINDS.events).items;
   return {
     ...kube,

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { followPeers, type PeersReport } from '../../../src/kube/peers.ts';
+import { messageOf } from '../../../src/base/errors.ts';
+import { followPeers } from '../../../src/kube/peers.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
 import type { ObjectInput } from '../../embedded/api-server/object.ts';
 import { DROP, inMemoryKube, kinds, refusal } from '../../support/kube/in-memory-kube.ts';
+import { namingLog } from '../../support/telemetry/recorded-log.ts';
 
 const namespace = 'default';
 /** The requests to refuse, so that no source is closed, or the first, two, or all. */
@@ -13,13 +15,18 @@ function following(refused: RegExp = CLOSED[0], code = 403) {
   const kube = inMemoryKube();
   kube.faults.order({ url: refused, fault: refusal(code) });
   const seen: string[] = [];
-  const reports: PeersReport[] = [];
+  const { logger, reports } = namingLog({
+    closed: /^info: cannot find other controllers by .*; trying /,
+    'all-closed': /^warn: cannot find other controllers: /,
+    failing: /^warn: cannot find other controllers by /,
+    recovered: /^info: can find other controllers by .* again$/,
+  });
   const follower = followPeers(
     kube.client,
     { namespace, service: 'kv' },
     kube,
     (peers) => seen.push(peers.map(({ ip, podName = '?' }) => `${podName}@${ip}`).join(' ')),
-    (report) => reports.push(report),
+    logger,
   );
   return { ...kube, seen, reports, follower };
 }
@@ -118,7 +125,7 @@ test('without any access, each source is reported once with its rule, and all ar
   assert.deepEqual(pauses('list endpointslices'), [30_000, 30_000]);
   assert.deepEqual(kinds(reports), ['closed', 'closed', 'all-closed']);
   assert.match(
-    reports.map((report) => 'error' in report && report.error.message).join('\n'),
+    reports.map(({ error }) => messageOf(error)).join('\n'),
     /\[endpointslices\].*\n.*\[endpoints\].*\nget endpoints.*a Role in namespace default/,
   );
   faults.clear();

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { type CaBundle, CaFetchError, caBundle } from '../../../../src/vault/ca/ca-bundle.ts';
-import type { TrustReport } from '../../../../src/vault/ca/vault-trust.ts';
 import { fileTrust, mountTrust, systemTrust } from '../../../../src/vault/ca/vault-trust.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
+import { namingLog } from '../../../support/telemetry/recorded-log.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const [one, two] = await Promise.all([createTestCa('one'), createTestCa('two')]);
@@ -12,6 +12,17 @@ const ONE = caBundle([one.caPem]);
 const TWO = caBundle([two.caPem]);
 const leaf = await one.issue('vault', ['127.0.0.1']);
 const TEN_MINUTES = 600_000;
+
+const LINES = {
+  verified: /^info: the CA certificates for Vault were fetched from vault.tls.vaultCABackends$/,
+  pinned: /^warn: the CA certificates for Vault were fetched from vault.tls.vaultCABackends, but/,
+  replaced: /^info: vault.tls.caCert has changed/,
+  changed: /^error: vault.tls.vaultCABackends have other certificates than at start/,
+  kept: /^warn: cannot read the CA certificates for Vault: .+; the old ones stay in use$/,
+  unreadable: /^error: cannot read the CA certificates for Vault: pki.ca.pem: connection refused$/,
+  refused: /^error: Vault cannot be verified: (no|before it|self-signed)/,
+};
+const pins = ({ fingerprints }: CaBundle) => `caSHA256: ["${fingerprints.join('", "')}"]`;
 
 test('S32 a bundle contains only certificates, each once', () => {
   const mixed = `subject=one\n${one.caPem}\n${leaf.keyPem}${two.caPem}${one.caPem}`;
@@ -23,19 +34,19 @@ test('S32 a bundle contains only certificates, each once', () => {
 });
 
 test('S32 the system’s CAs verify Vault if nothing else is configured', async () => {
-  const reports: TrustReport[] = [];
-  const trust = systemTrust((report) => reports.push(report));
+  const { logger, reports } = namingLog(LINES);
+  const trust = systemTrust(logger);
   await trust.ready;
   assert.deepEqual([trust.pem(), trust.missing()], [undefined, undefined]);
   trust.doubt('no');
   trust.stop();
-  assert.deepEqual(reports, [{ kind: 'refused', words: 'no' }]);
+  assert.deepEqual(reports, [{ kind: 'refused' }]);
 });
 
 function trustingFile() {
   const clock = virtualClock();
   const file: { content: string | undefined } = { content: one.caPem };
-  const reports: TrustReport[] = [];
+  const { logger, reports } = namingLog(LINES);
   const read = async () => {
     if (file.content === undefined) throw new Error('ENOENT: no such file');
     return file.content;
@@ -43,7 +54,7 @@ function trustingFile() {
   const trust = fileTrust(
     { path: '/ca.crt', first: ONE.pem },
     { read, clock, random: () => 0.5 },
-    (report) => reports.push(report),
+    logger,
   );
   return { clock, file, reports, trust };
 }
@@ -70,8 +81,8 @@ test('S32 a file without certificates keeps the old ones in use', async () => {
     assert.equal(trust.pem(), ONE.pem);
   }
   assert.deepEqual(
-    reports.map((report) => report.kind === 'unreadable' && report.othersInUse),
-    [true, true, true],
+    reports.map(({ kind }) => kind),
+    ['kept', 'kept', 'kept'],
   );
 });
 
@@ -96,7 +107,7 @@ function trustingMounts({
   const clock = virtualClock();
   const mounts = { fetched: first, looked: first };
   const asked: string[] = [];
-  const reports: TrustReport[] = [];
+  const { logger, reports } = namingLog(LINES);
   const deliver = async (how: 'fetched' | 'looked') => {
     asked.push(how);
     const delivery = mounts[how];
@@ -109,7 +120,7 @@ function trustingMounts({
     sha256,
     clock,
     random: () => 0.5,
-    report: (report) => reports.push(report),
+    logger,
   });
   const kinds = () => reports.map(({ kind }) => kind);
   return { clock, mounts, asked, reports, kinds, trust };
@@ -122,8 +133,9 @@ test('S32 certificates from mounts are pinned, and their fingerprints reported',
     await clock.advanceAsync(0);
     await trust.ready;
     assert.deepEqual([trust.pem(), trust.missing()], [ONE.pem, undefined]);
-    const verified = sha256.length > 0;
-    assert.deepEqual(reports, [{ kind: 'pinned', fingerprints: ONE.fingerprints, verified }]);
+    const verified = { kind: 'verified', fingerprints: ONE.fingerprints };
+    const remedy = `if they are the right ones, write in vault.tls: ${pins(ONE)}`;
+    assert.deepEqual(reports, [sha256.length > 0 ? verified : { kind: 'pinned', remedy }]);
     trust.stop();
     assert.equal(clock.nextWake(), undefined);
   }
@@ -158,15 +170,17 @@ test('S32 a certificate that is not among the fingerprints ends the start, and i
 
 test('S32 other certificates from the mounts are reported once, and not used', async () => {
   const { clock, mounts, reports, trust } = trustingMounts();
+  const both = caBundle([two.caPem, one.caPem]);
+  const remedy = `if that was intended, write in vault.tls: ${pins(both)}, and restart the controller`;
   await clock.advanceAsync(0);
-  mounts.looked = TWO;
+  mounts.looked = both;
   await clock.advanceAsync(5 * TEN_MINUTES);
-  assert.deepEqual(reports.slice(1), [{ kind: 'changed', fingerprints: TWO.fingerprints }]);
+  assert.deepEqual(reports.slice(1), [{ kind: 'changed', remedy }]);
   mounts.looked = ONE;
   await clock.advanceAsync(TEN_MINUTES);
-  mounts.looked = TWO;
+  mounts.looked = both;
   await clock.advanceAsync(TEN_MINUTES);
-  assert.deepEqual(reports.slice(2), [{ kind: 'changed', fingerprints: TWO.fingerprints }]);
+  assert.deepEqual(reports.slice(2), [{ kind: 'changed', remedy }]);
   assert.equal(trust.pem(), ONE.pem);
 });
 
@@ -188,5 +202,5 @@ test('S32 mounts that cannot be checked are reported once', async () => {
   await clock.advanceAsync(0);
   mounts.looked = new CaFetchError('pki/ca/pem: connection refused', true);
   await clock.advanceAsync(3 * TEN_MINUTES);
-  assert.deepEqual(kinds(), ['pinned', 'unreadable']);
+  assert.deepEqual(kinds(), ['pinned', 'kept']);
 });
