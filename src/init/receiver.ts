@@ -1,6 +1,7 @@
+import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, ListenOptions } from 'node:net';
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
@@ -70,7 +71,7 @@ export function createReceiver(parts: ReceiverParts): Receiver {
   const server = createServer(options, (request, response) => void serve(request, response));
   server.on('connection', (socket) => limit.opened(socket));
   return {
-    listen: (address, port) => listen(server, address, port, log),
+    listen: (address, port) => listen(server, { host: address, port }, log),
     drained: async () => void (await Promise.all(underWay)),
     close() {
       cancelWarning?.();
@@ -80,24 +81,14 @@ export function createReceiver(parts: ReceiverParts): Receiver {
   };
 }
 
-function listen(
-  server: Server,
-  address: string | undefined,
-  port: number,
-  log: Logger,
-): Promise<AddressInfo> {
-  const { promise, resolve, reject } = Promise.withResolvers<AddressInfo>();
-  server.once('error', reject);
+async function listen(server: Server, place: ListenOptions, log: Logger): Promise<AddressInfo> {
   // Without a host, Node listens on `::` for both families, or on 0.0.0.0 where there is no IPv6.
-  server.listen({ port, host: address }, () => {
-    server.off('error', reject);
-    // Too little memory or too few file descriptors, say. The peer will retry.
-    server.on('error', (error) =>
-      log.warn({ reason: error.message }, 'could not accept a connection'),
-    );
-    resolve(server.address() as AddressInfo);
-  });
-  return promise;
+  await once(server.listen(place), 'listening');
+  // Too little memory or too few file descriptors, say. The peer will retry.
+  server.on('error', (error) =>
+    log.warn({ reason: error.message }, 'could not accept a connection'),
+  );
+  return server.address() as AddressInfo;
 }
 
 interface Reply {

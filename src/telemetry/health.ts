@@ -2,10 +2,9 @@ import { createServer } from 'node:http';
 import type { Logger } from '../base/logger.ts';
 import {
   type Endpoint,
-  listen,
-  MAX_CONNECTIONS,
   plain,
   SERVER_LIMITS,
+  serve,
   type TextAnswer,
   textHandler,
 } from './http-server.ts';
@@ -63,15 +62,7 @@ export async function startHealthServer(
   const handler = textHandler(routes, (error) =>
     logger.error({ error }, 'a health check threw an error'),
   );
-  const server = createServer(SERVER_LIMITS, handler);
-  server.maxConnections = MAX_CONNECTIONS;
-  await listen(server, endpoint);
-  return {
-    [Symbol.dispose]() {
-      server.close();
-      server.closeAllConnections();
-    },
-  };
+  return await serve(createServer(SERVER_LIMITS, handler), endpoint);
 }
 
 /** Lists all checks if one fails or with `?verbose`. The kubelet puts this text into an Event. */

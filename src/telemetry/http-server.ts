@@ -1,5 +1,10 @@
 import { once } from 'node:events';
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import type {
+  Server as HttpServer,
+  IncomingMessage,
+  RequestListener,
+  ServerResponse,
+} from 'node:http';
 import type { Server } from 'node:net';
 
 /** Limits for slow clients. A scrape or a probe takes milliseconds. */
@@ -14,7 +19,7 @@ export const SERVER_LIMITS = {
 } as const;
 
 /** More connections are refused. */
-export const MAX_CONNECTIONS = 128;
+const MAX_CONNECTIONS = 128;
 
 export interface TextAnswer {
   readonly status: number;
@@ -82,6 +87,16 @@ export interface Endpoint {
 /** The message names the setting to change. */
 export class ListenError extends Error {
   override readonly name = 'ListenError';
+}
+
+/**
+ * Listens until the result is disposed of, which also closes all connections.
+ * @throws ListenError
+ */
+export async function serve(server: HttpServer, endpoint: Endpoint): Promise<Disposable> {
+  server.maxConnections = MAX_CONNECTIONS;
+  await listen(server, endpoint);
+  return { [Symbol.dispose]: () => server.close().closeAllConnections() };
 }
 
 /** @throws ListenError */

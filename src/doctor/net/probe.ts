@@ -8,6 +8,7 @@ import {
   LateError,
 } from '../../base/connection-problem.ts';
 import { formatDuration } from '../../base/duration.ts';
+import { readHead } from '../../base/read-head.ts';
 import { about, type Finding } from '../finding.ts';
 import { type SeenCertificate, seenCertificate } from './certificate.ts';
 
@@ -44,32 +45,25 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
   const isSecure = url.protocol === 'https:';
   const headers = { accept: 'application/json', ...given.headers };
   const options = { agent: false, ...given, headers, rejectUnauthorized: false };
+  let certificate: SeenCertificate | undefined;
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const get = isSecure ? httpsGet : httpGet;
-      const request = get(url, options, resolve).on('error', reject);
+      const request = get(url, options, (answer) => {
+        if (isSecure) certificate = seenCertificate(answer.socket as TLSSocket);
+        resolve(answer);
+      });
+      request.on('error', reject);
       const giveUp = () => request.destroy(new LateError(HTTP_DEADLINE_MS));
       request.once('close', clock.callAt(clock.now() + HTTP_DEADLINE_MS, giveUp));
     });
-    const certificate = isSecure ? seenCertificate(response.socket as TLSSocket) : undefined;
-    const body = await head(response);
+    const body = await readHead(response, LARGEST_BODY);
     const skewMs = skewOf(response.headers.date, (askedAt + clock.wallClock()) / 2);
     return { kind: 'answered', status: response.statusCode ?? 0, body, certificate, skewMs };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     return { kind: 'failed', ...failedConnection(error) };
   }
-}
-
-async function head(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
-    size += chunk.length;
-    if (size >= LARGEST_BODY) break;
-  }
-  return Buffer.concat(chunks).subarray(0, LARGEST_BODY).toString('utf8');
 }
 
 /** The header is rounded down to seconds, so add half a second. */

@@ -2,15 +2,9 @@ import { constants } from 'node:crypto';
 import { createServer as createHttpServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { SecureContextOptions, TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import type { Logger } from '../../base/logger.ts';
-import {
-  type Endpoint,
-  listen,
-  MAX_CONNECTIONS,
-  SERVER_LIMITS,
-  textHandler,
-} from '../http-server.ts';
+import { type Endpoint, SERVER_LIMITS, serve, textHandler } from '../http-server.ts';
 import type { ServerIdentity } from '../tls/certificates.ts';
 import type { Metrics } from './metrics.ts';
 
@@ -39,21 +33,17 @@ export async function startMetricsServer(
   const handler = metricsHandler(metrics, logger);
   const https = tls === undefined ? undefined : newHttpsServer(handler, tls.checksClients, logger);
   const server: Server | HttpsServer = https ?? createHttpServer(SERVER_LIMITS, handler);
-  server.maxConnections = MAX_CONNECTIONS;
-  await listen(server, endpoint);
+  const serving = await serve(server, endpoint);
   return {
     port: (server.address() as AddressInfo).port,
-    context: https && liveContext(https, { checksClients: tls?.checksClients === true }),
-    close() {
-      server.close();
-      server.closeAllConnections();
-    },
+    context: https && liveContext(https, tls?.checksClients === true),
+    close: () => serving[Symbol.dispose](),
   };
 }
 
 function metricsHandler({ expose, contentType }: Exposed, logger: Logger): RequestListener {
-  const serve = async () => ({ status: 200, type: contentType, text: await expose() });
-  return textHandler({ '/metrics': serve }, (error) =>
+  const scrape = async () => ({ status: 200, type: contentType, text: await expose() });
+  return textHandler({ '/metrics': scrape }, (error) =>
     logger.error({ error }, 'cannot collect the metrics'),
   );
 }
@@ -93,14 +83,9 @@ function refusal(error: Error & { code?: string }, { authorizationError }: TLSSo
   return String(authorizationError ?? error.code ?? 'unknown');
 }
 
-/** A TLS server whose certificates can be replaced. Open connections continue. */
-interface ReplaceableContext {
-  setSecureContext(options: SecureContextOptions): void;
-}
-
 /**
  * The TLS settings of a running server. If OpenSSL rejects a value (such as a short key), the
- * method throws and the old settings stay.
+ * method throws and the old settings stay. Open connections continue.
  */
 export interface LiveContext {
   setIdentity(identity: ServerIdentity): void;
@@ -112,10 +97,7 @@ export interface LiveContext {
  * Handshakes fail until all settings are there. Otherwise a server that must check its clients
  * would accept certificates of any CA that the system trusts.
  */
-function liveContext(
-  server: ReplaceableContext,
-  { checksClients }: { readonly checksClients: boolean },
-): LiveContext {
+function liveContext(server: HttpsServer, checksClients: boolean): LiveContext {
   let identity: ServerIdentity | undefined;
   let clientCas: string | undefined;
   const apply = (shown: ServerIdentity | undefined, trusted: string | undefined) => {
