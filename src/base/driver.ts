@@ -1,5 +1,4 @@
-import type { Cancel, Clock } from './clock.ts';
-import type { Random } from './random.ts';
+import type { Cancel, Clock, Timing } from './clock.ts';
 
 /** A pure state machine. It never awaits, reads a clock, draws a number or logs: its runner does. */
 export interface Core<Input, Action> {
@@ -18,10 +17,8 @@ export interface Wake {
   readonly kind: 'wake';
 }
 
-interface DriverParts<Input, Action> {
+interface DriverParts<Input, Action> extends Timing {
   readonly core: Core<Input | Wake, Action>;
-  readonly clock: Clock;
-  readonly random: Random;
   readonly perform: (action: Action) => void;
 }
 

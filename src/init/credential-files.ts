@@ -123,7 +123,7 @@ function contentsOf(
     contents.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
   }
   if (writeToken) {
-    const content = encodeCredential(credential, { roleId, vaultAddr });
+    const content = new Secret(JSON.stringify(fieldsOf(credential, roleId, vaultAddr)));
     contents.push(inDirectory(CREDENTIAL_FILE[credential.kind], content));
   }
   return contents;
@@ -170,13 +170,6 @@ const CREDENTIAL_FILE: Readonly<Record<Mode, string>> = {
  * The credential as its file holds it: the original's JSON, in its order of keys.
  * vault-sidekick reads the first (`AUTH_FORMAT=kubernetes-vault`).
  */
-function encodeCredential(
-  credential: Credential,
-  { roleId, vaultAddr }: { readonly roleId: string; readonly vaultAddr: string },
-): Secret {
-  return new Secret(JSON.stringify(fieldsOf(credential, roleId, vaultAddr)));
-}
-
 function fieldsOf(credential: Credential, roleId: string, vaultAddr: string): object {
   switch (credential.kind) {
     case 'token': {

@@ -2,10 +2,10 @@ import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
-import { FinalVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
+import { isVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
 import { type ClientToken, loginAppRole } from '../vault/login.ts';
 import { type Unwrapped, unwrapSecretId } from '../vault/secret-id.ts';
-import type { Answer, Result } from '../wire/answer.ts';
+import type { Answer } from '../wire/answer.ts';
 import { TOKEN_GONE } from './admission.ts';
 import { type Credential, writeCredential } from './credential-files.ts';
 import { type Files, randomName } from './files.ts';
@@ -130,8 +130,9 @@ async function unwrap(parts: ExchangeParts, job: Job): Promise<Opened> {
     throw failed(error, maybeUsed, secrets);
   }
   if (!maybeUsed) throw new ExchangeError(TOKEN_GONE);
-  const reason = `the answer to an unwrap was lost, and with it the secret_id (${job.target.address})`;
-  throw new ExchangeError(answer('vault-unreachable', reason, true, secrets));
+  const lost = `the answer to an unwrap was lost, and with it the secret_id (${job.target.address})`;
+  const reason = sanitize(lost, secrets);
+  throw new ExchangeError({ result: 'vault-unreachable', reason, tokenUsed: true });
 }
 
 /**
@@ -163,21 +164,8 @@ async function logIn(
 
 /** Turns an error from Vault into an answer; returns other errors as they are. */
 function failed(error: unknown, tokenUsed: boolean, secrets: readonly Secret[]): unknown {
-  if (error instanceof RetryableVaultError) {
-    return new ExchangeError(answer('vault-unreachable', error.message, tokenUsed, secrets));
-  }
-  if (error instanceof FinalVaultError) {
-    return new ExchangeError(answer('login-refused', error.message, tokenUsed, secrets));
-  }
-  return error;
-}
-
-/** Vault may repeat the secrets of an earlier request in its errors. */
-function answer(
-  result: Result,
-  reason: string,
-  tokenUsed: boolean,
-  secrets: readonly Secret[],
-): Answer {
-  return { result, reason: sanitize(reason, secrets), tokenUsed };
+  if (!isVaultError(error)) return error;
+  const result = error.retryable ? 'vault-unreachable' : 'login-refused';
+  // Vault may repeat the secrets of an earlier request in its errors.
+  return new ExchangeError({ result, reason: sanitize(error.message, secrets), tokenUsed });
 }

@@ -1,8 +1,7 @@
-import type { Clock } from '../base/clock.ts';
+import type { Timing } from '../base/clock.ts';
 import { type Driver, drive } from '../base/driver.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
-import type { Random } from '../base/random.ts';
 import type { CallOptions } from '../vault/client/vault-client.ts';
 import { type Answer, EXCHANGE_BUDGET_MS } from '../wire/answer.ts';
 import type { Push } from '../wire/push.ts';
@@ -26,11 +25,9 @@ export interface Job {
   readonly deadlineAt: number;
 }
 
-export interface IntakeParts {
-  readonly clock: Clock;
+export interface IntakeParts extends Timing {
   /** On the clock: no push waits longer for its exchange to begin. */
   readonly until: number;
-  readonly random: Random;
   readonly log: Logger;
   /** @throws BadPushError */
   readonly targetOf: (push: Push) => Target;

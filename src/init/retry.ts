@@ -1,17 +1,14 @@
 import { type Backoff, backoffDelay } from '../base/backoff.ts';
-import { type Clock, pause } from '../base/clock.ts';
+import { pause, type Timing } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
-import type { Random } from '../base/random.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
 import { revokeSelf } from '../vault/token.ts';
 
-export interface RetryParts {
-  readonly clock: Clock;
-  readonly random: Random;
+export interface RetryParts extends Timing {
   readonly log: Logger;
 }
 

@@ -6,8 +6,8 @@ import { parseBoolean } from '../base/user-text.ts';
 import { DEFAULT_INIT_PORT } from '../wire/push.ts';
 import type { Files } from './files.ts';
 import { type Pins, readClientCertificate, readPins } from './pins.ts';
-import type { EnvironmentReader, Problem } from './variables.ts';
 import * as parse from './variables.ts';
+import { EnvironmentReader, type Problem } from './variables.ts';
 
 /** Which credential the app gets. */
 export type Mode = 'token' | 'secret-id' | 'wrapped-secret-id';
@@ -56,7 +56,7 @@ export function readSettings(
   readFile: ReadFile,
   folders: Folders,
 ): ReadSettings {
-  const reader = parse.environmentReader(environment);
+  const reader = new EnvironmentReader(environment);
   const roleId = reader.parsed('VAULT_ROLE_ID', parse.oneId);
   if (roleId === undefined) {
     reader.complain('VAULT_ROLE_ID', 'is not set: it is the role_id of the AppRole');

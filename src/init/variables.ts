@@ -28,68 +28,62 @@ export interface Problem {
  * Reads variables, cleaned, and collects what is wrong with them: one problem for each. An empty
  * variable counts as unset.
  */
-export interface EnvironmentReader {
-  readonly problems: readonly Problem[];
-  readonly warnings: readonly string[];
-  /** A value of one line. */
-  text(variable: string): string | undefined;
-  /** A value that may be the content of a file. */
-  content(variable: string): string | undefined;
-  /** The parsed variable; undefined if it is unset, or `parse` throws what follows its name: `is not a port`. */
-  parsed<T>(variable: string, parse: (text: string) => T): T | undefined;
-  complain(variable: string, problem: string): void;
-  warn(variable: string, problem: string): void;
-  /** Warns of variables that were never asked for, such as `VAULT_APROLE` or `BAO_ADDR`. */
-  warnOfUnknown(readElsewhere: readonly string[]): void;
-}
+export class EnvironmentReader {
+  readonly problems: Problem[] = [];
+  readonly warnings: string[] = [];
+  readonly #environment: Environment;
+  readonly #known = new Set<string>();
 
-export function environmentReader(environment: Environment): EnvironmentReader {
-  const problems: Problem[] = [];
-  const warnings: string[] = [];
-  const complain = (variable: string, problem: string) => {
-    if (problems.every((other) => other.variable !== variable))
-      problems.push({ variable, problem });
-  };
-  const known = new Set<string>();
-  const content = (variable: string) => {
-    known.add(variable);
-    return cleanText(environment[variable] ?? '') || undefined;
-  };
-  const text = (variable: string) => {
-    const value = content(variable) ?? '';
+  constructor(environment: Environment) {
+    this.#environment = environment;
+  }
+
+  /** A value that may be the content of a file. */
+  content(variable: string): string | undefined {
+    this.#known.add(variable);
+    return cleanText(this.#environment[variable] ?? '') || undefined;
+  }
+
+  /** A value of one line. */
+  text(variable: string): string | undefined {
+    const value = this.content(variable) ?? '';
+    const complain = (problem: string) => this.complain(variable, problem);
     const unexpanded = unexpandedVariable(value);
     if (unexpanded !== undefined) {
       const missing = `holds ${unexpanded}, which Kubernetes could not expand`;
-      complain(variable, `${missing}: define that variable before this one in the same env list`);
+      complain(`${missing}: define that variable before this one in the same env list`);
     }
-    if (isPem(value)) {
-      complain(variable, 'holds the content of a file: mount the file, and write its path');
-    }
-    if (value.includes('\n')) complain(variable, 'holds several lines: write one value');
+    if (isPem(value)) complain('holds the content of a file: mount the file, and write its path');
+    if (value.includes('\n')) complain('holds several lines: write one value');
     return value || undefined;
-  };
-  return {
-    problems,
-    warnings,
-    text,
-    content,
-    complain,
-    warn: (variable, problem) => warnings.push(`${variable} ${problem}`),
-    warnOfUnknown(readElsewhere) {
-      const names = Object.keys(environment).filter((name) => environment[name]);
-      warnings.push(...unknownVariables(names, [...known, ...readElsewhere]));
-    },
-    parsed(variable, parse) {
-      const value = text(variable);
-      if (value === undefined) return undefined;
-      try {
-        return parse(value);
-      } catch (error) {
-        complain(variable, messageOf(error));
-        return undefined;
-      }
-    },
-  };
+  }
+
+  /** Undefined if the variable is unset, or `parse` throws what follows its name: `is not a port`. */
+  parsed<T>(variable: string, parse: (text: string) => T): T | undefined {
+    const value = this.text(variable);
+    if (value === undefined) return undefined;
+    try {
+      return parse(value);
+    } catch (error) {
+      this.complain(variable, messageOf(error));
+      return undefined;
+    }
+  }
+
+  complain(variable: string, problem: string): void {
+    if (this.problems.some((other) => other.variable === variable)) return;
+    this.problems.push({ variable, problem });
+  }
+
+  warn(variable: string, problem: string): void {
+    this.warnings.push(`${variable} ${problem}`);
+  }
+
+  /** Warns of variables that were never asked for, such as `VAULT_APROLE` or `BAO_ADDR`. */
+  warnOfUnknown(readElsewhere: readonly string[]): void {
+    const names = Object.keys(this.#environment).filter((name) => this.#environment[name]);
+    this.warnings.push(...unknownVariables(names, [...this.#known, ...readElsewhere]));
+  }
 }
 
 /** Stricter than the original's switches: a typo would otherwise show only when the token has expired. */

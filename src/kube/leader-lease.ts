@@ -59,7 +59,7 @@ export type LeasesApi = LeaseApi<KubeLease, LeaseChange>;
 
 const KIND: LeaseKind<KubeLease, LeaseChange> = {
   decode: decodeLease,
-  content: leaseContent,
+  content: (change, now) => ({ annotations: annotations(change), spec: spec(change, now) }),
   // The leader renews every 1.5 s, so 3 s without an event mean that the watch is dead or there is
   // no leader.
   silenceMs: 3_000,
@@ -97,11 +97,6 @@ export const LEASE_ANNOTATION = {
   takenByProbe: 'lease.boostport.com/taken-by-probe',
   claim: 'lease.boostport.com/raft-term',
 } as const;
-
-/** The annotations and spec fields for a change. */
-function leaseContent(change: LeaseChange, now: number): LeaseContent {
-  return { annotations: annotations(change), spec: spec(change, now) };
-}
 
 function annotations({ peer, isTakenByProbe, claim }: LeaseChange): LeaseContent['annotations'] {
   return {

@@ -4,12 +4,7 @@ import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../base/user-text.ts';
 import type { Settings } from '../init/settings.ts';
-import {
-  type EnvironmentReader,
-  environmentReader,
-  type Problem,
-  timeout,
-} from '../init/variables.ts';
+import { EnvironmentReader, type Problem, timeout } from '../init/variables.ts';
 import { EndError } from '../wire/termination.ts';
 import { type Complain, readAnnotations } from './annotations.ts';
 import { type RenderedFile, renderSecret, UnusableSecretError } from './formats.ts';
@@ -66,7 +61,7 @@ export function planSecrets(
 ): { readonly plan: SecretPlan; readonly problems: readonly Problem[] } {
   const problems: Problem[] = [];
   const complain: Complain = (variable, problem) => void problems.push({ variable, problem });
-  const reader = environmentReader(environment);
+  const reader = new EnvironmentReader(environment);
   const annotations = reader.text('ANNOTATIONS_PATH');
   const files = annotations
     ? planAnnotated(annotations, environment, complain)

@@ -41,9 +41,15 @@ export async function mintSecretId(
   options?: CallOptions,
 ): Promise<MintedSecretId> {
   const name = `mint a secret_id for role ${mint.role}`;
-  const { mount, role, wrappingTtlSeconds } = mint;
+  const { mount, role, wrappingTtlSeconds, metadata, cidrList, tokenBoundCidrs } = mint;
+  const body = {
+    // Vault expects a JSON object in a string here.
+    ...(metadata && { metadata: JSON.stringify(metadata) }),
+    ...(cidrList && { cidr_list: cidrList }),
+    ...(tokenBoundCidrs && { token_bound_cidrs: tokenBoundCidrs }),
+  };
   const path = secretIdPath(mount, role);
-  const request = { name, method: 'POST', path, wrappingTtlSeconds, body: bodyOf(mint) } as const;
+  const request = { name, method: 'POST', path, wrappingTtlSeconds, body } as const;
   const answer = await ask(client, request, options);
   if (answer.values['data'] && !answer.values['wrap_info']) {
     const cause = 'a proxy may remove the header X-Vault-Wrap-TTL';
@@ -56,15 +62,6 @@ export async function mintSecretId(
     creationTime: wrapInfo.text('creation_time'),
     ttlSeconds: wrapInfo.number('ttl'),
     creationPath: wrapInfo.optionalText('creation_path'),
-  };
-}
-
-function bodyOf({ metadata, cidrList, tokenBoundCidrs }: MintRequest) {
-  return {
-    // Vault expects a JSON object in a string here.
-    ...(metadata === undefined ? {} : { metadata: JSON.stringify(metadata) }),
-    ...(cidrList === undefined ? {} : { cidr_list: cidrList }),
-    ...(tokenBoundCidrs === undefined ? {} : { token_bound_cidrs: tokenBoundCidrs }),
   };
 }
 

@@ -58,8 +58,6 @@ export interface VaultAccess extends Disposable {
    */
   readonly ready: Promise<void>;
   readonly check: Check;
-  /** Has the token checked soon. */
-  recheckToken(): void;
 }
 
 /** Idle connections are closed after 30 s. */
@@ -91,9 +89,8 @@ export function openVault(parts: VaultAccessParts): VaultAccess {
   });
   // A rejection reaches those who await `ready`. It must not count as unhandled.
   ready.catch(() => {});
-  const recheckToken = () => keeper?.recheck();
   // A standby that takes over needs an open connection to Vault (S42).
-  open.use(every(clock, KEEP_CONNECTED_MS, recheckToken));
+  open.use(every(clock, KEEP_CONNECTED_MS, () => keeper?.recheck()));
   const withToken = client(() => keeper?.token());
   return {
     client: {
@@ -111,7 +108,6 @@ export function openVault(parts: VaultAccessParts): VaultAccess {
     ca: () => trust.pem(),
     ready,
     check: checkOf(trust, () => keeper),
-    recheckToken,
     [Symbol.dispose]: () => open.dispose(),
   };
 }
@@ -129,10 +125,10 @@ function connectionTo(parts: VaultAccessParts, open: DisposableStack) {
   const routes = routesOf(variables);
   const notice = routes(settings.url)?.notice;
   if (notice !== undefined) logger.info({}, notice);
-  const certificate = open.use(followClientCertificate(parts));
-  const trust = trustFor(parts, () => ({ routes, clientCertificate: certificate.current() }));
+  const certificate = followClientCertificate(parts, open);
+  const trust = trustFor(parts, () => ({ routes, clientCertificate: certificate() }));
   open.defer(() => trust.stop());
-  const tls = () => ({ ca: trust.pem(), clientCertificate: certificate.current() });
+  const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
   const agents = liveAgents(tls, { routes });
   open.defer(() => agents.destroy());
   return { trust, agents };
@@ -155,26 +151,16 @@ function checkOf(trust: VaultTrust, keeper: () => TokenKeeper | undefined): Chec
 }
 
 /** The client certificate for Vault, if one is configured. It follows its files. */
-function followClientCertificate({ settings, clock, logger }: VaultAccessParts) {
-  const { clientCertificate: files } = settings;
-  let current: ClientCertificate | undefined = files?.first;
-  const stop =
-    files === undefined
-      ? () => {}
-      : keepIdentityOfFiles({
-          files,
-          read,
-          show(identity) {
-            const { chain, key } = identity;
-            // A new object would open new connections.
-            if (chain === current?.chain && key.reveal() === current.key.reveal()) return;
-            current = identity;
-          },
-          logger,
-          clock,
-          random,
-        });
-  return { current: () => current, [Symbol.dispose]: stop };
+function followClientCertificate(parts: VaultAccessParts, open: DisposableStack) {
+  const { clientCertificate: files } = parts.settings;
+  if (files === undefined) return () => undefined;
+  let current = files.first;
+  const show = (next: ClientCertificate) => {
+    // A new object would open new connections.
+    if (next.chain !== current.chain || next.key.reveal() !== current.key.reveal()) current = next;
+  };
+  open.defer(keepIdentityOfFiles({ ...parts, files, read, show, random }));
+  return () => current;
 }
 
 function trustFor(

@@ -1,11 +1,10 @@
-import type { Clock } from '../../base/clock.ts';
+import type { Timing } from '../../base/clock.ts';
 import { type Driver, drive } from '../../base/driver.ts';
-import type { Random } from '../../base/random.ts';
 import type { Term } from '../../base/term.ts';
 import type { LeasesApi } from '../../kube/leader-lease.ts';
 import { requestLease } from '../../kube/lease-api.ts';
 import { type Check, Readiness } from '../../telemetry/health.ts';
-import { type Election, type Leader } from '../election.ts';
+import type { Election, Leader } from '../election.ts';
 import { createLeaseCore, type LeaseCore } from './core.ts';
 import type {
   Holder,
@@ -30,7 +29,9 @@ export interface LeaseHooks {
   readonly onRenewed: () => void;
 }
 
-export interface LeaseElectionParts extends Partial<Pick<LeaseHooks, 'mayLead' | 'onLeaderGone'>> {
+export interface LeaseElectionParts
+  extends Partial<Pick<LeaseHooks, 'mayLead' | 'onLeaderGone'>>,
+    Timing {
   readonly api: LeasesApi;
   /** Reports repeatedly that the holder's process has ended, or that its heartbeats are missing. */
   readonly watchPeer: (holder: Holder, report: (sign: 'gone' | 'silent') => void) => Disposable;
@@ -38,8 +39,6 @@ export interface LeaseElectionParts extends Partial<Pick<LeaseHooks, 'mayLead' |
   readonly onTerm: (term: Term) => void;
   readonly report: (report: LeaseReport) => void;
   readonly settings: LeaseSettings;
-  readonly clock: Clock;
-  readonly random: Random;
 }
 
 /**

@@ -1,9 +1,8 @@
 import { connect } from 'node:net';
-import type { Clock } from '../../base/clock.ts';
+import type { Timing } from '../../base/clock.ts';
 import { type Driver, drive } from '../../base/driver.ts';
 import { type HostPort, parseHostPort } from '../../base/ip.ts';
 import { fieldsIn } from '../../base/json.ts';
-import type { Random } from '../../base/random.ts';
 import type { Holder } from '../lease/messages.ts';
 import { type ConnectionEnd, createPeerWatch, type Hello, type PeerInput } from './core.ts';
 import { KEEP_ALIVE } from './server.ts';
@@ -25,10 +24,8 @@ export interface PeerEvents {
   readonly onEnded: (end: ConnectionEnd) => void;
 }
 
-export interface WatchPeerParts {
+export interface WatchPeerParts extends Timing {
   readonly transport: PeerTransport;
-  readonly clock: Clock;
-  readonly random: Random;
 }
 
 /**

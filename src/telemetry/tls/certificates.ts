@@ -3,7 +3,7 @@ import { type Backoff, keepFresh, renewalDelay } from '../../base/backoff.ts';
 import type { Cancel, Timing } from '../../base/clock.ts';
 import { followText, type TextSource } from '../../base/follow-file.ts';
 import type { Logger } from '../../base/logger.ts';
-import { checkPrivateKey, parseCertificates } from '../../base/pem.ts';
+import { type ClientCertificateFiles, checkPrivateKey, parseCertificates } from '../../base/pem.ts';
 import { Secret } from '../../base/secret.ts';
 
 interface RefreshParts extends Timing {
@@ -48,13 +48,8 @@ function lifeLeft({ notBefore, notAfter }: ServerIdentity, wallClock: number): n
   return Math.max(0, Math.min(notAfter - wallClock, notAfter - notBefore));
 }
 
-interface IdentityFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-}
-
 interface IdentityFilesParts extends RefreshParts {
-  readonly files: IdentityFiles;
+  readonly files: Pick<ClientCertificateFiles, 'certFile' | 'keyFile'>;
   readonly read: (path: string) => Promise<string>;
   readonly show: (identity: ServerIdentity) => void;
 }
@@ -89,15 +84,11 @@ export function keepIdentityOfFiles({
   return stop;
 }
 
-interface Counted {
-  inc(): void;
-}
-
 interface IssuedIdentityParts extends RefreshParts {
   /** Issues a certificate and its key, both PEM. */
   readonly issue: () => Promise<{ readonly chain: string; readonly key: Secret }>;
   readonly show: (identity: ServerIdentity) => void;
-  readonly metrics: Readonly<Record<'certificateRenewals' | 'certificateRenewalFailures', Counted>>;
+  readonly metrics: Record<'certificateRenewals' | 'certificateRenewalFailures', { inc(): void }>;
 }
 
 /**
@@ -190,7 +181,9 @@ export function keepClientCas(
       const certificates = parseCertificates(text);
       trust(certificates.join('\n'));
       isTrusted = true;
-      if (!certificates.some(isRoot)) warnOfMissingRoot(logger, source);
+      if (certificates.some(isRoot)) return;
+      const message = `the CA for client certificates of the metrics server (${source.name}) is an intermediate without its root: all clients are refused until you add the root`;
+      logger.warn({ authorities: source.name }, message);
     },
     failed(error) {
       const result = isTrusted ? 'the old one stays in use' : 'the metrics cannot be read yet';
@@ -205,9 +198,4 @@ export function keepClientCas(
 function isRoot(certificate: string): boolean {
   const x509 = new X509Certificate(certificate);
   return x509.checkIssued(x509);
-}
-
-function warnOfMissingRoot(logger: RefreshParts['logger'], { name }: ClientCaSource): void {
-  const message = `the CA for client certificates of the metrics server (${name}) is an intermediate without its root: all clients are refused until you add the root`;
-  logger.warn({ authorities: name }, message);
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { Secret } from '../../base/secret.ts';
 import { StrictFields } from '../../base/strict-fields.ts';
-import { type HttpAnswer, type HttpCall, HttpFailure, roundTrip } from './http-round-trip.ts';
+import { type HttpAnswer, HttpFailure, roundTrip } from './http-round-trip.ts';
 import { type AgentOptions, type VaultAgents, vaultAgents } from './vault-agents.ts';
 import { errorOfAnswer, FinalVaultError, RetryableVaultError } from './vault-error.ts';
 import { isHeaderText, parseNamespace, parseVaultAddress } from './vault-settings.ts';
@@ -69,9 +69,8 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     async send(request, { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate } = {}) {
       const sentToken = request.token === 'none' ? undefined : (request.token ?? options.token?.());
       requireHeaderText(request.name, sentToken);
-      const call: HttpCall = {
+      const call = {
         method: request.method,
-        url: urlOf(address, request),
         headers: {
           ...headersOf(request, sentToken, namespace),
           ...(request.upToDate && clock.now() < last.until ? requiring(last.index) : {}),
@@ -80,12 +79,13 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
         deadlineAt: clock.now() + deadlineMs,
         signal,
       };
-      const sent = { name: request.name, secrets: secretsOf(request, sentToken) };
-      const answer = await exchange(clock, agents, sent, call);
+      const secrets = secretsOf(request, sentToken);
+      const sendTo = (url: URL) => roundTrip(clock, agents, { ...call, url });
+      const answer = await exchange(request.name, secrets, urlOf(address, request), sendTo);
       const { index, date } = answer;
       if (date !== undefined) onDate?.(date);
       if (index !== undefined) last = { index, until: clock.now() + INDEX_MS };
-      return checkAnswer(sent.name, answer, sent.secrets, request.path);
+      return checkAnswer(request.name, answer, secrets, request.path);
     },
     close: () => agents.destroy(),
   };
@@ -159,58 +159,40 @@ function secretsOf(request: VaultRequest, token: Secret | undefined): Secret[] {
 
 /** Sends the call, and once more where a redirect points; never from https to http. */
 async function exchange(
-  clock: Clock,
-  agents: VaultAgents,
-  request: Sent,
-  call: HttpCall,
+  name: string,
+  secrets: readonly Secret[],
+  from: URL,
+  sendTo: (url: URL) => Promise<HttpAnswer>,
 ): Promise<HttpAnswer> {
-  const answer = await attempt(clock, agents, request, call);
+  const attempt = (url: URL, note = '') =>
+    sendTo(url).catch((error: unknown) => {
+      if (!(error instanceof HttpFailure)) throw error;
+      const { foreign, maybeSent: maybeDone, cause } = error;
+      const kind = foreign ? 'malformed' : 'unreachable';
+      throw new RetryableVaultError(kind, name, `${error.message}${note}`, { cause, maybeDone });
+    });
+  const answer = await attempt(from);
   if (!REDIRECTS.includes(answer.status)) return answer;
-  const { url: from } = call;
   const refuse = (problem: string) => {
     const detail = `${from.origin} redirects ${problem}; ${CHECK_REDIRECTS}`;
-    return new RetryableVaultError('malformed', request.name, detail);
+    return new RetryableVaultError('malformed', name, detail);
   };
   const { location = '' } = answer;
   const url = location === '' ? null : URL.parse(location, from.href);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
-    throw refuse(`to "${sanitize(location, request.secrets)}", which is no http or https address`);
+    throw refuse(`to "${sanitize(location, secrets)}", which is no http or https address`);
   }
   if (from.protocol === 'https:' && url.protocol === 'http:') {
     throw refuse(`from https to http (${url.origin}), which is not followed`);
   }
   const note = `; ${from.origin} redirects there: ${CHECK_REDIRECTS}`;
-  const redirected = await attempt(clock, agents, request, { ...call, url }, note);
+  const redirected = await attempt(url, note);
   if (!REDIRECTS.includes(redirected.status)) return redirected;
   throw refuse(`to ${url.origin}, which redirects again`);
 }
 
 /** A standby redirects to the `api_addr` that the active node announces. */
 const CHECK_REDIRECTS = "check Vault's api_addr";
-
-/** What errors need to know of a request. */
-interface Sent {
-  readonly name: string;
-  /** What an error text may repeat. */
-  readonly secrets: readonly Secret[];
-}
-
-async function attempt(
-  clock: Clock,
-  agents: VaultAgents,
-  { name }: Sent,
-  call: HttpCall,
-  note = '',
-): Promise<HttpAnswer> {
-  try {
-    return await roundTrip(clock, agents, call);
-  } catch (error) {
-    if (!(error instanceof HttpFailure)) throw error;
-    const { foreign, maybeSent: maybeDone, cause } = error;
-    const kind = foreign ? 'malformed' : 'unreachable';
-    throw new RetryableVaultError(kind, name, `${error.message}${note}`, { cause, maybeDone });
-  }
-}
 
 /**
  * The body of a 2xx answer; any other becomes the error that says what Vault meant by it.
