@@ -50,129 +50,90 @@ type State =
   | { readonly kind: 'connecting'; readonly connection: number; readonly until: number }
   | { readonly kind: 'watching'; readonly connection: number; readonly since: number };
 
-interface Watch {
-  readonly identity: string;
-  state: State;
-  connections: number;
-  /** Connections in a row that did not last. */
-  failures: number;
-  /** The last hello of the process. */
-  hello: Hello | undefined;
-  /** When to report that it is silent. Undefined: it sends no heartbeats. */
-  silentAt: number | undefined;
-}
-
 /**
  * Watches whether the process with this identity runs, by a connection to its peer port. It has ended if
  * the port refuses after it once sent its hello, or if another process sends one. (A firewall would refuse
  * from the start.) Missing heartbeats are a weaker sign: the network between the two may be broken.
  */
-export function createPeerWatch(identity: string): Core<PeerInput, PeerAction> {
-  const watch: Watch = {
-    identity,
-    state: { kind: 'pausing', until: Number.NEGATIVE_INFINITY },
-    connections: 0,
-    failures: 0,
-    hello: undefined,
-    silentAt: undefined,
-  };
-  return {
-    step(input, now, random) {
-      const actions = step(watch, input, { now, random });
-      if (watch.silentAt === undefined || now < watch.silentAt) return actions;
-      const wasPaused = now >= watch.silentAt + PAUSED_MS;
-      watch.silentAt = now + (wasPaused ? PAUSED_MS : SILENT_REPEAT_MS);
-      return wasPaused ? actions : [...actions, { kind: 'silent' }];
-    },
-    nextWake() {
-      const { state, silentAt } = watch;
-      if (state.kind === 'watching') return silentAt;
-      return Math.min(state.until, silentAt ?? state.until);
-    },
-  };
-}
+export class PeerWatch implements Core<PeerInput, PeerAction> {
+  readonly #identity: string;
+  #state: State = { kind: 'pausing', until: Number.NEGATIVE_INFINITY };
+  #connections = 0;
+  /** Connections in a row that did not last. */
+  #failures = 0;
+  /** The last hello of the process. */
+  #hello: Hello | undefined;
+  /** When to report that it is silent. Undefined: it sends no heartbeats. */
+  #silentAt: number | undefined;
 
-interface Moment {
-  readonly now: number;
-  readonly random: number;
-}
-
-function step(watch: Watch, input: PeerInput, moment: Moment): PeerAction[] {
-  const { state } = watch;
-  if (input.kind === 'wake') return onWake(watch, moment);
-  if (state.kind === 'pausing' || state.connection !== input.connection) return [];
-  if (input.kind === 'ended') return onEnded(watch, state, input.end, moment);
-  if (state.kind === 'connecting') {
-    const hello = input.kind === 'hello' ? input.hello : undefined;
-    return onHello(watch, state.connection, hello, moment);
+  constructor(identity: string) {
+    this.#identity = identity;
   }
-  expectHeartbeat(watch, moment);
-  return [];
-}
 
-function expectHeartbeat(watch: Watch, { now }: Moment): void {
-  const { heartbeatMs } = watch.hello ?? {};
-  watch.silentAt = heartbeatMs && now + MISSED_HEARTBEATS * heartbeatMs;
-}
+  step(input: PeerInput, now: number, random: number): readonly PeerAction[] {
+    const actions = this.#handle(input, now, random);
+    if (this.#silentAt === undefined || now < this.#silentAt) return actions;
+    const wasPaused = now >= this.#silentAt + PAUSED_MS;
+    this.#silentAt = now + (wasPaused ? PAUSED_MS : SILENT_REPEAT_MS);
+    return wasPaused ? actions : [...actions, { kind: 'silent' }];
+  }
 
-function onWake(watch: Watch, moment: Moment): PeerAction[] {
-  const { state } = watch;
-  if (state.kind === 'watching' || state.until > moment.now) return [];
-  if (state.kind === 'pausing') return connect(watch, moment);
-  return retryLater(watch, moment, [{ kind: 'close', connection: state.connection }]);
-}
+  nextWake(): number | undefined {
+    if (this.#state.kind === 'watching') return this.#silentAt;
+    return Math.min(this.#state.until, this.#silentAt ?? Infinity);
+  }
 
-function onHello(
-  watch: Watch,
-  connection: number,
-  hello: Hello | undefined,
-  moment: Moment,
-): PeerAction[] {
-  if (hello?.identity === watch.identity) {
-    watch.state = { kind: 'watching', connection, since: moment.now };
-    watch.hello = hello;
-    expectHeartbeat(watch, moment);
+  #handle(input: PeerInput, now: number, random: number): PeerAction[] {
+    const state = this.#state;
+    if (input.kind === 'wake') {
+      if (state.kind === 'watching' || state.until > now) return [];
+      if (state.kind === 'pausing') return this.#connect(now);
+      return this.#retryLater(now, random, { kind: 'close', connection: state.connection });
+    }
+    const { connection } = input;
+    if (state.kind === 'pausing' || state.connection !== connection) return [];
+    if (input.kind === 'ended') return this.#onEnded(input.end, now, random);
+    if (state.kind === 'connecting') {
+      const hello = input.kind === 'hello' ? input.hello : undefined;
+      const close: PeerAction = { kind: 'close', connection };
+      if (hello === undefined) return this.#retryLater(now, random, close);
+      if (hello.identity !== this.#identity) return this.#reportGone(now, close);
+      this.#state = { kind: 'watching', connection, since: now };
+      this.#hello = hello;
+    }
+    const heartbeatMs = this.#hello?.heartbeatMs;
+    this.#silentAt = heartbeatMs && now + MISSED_HEARTBEATS * heartbeatMs;
     return [];
   }
-  const close: PeerAction = { kind: 'close', connection };
-  return hello === undefined
-    ? retryLater(watch, moment, [close])
-    : reportGone(watch, moment, [close]);
-}
 
-function onEnded(
-  watch: Watch,
-  state: Exclude<State, { kind: 'pausing' }>,
-  end: ConnectionEnd,
-  moment: Moment,
-): PeerAction[] {
-  if (state.kind === 'connecting') {
-    const isGone = end === 'refused' && watch.hello !== undefined;
-    return isGone ? reportGone(watch, moment, []) : retryLater(watch, moment, []);
+  #onEnded(end: ConnectionEnd, now: number, random: number): PeerAction[] {
+    if (this.#state.kind !== 'watching') {
+      const isGone = end === 'refused' && this.#hello !== undefined;
+      return isGone ? this.#reportGone(now) : this.#retryLater(now, random);
+    }
+    if (now - this.#state.since >= LASTING_MS) this.#failures = 0;
+    // A server with too many connections closes them after its hello: do not reconnect in a tight loop.
+    if (this.#failures > 0) return this.#retryLater(now, random);
+    this.#failures += 1;
+    return this.#connect(now);
   }
-  if (moment.now - state.since >= LASTING_MS) watch.failures = 0;
-  // A server with too many connections closes them after its hello: do not reconnect in a tight loop.
-  if (watch.failures > 0) return retryLater(watch, moment, []);
-  watch.failures += 1;
-  return connect(watch, moment);
-}
 
-function connect(watch: Watch, { now }: Moment): PeerAction[] {
-  watch.connections += 1;
-  const connection = watch.connections;
-  watch.state = { kind: 'connecting', connection, until: now + HELLO_DEADLINE_MS };
-  return [{ kind: 'connect', connection }];
-}
+  #connect(now: number): PeerAction[] {
+    const connection = ++this.#connections;
+    this.#state = { kind: 'connecting', connection, until: now + HELLO_DEADLINE_MS };
+    return [{ kind: 'connect', connection }];
+  }
 
-function retryLater(watch: Watch, { now, random }: Moment, actions: PeerAction[]): PeerAction[] {
-  watch.failures += 1;
-  const until = now + backoffDelay(UNKNOWN_BACKOFF, watch.failures, random);
-  watch.state = { kind: 'pausing', until };
-  return actions;
-}
+  #retryLater(now: number, random: number, ...actions: PeerAction[]): PeerAction[] {
+    this.#failures += 1;
+    const until = now + backoffDelay(UNKNOWN_BACKOFF, this.#failures, random);
+    this.#state = { kind: 'pausing', until };
+    return actions;
+  }
 
-function reportGone(watch: Watch, { now }: Moment, actions: PeerAction[]): PeerAction[] {
-  watch.state = { kind: 'pausing', until: now + GONE_PAUSE_MS };
-  watch.silentAt = undefined;
-  return [...actions, { kind: 'gone' }];
+  #reportGone(now: number, ...actions: PeerAction[]): PeerAction[] {
+    this.#state = { kind: 'pausing', until: now + GONE_PAUSE_MS };
+    this.#silentAt = undefined;
+    return [...actions, { kind: 'gone' }];
+  }
 }

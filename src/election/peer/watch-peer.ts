@@ -4,7 +4,7 @@ import { type Driver, drive } from '../../base/driver.ts';
 import { type HostPort, parseHostPort } from '../../base/ip.ts';
 import { fieldsIn } from '../../base/json.ts';
 import type { Holder } from '../lease/messages.ts';
-import { type ConnectionEnd, createPeerWatch, type Hello, type PeerInput } from './core.ts';
+import { type ConnectionEnd, type Hello, type PeerInput, PeerWatch } from './core.ts';
 import { KEEP_ALIVE } from './server.ts';
 
 export interface PeerTransport {
@@ -50,7 +50,7 @@ export function watchPeer(
     });
   };
   const driver: Driver<PeerInput> = drive({
-    core: createPeerWatch(holder.identity),
+    core: new PeerWatch(holder.identity),
     clock,
     random,
     perform(action) {

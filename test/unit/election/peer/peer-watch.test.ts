@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import {
   type ConnectionEnd,
-  createPeerWatch,
   type PeerAction,
   type PeerInput,
+  PeerWatch,
 } from '../../../../src/election/peer/core.ts';
 
 const HOLDER = 'controller-0_1';
@@ -13,7 +13,7 @@ const OTHER = 'controller-0_2';
 
 /** A watch on a clock that only the test advances. `random` is 1, for the longest pauses. */
 class Drive {
-  readonly #watch = createPeerWatch(HOLDER);
+  readonly #watch = new PeerWatch(HOLDER);
   /** The kinds of the actions since the last call. */
   #actions: PeerAction[] = [];
   #now = 5_000;
@@ -218,7 +218,7 @@ const anyHappening: fc.Arbitrary<Happening> = fc.oneof(
 
 test('S43 only a refusal or another process means gone, and at most one connection is open', () => {
   const history = (happenings: readonly Happening[]) => {
-    const watch = createPeerWatch(HOLDER);
+    const watch = new PeerWatch(HOLDER);
     let now = 0;
     let open: number | undefined;
     let told = 0;
