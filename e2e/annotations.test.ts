@@ -180,7 +180,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
           { approle: 'other' },
           /has no role_id in the namespace shop: add it to roleIds .* pod.boostport.com\/vault-role-id/,
         ],
-        ['no-rule', { approle: 'other', 'role-id': 'any' }, /no .*rule .*"other"/],
+        ['no-rule', { approle: 'other', 'role-id': 'any' }, /no authorization rule .*"other"/i],
         [
           'quote',
           { env: 'MOTTO = secret/shop/db#motto' },
