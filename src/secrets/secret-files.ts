@@ -40,7 +40,10 @@ function secretFiles(parts: SecretFilesParts, plan: SecretPlan): SecretFiles {
         .filter(({ answer }) => answer !== undefined && answer.lifetime.kind !== 'lasting')
         .map(({ request }) => sanitize(request.path));
       if (paths.length === 0 || keepRenewing) return;
-      log.warn({ paths }, 'these secrets expire, and nothing renews them: set KEEP_RENEWING=true');
+      const setting = parts.environment['ANNOTATIONS_PATH']
+        ? 'the annotation vault-renew to "true"'
+        : 'KEEP_RENEWING=true';
+      log.warn({ paths }, `these secrets expire, and nothing renews them: set ${setting}`);
     },
     keepFresh(upkeep) {
       if (delivered === undefined) throw new Error('there are no files yet to keep fresh');
