@@ -74,7 +74,7 @@ export const SERVED = {
   ownRoleId: ourPod({ approle: 'Other', 'role-id': 'id-$(HOME)' }),
   chosen: ourPod(
     { env: ENV, containers: 'b, c' },
-    { containers: [...'abc'].map((name) => ({ ...APP, name })) },
+    { containers: ['a', 'b', 'c'].map((name) => ({ ...APP, name })) },
   ),
   root: ourPod({}, { securityContext: { runAsUser: 0 } }),
   restart: ourPod(RESTART, {

@@ -20,7 +20,7 @@ function rig(t: TestContext, chance = 0.5) {
     /** Probes every 10 s up to that second, and returns the seconds of the failures. */
     async failuresUntil(restarts: Restarts, second: number) {
       const failures = [];
-      for (; clock.now() < second * 1_000; await clock.advance(10_000)) {
+      for (; clock.now() < second * 1_000; clock.advance(10_000)) {
         if (await restarts.probe('app', new IncomingMessage(new Socket())))
           failures.push(Math.round(clock.now() / 1_000));
       }
