@@ -10,7 +10,7 @@ import type { Environment, ReadFile } from '../base/user-text.ts';
 import { routesOf } from '../vault/client/vault-route.ts';
 import type { ClientToken } from '../vault/login.ts';
 import type { Answer } from '../wire/answer.ts';
-import { EndError, encodeEnd } from '../wire/termination.ts';
+import { EndError, encodeEnd, encodeToken, NO_TOKEN } from '../wire/termination.ts';
 import { checkToken } from './check-token.ts';
 import { CredentialFileError, requireDirectories, writeCa } from './credential-files.ts';
 import { type DeliverParts, deliver } from './exchange.ts';
@@ -179,7 +179,12 @@ function intakeOf(work: Work): Intake {
   const { machine, settings, log, sidecar, until } = work;
   const { clock, random, files, readFile, environment } = machine;
   const routes = routesOf(environment);
-  const written: DeliverParts['written'] = (...what) => sidecar?.begin(...what);
+  const written: DeliverParts['written'] = (credential, ...rest) => {
+    if (sidecar !== undefined) return sidecar.begin(credential, ...rest);
+    if (credential.kind !== 'token') return machine.writeTermination(NO_TOKEN);
+    const { token, accessor, leaseDurationSeconds: ttlSeconds } = credential.token;
+    machine.writeTermination(encodeToken({ accessor: sanitize(accessor, [token]), ttlSeconds }));
+  };
   const caChanged = (ca: string) => {
     try {
       if (settings.writeCa) writeCa(files, settings, ca, randomName);

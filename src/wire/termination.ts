@@ -36,3 +36,24 @@ export function parseEnd(text: string): Pick<EndError, 'reason' | 'message'> | u
   const reason = END_REASONS.find((known) => known === text.slice(0, at));
   return reason === undefined ? undefined : { reason, message: sanitize(text.slice(at + 2)) };
 }
+
+interface DeliveredToken {
+  /** Empty for a batch token. */
+  readonly accessor: string;
+  readonly ttlSeconds: number;
+}
+
+/** The termination message after a success, if the app logs in by itself. */
+export const NO_TOKEN = 'delivered: secret_id';
+
+/** The termination message after a login. With `tokens.keepAlive`, the controllers renew and revoke that token. */
+export function encodeToken({ accessor, ttlSeconds }: DeliveredToken): string {
+  return `delivered: token accessor=${accessor} ttl=${ttlSeconds}`;
+}
+
+/** Later versions may add fields at the end. */
+export function parseToken(text: string): DeliveredToken | undefined {
+  const [, accessor, ttl] =
+    /^delivered: token accessor=([\w.-]{0,128}) ttl=(\d{1,10})\b/.exec(text) ?? [];
+  return accessor === undefined ? undefined : { accessor, ttlSeconds: Number(ttl) };
+}
