@@ -4,8 +4,10 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freeze } from './cluster/harm.ts';
-import { APPS, eventsOf, messagesOf, readyApps } from './support/apps.ts';
+import { holdProgram, releaseProgram } from './cluster/control.ts';
+import { freeze, kill } from './cluster/harm.ts';
+import { APPS, eventsOf, messagesOf, readyApps, tokensWork } from './support/apps.ts';
+import { CONTROLLERS, leader } from './support/controllers.ts';
 import { diagnosed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
 import { imageOf, vaultImage } from './support/images.ts';
@@ -13,13 +15,15 @@ import { kubectl, kubectlWith } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { type ContainerStatus, isReady, logOf, type PodSeen, podsOf } from './support/pods.ts';
 import { quickStart } from './support/quick-start.ts';
-import { restart, scale } from './support/users.ts';
-import { vaultCli } from './support/vault-cli.ts';
+import { deletePodByForce, restart, scale } from './support/users.ts';
+import { vaultCli, vaultCliWith } from './support/vault-cli.ts';
 
 const EXAMPLES = join(import.meta.dirname, '..', 'deploy', 'examples');
 const FOLDER = '/var/run/secrets/boostport.com/';
 const GREETING = `console.log(require('node:fs').readFileSync('${FOLDER}greeting', 'utf8'))`;
 const ROLE = 'auth/approle/role/sample-app';
+/** Seconds. The kubelet takes up to two to report the accessor. */
+const PERIOD = 4;
 
 before(() => quickStart('up'));
 after(() => quickStart('down'));
@@ -131,6 +135,77 @@ test(
     assert.ok(said.includes(denied), said);
   }),
 );
+
+test(
+  'with keepAlive, a token lives as long as its pod, even if leaders are killed and the node is lost',
+  { skip: !isOwnCluster() && 'kills programs of the node' },
+  diagnosed(async () => {
+    await Promise.all([switchOnKeepAlive(), scale(APPS, 'deployment/sample-app', 0)]);
+    await vaultCli('write', ROLE, `token_period=${PERIOD}s`);
+    await scale(APPS, 'deployment/sample-app', 2);
+    const pods = await readyApps(2);
+    const [deleted, lost] = await Promise.all(pods.map(tokenOf));
+    assert.ok(deleted && lost);
+    await deleted.outlives(2);
+    await killLeader();
+    await Promise.all([deleted.outlives(10), lost.outlives(10), tokensWork(pods)]);
+    // From here on, only a revocation can end the tokens in time.
+    await vaultCli('write', ROLE, 'token_period=1h');
+    await Promise.all([deleted.renew(), lost.renew()]);
+    await kubectl('delete', 'pod', `--namespace=${APPS}`, deleted.pod);
+    await eventually('the token of the deleted pod is gone', deleted.isGone, 5_000);
+    using node = new DisposableStack();
+    holdProgram('kubelet');
+    node.defer(() => releaseProgram('kubelet'));
+    await kubectl('delete', 'pod', `--namespace=${APPS}`, lost.pod, '--wait=false');
+    assert.equal(await lost.isGone(), false);
+    await killLeader(() => deletePodByForce(APPS, lost.pod));
+    await eventually('the token of the lost pod is gone', lost.isGone, 15_000);
+  }),
+);
+
+async function switchOnKeepAlive(): Promise<void> {
+  const read = (file: string) => readFileSync(join(EXAMPLES, '../quick-start', file), 'utf8');
+  const policy = read('policies/controller.hcl') + read('policies/keep-alive.hcl');
+  await vaultCliWith(policy, 'policy', 'write', 'kubernetes-vault', '-');
+  const where = `--namespace=${CONTROLLERS}`;
+  const [name = ''] =
+    /\S+-config\S*/.exec(await kubectl('get', 'configmaps', where, '--output=name')) ?? [];
+  const config = `${read('kubernetes-vault.yml')}tokens: { keepAlive: true }\n`;
+  const patch = JSON.stringify({ data: { 'kubernetes-vault.yml': config } });
+  await kubectl('patch', name, where, `--patch=${patch}`);
+  await kubectl('delete', 'pods', where, `--selector=app=${CONTROLLERS}`);
+}
+
+/** The leader is stopped first, so that it cannot react to what happens `meanwhile`. */
+async function killLeader(meanwhile?: () => Promise<void>): Promise<void> {
+  const { metadata, spec } = await leader();
+  const container = [CONTROLLERS, metadata.name, spec.containers[0]?.name ?? ''] as const;
+  if (meanwhile) await kill(...container, 'SIGSTOP').then(meanwhile);
+  await kill(...container, 'SIGKILL');
+}
+
+/** Looks up the pod's token without `kubectl exec`, which needs the kubelet. */
+async function tokenOf(pod: PodSeen) {
+  const [vault] = await podsOf('vault', 'app=vault');
+  const script = `console.log(JSON.parse(require('node:fs').readFileSync('${FOLDER}vault-token')).clientToken)`;
+  const headers = { 'x-vault-token': await inApp(pod, script) };
+  const ask = (verb: string) =>
+    fetch(`http://${vault?.status.podIP}:8200/v1/auth/token/${verb}-self`, {
+      method: verb === 'lookup' ? 'GET' : 'POST',
+      headers,
+    });
+  return {
+    pod: pod.metadata.name,
+    renew: async () => assert.equal((await ask('renew')).status, 200),
+    isGone: async () => (await ask('lookup')).status === 403,
+    outlives: (periods: number) =>
+      eventually(`the token is valid after ${periods} periods`, async () => {
+        const { data } = JSON.parse(await (await ask('lookup')).text());
+        return Date.now() - Date.parse(data.issue_time) > periods * PERIOD * 1_000;
+      }),
+  };
+}
 
 /** The sidecar's answer to the kubelet's probes. */
 async function readiness({ status }: PodSeen): Promise<number | undefined> {

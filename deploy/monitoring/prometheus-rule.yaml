@@ -151,6 +151,16 @@ spec:
               The controller renews it at half of its lifetime, and the renewal fails. When the token
               expires, no pod gets a credential. The controller's log has Vault's answer.
 
+        - alert: KubernetesVaultPodTokensAtRisk
+          expr: max by (reason) (kubernetesvault_pod_tokens_at_risk) > 0
+          for: 2m
+          labels:
+            severity: warning
+          annotations:
+            summary: 'The tokens of some pods cannot be kept alive: {{ $labels.reason }}'
+            description: >-
+              The leader's log names each pod, and says what to do.
+
         - alert: KubernetesVaultCertificateExpiring
           expr: |
             (kubernetesvault_metrics_certificate_not_after_timestamp_seconds - time())

@@ -57,6 +57,17 @@ export async function freeze(
   };
 }
 
+/** Sends a signal to a container's first process. */
+export async function kill(
+  namespace: string,
+  pod: string,
+  container: string,
+  signal: NodeJS.Signals,
+): Promise<void> {
+  const id = await taskOf(namespace, pod, { kind: 'container', name: container });
+  await ctr('tasks', 'kill', `--signal=${signal}`, id);
+}
+
 async function taskOf(
   namespace: string,
   pod: string,

@@ -21,6 +21,7 @@ export interface Settings {
    * none may.
    */
   readonly authorization: readonly AuthorizationRule[] | undefined;
+  readonly tokens: { readonly keepAlive: boolean };
   readonly prometheus: PrometheusSettings;
   readonly health: { readonly port: number };
   readonly election: ElectionSettings;
@@ -120,6 +121,7 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
       service: kubernetes.service,
     },
     authorization: authorizationRules(config.authorization),
+    tokens: config.tokens,
     prometheus: prometheusSettings(config.prometheus),
     health,
     election: electionSettings(config, files),

@@ -19,6 +19,7 @@ import {
   type PodName,
 } from './pods/pod-steps.ts';
 import { checkPort } from './pods/port.ts';
+import { examinePodToken } from './vault/keep-alive.ts';
 import { examineAppRole } from './vault/roles.ts';
 
 /** Checks every step between one pod and its credential, in order. Changes nothing. */
@@ -36,7 +37,9 @@ export async function examinePod(parts: DoctorParts, name: PodName): Promise<Fin
   return [
     ...seen,
     ...checkSteps(found, podScope(watch), eligibility, clock.wallClock()),
-    ...(isServed(pod) ? [] : await examineDelivery(parts, clients.controller, found)),
+    ...(isServed(pod)
+      ? await examinePodToken(parts, pod)
+      : await examineDelivery(parts, clients.controller, found)),
     await examineLastEvent(clients.own, pod, clock.wallClock()),
   ];
 }

@@ -8,6 +8,7 @@ import { examineKubelets } from './kubernetes/kubelets.ts';
 import type { DoctorParts } from './parts.ts';
 import { checkPods, gatherPods, rolesOfWaiting } from './pods/waiting-pods.ts';
 import { examineRaftDir } from './raft-dir.ts';
+import { examineKeepAlive } from './vault/keep-alive.ts';
 import { examineAppRole, examinePki } from './vault/roles.ts';
 
 /**
@@ -34,6 +35,7 @@ export async function examine(parts: DoctorParts): Promise<Finding[]> {
     ...raftDir,
     ...vault.findings,
     ...(await Promise.all(roles)),
+    ...(settings.tokens.keepAlive ? [await examineKeepAlive(vault.client)] : []),
     ...(await examinePki(vault.client, settings.prometheus)),
     ...pods.findings,
   ];

@@ -312,3 +312,17 @@ tests:
               description: >-
                 The watch breaks repeatedly. Pods get their credentials late, or not at all if the
                 API server is unreachable. The controller's log says why.
+
+  - name: pods have tokens without a period
+    interval: 15s
+    input_series:
+      - { series: 'kubernetesvault_pod_tokens_at_risk{instance="a",reason="no-period"}', values: 3x20 }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: KubernetesVaultPodTokensAtRisk }
+      - eval_time: 3m
+        alertname: KubernetesVaultPodTokensAtRisk
+        exp_alerts:
+          - exp_labels: { severity: warning, reason: no-period }
+            exp_annotations:
+              summary: 'The tokens of some pods cannot be kept alive: no-period'
+              description: The leader's log names each pod, and says what to do.

@@ -111,6 +111,12 @@ authorization:
   # AppRoles.
   allowAll: false
 
+# The tokens of the pods: docs/guide/token-life.md.
+tokens:
+  # Renew each token while its pod lives, and revoke it afterwards. Recommended. Needs three more rules in the
+  # controller's policy.
+  keepAlive: false
+
 # Adds the init container to annotated pods, by an admission policy: docs/guide/annotations.md.
 injection:
   # Create the policy. Needs Kubernetes 1.36.

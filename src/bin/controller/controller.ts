@@ -1,10 +1,17 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { Term } from '../../base/term.ts';
 import type { Settings } from '../../config/settings.ts';
 import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
 import { createKubeClient } from '../../kube/api/kube-client.ts';
 import { type Check, startHealthServer } from '../../telemetry/health.ts';
-import { createDelivery, podsCheck, startReporting, watchPods } from './delivery.ts';
+import {
+  createDelivery,
+  keepTokensAlive,
+  podsCheck,
+  startReporting,
+  watchPods,
+} from './delivery.ts';
 import { startElection } from './election.ts';
 import { processMetrics, serveMetrics } from './metrics.ts';
 import { openVault } from './vault.ts';
@@ -48,13 +55,16 @@ export async function startController(
   starting.use(await serveMetrics({ ...common, vault: vault.client }));
   const reporting = starting.use(startReporting({ ...common, kube }));
   const delivery = createDelivery({ ...common, vault, report: reporting.report });
-  const { election } = starting.use(
-    await startElection({ ...common, kube, onTerm: (term) => delivery.lead(term) }),
-  );
+  const tokens = starting.use(keepTokensAlive(common, vault, kube));
+  const onTerm = (term: Term) => {
+    delivery.lead(term);
+    tokens?.lead(term);
+  };
+  const { election } = starting.use(await startElection({ ...common, kube, onTerm }));
   const pods = podsCheck();
   const checks = [CONFIG_CHECK, vault.check, pods, election.check];
   starting.use(await serveHealth(settings.health.port, checks, logger));
-  const watch = starting.use(watchPods({ ...common, kube, check: pods, delivery }));
+  const watch = starting.use(watchPods({ ...common, kube, check: pods, delivery, tokens }));
   const ready = Promise.all([vault.ready, watch.pendingListed]);
   const campaigning = ready.then(() => election.campaign());
   const started = starting.move();

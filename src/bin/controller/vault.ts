@@ -116,6 +116,8 @@ export function openVault(parts: VaultAccessParts): VaultAccess {
 function isDenied(error: unknown, { token, path }: VaultRequest): boolean {
   const isOptional = path.endsWith('/secret-id-accessor/destroy');
   const ownToken = token === undefined;
+  // Vault also answers 403 if the token of a pod no longer exists.
+  if (path === 'auth/token/lookup-accessor') return false;
   return error instanceof FinalVaultError && error.kind === 'denied' && ownToken && !isOptional;
 }
 

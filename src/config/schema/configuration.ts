@@ -156,11 +156,20 @@ const HEALTH = section('', {
   }),
 });
 
+const TOKENS = section('', {
+  keepAlive: key(z.prefault(flag, 'false'), {
+    description:
+      "Renews each pod's token while the pod lives, and revokes it afterwards. Needs three more rules in the controller's policy.",
+    example: 'true',
+  }),
+});
+
 /** The whole configuration. In its input, every single value is text. */
 export const SCHEMA = section('', {
   vault: VAULT,
   kubernetes: KUBERNETES,
   authorization: z.optional(AUTHORIZATION),
+  tokens: TOKENS,
   prometheus: PROMETHEUS,
   health: HEALTH,
   election: key(z.prefault(word(['lease', 'raft']), 'lease'), {

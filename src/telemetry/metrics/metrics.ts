@@ -4,6 +4,7 @@ import { CONTENT_TYPE, exposition, type Metric, type MetricKit, metricKit } from
 export interface Metrics {
   readonly delivery: DeliveryMetrics;
   readonly credentials: CredentialMetrics;
+  readonly tokens: ReturnType<typeof tokenMetrics>;
   readonly cluster: ClusterMetrics;
   readonly election: ElectionMetrics;
   readonly all: readonly Metric[];
@@ -27,6 +28,7 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
   const groups = {
     delivery: deliveryMetrics(kit),
     credentials: credentialMetrics(kit),
+    tokens: tokenMetrics(kit),
     cluster: clusterMetrics(kit),
     election: electionMetrics(kit),
   };
@@ -164,6 +166,20 @@ function credentialMetrics({ counter, unknownGauge }: MetricKit) {
     certificateNotAfter: unknownGauge(
       'metrics_certificate_not_after_timestamp_seconds',
       "When the metrics server's certificate expires (Unix time)",
+    ),
+  };
+}
+
+/** Metrics of the pods' tokens. They have samples only with `tokens.keepAlive`. */
+function tokenMetrics({ counter, gauge }: MetricKit) {
+  return {
+    actions: counter('pod_token_actions_total', 'Tokens of pods that were renewed or revoked', [
+      'action',
+    ]),
+    atRisk: gauge(
+      'pod_tokens_at_risk',
+      'Tokens of pods that the leader cannot keep alive or revoke',
+      ['reason'],
     ),
   };
 }

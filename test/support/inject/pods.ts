@@ -69,7 +69,7 @@ export const SERVED = {
     },
   ),
   files: ourPod({ secrets: 'tls.key [0400] = pki/issue/web#private_key common_name=$(POD_NAME)' }),
-  once: ourPod({ env: ENV, renew: 'false' }),
+  once: ourPod({ env: ENV, renew: 'false', 'keep-alive': 'false' }),
   renewedToken: ourPod({ renew: 'true', 'init-port': '50123' }),
   ownRoleId: ourPod({ approle: 'Other', 'role-id': 'id-$(HOME)' }),
   chosen: ourPod(
@@ -111,6 +111,11 @@ export const SERVED = {
       'template-static-secret-render-interval': '30s',
     },
     { initContainers: [{ ...APP, name: 'migrate' }] },
+  ),
+  agentOptedOut: pod(
+    '',
+    { ...agentPod().metadata.annotations, 'pod.boostport.com/vault-keep-alive': 'false' },
+    {},
   ),
   agentOnce: agentPod(
     {

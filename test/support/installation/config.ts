@@ -5,6 +5,7 @@ export interface ConfigChange {
   readonly vault?: object;
   readonly kubernetes?: object;
   readonly authorization?: object | undefined;
+  readonly tokens?: object;
   readonly prometheus?: object;
   /** For a second controller. */
   readonly ports?: ConfigInput['ports'];
@@ -40,6 +41,7 @@ export function configText(input: ConfigInput, change: ConfigChange = {}): strin
     authorization:
       'authorization' in change ? change.authorization : { rules: [{ approles, namespaces }] },
     prometheus: { address: '127.0.0.1', port: ports.metrics, ...change.prometheus },
+    tokens: change.tokens,
     health: { port: ports.health },
     peerPort: ports.peer,
     ...change.election,

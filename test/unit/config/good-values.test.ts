@@ -38,6 +38,7 @@ test('the smallest configuration gets the defaults of everything else', () => {
   });
   assert.deepEqual(rest, {
     authorization: undefined,
+    tokens: { keepAlive: false },
     prometheus: {
       address: undefined,
       port: 80,

@@ -18,6 +18,9 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- range .Values.authorization.rules }}{{ $rules = append $rules (omit . "roleIds") }}{{ end -}}
 {{- $_ := set $config "authorization" (dict "rules" $rules) -}}
 {{- end -}}
+{{- if (.Values.tokens).keepAlive -}}
+{{- $_ := set $config "tokens" (dict "keepAlive" true) -}}
+{{- end -}}
 {{- if eq .Values.election "raft" -}}
 {{- $_ := set $config "election" "raft" -}}
 {{- $_ := set $config "cluster" (include "kubernetes-vault.config.cluster" . | fromYaml) -}}

@@ -43,6 +43,7 @@
   "prometheus.port" "set metrics.port"
   "health.port" "set health.port"
   "peerPort" "set peerPort"
+  "tokens.keepAlive" "set tokens.keepAlive"
   "election" "set election"
   "cluster.keyFile" "set cluster.existingSecret"
   "cluster.gossipPort" "set cluster.gossipPort"

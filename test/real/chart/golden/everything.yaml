@@ -131,6 +131,8 @@ data:
         vaultCertBackend: intermediate-ca
         vaultCertRole: kubernetes-vault
     raftDir: /tmp
+    tokens:
+      keepAlive: true
     vault:
       addr: https://vault.vault:8200
       appRoleMount: apps/approle
@@ -304,7 +306,7 @@ spec:
     metadata:
       annotations:
         # A changed configuration causes a rolling update.
-        checksum/config: 6ca36d71e2d1f8df0468f591a08419215954f84be5589ebb2bbb8052d03ff2ef
+        checksum/config: a4e7834fbdf0ddb6571e3491c7058fef532336433f80efabd5a4b1ff991d84ae
         kubectl.kubernetes.io/default-container: kubernetes-vault
         example/annotation: "yes"
       labels:

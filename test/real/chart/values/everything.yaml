@@ -126,3 +126,5 @@ extraVolumes:
 extraVolumeMounts:
   - name: extra
     mountPath: /etc/extra
+tokens:
+  keepAlive: true

@@ -91,7 +91,7 @@ spec:
       expression: variables.agent.filter(key, variables.agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
     - name: asksAgent
       expression: |-
-        variables.isUntouched && size(variables.ours) == 0 && 'agent-inject' in variables.agentFlags &&
+        variables.isUntouched && variables.ours.all(key, key == 'keep-alive') && 'agent-inject' in variables.agentFlags &&
         variables.agent[?'agent-inject-status'].orValue('') != 'injected' &&
         dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
     - name: role
@@ -228,7 +228,7 @@ spec:
           : variables.containers[0].spec.?env.orValue([]).filter(one, one.name == 'INJECTION_PROBLEMS')
             .map(one, string(one.value))) +
         variables.ours
-          .filter(key, !key.matches('^(approle|env|secrets|renew|role-id|containers|on-change|init-port|init-container)$'))
+          .filter(key, !key.matches('^(approle|env|secrets|renew|keep-alive|role-id|containers|on-change|init-port|init-container)$'))
           .sort().map(key, 'pod.boostport.com/vault-' + key +
             ' is unknown: use vault-approle, -env, -secrets, -renew, -on-change, -role-id or -containers') +
         variables.lines.env.filter(line, !line.matches(r'^[A-Za-z_][\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'))

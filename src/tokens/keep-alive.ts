@@ -1,0 +1,211 @@
+import { backoffDelay } from '../base/backoff.ts';
+import { type Cancel, pause, type Timing } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
+import type { LogFields, Logger } from '../base/logger.ts';
+import type { Term } from '../base/term.ts';
+import type { PodEvent } from '../kube/pod-events.ts';
+import type { Metrics } from '../telemetry/metrics/metrics.ts';
+import { type Accessors, RISKS, type Risk } from './accessors.ts';
+import { type Claim, type ClaimingPod, hasEnded } from './claim.ts';
+import { firstLookDelay, Lane, renewalDelay, retryBackoff } from './schedule.ts';
+
+interface Parts extends Timing {
+  readonly vault: Accessors;
+  /** Asks the API server. @throws KubeError */
+  readonly isAlive: (claim: Claim) => Promise<boolean>;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+}
+
+/** `missing`: the watch no longer has the pod, which does not prove that it is gone. */
+type PodState = 'alive' | 'missing' | 'ended';
+
+/** Replaced when the claim or the pod's state changes, which cancels the work on the old one. */
+interface Token {
+  readonly claim: Claim;
+  readonly pod: PodState;
+  readonly since: number;
+  failures: number;
+  risk: Risk | undefined;
+  cancel: Cancel | undefined;
+}
+
+/** A standby cannot tell whether the leader has revoked a token, so it remembers the pod's end for this long. */
+const REMEMBER_MS = 10 * 60_000;
+/** How long the leader tries to revoke a token. */
+const REVOKE_FOR_MS = 24 * 3_600_000;
+/** Limits the rate of requests while Vault is failing. */
+const AFTER_FAILURE_MS = 200;
+/** Timers and the wall clock do not agree to the millisecond. */
+const TOLERANCE_MS = 100;
+
+/**
+ * Renews each pod's token while the pod lives, and revokes it afterwards. Every controller tracks the tokens, and
+ * only the leader sends requests.
+ */
+export class KeepAlive implements Disposable {
+  readonly #parts: Parts;
+  /** By the pod's UID. */
+  readonly #tokens = new Map<string, Token>();
+  /** Separate, so that a wave of one kind, or a slow API server, does not delay the other. */
+  readonly #renewals = new Lane<Token>((token) => this.#visit(token));
+  readonly #revocations = new Lane<Token>((token) => this.#visit(token));
+  /** The pods that the current list has not reported yet. */
+  #unlisted = new Set<string>();
+  #term: Term | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    parts.metrics.onScrape(() => this.#measure());
+  }
+
+  take(event: PodEvent): void {
+    if (event.kind === 'pod') this.#see(event.facts);
+    if (event.kind === 'gone') this.#miss(event.uid);
+    if (event.kind === 'sync-started') this.#unlisted = new Set(this.#tokens.keys());
+    if (event.kind === 'sync-finished') for (const uid of this.#unlisted) this.#miss(uid);
+  }
+
+  lead(term: Term): void {
+    this.#term = term;
+    for (const token of this.#tokens.values()) this.#start(token);
+  }
+
+  [Symbol.dispose](): void {
+    this.#term = undefined;
+    for (const uid of this.#tokens.keys()) this.#forget(uid);
+  }
+
+  #see(pod: ClaimingPod): void {
+    this.#unlisted.delete(pod.uid);
+    if (pod.claim === 'opted-out') return this.#forget(pod.uid);
+    const known = this.#tokens.get(pod.uid);
+    // A pod that loses its annotations or its termination message still has its token.
+    const accessor = pod.claim?.accessor ?? known?.claim.accessor;
+    const claim = known && accessor === known.claim.accessor ? known.claim : pod.claim;
+    const state = hasEnded(pod) ? 'ended' : 'alive';
+    if (claim && (claim !== known?.claim || state !== known.pod)) this.#track(claim, state);
+  }
+
+  #miss(uid: string): void {
+    this.#unlisted.delete(uid);
+    const known = this.#tokens.get(uid);
+    if (known?.pod === 'alive') this.#track(known.claim, 'missing');
+  }
+
+  #track(claim: Claim, pod: PodState): void {
+    this.#forget(claim.uid);
+    const since = this.#parts.clock.now();
+    const token = { claim, pod, since, failures: 0, risk: undefined, cancel: undefined };
+    this.#tokens.set(claim.uid, token);
+    this.#start(token);
+  }
+
+  #forget(uid: string): void {
+    this.#tokens.get(uid)?.cancel?.();
+    this.#tokens.delete(uid);
+  }
+
+  #start(token: Token): void {
+    this.#plan(token, token.pod === 'alive' ? firstLookDelay(token.claim) : 0);
+  }
+
+  /** Sets the token's only timer. */
+  #plan(token: Token, inMs: number): void {
+    const { clock } = this.#parts;
+    if (!this.#isCurrent(token)) return;
+    token.cancel?.();
+    if (this.#hasTerm()) {
+      const lane = token.pod === 'alive' ? this.#renewals : this.#revocations;
+      token.cancel = clock.callAt(clock.now() + inMs, () => lane.add(token));
+    } else if (token.pod !== 'alive') {
+      token.cancel = clock.callAt(clock.now() + REMEMBER_MS, () => this.#forget(token.claim.uid));
+    }
+  }
+
+  async #visit(token: Token): Promise<void> {
+    if (!this.#mayAct(token)) return this.#retry(token);
+    try {
+      await (token.pod === 'alive' ? this.#renew(token) : this.#revoke(token));
+    } catch (error) {
+      this.#note(token, 'failing', messageOf(error));
+      this.#retry(token);
+      await pause(this.#parts.clock, AFTER_FAILURE_MS);
+    }
+  }
+
+  async #renew(token: Token): Promise<void> {
+    const { vault, clock, metrics } = this.#parts;
+    const { claim } = token;
+    const found = await vault.lookUp(claim);
+    // A standby node of Vault may not know a new token yet.
+    const isDoubtful = found.risk === 'gone' && token.failures < 2;
+    if (isDoubtful || !this.#mayAct(token)) return this.#retry(token);
+    if (!found.isOwn) return this.#note(token, found.risk);
+    const ageMs = Math.max(0, found.ttlMs - found.leftMs);
+    let dueInMs = renewalDelay(claim.uid, found.ttlMs, clock.wallClock() - ageMs) - ageMs;
+    if (dueInMs < TOLERANCE_MS) {
+      dueInMs = renewalDelay(claim.uid, await vault.renew(claim), clock.wallClock());
+      metrics.tokens.actions.inc({ action: 'renewed' });
+    }
+    token.failures = 0;
+    this.#note(token, found.risk);
+    this.#plan(token, dueInMs);
+  }
+
+  async #revoke(token: Token): Promise<void> {
+    const { vault, isAlive, clock, logger, metrics } = this.#parts;
+    const { claim } = token;
+    if (clock.now() - token.since > REVOKE_FOR_MS) return this.#forget(claim.uid);
+    const { isOwn } = await vault.lookUp(claim);
+    const isUnwatched = isOwn && token.pod === 'missing' && (await isAlive(claim));
+    if (!this.#mayAct(token)) return this.#retry(token);
+    if (isUnwatched) {
+      const message = 'the pod no longer matches kubernetes.podSelector, so its token will expire';
+      logger.warn({ ...about(claim), remedy: "restore the pod's labels" }, message);
+    } else if (isOwn) {
+      await vault.revoke(claim);
+      metrics.tokens.actions.inc({ action: 'revoked' });
+      logger.info(about(claim), 'revoked the token of a pod that has ended');
+    }
+    if (this.#isCurrent(token)) this.#forget(claim.uid);
+  }
+
+  #retry(token: Token): void {
+    token.failures += 1;
+    const backoff = retryBackoff(token.claim);
+    this.#plan(token, backoffDelay(backoff, token.failures, this.#parts.random()));
+  }
+
+  #isCurrent(token: Token): boolean {
+    return this.#tokens.get(token.claim.uid) === token;
+  }
+
+  #hasTerm(): boolean {
+    return this.#term?.signal.aborted === false;
+  }
+
+  #mayAct(token: Token): boolean {
+    return this.#isCurrent(token) && this.#term?.isValid(this.#parts.clock.now()) === true;
+  }
+
+  #note(token: Token, risk: Risk | undefined, detail?: string): void {
+    if (risk !== undefined && risk !== token.risk) {
+      const [message, remedy] = RISKS[risk];
+      this.#parts.logger.warn({ ...about(token.claim), reason: risk, detail, remedy }, message);
+    }
+    token.risk = risk;
+  }
+
+  #measure(): void {
+    const { atRisk } = this.#parts.metrics.tokens;
+    atRisk.reset();
+    if (!this.#hasTerm()) return;
+    const byRisk = Map.groupBy(this.#tokens.values(), ({ risk }) => risk);
+    for (const [reason, { length }] of byRisk) if (reason) atRisk.set({ reason }, length);
+  }
+}
+
+function about({ namespace, name, uid, role }: Claim): LogFields {
+  return { pod: `${namespace}/${name}`, uid, role };
+}

@@ -1,0 +1,150 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { encodeToken } from '../../src/wire/termination.ts';
+import type { Controller } from '../support/installation/controller.ts';
+import { examined } from '../support/installation/doctor.ts';
+import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import type { Pod } from '../support/installation/pod.ts';
+import { deployFile } from '../support/real/deploy-file.ts';
+import { sampleOf } from '../support/telemetry/read-metrics.ts';
+import { until } from '../support/until.ts';
+
+const config = { tokens: { keepAlive: true }, kubernetes: { podSelector: 'vault!=no' } };
+const ROLES = {
+  web: { token_period: '1h' },
+  brief: { token_period: '6s', token_ttl: '6s', token_max_ttl: '6s' },
+  batch: { token_type: 'batch', token_ttl: '10s' },
+  'no-period': { token_ttl: '10s' },
+  limited: { token_period: '10s', token_explicit_max_ttl: '1h' },
+};
+
+let home: Installation;
+let controller: Controller;
+let withoutRules: string;
+let older: Pod;
+
+before(async () => {
+  home = await startInstallation({ roles: Object.keys(ROLES) });
+  const { vault } = home.servers;
+  for (const [role, settings] of Object.entries(ROLES)) {
+    await vault.request('POST', `auth/approle/role/${role}`, settings);
+  }
+  withoutRules = await doctor('--pre');
+  const path = 'sys/policies/acl/kubernetes-vault';
+  const { data } = await vault.request<{ data: { policy: string } }>('GET', path);
+  const rules = readFileSync(deployFile('quick-start/policies/keep-alive.hcl'), 'utf8');
+  await vault.request('PUT', path, { policy: data.policy + rules });
+  const byDefault = await home.controller();
+  older = await served();
+  await byDefault.stop();
+  controller = await home.controller(config);
+});
+
+after(() => home[Symbol.asyncDispose]());
+
+test('the doctor names the rules that the policy lacks', () => {
+  assert.match(withoutRules, /failed vault.keep-alive.*lookup-accessor.*renew-.*revoke-/);
+});
+
+test('without the setting, a token has no UID, so it is left alone later', async () => {
+  assert.deepEqual((await lookUp(older.token().accessor)).meta, { role_name: 'web' });
+  assert.match(await doctor('pod', older.name), /warning pod.token: Vault does not confirm/);
+});
+
+test('a token outlives its period and token_max_ttl, and is revoked when its pod is deleted', async () => {
+  const pod = await served('brief');
+  assert.match(await doctor('pod', pod.name), /ok vault.keep-alive.*\nok pod.token/);
+  const isOld = async () => {
+    const token = await lookUp(pod.token().accessor);
+    return (token.last_renewal_time ?? 0) > token.creation_time + 6;
+  };
+  await until('it is renewed after its first period', isOld, 30_000);
+  await home.users.remove(pod.builder, 0);
+  await revoked(pod);
+  assert.deepEqual(home.leaks(), []);
+});
+
+test('a pod that leaves podSelector keeps its token, and one that succeeds does not', async () => {
+  const pod = await served();
+  await home.users.change(pod.builder, { labels: { vault: 'no' } });
+  await controller.says({ pod: pod.name, msg: /no longer matches/ });
+  await lookUp(pod.token().accessor);
+  await home.users.change(pod.builder, { labels: { vault: 'yes' } });
+  await pod.report((it) => it.succeeded());
+  await revoked(pod);
+});
+
+const FOREIGN: Record<string, (uid: string) => Promise<string>> = {
+  pod: async () => (await served()).token().accessor,
+  'login path': (uid) => create('auth/token/create', { meta: { kv_uid: uid, role_name: 'web' } }),
+  async role(uid) {
+    const { vault } = home.servers;
+    const role = 'auth/approle/role/other';
+    await vault.request('POST', role, { role_id: 'other' });
+    const metadata = JSON.stringify({ kv_uid: uid, role_name: 'web' });
+    type Minted = { data: { secret_id: string } };
+    const { data } = await vault.request<Minted>('POST', `${role}/secret-id`, { metadata });
+    return await create('auth/approle/login', { role_id: 'other', secret_id: data.secret_id });
+  },
+};
+for (const [what, accessorFor] of Object.entries(FOREIGN)) {
+  test(`a token of another ${what} is neither renewed nor revoked`, async () => {
+    const pod = await home.createPod();
+    const accessor = await accessorFor(pod.uid);
+    await reports(pod, encodeToken({ accessor, ttlSeconds: 1 }));
+    await controller.says({ pod: pod.name, reason: 'unconfirmed' });
+    await pod.report((it) => it.succeeded());
+    const next = await served();
+    await home.users.remove(next.builder, 0);
+    await revoked(next);
+    assert.equal((await lookUp(accessor)).last_renewal_time, undefined);
+  });
+}
+
+const AT_RISK: Record<string, () => Promise<Pod>> = {
+  batch: () => served('batch'),
+  'no-period': () => served('no-period'),
+  limited: () => served('limited'),
+  'no-accessor': async () => reports(await home.createPod(), ''),
+  gone: async () => reports(await home.createPod(), encodeToken({ accessor: 'x', ttlSeconds: 1 })),
+};
+for (const [reason, start] of Object.entries(AT_RISK)) {
+  test(`the log, the metric and the doctor name a token at risk: ${reason}`, async () => {
+    const pod = await start();
+    const { msg } = await controller.says({ pod: pod.name, reason });
+    const metrics = await (await fetch(home.endpoints.metrics)).text();
+    assert.equal(sampleOf(metrics, 'pod_tokens_at_risk', { reason }), 1);
+    assert.ok((await doctor('pod', pod.name)).includes(`pod.token: ${msg}`));
+    await home.users.remove(pod.builder, 0);
+  });
+}
+
+async function served(role = 'web'): Promise<Pod> {
+  return await (await home.pod({ role })).served();
+}
+
+async function reports(pod: Pod, message: string): Promise<Pod> {
+  await pod.report((it) => it.withInitRunning().withInitEnded(0, message).running());
+  return pod;
+}
+
+async function revoked(pod: Pod): Promise<void> {
+  await controller.says({ pod: pod.name, msg: /^revoked the token/ });
+  await assert.rejects(lookUp(pod.token().accessor), /invalid accessor/);
+}
+
+async function doctor(...args: string[]): Promise<string> {
+  return (await examined(home, { args, config })).findings.join('\n');
+}
+
+async function create(path: string, body: object): Promise<string> {
+  type Created = { auth: { accessor: string } };
+  return (await home.servers.vault.request<Created>('POST', path, body)).auth.accessor;
+}
+
+async function lookUp(accessor: string) {
+  type Found = { data: { meta: object; creation_time: number; last_renewal_time?: number } };
+  const { vault } = home.servers;
+  return (await vault.request<Found>('POST', 'auth/token/lookup-accessor', { accessor })).data;
+}

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import type { Clock } from '../../src/base/clock.ts';
+import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
+import type { Accessors } from '../../src/tokens/accessors.ts';
+import { decodeClaimingPod } from '../../src/tokens/claim.ts';
+import { KeepAlive } from '../../src/tokens/keep-alive.ts';
+import { RetryableVaultError } from '../../src/vault/client/vault-error.ts';
+import { encodeToken } from '../../src/wire/termination.ts';
+import { aPod, type PodBuilder } from './kube/pods.ts';
+import { seededRandom } from './seeded-random.ts';
+import { recordedLog } from './telemetry/recorded-log.ts';
+
+export const DAY = 86_400_000;
+const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
+
+/** Tokens with a period of a day, in memory. Each accessor is the name of its pod. */
+export class TokenWorld implements Accessors {
+  readonly #clock: Clock;
+  readonly #expiry = new Map<string | undefined, number>();
+  readonly requests: { verb: string; name: string; at: number }[] = [];
+  isDown = false;
+  isAlive = async () => false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** A running pod that has just logged in. */
+  pod(name: string, accessor = name): PodBuilder {
+    this.#expiry.set(accessor, this.#clock.now() + DAY);
+    const message = encodeToken({ accessor, ttlSeconds: DAY / 1_000 });
+    return aPod({ name }).annotated('web').withInitRunning().withInitEnded(0, message).running();
+  }
+
+  left(accessor: string | undefined): number {
+    return Math.max(0, (this.#expiry.get(accessor) ?? 0) - this.#clock.now());
+  }
+
+  /** A standby that knows these pods. */
+  controller(pods: readonly PodBuilder[]) {
+    const [clock, random] = [this.#clock, seededRandom(1)];
+    const { logger, lines } = recordedLog(clock);
+    const metrics = createMetrics({ version: '', runtime: '' }, USAGE);
+    const isAlive = () => this.isAlive();
+    const tokens = new KeepAlive({ clock, random, logger, metrics, isAlive, vault: this });
+    const see = (pod: PodBuilder) => {
+      const facts = decodeClaimingPod(JSON.parse(JSON.stringify(pod.build())));
+      tokens.take({ kind: 'pod', facts: facts ?? assert.fail() });
+    };
+    const miss = (pod: PodBuilder) => tokens.take({ kind: 'gone', uid: pod.build().metadata.uid });
+    const lead = () => {
+      const term = new AbortController();
+      tokens.lead({ signal: term.signal, isValid: () => !term.signal.aborted });
+      return term;
+    };
+    pods.forEach(see);
+    return { tokens, metrics, lines, see, miss, lead };
+  }
+
+  lookUp: Accessors['lookUp'] = async ({ name, accessor }) => {
+    this.#request('lookup', name);
+    const leftMs = this.left(accessor);
+    if (leftMs === 0) return { isOwn: false, risk: 'gone' };
+    return { isOwn: true, risk: undefined, ttlMs: DAY, leftMs };
+  };
+
+  renew: Accessors['renew'] = async ({ name, accessor }) => {
+    this.#request('renew', name);
+    this.#expiry.set(accessor, this.#clock.now() + DAY);
+    return DAY;
+  };
+
+  revoke: Accessors['revoke'] = async ({ name, accessor }) => {
+    this.#request('revoke', name);
+    this.#expiry.delete(accessor);
+  };
+
+  #request(verb: string, name: string): void {
+    this.requests.push({ verb, name, at: this.#clock.now() });
+    if (this.isDown) throw new RetryableVaultError('unavailable', verb, 'Vault is sealed');
+  }
+}
