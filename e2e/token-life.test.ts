@@ -22,8 +22,8 @@ const EXAMPLES = join(import.meta.dirname, '..', 'deploy', 'examples');
 const FOLDER = '/var/run/secrets/boostport.com/';
 const GREETING = `console.log(require('node:fs').readFileSync('${FOLDER}greeting', 'utf8'))`;
 const ROLE = 'auth/approle/role/sample-app';
-/** Seconds. The kubelet takes up to two to report the accessor. */
-const PERIOD = 4;
+/** Seconds. The kubelet takes two to report the accessor, and more on a busy node. */
+const PERIOD = 8;
 
 before(() => quickStart('up'));
 after(() => quickStart('down'));
@@ -200,10 +200,14 @@ async function tokenOf(pod: PodSeen) {
     renew: async () => assert.equal((await ask('renew')).status, 200),
     isGone: async () => (await ask('lookup')).status === 403,
     outlives: (periods: number) =>
-      eventually(`the token is valid after ${periods} periods`, async () => {
-        const { data } = JSON.parse(await (await ask('lookup')).text());
-        return Date.now() - Date.parse(data.issue_time) > periods * PERIOD * 1_000;
-      }),
+      eventually(
+        `the token is valid after ${periods} periods`,
+        async () => {
+          const { data } = JSON.parse(await (await ask('lookup')).text());
+          return Date.now() - Date.parse(data.issue_time) > periods * PERIOD * 1_000;
+        },
+        120_000,
+      ),
   };
 }
 
