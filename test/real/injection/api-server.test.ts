@@ -10,8 +10,11 @@ import { AGENT_LABEL } from '../../../src/inject/policy.ts';
 import { findCredentials } from '../../../src/kube/api/credentials.ts';
 import { createKubeClient } from '../../../src/kube/api/kube-client.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
-import { CHART } from '../../support/chart/helm.ts';
-import { type KubeObject, renderedText } from '../../support/chart/rendered-chart.ts';
+import {
+  type KubeObject,
+  renderedObjects,
+  renderedText,
+} from '../../support/chart/rendered-chart.ts';
 import { envOf, injected } from '../../support/inject/inject.ts';
 import {
   agentPod,
@@ -49,7 +52,7 @@ const NAMESPACES = {
 for (const [name, labels] of Object.entries(NAMESPACES)) {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name, labels } });
 }
-await helmOn(plane).run('install', CHART, '--values', join(import.meta.dirname, 'values.yaml'));
+await helmOn(plane).install('injection');
 await inEffect('shop');
 
 test('the API server and `inject` make the same pod', async () => {
@@ -77,8 +80,16 @@ test('the init container has the settings of the chart', async () => {
   assert.deepEqual(initContainers[0].resources.limits, { cpu: '500m', memory: '128Mi' });
   assert.deepEqual(
     [volumes[1].configMap.name, volumes[2].secret.secretName],
-    ['vault-ca', 'vault-client'],
+    ['ca-of-apps', 'vault-client'],
   );
+});
+
+test('with the CA in the policy, a pod needs no ConfigMap', async () => {
+  const items = await renderedObjects('injection-pem');
+  const { initContainers, volumes } = (await injected({ kind: 'List', items }, SERVED.files)).spec;
+  const { VAULT_CACERT, VAULT_CACERT_BYTES, KEEP_RENEWING } = envOf(initContainers[0]);
+  assert.equal(VAULT_CACERT_BYTES, 'first line\nsecond line\n');
+  assert.deepEqual([VAULT_CACERT, KEEP_RENEWING, volumes.length], [undefined, undefined, 2]);
 });
 
 test('other pods, other namespaces and pod templates stay as they are', async () => {

@@ -129,5 +129,10 @@ const COLLECTIONS = [
   ...['roles', 'rolebindings', 'clusterroles', 'clusterrolebindings'].map(
     (name) => `/apis/rbac.authorization.k8s.io/v1/${name}`,
   ),
+  ...['mutating', 'validating'].flatMap((kind) =>
+    ['policies', 'policybindings'].map(
+      (name) => `/apis/admissionregistration.k8s.io/v1/${kind}admission${name}`,
+    ),
+  ),
   ...OPERATOR_KINDS.map((kind) => `/apis/monitoring.coreos.com/v1/${kind.toLowerCase()}s`),
 ];

@@ -9,6 +9,7 @@ authorization:
     - { approles: [billing], namespaces: ['~billing|sho'], roleIds: { billing: id-of-billing } }
 injection:
   enabled: true
+  ca: { configMap: ca-of-apps }
   clientCertificateSecret: vault-client
   env: { SECRETS_REFRESH: 1m }
   resources: { limits: { cpu: 0.5 } }

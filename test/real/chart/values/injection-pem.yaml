@@ -1,0 +1,12 @@
+vault:
+  addr: https://vault.vault:8200
+  auth: { kubernetes: { role: kubernetes-vault } }
+  ca: { existingConfigMap: vault-ca }
+watchNamespace: shop
+authorization:
+  rules:
+    - { approles: [web], namespaces: [shop], roleIds: { web: id-of-web } }
+injection:
+  enabled: true
+  renew: false
+  ca: { pem: "first line\nsecond line\n" }
