@@ -161,7 +161,8 @@ async function scaled(replicas: number): Promise<void> {
   await scale(APPS, 'deployment/sample-app', replicas);
   await rolledOut(APPS, 'deployment/sample-app');
   await eventually('the other pods are gone', async () => {
-    const names = await kubectl('get', 'pods', `--namespace=${APPS}`, '--output=name');
+    const which = [`--namespace=${APPS}`, '--selector=app=sample-app'];
+    const names = await kubectl('get', 'pods', ...which, '--output=name');
     return names.trim().split('\n').filter(Boolean).length === replicas;
   });
 }

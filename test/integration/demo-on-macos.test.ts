@@ -45,7 +45,7 @@ test('on macOS, the demo serves every pod, and a standby takes over', () => {
   assert.equal(status, 0, `${stdout}\n${stderr}`);
   assert.match(stdout, /✔ 12 of 12 pods have their token/);
   assert.match(stdout, /"clientToken": ?"\S{6}…"/);
-  assert.match(stdout, /app\.env, from secret\/data\/.*\n +DB_PASSWORD=… DB_USER=…\n/);
+  assert.match(stdout, /vault-env: DB_PASSWORD = secret.*\n.*\n +DB_PASSWORD=…\n/);
   assert.match(stdout, /✔ \S+ took over \d+ ms after \S+ was killed/);
 });
 
