@@ -32,6 +32,7 @@ const AGAIN = 'run this again, and it continues where it stopped';
 
 /** Messages of kubectl, and what helps. The first match counts. */
 const KNOWN = [
+  { sign: /because it took more than/, remedies: [AGAIN], isTemporary: true },
   {
     // From Vault's command line in its pod, while the server beside it starts.
     sign: /(?:127\.0\.0\.1:\d+: connect: connection refused|Vault is sealed).*command terminated with exit code/is,

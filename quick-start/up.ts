@@ -104,6 +104,8 @@ function* controllerToken(vault: Vault): Iterable<Step> {
     // After a restart, a Vault in development mode does not know the old token.
     async isDone(kubectl) {
       const token = atob(await getField(kubectl, `secret ${TOKEN_SECRET}`, '.data.token'));
+      // With empty input, `kubectl exec` can hang on a busy node.
+      if (token === '') return false;
       const pipes = { from: 'token', isSecret: true } as const;
       const lookUp = vault.command('write -format=json auth/token/lookup token=-', pipes);
       const { data } = JSON.parse(await output(kubectl, lookUp, token));

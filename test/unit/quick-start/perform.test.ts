@@ -38,6 +38,15 @@ for (const [verb, change] of Object.entries({ up: 'create', down: 'remove' })) {
   });
 }
 
+test('no command in a pod gets empty input', async () => {
+  for (const line of ['up --yes', 'up --yes --secured']) {
+    const cluster = new FakeCluster();
+    cluster.intercept = (call, input) =>
+      / -i /.test(call) && !input ? assert.fail(call) : undefined;
+    assert.equal((await cluster.run(line)).code, 0);
+  }
+});
+
 test('down leaves the cluster role of a Helm release alone', async () => {
   const cluster = new FakeCluster();
   const labels = { 'app.kubernetes.io/managed-by': 'Helm' };
@@ -88,6 +97,7 @@ for (const [stderr, remedy] of [
 // A pod still counts as ready for a moment after a reboot of its node.
 for (const stderr of [
   'error: unable to upgrade connection: container not found ("vault")',
+  'kubectl was ended by SIGTERM, because it took more than 120 s',
   'Error from server: error dialing backend: EOF',
   'Error from server (NotFound): pods "vault-1" not found',
   'Get "https://10.0.0.1:10250/containerLogs/vault": connect: connection refused',
