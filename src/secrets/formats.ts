@@ -31,7 +31,7 @@ export function renderSecret(
   data: SecretData,
 ): RenderedFile[] {
   if (field !== undefined) {
-    const text = fileText(fieldOf({ ...fullChainOf(data), ...data }, field));
+    const text = fileText(field, fieldOf({ ...fullChainOf(data), ...data }, field));
     return [{ path, mode, content: base64 ? decode(text, field) : text }];
   }
   const fields = only === undefined ? data : pick(data, only);
@@ -41,7 +41,7 @@ export function renderSecret(
   }
   return Object.entries(fields).map(([name, value]) => {
     if (!isFileName(name)) throw unusable(name, 'cannot be the name of a file');
-    return { path: `${path}${name}`, mode, content: fileText(value) };
+    return { path: `${path}${name}`, mode, content: fileText(name, value) };
   });
 }
 
@@ -52,8 +52,9 @@ function fullChainOf({ certificate, issuing_ca, ca_chain }: SecretData): SecretD
   return pems === null ? {} : { full_chain: [...new Set(pems)] };
 }
 
-/** A value as a whole file. A list of PEM blocks, such as `ca_chain`, becomes a PEM file. */
-function fileText(value: unknown): string {
+/** A value as a whole file. The chains of the PKI engine become PEM, and other lists stay JSON. */
+function fileText(field: string, value: unknown): string {
+  if (field !== 'ca_chain' && field !== 'full_chain') return bareText(value);
   const isPem = (item: unknown) => typeof item === 'string' && item.startsWith('-----BEGIN ');
   if (!Array.isArray(value) || value.length === 0 || !value.every(isPem)) return bareText(value);
   return value.map((pem: string) => `${pem.trimEnd()}\n`).join('');

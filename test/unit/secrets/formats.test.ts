@@ -128,3 +128,11 @@ test('an emoji is one escape in YAML, and two in .properties', () => {
     'f.properties': 'a=\\ud83d\\ude00\n',
   });
 });
+
+test('a chain becomes PEM, and any other list of PEM blocks stays JSON', () => {
+  const list = ['-----BEGIN A', '-----BEGIN B'];
+  assert.deepEqual(render('d/ = a/b', { ca_chain: list, keys: list }), {
+    'd/ca_chain': '-----BEGIN A\n-----BEGIN B\n',
+    'd/keys': JSON.stringify(list),
+  });
+});
