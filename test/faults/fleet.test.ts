@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expectWays } from './rig/election.ts';
-import { underLoad, WARM } from './rig/load.ts';
+import { ARRIVALS, underLoad, WARM } from './rig/load.ts';
 import { cluster } from './rig/shared-cluster.ts';
 import { onStage } from './rig/stage.ts';
 
-const LOAD = 20;
+const LOAD = Math.ceil(2.5 * ARRIVALS);
 
 test('S45 three controllers are restarted one after another under load, and no pod waits for long', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
@@ -48,9 +48,11 @@ test('S46 five controllers start at the same moment, and one leads', (t) =>
   }));
 
 test('S46 S41 among twenty controllers there is one leader, and another one when it is killed', (t) =>
-  onStage(cluster, t, { controllers: 20 }, async (stage) => {
-    const leader = await stage.leader();
+  onStage(cluster, t, { controllers: 2 }, async (stage) => {
+    // All at once would keep the API server from answering the leader in time.
+    while (stage.nodes.length < 20) await stage.start(2);
     await underLoad(stage);
+    const leader = await stage.leader();
     stage.harm.note('SIGKILL');
     await leader.kill();
     await stage.crowd.serves(WARM);

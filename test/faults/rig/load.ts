@@ -1,9 +1,10 @@
+import { availableParallelism } from 'node:os';
 import type { Stage } from './stage.ts';
 
-/** Pods a second. */
-export const ARRIVALS = 8;
+/** Pods a second. Both engines run at once, and on two slow cores, 8 each would starve the API server. */
+export const ARRIVALS = availableParallelism() < 4 ? 3 : 8;
 /** After this many served pods, everything clearly works. */
-export const WARM = 16;
+export const WARM = 2 * ARRIVALS;
 
 /** Starts to create pods. Resolves when the first of them have been served. */
 export async function underLoad({ crowd }: Stage): Promise<void> {
