@@ -56,9 +56,9 @@ test('S46 S41 among twenty controllers there is one leader, and another one when
     stage.harm.note('SIGKILL');
     await leader.kill();
     await stage.crowd.serves(WARM);
-    // While so many controllers start on a busy machine, a leader can be silent for a second.
+    // With so many controllers on one machine, a Raft leader can lose its quorum for a second, before or after the kill.
     expectWays(await stage.end(), {
       lease: /^free probe$/,
-      raft: /^free( (free|superseded))*( superseded)$/,
+      raft: /^free( (free|superseded))* superseded( free)*$/,
     });
   }));

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/until.ts';
 import { expectWays } from '../rig/election.ts';
-import { underLoad, WARM } from '../rig/load.ts';
+import { ARRIVALS, underLoad, WARM } from '../rig/load.ts';
 import type { Node } from '../rig/node.ts';
 import { cluster } from '../rig/shared-cluster.ts';
 import { type SmallDisk, smallDisk } from '../rig/small-disk.ts';
 import { onStage, type Stage } from '../rig/stage.ts';
 
 /** Pods a second while all controllers are replaced. */
-const LOAD = 10;
+const LOAD = ARRIVALS + 2;
 
 test('S45 five controllers are restarted one after another under load, each with its disk', (t) =>
   onStage(cluster, t, { controllers: 5 }, async (stage) => {
