@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../support/until.ts';
 import { expectWays } from './rig/election.ts';
-import { ARRIVALS, underLoad, WARM } from './rig/load.ts';
+import { ARRIVALS, IS_SMALL_MACHINE, underLoad, WARM } from './rig/load.ts';
 import { cluster } from './rig/shared-cluster.ts';
 import { onStage } from './rig/stage.ts';
 
-const CROWD = 5_000;
+const CROWD = IS_SMALL_MACHINE ? 600 : 5_000;
 
 test('S40 S7 the API server is killed and restarted, and there is one leader as before', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {

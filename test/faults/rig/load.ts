@@ -1,8 +1,11 @@
 import { availableParallelism } from 'node:os';
 import type { Stage } from './stage.ts';
 
-/** Pods a second. Both engines run at once, and on two slow cores, 8 each would starve the API server. */
-export const ARRIVALS = availableParallelism() < 4 ? 3 : 8;
+/** Both engines run at once, and on two slow cores, their full load would starve the API server. */
+export const IS_SMALL_MACHINE = availableParallelism() < 4;
+
+/** Pods a second. */
+export const ARRIVALS = IS_SMALL_MACHINE ? 3 : 8;
 /** After this many served pods, everything clearly works. */
 export const WARM = 2 * ARRIVALS;
 
