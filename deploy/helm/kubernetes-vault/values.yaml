@@ -48,7 +48,7 @@ initImage:
 # Secrets for pulling the images: [{name: registry}].
 imagePullSecrets: []
 
-# How the controllers connect and log in to Vault: docs/guide/vault-connection.md and vault-access.md.
+# How the controllers connect and log in to Vault: docs/guide/vault-access.md.
 vault:
   # Address of Vault. The pods use it, too, so it must work in their namespaces: https://vault.vault:8200. Required.
   addr: ''
@@ -87,7 +87,7 @@ vault:
     existingSecret: ''
     # Key in the ConfigMap or Secret.
     key: ca.crt
-  # For a Vault that requires client certificates. The pods need one of their own: docs/guide/vault-connection.md.
+  # For a Vault that requires client certificates. The pods need one of their own: docs/guide/vault-access.md.
   clientCertificate:
     # A Secret of type kubernetes.io/tls in the namespace of the release. A changed one is used without a restart.
     existingSecret: ''
@@ -190,7 +190,7 @@ serviceAccount:
 # Port on which the standbys notice at once that the leader has stopped.
 peerPort: 45680
 
-# How the controllers elect their leader: docs/guide/high-availability.md. lease: by a Lease at the API server. raft:
+# How the controllers elect their leader: docs/guide/raft.md. lease: by a Lease at the API server. raft:
 # among themselves, and the elected leader then also takes the Lease.
 election: lease
 # Settings for election: raft.

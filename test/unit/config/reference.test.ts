@@ -29,7 +29,7 @@ test('the reference matches the code (else run tools/docs/configuration.ts)', ()
   assert.equal(withGeneratedParts(page), page);
 });
 
-const pages = page + guide('vault-access.md') + guide('vault-connection.md');
+const pages = page + guide('vault-access.md');
 const blocks = [...pages.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block ?? '');
 
 /** The parts that are left out on pages that show only the section `vault`. */

@@ -116,7 +116,7 @@ test('the keys in the README and the guides exist in the configuration or the ch
 });
 
 test('the guide to Raft has the component’s path of the key file', () => {
-  const settings = blocksIn(read('docs/guide/high-availability.md'), 'yaml').map((it) => parse(it));
+  const settings = blocksIn(read('docs/guide/raft.md'), 'yaml').map((it) => parse(it));
   const { spec } = parse(read('deploy/components/raft/controller.yaml')).spec.template;
   const [{ mountPath }] = spec.containers[0].volumeMounts;
   const [{ secret }] = spec.volumes;

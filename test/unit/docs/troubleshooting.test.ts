@@ -9,11 +9,9 @@ import { alertExpressions } from '../../support/telemetry/monitoring-files.ts';
 const read = (name: string) =>
   readFileSync(new URL(`../../../docs/guide/${name}.md`, import.meta.url), 'utf8');
 
-const [troubleshooting, messages, doctor] = ['troubleshooting', 'messages', 'doctor'].map(read) as [
-  string,
-  string,
-  string,
-];
+const troubleshooting = read('troubleshooting');
+const messages = sectionOf(troubleshooting, 'Messages');
+const doctor = read('doctor');
 
 /** The messages that the pages explain: code in the first column of a table, and output. */
 const quotes = [
