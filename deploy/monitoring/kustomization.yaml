@@ -4,6 +4,8 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
   - service-monitor.yaml
-  - prometheus-rule.yaml
+  - empty-rule.yaml
 components:
   - ../helm/kubernetes-vault/files
+transformers:
+  - alerts-patch

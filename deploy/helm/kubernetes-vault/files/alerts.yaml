@@ -1,5 +1,4 @@
 # Prometheus rules with the alerts about kubernetes-vault. docs/guide/metrics.md explains the metrics.
-# After a change, run tools/docs/metrics.ts, which writes deploy/monitoring/prometheus-rule.yaml.
 groups:
   - name: kubernetes-vault
     rules:

@@ -1,4 +1,4 @@
-# The dashboard for deploy/monitoring. It is declared here because neither Helm nor kustomize reads files of other folders.
+# The files of deploy/monitoring. They are declared here because neither Helm nor kustomize reads files of other folders.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 configMapGenerator:
@@ -11,3 +11,10 @@ configMapGenerator:
       labels:
         app: kubernetes-vault
         grafana_dashboard: '1'
+  # Only the input of deploy/monitoring/alerts-patch: kustomize prints no local configuration.
+  - name: kubernetes-vault-alerts-text
+    files:
+      - alerts=alerts.yaml
+    options:
+      annotations:
+        config.kubernetes.io/local-config: 'true'
