@@ -25,7 +25,7 @@ function distribution(): string {
 }
 
 /** What figures depend on. */
-const MEASURED = ['src', 'bench', 'deploy', 'e2e', 'quick-start'];
+const MEASURED = ['src', 'bench', 'deploy', 'e2e', 'quick-start', ':!*.md'];
 
 /** What is measured, and whether it has been changed since. */
 export function describeCommit(): string {

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { DEFAULT_INIT_PORT } from '../src/wire/push.ts';
+import { FULL_REPORT, SUMMARY } from './report/report-file.ts';
 
 export interface Options {
   /** Names of the scenarios to run; empty means all. */
@@ -28,8 +29,8 @@ Usage: tools/node bench/main.ts [OPTION ...]
   --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
                     (init, trickle, the bursts and the idle scenarios)
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
-  --out FILE        where the report goes (default docs/benchmarks.md for a whole run, else nowhere);
-                    with --only, what the file has of other scenarios stays
+  --out FILE        write the report there. By default, a run updates its sections of ${FULL_REPORT}
+                    and ${SUMMARY}, except with --quick, --subject or --beside
   --help            this text`;
 
 /** Why a command line cannot be understood. */
@@ -47,7 +48,7 @@ export function parseOptions(args: readonly string[]): Options | undefined {
   const { quick = false, beside } = values;
   const subject = subjectOf(values.subject);
   const only = (values.only ?? []).flatMap((names) => names.split(',')).filter(Boolean);
-  const whole = only.length === 0 && !quick && subject === undefined && beside === undefined;
+  const isComparable = !quick && subject === undefined && beside === undefined;
   return {
     only,
     runs: runsOf(values.runs, quick),
@@ -60,7 +61,7 @@ export function parseOptions(args: readonly string[]): Options | undefined {
       1024,
       65_535,
     ),
-    out: values.out ?? (whole ? 'docs/benchmarks.md' : undefined),
+    out: values.out ?? (isComparable ? FULL_REPORT : undefined),
   };
 }
 

@@ -27,30 +27,37 @@ export function document({ setting, sections }: Document): string {
   return `${parts.join('\n\n')}\n`;
 }
 
-/** A report that exists, with these sections in the place of those with the same titles, or at its end. */
-export function renewed(report: string, sections: readonly Section[]): string {
-  const [head = '', ...old] = report.trimEnd().split(/^(?=## )/m);
-  const parts = old.map((text) => text.trimEnd());
-  for (const one of sections) {
-    const at = parts.findIndex((text) => text.startsWith(`${heading(one)}\n`));
-    if (at === -1) parts.push(section(one));
-    else parts[at] = section(one);
-  }
-  const setting = head.slice(Math.max(0, head.indexOf(TABLE_HEAD))).trimEnd();
-  return `${[INTRODUCTION, setting, ...parts].join('\n\n')}\n`;
+/** An existing report, in which these sections replace those of the same scenarios, or are appended. */
+export function renewed(report: string, measured: readonly Section[]): string {
+  const { setting, sections } = partsOf(report);
+  const parts = new Map(sections.map((text) => [scenarioOf(text), text]));
+  for (const one of measured) parts.set(one.scenario.name, section(one));
+  return `${[INTRODUCTION, setting, ...parts.values()].join('\n\n')}\n`;
 }
 
-const INTRODUCTION = `# Benchmarks
+/** A report's table of the machine, and its sections. */
+export function partsOf(report: string): { setting: string; sections: string[] } {
+  const [head = '', ...sections] = report.split(/^(?=## )/m).map((text) => text.trimEnd());
+  return { setting: head.slice(Math.max(0, head.indexOf(TABLE_HEAD))), sections };
+}
 
-\`make bench\` measures on real servers (OpenBao, etcd, kube-apiserver) and on a real node, and writes this page.
+/** The name of the scenario that a section reports on. */
+export function scenarioOf(text: string): string | undefined {
+  return /^Measured by .* --only ([\w-]+)/m.exec(text)?.[1];
+}
 
-- **The floor** is a program of about a hundred lines (\`bench/floor.ts\`) that only does what any such program must do: watch
-  all pods, create secret_ids, and push. It has no retries, limits or checks. Where a section compares with something else, it
-  says so. Both programs run in turns, on new servers, and serve some pods before the measurement.
-- **The pods are simulated**: one process receives all pushes over TLS and answers at once, and the benchmark reports the
-  pods' status instead of a kubelet. All of this shares the machine's cores, so the ratio says more than the milliseconds.
-- **Each figure** is the median of the runs, with the lowest and the highest in parentheses. The ratio is the median of the
-  ratios of consecutive runs. Pods without a push and unneeded pushes are those of the worst run. 1 MB is 10⁶ bytes.`;
+const INTRODUCTION = `# Benchmarks: the full report
+
+\`make bench\` runs against real servers (OpenBao, etcd, kube-apiserver) and a real node, then writes this report and
+[the headline figures](../docs/benchmarks.md). To update a single section, run the command below it.
+
+- **The floor** is the baseline, unless a section names another: [a hundred lines](floor.ts) that watch pods, create
+  secret_ids and push them, with no retries, limits or checks. The two programs take turns on fresh servers, and warm up on a
+  few pods first.
+- **Pods are simulated**, except on the real node. One process answers every push immediately, over TLS, and the benchmark
+  reports pod status in the kubelet's place. Everything shares the same cores, so trust the ratios more than the milliseconds.
+- **Each figure** is the median of the runs, with the range in parentheses, and each ratio is the median over pairs of
+  consecutive runs. Missing and unneeded pushes are taken from the worst run. 1 MB is 10⁶ bytes.`;
 
 const TABLE_HEAD = '| | |';
 
@@ -66,13 +73,9 @@ export function section(one: Section): string {
   const command = `tools/node bench/main.ts --only ${scenario.name}${option}`;
   const times = `${runs} run${runs === 1 ? '' : 's'}`;
   return [
-    heading(one),
+    `## ${scenario.title}`,
     scenario.method,
     table(lines, beside),
     `Measured by \`${command}\`: ${times}, at commit ${commit}, load before it ${load.toFixed(2)}.`,
   ].join('\n\n');
-}
-
-function heading({ scenario }: Section): string {
-  return `## ${scenario.title}`;
 }

@@ -1,5 +1,14 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Document, document, renewed } from './document.ts';
+import { summary } from './summary.ts';
+
+export const FULL_REPORT = 'bench/README.md';
+export const SUMMARY = 'docs/benchmarks.md';
+
+export function writeSummary(): void {
+  writeFileSync(SUMMARY, summary(readFileSync(FULL_REPORT, 'utf8')));
+  console.log(`written to ${SUMMARY}`);
+}
 
 /** A file that takes the report. */
 export interface ReportFile {
@@ -17,6 +26,7 @@ export function openReport(file: string): ReportFile {
       const isNew = isAll || old === undefined;
       writeFileSync(file, isNew ? document(report) : renewed(old, report.sections));
       console.log(`written to ${file}`);
+      if (file === FULL_REPORT && (isAll || !isNew)) writeSummary();
     },
   };
 }

@@ -14,10 +14,10 @@ export function burst(pods: number): Scenario {
     name: `burst${pods}`,
     title: `Burst: ${pods.toLocaleString('en')} pods at once`,
     method:
-      `The pods exist, and then their init containers start, ${WRITES_AT_ONCE} at a time. Each ` +
-      'init container that has received its push is reported as ended. After 30 s without that ' +
-      'report, the controller has to push again. If the benchmark itself was that late (see ' +
-      'the last line), such a push does not count as unneeded.',
+      `The pods are created first, then their init containers start, ${WRITES_AT_ONCE} at a ` +
+      'time. Each is reported as finished once it has its push. The controller must push again ' +
+      'if that report takes more than 30 s, so a second push does not count as unneeded when the ' +
+      'benchmark itself was that late (see the last row).',
     figures: [
       {
         id: 'total',
@@ -26,7 +26,7 @@ export function burst(pods: number): Scenario {
         target: { kind: 'times-floor', atMost: 1.3 },
       },
       { id: 'p99', label: 'status sent → push, p99', unit: 'ms' },
-      { id: 'cpu', label: 'CPU for each pod', unit: 'ms/pod' },
+      { id: 'cpu', label: 'CPU per pod', unit: 'ms/pod' },
       {
         id: 'peak',
         label: 'peak memory',

@@ -53,19 +53,17 @@ const IN_ALL: readonly Figure[] = [
 ];
 
 const METHOD =
-  'Each run starts three controllers, each in a network namespace of its own, as if on its own ' +
-  'machine. An init container starts every 50 ms. Then the leader is killed, stopped, and ' +
-  'cut off from the network, each time when three controllers are ready, and as if half a ' +
-  'minute had passed since the last takeover: earlier, one can take 5 s. At last, all three ' +
-  'are restarted one after the other. The longest wait is that of the slowest pod, from ' +
-  'sending its status “Running” to its first push. The second line counts from the event to ' +
-  'the first push of another controller. A second push does no harm: the init container ' +
-  'answers 409.';
+  'Three controllers run in separate network namespaces, as if on separate machines, while an ' +
+  'init container starts every 50 ms. The leader is killed, then stopped, then cut off from the ' +
+  'network, and finally all three are restarted in turn. Each fault strikes when all three are ' +
+  'ready, and as if 30 s had passed since the last takeover; within that time, another can take ' +
+  '5 s. The longest wait is the slowest pod’s, from sending its “Running” status to its first ' +
+  'push, whereas “push by another” counts from the fault. Second pushes are harmless: the init ' +
+  'container answers 409.';
 
 const BY_RAFT =
-  'As in “Failover”, with `election: raft` and a key. The controllers find each other by the ' +
-  'Service. A controller that is started again has kept its data. Each event happens when all ' +
-  'three vote.';
+  'The same faults with `election: raft` and a key, each striking when all three controllers are ' +
+  'voters. They find each other through the Service, and keep their data across restarts.';
 
 /** One of three controllers goes while pods keep arriving. */
 export function failover(election: Election): Scenario {

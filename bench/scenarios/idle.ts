@@ -33,10 +33,10 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
     name,
     title: `Start and idle among ${many} running pods`,
     method:
-      `${many} annotated pods run, and their init containers have ended. One more pod waits ` +
-      'for its push when the program starts. The first push is timed from the start of the ' +
-      `process. ${SETTLED_AFTER_MS / 1_000} s later, or when all pods have been listed, CPU time is ` +
-      `measured over ${idleSeconds} s in which no pod changes, and then the memory.`,
+      `The program starts among ${many} annotated pods that are already running, and one that is ` +
+      `waiting for its push. After that push it gets ${SETTLED_AFTER_MS / 1_000} s to settle, or ` +
+      `longer if it is still listing pods. CPU time is then measured over ${idleSeconds} quiet ` +
+      'seconds, and memory at the end.',
     figures: [
       {
         id: 'first-push',

@@ -18,9 +18,8 @@ export const initStart: Scenario = {
   name: 'init',
   title: 'Start of the init container',
   method:
-    `Each run starts the program ${STARTS} times, and takes the median. The time runs from the ` +
-    'start of the process until its port accepts a TCP connection. The memory is the peak ' +
-    'until then. The floor is Node.js with only an https server.',
+    `Each run takes the median of ${STARTS} starts, measuring time and peak memory until the ` +
+    'port accepts a TCP connection. The floor is Node.js with a bare https server.',
   figures: [
     {
       id: 'listening',

@@ -37,18 +37,17 @@ export function onNode({ singles, many }: OnNode): Scenario {
 function methodOf({ singles, many }: OnNode): string {
   const { kubelet, containerd } = servers;
   return (
-    `The cluster of the end-to-end tests has one node, with Kubernetes ${kubelet.version} and ` +
-    `containerd ${containerd.version}. Vault and three controllers are installed as by the ` +
-    'quick start. The pods are those of its sample app, but the app only sleeps.\n\nThe floor ' +
-    'is the same pods without a credential: no annotations, no init container and no volume. ' +
-    'In lines with *, the floor has the volume. In lines with **, it also has an init ' +
-    'container that exits at once (`node --version`), which shows what Kubernetes needs for ' +
-    `any init container.\n\nEach run starts ${singles} pods one after the other, and takes ` +
-    `their median; then it starts ${many} at once. The time runs from the request that creates ` +
-    'the first pod until a watch shows that the last app runs. The steps are known from that ' +
-    'watch, from containerd’s events and from the log of the init container. The kubelet ' +
-    'checks every 300 ms whether volumes are mounted, and every second whether a container has ' +
-    'ended. That is most of “its end → the app’s process”.'
+    'The quick start’s Vault and three controllers run on the single node of the end-to-end ' +
+    `tests, with Kubernetes ${kubelet.version} and containerd ${containerd.version}. The pods ` +
+    'are the sample app’s, except that the app just sleeps.\n\nThe floor is the same pod with no ' +
+    'annotations, init container or volume. In rows marked *, it has the volume. In rows marked ' +
+    '**, it also has an init container that exits immediately (`node --version`), which shows ' +
+    `what any init container costs.\n\nEach run takes the median of ${singles} pods started one ` +
+    `by one, then starts ${many} at once. The clock runs from the request that creates the first ` +
+    'pod until a watch shows the last app running. The steps in between come from that watch, ' +
+    'containerd’s events and the init container’s log. The kubelet polls for mounted volumes ' +
+    'every 300 ms and for finished containers every second, which accounts for most of “its end ' +
+    '→ the app’s process”.'
   );
 }
 
@@ -66,10 +65,10 @@ function figuresOf(many: number): Figure[] {
     { id: 'all-p50', label: `${many} pods: request → app runs, p50`, unit: 's' },
     { id: 'toInit', label: '1 pod: request → init container’s process **', ...part },
     { id: 'initToListening', label: '1 pod: that process → it listens', ...ourPart },
-    { id: 'initToSeen', label: '1 pod: that process → seen to run', ...ourPart },
-    { id: 'seenToEnd', label: '1 pod: seen to run → its end', ...ourPart },
+    { id: 'initToSeen', label: '1 pod: that process → reported running', ...ourPart },
+    { id: 'seenToEnd', label: '1 pod: reported running → its end', ...ourPart },
     { id: 'endToApp', label: '1 pod: its end → the app’s process **', ...part },
-    { id: 'appToSeen', label: '1 pod: the app’s process → seen to run **', ...part },
+    { id: 'appToSeen', label: '1 pod: the app’s process → reported running **', ...part },
     { id: 'lost', label: 'pods not served at once', unit: 'pods', target: { kind: 'zero' } },
   ];
 }

@@ -18,7 +18,7 @@ import type { Scenario, Values } from './scenario.ts';
 const PEERS = {
   sidecar: 'kubernetes-vault',
   secret: 'kubernetes-vault, without sidecar',
-  agent: 'Vault Agent as init container',
+  agent: 'OpenBao agent as init container',
   injector: 'Vault Agent Injector',
   plain: 'no secret',
   'no-policy': 'no secret, no admission policy',
@@ -31,7 +31,7 @@ const KINDS = Object.keys(PEERS) as readonly Peer[];
 export function peers({ singles, many }: OnNode): Scenario {
   return {
     name: 'peers',
-    title: 'Beside other programs',
+    title: 'Compared with the agent and the Injector',
     method: methodOf({ singles, many }),
     figures: figuresOf(many),
     withoutFloor: true,
@@ -61,25 +61,25 @@ export function peers({ singles, many }: OnNode): Scenario {
 function methodOf({ singles, many }: OnNode): string {
   const { openbao, 'vault-k8s': injector } = servers;
   return (
-    'The node of the section above. Each app finds the same secret of Vault in a file before it ' +
-    'starts. kubernetes-vault does this by annotations and its admission policy. Vault Agent (that of OpenBao ' +
-    `${openbao.version}) logs in by the pod’s service account, and renders a template. The Vault ` +
-    `Agent Injector (vault-k8s ${injector.version}) adds the same agent as an init container and ` +
-    'as a sidecar, with its defaults except for requests and limits of CPU, which would let only ' +
-    `few pods run at once.\n\nEach run starts ${singles} pods one after the other, and takes ` +
-    `their median; then it starts ${many} at once. CPU time is that of the whole machine until ` +
-    '10 s after the last app runs: it includes Kubernetes, Vault and the controllers. The memory ' +
-    'that stays is the part of the processes beside the app that no other pod shares. The image ' +
-    'is the one that the pod needs, with gzip; the agent’s holds only its program and a shell.'
+    'On the same real node, each app starts with the same Vault secret in a file. ' +
+    'kubernetes-vault uses annotations and its admission policy. The agent, OpenBao ' +
+    `${openbao.version}’s fork of Vault Agent, logs in with the pod’s service account and ` +
+    `renders a template. The Vault Agent Injector (vault-k8s ${injector.version}) adds that ` +
+    'agent as both an init container and a sidecar. It keeps its defaults, apart from the CPU ' +
+    'requests and limits, which would leave room for only a few pods.\n\nEach run takes the ' +
+    `median of ${singles} pods started one by one, then starts ${many} at once. CPU time covers ` +
+    'the whole machine, including Kubernetes, Vault and the controllers, until 10 s after the ' +
+    'last app is running. The memory is the private memory of whatever keeps running beside the ' +
+    'app. Image sizes are gzipped; the agent’s image holds only its binary and a shell.'
   );
 }
 
 const MEASURES = [
   ['one', '1 pod: request → app runs', 's'],
   ['all', 'pods: first request → all apps run', 's'],
-  ['cpu', 'CPU for each pod', 'ms'],
+  ['cpu', 'CPU per pod', 'ms'],
   ['memory', 'memory that stays in each pod', 'MB'],
-  ['requests', 'Vault requests for each pod', 'requests'],
+  ['requests', 'Vault requests per pod', 'requests'],
   ['image', 'image', 'MB'],
 ] as const satisfies readonly (readonly [string, string, Figure['unit']])[];
 

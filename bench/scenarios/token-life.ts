@@ -29,18 +29,17 @@ export const tokenLife: Scenario = {
   name: 'token-life',
   title: 'Renewing the token beside the app',
   method:
-    `${PODS} native sidecars (the init container with KEEP_RENEWING) and ${PODS} Vault Agents ` +
-    `(OpenBao’s) run at the same time, each with a token of ${TTL}. The memory is read after ` +
-    `${RENEWALS} renewals. “Its own” is the part that belongs to the process (anonymous ` +
-    'memory). The rest is mostly the program itself, which all pods of a node share. The CPU ' +
-    'time includes the start and the renewals. The figures are medians over the processes.',
+    `${PODS} native sidecars (the init container with KEEP_RENEWING) run alongside ${PODS} ` +
+    `OpenBao agents, each with a ${TTL} token. The figures are medians over the processes after ` +
+    `${RENEWALS} renewals. “Private” is anonymous memory; the rest is mostly the binary, which ` +
+    'all pods on a node share.',
   figures: [
     { id: 'sidecarResident', label: 'native sidecar: resident', unit: 'MB' },
-    { id: 'sidecarOwn', label: 'native sidecar: its own', unit: 'MB' },
+    { id: 'sidecarOwn', label: 'native sidecar: private', unit: 'MB' },
     { id: 'sidecarCpu', label: 'native sidecar: CPU, start and renewals', unit: 'ms' },
-    { id: 'agentResident', label: 'Vault Agent: resident', unit: 'MB' },
-    { id: 'agentOwn', label: 'Vault Agent: its own', unit: 'MB' },
-    { id: 'agentCpu', label: 'Vault Agent: CPU, start and renewals', unit: 'ms' },
+    { id: 'agentResident', label: 'OpenBao agent: resident', unit: 'MB' },
+    { id: 'agentOwn', label: 'OpenBao agent: private', unit: 'MB' },
+    { id: 'agentCpu', label: 'OpenBao agent: CPU, start and renewals', unit: 'ms' },
   ],
   withoutFloor: true,
   runSeconds: 30,

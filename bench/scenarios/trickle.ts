@@ -14,10 +14,9 @@ export function trickle(pods: number): Scenario {
     name: 'trickle',
     title: `Trickle: ${pods} pods, one every ${EVERY_MS} ms`,
     method:
-      'The init containers start one after the other. The time runs from sending the status ' +
-      '“Running” until the push arrives, so it includes the API server’s work. The line ' +
-      '“answered” counts from the API server’s answer instead. A push can arrive before that ' +
-      'answer.',
+      'Init containers start one by one. The clock runs from sending the “Running” status until ' +
+      'the push arrives, so it includes the API server’s work. The “answered” row counts from ' +
+      'the API server’s response instead, which a push can overtake.',
     figures: [
       { id: 'p50', label: 'status sent → push, p50', unit: 'ms' },
       { id: 'p90', label: 'status sent → push, p90', unit: 'ms' },
