@@ -25,7 +25,7 @@ function parseKey({ line, number }: { line: string; number: number }): KeyObject
   // Node ignores invalid characters in base64.
   if (key.length !== KEY_BYTES || key.toString('base64') !== line) {
     throw new ClusterKeysError(
-      `holds in line ${number} something else than ${KEY_BYTES} bytes of base64`,
+      `has an invalid key on line ${number} (expected ${KEY_BYTES} bytes in base64)`,
     );
   }
   return createSecretKey(key);

@@ -75,9 +75,9 @@ export function failedConnection(error: Error): FailedConnection {
 
 /** What to check if a server cannot be reached. */
 export const CONNECTION_REMEDY: Readonly<Record<ConnectionProblem, string>> = {
-  'no-such-name': 'correct the name, or check the DNS of this machine',
+  'no-such-name': 'correct the name, or check DNS on this machine',
   'no-route': 'check the network between this machine and the server',
-  refused: 'check that the server runs, and listens on this port',
+  refused: 'check that the server is running and listening on this port',
   timeout: 'check firewalls and network policies between this machine and the server',
   reset: 'check proxies in front of the server, and its log',
   'not-tls': 'correct the port or the scheme (http or https)',

@@ -67,7 +67,7 @@ const NOT_ONE_CREDENTIAL: readonly [RegExp, string][] = [
   [/^[[{]/, 'holds JSON: write only the value itself'],
   [/^["'“‘]|["'”’]$/u, 'holds quotes: write the value without them'],
   [/^\/[\w.-]+\//, 'holds the path of a file, not its content'],
-  [/^(?:export )?(?:VAULT|BAO)_\w+=/, 'holds a variable with its name: write only the value'],
+  [/^(?:export )?(?:VAULT|BAO)_\w+=/, 'includes a variable name: write only the value'],
   [/^aHZ[ziy]L/, 'holds a token in base64: decode it once more'],
   [/[^\x21-\x7e]/, 'holds more than one word of printable ASCII'],
 ];

@@ -92,7 +92,7 @@ function logStart(logger: Logger, configName: string, loaded: Extract<Loaded, { 
   const watch =
     kubernetes.watch.kind === 'one' ? kubernetes.watch.name : `~${kubernetes.watch.regex.source}`;
   const fields = { vault: vault.address, watch, election: election.kind };
-  logger.info({ version: version(), config: configName, ...fields }, 'kubernetes-vault starts');
+  logger.info({ version: version(), config: configName, ...fields }, 'starting kubernetes-vault');
   for (const { key, text } of warnings) logger.warn({ key }, `${key} ${text}`);
 }
 

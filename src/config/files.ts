@@ -87,11 +87,11 @@ export function readConfiguredFiles(
 
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist',
-  EACCES: 'may not be read by this process',
-  EPERM: 'may not be read by this process',
+  EACCES: 'is not readable by this process',
+  EPERM: 'is not readable by this process',
   EISDIR: 'is a directory',
   ENOTDIR: 'does not exist: a part of its path is a file',
-  ERR_INVALID_ARG_VALUE: 'has a name that no file can have',
+  ERR_INVALID_ARG_VALUE: 'has an invalid name',
 };
 
 /** Continues "the file …". */

@@ -4,10 +4,10 @@ type CompiledRegex =
 
 /** Go syntax that JavaScript lacks or understands differently. */
 const NOT_SHARED: readonly [found: RegExp, reason: string][] = [
-  [/\[:\^?\w+:\]/, 'POSIX classes such as [[:alpha:]] are not known here: write [a-z]'],
-  [/\\A/, '\\A is not known here: write ^'],
-  [/\\[zZ]/, '\\z is not known here: write $'],
-  [/\(\?P</, '(?P<name>…) is not known here: write (…)'],
+  [/\[:\^?\w+:\]/, 'POSIX classes such as [[:alpha:]] are not supported: write [a-z]'],
+  [/\\A/, '\\A is not supported: write ^'],
+  [/\\[zZ]/, '\\z is not supported: write $'],
+  [/\(\?P</, '(?P<name>…) is not supported: write (…)'],
 ];
 
 /** In Go, any punctuation may be escaped. JavaScript allows only some of these escapes. */

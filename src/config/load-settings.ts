@@ -80,7 +80,7 @@ function withoutConsequences(problems: readonly Problem[]): Problem[] {
 
 const MANIFEST = {
   key: '',
-  wrong: 'this is a manifest of Kubernetes, and not the configuration in it',
+  wrong: 'this is a Kubernetes manifest, not the configuration inside it',
   write: 'write only the settings, which begin with `vault:`',
 };
 
@@ -111,7 +111,7 @@ function settingsWarnings(settings: Settings, tree: Tree) {
     [
       watch.kind === 'one' && watch.name === 'all',
       'kubernetes.watchNamespace',
-      'is the one namespace with the name "all"; for all namespaces, write "*"',
+      'means the namespace called "all"; for all namespaces, write "*"',
     ],
     ...vaultWarnings(vault),
     [
@@ -126,7 +126,7 @@ function settingsWarnings(settings: Settings, tree: Tree) {
       'lets anyone who can reach the cluster ports join and influence the election; set cluster.keyFile outside of tests',
     ],
   ];
-  const idle = 'has no effect: the Lease elects, and only `election: raft` would use it';
+  const idle = 'has no effect: only `election: raft` uses it';
   return [
     ...warnings.flatMap(([applies, key, text]) => (applies ? [{ key, text }] : [])),
     ...idleRaftKeys(tree).map((key) => ({ key, text: idle })),
@@ -140,12 +140,12 @@ function vaultWarnings(vault: Settings['vault']): readonly Warning[] {
     [
       isHttp,
       'vault.addr',
-      'is an http:// address: anyone on the network path can read the token of the controller and every credential; use https:// outside of tests',
+      "is an http:// address: anyone on the network path can read the controller's token and every credential; use https:// outside of tests",
     ],
     [
       endsInApiPath(vault.url),
       'vault.addr',
-      'ends in /v1, which requests add themselves: remove it, unless a proxy expects it',
+      'ends in /v1, which is added to every request anyway: remove it, unless a proxy expects it',
     ],
     [
       isHttp && vault.ca.kind === 'mounts',

@@ -63,7 +63,7 @@ function oneToken(tree: Tree, has: Has): Finding[] {
     const write = 'write `token: $VAULT_TOKEN`, or `tokenFile`, or one of the keys of `auth`';
     return [['vault.token', wrong, write]];
   }
-  const wrong = `contradicts ${first}: the token comes from one place`;
+  const wrong = `contradicts ${first}: the token can have only one source`;
   return others.map((key) => [key, wrong, KEEP_ONE]);
 }
 
@@ -81,7 +81,7 @@ function completeCertificates(has: Has): Finding[] {
     const [present, missing] = [pair.find(has), pair.find((key) => !has(key))];
     if (present === undefined || missing === undefined) return [];
     if (isTwice && (pair === ISSUED || pair === OWN)) return [];
-    return [[present, `needs ${missing} beside it`, 'write both, or neither']];
+    return [[present, `also needs ${missing}`, 'write both, or neither']];
   });
   if (!isTwice) return halves;
   const wrong = `contradicts ${issued}: the certificate comes from files or from Vault`;

@@ -177,7 +177,8 @@ function ownToken({ token, tokenFile, auth }: ValidConfiguration['vault']): OwnT
   if (token !== undefined) return { kind: 'token', token };
   if (tokenFile !== undefined) return { kind: 'file', path: tokenFile };
   if (auth.approle !== undefined) return { kind: 'approle', ...auth.approle };
-  if (auth.kubernetes === undefined) throw new Error('a configuration without a token was taken');
+  if (auth.kubernetes === undefined)
+    throw new Error('a configuration without a token was accepted');
   const { mount, role, tokenFile: jwtFile } = auth.kubernetes;
   return { kind: 'kubernetes', mount, role, jwtFile };
 }

@@ -210,7 +210,7 @@ export const namespacePattern = value('glob', (text): Pattern | Refusal => {
 });
 
 function unusable(text: string, reason: string, example: string): Refusal {
-  const wrong = `is not a regular expression that can be used here: ${reason}`;
+  const wrong = `is not a supported regular expression: ${reason}`;
   return new Refusal(wrong, { text, example });
 }
 

@@ -28,7 +28,7 @@ export async function examinePod(parts: DoctorParts, name: PodName): Promise<Fin
   const { watch, podSelector } = parts.settings.kubernetes;
   const { findings, clients } = await examineKubernetes(parts);
   if (clients === undefined) {
-    return [...findings, about('pod.exists').skipped('the API server cannot be asked')];
+    return [...findings, about('pod.exists').skipped('cannot query the API server')];
   }
   const [exists, found] = await findPod(clients.controller, name, podSelector);
   const seen = [...findings, exists];
@@ -79,9 +79,9 @@ async function examinePort(
 ): Promise<Finding> {
   const it = about('pod.port');
   const [ip] = pod.ips;
-  if (pod.container.kind !== 'running') return it.skipped('its init container does not run');
+  if (pod.container.kind !== 'running') return it.skipped('its init container is not running');
   if (ip === undefined || unfitPodIp(ip, eligibility.allowLoopback) !== undefined) {
-    return it.skipped('it has no IP that can be connected to');
+    return it.skipped('it has no usable IP');
   }
   const eligible = eligibilityIfRunning(pod, eligibility);
   if (typeof eligible === 'string') return it.skipped('the controller would not connect to it');

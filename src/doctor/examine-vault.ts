@@ -21,7 +21,7 @@ export async function examineVault(parts: VaultParts): Promise<Vault> {
   const { findings, ca } = await examineHealth(settings.vault, connection, clock);
   // The other checks are still useful with a wrong clock.
   if (hasFailed(findings.filter(({ check }) => check !== 'vault.clock'))) {
-    const skipped = about('vault.token').skipped('Vault cannot be asked');
+    const skipped = about('vault.token').skipped('cannot query Vault');
     return { findings: [...findings, skipped], client: undefined };
   }
   let token: Secret | undefined;

@@ -46,7 +46,7 @@ async function examinePods(
   { clients }: Kubernetes,
 ): Promise<{ readonly findings: Finding[]; readonly roles: RoleName[] }> {
   if (clients === undefined) {
-    return { findings: [about('pods').skipped('the API server cannot be asked')], roles: [] };
+    return { findings: [about('pods').skipped('cannot query the API server')], roles: [] };
   }
   const { watch, podSelector } = settings.kubernetes;
   const facts = await gatherPods(createPodsApi(clients.controller, podScope(watch), podSelector));

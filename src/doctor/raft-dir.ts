@@ -17,12 +17,12 @@ export async function examineRaftDir(raftDir: string, inPod: boolean): Promise<F
   for (let path = raftDir; ; path = dirname(path)) {
     try {
       await access(path, constants.W_OK | constants.X_OK);
-      return it.ok(`${sanitize(raftDir)} can be written`);
+      return it.ok(`${sanitize(raftDir)} is writable`);
     } catch (error) {
       const code = codeOf(error) || 'unknown';
       // Raft creates what is missing, so the first parent that exists decides.
       if (code === 'ENOENT' && dirname(path) !== path) continue;
-      const reason = REASONS[code] ?? `the system says ${sanitize(code)}`;
+      const reason = REASONS[code] ?? `error ${sanitize(code)}`;
       const remedy = `mount a volume at ${sanitize(raftDir)} that the controller's user can write to`;
       return it.failed(`Raft cannot store its data in ${sanitize(path)}: ${reason}`, remedy);
     }

@@ -53,8 +53,8 @@ export function headline(pod: string, findings: readonly Finding[]): string {
 function advice(findings: readonly Finding[]): string {
   if (!findings.some(({ check }) => check === 'pod.port')) return '';
   const known = findings.some((one) => one.check === 'kubernetes.election' && one.result === 'ok');
-  const where = known ? 'the log of the leader' : 'that the controller runs, and its log';
-  return `; if it still waits, check ${where}`;
+  const where = known ? "the leader's log" : 'that the controller is running, and read its log';
+  return `; if it is still waiting, check ${where}`;
 }
 
 export function renderJson(findings: readonly Finding[]): string {

@@ -43,7 +43,7 @@ function configFindings(name: string, loaded: Loaded): Finding[] {
     const warnings = loaded.warnings.map(({ key, text }) =>
       about('config', key).warning(text, 'change it, unless that is what you want'),
     );
-    return [about('config').ok(`${name} holds no mistake`), ...warnings];
+    return [about('config').ok(`${name} is valid`), ...warnings];
   }
   return loaded.problems.map(({ at, key, wrong, write }) =>
     about('config', key).failed(`${name}:${at.line}:${at.column}: ${wrong}`, write),

@@ -199,7 +199,8 @@ const TOO_MANY_PUSHES: Answer = {
 };
 export const TOKEN_GONE: Answer = {
   result: 'token-gone',
-  reason: 'Vault does not know the wrapping token: used up, expired or never one of its own',
+  reason:
+    'Vault does not know the wrapping token: it was already used, has expired, or came from another Vault',
   tokenUsed: false,
 };
 
@@ -209,5 +210,9 @@ function timeIsUp({ lookUp, unknown, lastFailure }: Candidate): Answer {
   }
   if (unknown > 0) return TOKEN_GONE;
   if (lookUp.kind === 'queued') return TOO_MANY_PUSHES;
-  return { result: 'vault-unreachable', reason: 'no answer in time', tokenUsed: false };
+  return {
+    result: 'vault-unreachable',
+    reason: 'timed out waiting for an answer',
+    tokenUsed: false,
+  };
 }

@@ -52,17 +52,22 @@ function pathOf(namespace: string): string {
 /** Vault before 0.8 has no lookup without a token, so a pinned role cannot be checked. */
 function lookUpRefused(error: FinalVaultError, { role }: Target, log: Logger): LookUpOutcome {
   if (role === undefined) {
-    log.warn({ reason: error.detail }, 'Vault does not look tokens up: unwrapping it unchecked');
+    log.warn(
+      { reason: error.detail },
+      'Vault does not support token lookups: unwrapping it unchecked',
+    );
     return { kind: 'accepted' };
   }
-  return mismatch(`VAULT_APPROLE is ${role}, but Vault does not look tokens up: ${error.detail}`);
+  return mismatch(
+    `VAULT_APPROLE is ${role}, but Vault does not support token lookups: ${error.detail}`,
+  );
 }
 
 function outcomeOf(verdict: CreationPathCheck, log: Logger): LookUpOutcome {
   if (verdict.kind === 'refused') return mismatch(verdict.reason);
   if (verdict.kind === 'unchecked') {
-    log.warn({}, 'Vault does not tell which role the token is for: unwrapping it unchecked');
-  } else log.debug({ role: verdict.role }, 'the token is a secret_id of this role');
+    log.warn({}, 'Vault does not report which role the token is for: unwrapping it unchecked');
+  } else log.debug({ role: verdict.role }, 'the token wraps a secret_id for this role');
   return { kind: 'accepted' };
 }
 
@@ -89,7 +94,9 @@ export function checkCreationPath(
 ): CreationPathCheck {
   if (creationPath === undefined) {
     if (role === undefined) return { kind: 'unchecked' };
-    return refused(`this Vault does not tell which role a token is for; VAULT_APPROLE is ${role}`);
+    return refused(
+      `this Vault does not report which role a token is for; VAULT_APPROLE is ${role}`,
+    );
   }
   const made = roleOfCreationPath(mount, creationPath);
   if (made === undefined) {

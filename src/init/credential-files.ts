@@ -20,7 +20,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   ENOENT: 'the directory is missing: mount a volume there',
   ENOTDIR: 'it is not a directory',
   EISDIR: 'it is a directory: remove it',
-  EACCES: 'this user may not write there',
+  EACCES: 'this user cannot write there',
   EROFS: 'it is read-only',
   EBUSY: 'it is mounted as a single file (subPath), which cannot be replaced: mount its folder',
   ENOSPC: 'it is full',

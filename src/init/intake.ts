@@ -120,7 +120,7 @@ async function lookUp(parts: IntakeParts, entry: Entry): Promise<LookUpOutcome> 
   try {
     const outcome = await parts.lookUp(entry, { deadlineMs, signal });
     if (outcome.kind === 'failed' && !signal.aborted)
-      log.debug({ reason: outcome.reason }, 'could not look a token up');
+      log.debug({ reason: outcome.reason }, 'could not look up a token');
     return outcome;
   } catch (error) {
     if (!signal.aborted) log.error({ reason: messageOf(error) }, 'a lookup failed unexpectedly');

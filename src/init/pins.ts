@@ -39,7 +39,7 @@ export function readPins(reader: EnvironmentReader, readFile: ReadFile): Pins | 
   if (address !== undefined && endsInApiPath(address.url)) {
     reader.warn(
       'VAULT_ADDR',
-      'ends in /v1, which requests add themselves: remove it, unless a proxy expects it',
+      'ends in /v1, which is added to every request anyway: remove it, unless a proxy expects it',
     );
   }
   return {
@@ -54,7 +54,7 @@ export function readPins(reader: EnvironmentReader, readFile: ReadFile): Pins | 
 }
 
 function reportStrayPins(reader: EnvironmentReader): void {
-  const problem = 'is set without VAULT_ADDR: no Vault is pinned without its address';
+  const problem = 'is set without VAULT_ADDR: pinning a Vault requires its address';
   for (const name of ['VAULT_CACERT', 'VAULT_NAMESPACE', 'VAULT_APPROLE_MOUNT', 'VAULT_APPROLE']) {
     if (reader.content(name) !== undefined) reader.complain(name, problem);
   }
@@ -70,7 +70,7 @@ function readCa(reader: EnvironmentReader, readFile: ReadFile): string | undefin
   const pem = reader.content('VAULT_CACERT_BYTES');
   if (pem === undefined) return ofFile;
   if (ofFile !== undefined) {
-    reader.warn('VAULT_CACERT_BYTES', 'has no effect beside VAULT_CACERT: remove one of them');
+    reader.warn('VAULT_CACERT_BYTES', 'has no effect when VAULT_CACERT is set: remove one of them');
     return ofFile;
   }
   try {

@@ -112,7 +112,7 @@ async function reply(parts: ReceiverParts, request: IncomingMessage, body: Body)
 }
 
 function replyToProbe({ method = '' }: IncomingMessage, unready: string | undefined): Reply {
-  if (!['GET', 'HEAD'].includes(method)) return notAllowed('GET, HEAD', 'Probes are GETs');
+  if (!['GET', 'HEAD'].includes(method)) return notAllowed('GET, HEAD', 'Use GET for probes');
   return unready === undefined ? text(200, 'ok') : text(503, unready);
 }
 
@@ -121,7 +121,7 @@ async function replyToPush(
   { method }: IncomingMessage,
   body: Body,
 ): Promise<Reply> {
-  if (method !== 'POST') return notAllowed('POST', 'Pushes are POSTed');
+  if (method !== 'POST') return notAllowed('POST', 'Use POST for pushes');
   try {
     if (body.kind === 'too-large') throw new BadPushError('the body is larger than 1 MiB');
     const answer = await take(parsePush(body.text));

@@ -77,7 +77,7 @@ export class Renewal {
     if (!(found instanceof FinalVaultError && found.kind === 'denied')) return;
     const revoked = 'it was revoked, or may neither renew nor look itself up';
     const why = clock.now() >= this.endsAt ? 'it has expired' : (limitOf(token) ?? revoked);
-    log.error({ reason: found.detail }, `Vault does not accept the token any more: ${why}`);
+    log.error({ reason: found.detail }, `Vault no longer accepts the token: ${why}`);
     this.#lost.resolve();
   }
 

@@ -215,7 +215,8 @@ async function deliverSecrets(
 ): Promise<void> {
   if (secrets === undefined) return;
   const cancel = machine.clock.callAt(deadlineAt, () => {
-    const reason = 'Vault does not deliver the secrets: the init container tries until its TIMEOUT';
+    const reason =
+      'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT';
     answerEarly({ result: 'vault-unreachable', reason, tokenUsed: true });
   });
   const role = sanitize(push.role ?? target.role ?? 'of the pod');
@@ -278,7 +279,7 @@ function timeoutMessage({ timeoutMs, listenPort }: Settings, { pushes, last }: S
     "the pod's annotation pod.boostport.com/vault-approle names a role,",
     "the pod's annotation pod.boostport.com/vault-init-container names this init container,",
     "the controller watches this pod's namespace (kubernetes.watchNamespace) and authorization allows it,",
-    'the controller is running and its log names no problem with this pod or role,',
-    `and no network policy keeps the controller from TCP port ${listenPort} of this pod.`,
+    'the controller is running and its log shows no problem with this pod or role,',
+    `and no network policy blocks the controller from TCP port ${listenPort} of this pod.`,
   ].join(' ');
 }

@@ -59,7 +59,7 @@ export function readSettings(
   const reader = new EnvironmentReader(environment);
   const roleId = reader.parsed('VAULT_ROLE_ID', parse.oneId);
   if (roleId === undefined) {
-    reader.complain('VAULT_ROLE_ID', 'is not set: it is the role_id of the AppRole');
+    reader.complain('VAULT_ROLE_ID', 'is not set: set it to the role_id of the AppRole');
   }
   const mode = readMode(reader);
   const credentialsPath = reader.text('CREDENTIALS_PATH') ?? DEFAULT_CREDENTIALS_PATH;

@@ -90,10 +90,7 @@ async function finish(
   cause: unknown,
 ): Promise<SidecarEnd> {
   if (cause === 'spent') {
-    parts.log.warn(
-      {},
-      'the token cannot be renewed: exiting, to get another one at the next start',
-    );
+    parts.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
     return 'spent';
   }
   const isRevoked = await revoke(parts, vault, { token, about: {}, withinMs: REVOKE_MS });

@@ -1,41 +1,41 @@
 /** What `kubernetes-vault-init --help` prints. */
-export const USAGE = `kubernetes-vault-init: waits for the controller's push, exchanges it at Vault, writes the credential
+export const USAGE = `kubernetes-vault-init: exchanges the controller's push for a Vault credential, and writes it for the app
 
-Usage: kubernetes-vault-init            run; the environment says how
+Usage: kubernetes-vault-init            run, configured by the variables below
        kubernetes-vault-init check      print the files and the policy for VAULT_SECRETS, without Vault
        kubernetes-vault-init version    print the version
-       kubernetes-vault-init --help     print this
+       kubernetes-vault-init --help     print this help
 
 Environment:
   VAULT_ROLE_ID        the AppRole's role_id (required)
   CREDENTIALS_PATH     directory for the credential files (/var/run/secrets/boostport.com)
-  CREDENTIALS_MODE     their mode, octal (0444)
-  TOKEN_FILE           also write the bare token to this file
-  KEEP_RENEWING        true: as a native sidecar, renew the token until the pod ends, revoke it then (false)
-  RETRIEVE_TOKEN       false: stop after the unwrap, write vault-secret-id (true)
-  UNWRAP_SECRET        false: write vault-wrapped-secret-id as it came; needs RETRIEVE_TOKEN=false (true)
+  CREDENTIALS_MODE     their octal mode, at most 0664 and readable by the owner (0444)
+  TOKEN_FILE           also write the bare token to this file (mount its directory, not the file)
+  KEEP_RENEWING        true: run as a native sidecar that renews the token, and revokes it at the end (false)
+  RETRIEVE_TOKEN       false: write vault-secret-id instead of logging in (true)
+  UNWRAP_SECRET        false: write vault-wrapped-secret-id instead; needs RETRIEVE_TOKEN=false (true)
   TIMEOUT              how long to wait for a credential, such as 1m30s (5m)
   LOG_LEVEL            debug, info, warn or error (debug)
   LISTEN_ADDRESS       IP address to listen on (all, IPv4 and IPv6)
   LISTEN_PORT          port to listen on (50000)
-  VAULT_CLIENT_CERT    file of a PEM certificate for a Vault that requires client certificates (none)
-  VAULT_CLIENT_KEY     file of its PEM key
-  HTTPS_PROXY          proxy on the way to Vault, with HTTP_PROXY and NO_PROXY as for other programs (none)
+  VAULT_CLIENT_CERT    PEM certificate file, for a Vault that requires client certificates (none)
+  VAULT_CLIENT_KEY     its PEM key file
+  HTTPS_PROXY          proxy for Vault; HTTP_PROXY and NO_PROXY also apply (none)
   VAULT_PROXY_ADDR     proxy for Vault that overrides those three (none)
 Secrets as files:
-  VAULT_SECRETS        a line for each file, such as db.json = database/creds/shop
-  TEMPLATES_PATH       directory of templates, each for a file of its name
-  TEMPLATE_DELIMITERS  what begins and ends an action of a template ({{ }})
-  WRITE_TOKEN          true: write vault-token, too (only without secrets)
+  VAULT_SECRETS        one line per file, such as db.json = database/creds/shop
+  TEMPLATES_PATH       directory of templates, each rendered to a file of the same name
+  TEMPLATE_DELIMITERS  left and right delimiters of template actions ({{ }})
+  WRITE_TOKEN          whether to write vault-token (true without secrets, false with them)
   SECRETS_REFRESH      KEEP_RENEWING: how often secrets without a lease are read again (5m)
   NOTIFY_URL           KEEP_RENEWING: address in this pod that gets a POST when a file has changed
 Set by the admission policy:
   ANNOTATIONS_PATH     directory with a file for each annotation that asks for secrets
   RESTART_CONTAINERS   the containers to restart after a change, with their own liveness probes
-  INJECTION_PROBLEMS   what is wrong with the annotations: it is reported, with exit code 2
-What to trust, whatever a push says (recommended):
+  INJECTION_PROBLEMS   mistakes in the annotations, to report with exit code 2
+Pins, which override what a push says (recommended):
   VAULT_ADDR           Vault's address; the ones below need it
-  VAULT_CACERT         file of PEM CA certificates that verify Vault (the system's)
+  VAULT_CACERT         PEM file with the only CAs that verify Vault (the system's)
   VAULT_CACERT_BYTES   those certificates themselves, instead of a file
   VAULT_TLS_SERVER_NAME  the name in Vault's certificate (the host of VAULT_ADDR)
   VAULT_NAMESPACE      Vault's namespace (none)
@@ -44,5 +44,5 @@ What to trust, whatever a push says (recommended):
 
 Exit codes: 0 the credential is written (KEEP_RENEWING: and revoked at the end); 1 it is not;
             2 the environment or the command line is wrong; 3 KEEP_RENEWING: the token cannot be renewed
-            any more, another one is pushed at the next start; 143 stopped by SIGTERM
+            any further, and a new one is pushed on restart; 143 stopped by SIGTERM
 `;

@@ -90,7 +90,7 @@ export class EnvironmentReader {
 export function boolean(text: string): boolean {
   const value = parseBoolean(text);
   if (value !== undefined) return value;
-  throw new Error('is neither true nor false: write one of these words');
+  throw new Error('is neither true nor false: use one of the two');
 }
 
 /** Only JSON is refused: an AppRole may have any other text as its role_id. */
@@ -116,13 +116,13 @@ function isAllowedMode(mode: number): boolean {
 export function timeout(text: string): number {
   const ms = parseGoDuration(text);
   if (ms !== undefined && ms > 0 && ms <= LONGEST_TIMEOUT_MS) return ms;
-  throw new Error('is not a duration above 0, such as 5m or 1m30s');
+  throw new Error('is not a positive duration, such as 5m or 1m30s');
 }
 
 export function logLevel(text: string): LogLevel {
   const level = LOG_LEVELS.find((known) => known === text.toLowerCase());
   if (level !== undefined) return level;
-  throw new Error(`is none of ${LOG_LEVELS.join(', ')}`);
+  throw new Error(`is not one of ${LOG_LEVELS.join(', ')}`);
 }
 
 export function ipAddress(text: string): string {

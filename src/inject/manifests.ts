@@ -41,7 +41,7 @@ function objectOf(document: Document, file: string): Fields {
   const [error] = document.errors;
   // The parser's own message quotes the text, which may be that of a Secret.
   if (error !== undefined) {
-    throw new InputError(`${file} is not valid YAML in line ${error.linePos?.[0].line}`);
+    throw new InputError(`${file} is not valid YAML on line ${error.linePos?.[0].line}`);
   }
   try {
     // By way of JSON, so that containers which share an anchor get copies of their own.

@@ -20,7 +20,7 @@ export function migrationReport(all: readonly App[]): string {
   if (apps.length === 0) return `# None of the ${all.length} apps uses the Vault Agent Injector.\n`;
   const movable = apps.filter((app) => obstaclesOf(app).length === 0);
   const lines = [
-    `# ${movable.length} of ${apps.length} apps of the Vault Agent Injector can move.`,
+    `# ${movable.length} of ${apps.length} apps can move off the Vault Agent Injector.`,
     ...apps.flatMap(describe).map((line) => `# ${line}`.trimEnd()),
     ...(movable.length === 0 ? [] : commands(movable)),
   ];
@@ -70,7 +70,7 @@ move() {
     vault write "$approle" token_policies="$(echo "$policies" | tr ' ' ,)" \
       token_period=24h secret_id_num_uses=1 secret_id_ttl=10m >&2
   elif [ "$existing" != "[$policies]" ]; then
-    echo "skipped: $approle exists with other policies than $login" >&2; return
+    echo "skipped: $approle exists, but its policies differ from those of $login" >&2; return
   fi
   role_id=$(vault read -field=role_id "$approle/role-id")
   echo "    - { approles: ['$role'], namespaces: ['$namespace'], serviceAccounts: ['$account'],"

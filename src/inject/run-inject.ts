@@ -123,7 +123,7 @@ async function findPolicies(
   }
   const [first, ...others] = found;
   if (first !== undefined) return [first, ...others];
-  throw new InputError(`${file ?? 'the cluster'} has no policy of kubernetes-vault. ${advice}`);
+  throw new InputError(`${file ?? 'the cluster'} has no kubernetes-vault policy. ${advice}`);
 }
 
 async function readManifests(files: readonly string[], { read }: InjectParts): Promise<Manifest[]> {

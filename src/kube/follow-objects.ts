@@ -81,7 +81,7 @@ async function listAndWatch<T>(parts: FollowParts<T>, signal: AbortSignal): Prom
   const wasRefused = !hasEvents && error !== undefined && error.kind !== 'unreachable';
   if (hasLasted && !wasRefused) return true;
   if (hasEvents && error === undefined) return false;
-  throw error ?? brokenWatch(collection, 'the watch ended at once');
+  throw error ?? brokenWatch(collection, 'the watch ended immediately');
 }
 
 function nameOf(object: unknown): string {
@@ -96,5 +96,5 @@ function nameOf(object: unknown): string {
  */
 export function decimalVersion(version: string | undefined): string {
   if (version !== undefined && /^(0|[1-9]\d{0,39})$/.test(version)) return version;
-  throw new MalformedJsonError('a resource version that is no number');
+  throw new MalformedJsonError('a resource version that is not a number');
 }

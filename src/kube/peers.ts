@@ -96,7 +96,7 @@ export function followPeers(
         if (reported.has(source)) continue;
         reported.add(source);
         const next = SOURCES[index + 1];
-        if (next) logger.info({ error }, `${NOT_FOUND} by ${source}; trying ${next}`);
+        if (next) logger.info({ error }, `${NOT_FOUND} via ${source}; trying ${next}`);
         else logger.warn({ error }, `${NOT_FOUND}: ${error.message}`);
       }
       await pause(timing.clock, ALL_CLOSED_PAUSE_MS, signal);
@@ -107,8 +107,9 @@ export function followPeers(
 const NOT_FOUND = 'cannot find other controllers';
 
 function logRetry(logger: Logger, source: Source, report: RetryReport): void {
-  if (report.kind === 'recovered') logger.info({}, `can find other controllers by ${source} again`);
-  else logger.warn({ error: report.error }, `${NOT_FOUND} by ${source}: ${report.error.message}`);
+  if (report.kind === 'recovered')
+    logger.info({}, `can find other controllers via ${source} again`);
+  else logger.warn({ error: report.error }, `${NOT_FOUND} via ${source}: ${report.error.message}`);
 }
 
 function endpointSlices(client: KubeClient, { namespace, service }: PeerPlace): Collection<Peer[]> {

@@ -78,7 +78,7 @@ export function describeCredential(
   ];
   if (lines.length > 0) return lines.join('\n');
   const files = KINDS.map(({ file }) => file).join(', ');
-  throw new NoCredentialError(`none of ${files} is there`);
+  throw new NoCredentialError(`found none of ${files}`);
 }
 
 function parse(file: string, content: string): Readonly<Record<string, unknown>> {

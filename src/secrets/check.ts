@@ -30,10 +30,7 @@ export function checkSecrets(environment: Environment): Checked {
   const policy = new Set(requests.map(({ request }) => `  ${policyLine(request)}`));
   const text = ['Files:', ...files, '', "The policy of the pod's AppRole needs:", ...policy];
   if (requests.some(mayLackData)) {
-    text.push(
-      '',
-      'In a policy, paths of KV version 2 have data/ after the mount: secret/data/shop.',
-    );
+    text.push('', 'In a policy, KV version 2 paths have data/ after the mount: secret/data/shop.');
   }
   return { text: `${text.join('\n')}\n`, isGood: true };
 }

@@ -107,7 +107,7 @@ function endOf(error: VaultError, request: SecretRequest, reader: SecretReader):
     case 'rejected':
       return new EndError(
         'secret-rejected',
-        `Vault rejects the request for ${path}: the log of the init container says why`,
+        `Vault rejected the request for ${path}: the init container's log says why`,
       );
     default:
       return new EndError(

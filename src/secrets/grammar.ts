@@ -133,7 +133,7 @@ export function isFileName(name: string): boolean {
 function requireNew(path: string, files: readonly SecretFile[]): void {
   const other = files.find((file) => overlap(path, file.path));
   if (other === undefined) return;
-  throw new LineError(`the file ${path} is there already: another line writes ${other.path}`);
+  throw new LineError(`the file ${path} is a duplicate: another line writes ${other.path}`);
 }
 
 /** Whether one is the other, or a folder with the other in it. */
@@ -164,7 +164,7 @@ function modeOf(word: string): number {
   const mode = /^0?[0-7]{3}$/.test(word) ? Number.parseInt(word, 8) : undefined;
   if (mode === undefined) {
     const known = 'an octal mode, base64, optional and only=A,B';
-    throw new LineError(`the option ${sanitize(word)} is unknown: there are ${known}`);
+    throw new LineError(`the option ${sanitize(word)} is unknown: the options are ${known}`);
   }
   if ((mode & 0o400) !== 0 && (mode & ~0o664) === 0) return mode;
   throw new LineError(`the mode ${word} is not within 0664 and readable by the file's owner`);
@@ -185,12 +185,13 @@ function parseSource(
   const path = cleanText(written).replace(/^\/+|\/+$/g, '');
   if (!path.includes('/')) {
     // The text is not repeated: it may be an argument, and so a password.
-    throw new LineError('after = comes a path in Vault, such as secret/data/shop');
+    throw new LineError('= must be followed by a Vault path, such as secret/data/shop');
   }
   const request = { path, query, args: argumentsOf(path, words) };
   const problem = requestProblem(request);
   if (problem !== undefined) throw new LineError(problem);
-  if (words.length > 0 && query !== '') throw new LineError('a write has arguments and no query');
+  if (words.length > 0 && query !== '')
+    throw new LineError('a path cannot have both arguments and a query');
   if (field === undefined && options.base64) {
     throw new LineError('base64 decodes a single field: add #FIELD to the path');
   }
@@ -206,7 +207,7 @@ function argumentsOf(path: string, words: readonly string[]): SecretRequest['arg
     const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(word) ?? [];
     if (name === undefined) {
       throw new LineError(
-        'after the path come arguments of the form NAME=VALUE; for a space in the name of a field, use a template with index',
+        'arguments after the path must have the form NAME=VALUE; for a space in the name of a field, use a template with index',
       );
     }
     const isFileAndPath = /[./-]/.test(name) && value.includes('/');

@@ -29,7 +29,7 @@ function valueProblem(bytes: Buffer): string | undefined {
   if (bytes.length > LARGEST_VALUE) return 'more than 63 KiB';
   if (bytes.includes(0) || !isUtf8(bytes)) return 'binary data';
   if (bytes.includes("'")) return 'a single quote';
-  return bytes.includes('\r\n') ? 'Windows line ends' : undefined;
+  return bytes.includes('\r\n') ? 'Windows line endings' : undefined;
 }
 
 /**

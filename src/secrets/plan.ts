@@ -69,7 +69,7 @@ export function planSecrets(
   const isEmpty = !annotations && files.length + problems.length === 0;
   if (isEmpty) complain('VAULT_SECRETS', 'names no file');
   if (settings.mode !== 'token') {
-    complain('RETRIEVE_TOKEN', 'is false, but reading secrets takes a token');
+    complain('RETRIEVE_TOKEN', 'is false, but reading secrets requires a token');
   }
   const clash = files.find(
     ({ path }) => join(settings.credentialsPath, path) === settings.tokenFile,

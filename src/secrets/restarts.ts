@@ -105,7 +105,10 @@ export class Restarts {
     }
     stale.failures += 1;
     if (stale.failures >= container.threshold) {
-      log.info({ container: name }, 'the kubelet now restarts the container, with its new secrets');
+      log.info(
+        { container: name },
+        'the kubelet will now restart the container with its new secrets',
+      );
       this.#stale.delete(name);
       this.#lastAt = clock.now();
       this.#note(() => rmSync(this.#marker(name), { force: true }));
@@ -121,7 +124,10 @@ export class Restarts {
     try {
       change();
     } catch (error) {
-      this.#parts.log.warn({ reason: messageOf(error) }, 'could not note a restart in the volume');
+      this.#parts.log.warn(
+        { reason: messageOf(error) },
+        'could not record a restart in the volume',
+      );
     }
   }
 }

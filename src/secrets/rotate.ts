@@ -86,7 +86,7 @@ export class Rotation implements SecretRotation {
       await pause(clock, this.#dueInMs(wanted, held, changedAt), signal);
       const next = await this.#persist(
         about,
-        'could not renew a secret: its files stay',
+        'could not renew a secret: keeping its files',
         async () => (this.#sources.has(key) ? await this.#refresh(wanted, held) : held),
       );
       if (next === held) continue;
@@ -198,7 +198,7 @@ export class Rotation implements SecretRotation {
       return true;
     } catch (error) {
       if (!(error instanceof EndError || error instanceof CredentialFileError)) throw error;
-      log.error({ reason: error.message }, 'could not replace the files: the old ones stay');
+      log.error({ reason: error.message }, 'could not replace the files: keeping the old ones');
       this.#reportExpired();
       return false;
     }
@@ -212,12 +212,12 @@ export class Rotation implements SecretRotation {
     const change = ++this.#changes;
     const agents = vaultAgents({});
     const call = { method: 'POST', url, headers: {}, body: undefined, signal } as const;
-    await this.#persist({}, 'could not tell the app (NOTIFY_URL)', async () => {
+    await this.#persist({}, 'could not notify the app (NOTIFY_URL)', async () => {
       if (change !== this.#changes) return;
       const deadlineAt = clock.now() + NOTIFY_MS;
       const { status } = await roundTrip(clock, agents, { ...call, deadlineAt });
       if (status < 200 || status > 299) throw new Error(`HTTP ${status}`);
-      log.info({}, 'told the app about its new files');
+      log.info({}, 'notified the app of its new files');
     }).finally(() => agents.destroy());
   }
 

@@ -115,11 +115,11 @@ function explain({ port, address, ...keys }: Endpoint, { code, message }: NodeJS
   const place = `port ${port}${address === undefined ? '' : ` of ${address}`}`;
   switch (code) {
     case 'EADDRINUSE':
-      return `${place} is in use: set ${keys.portKey} to one that is free`;
+      return `${place} is in use: set ${keys.portKey} to a free port`;
     case 'EACCES':
-      return `this process may not listen on ${place}: set ${keys.portKey} to one from 1024 on, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0`;
+      return `this process may not listen on ${place}: set ${keys.portKey} to 1024 or higher, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0`;
     case 'EADDRNOTAVAIL':
-      return `${address} is no address of this machine: correct ${keys.addressKey}`;
+      return `${address} is not an address of this machine: correct ${keys.addressKey}`;
     default:
       return `cannot listen on ${place} (${keys.portKey}): ${message}`;
   }

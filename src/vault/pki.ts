@@ -32,7 +32,7 @@ export async function issueCertificate(
   { mount, role, commonName, altNames, ipSans }: CertificateRequest,
   options?: CallOptions,
 ): Promise<IssuedCertificate> {
-  const name = `issue a certificate of ${mount}/issue/${role}`;
+  const name = `issue a certificate from ${mount}/issue/${role}`;
   const body = { common_name: commonName, alt_names: altNames.join(), ip_sans: ipSans.join() };
   const request = { name, method: 'POST', path: `${mount}/issue/${role}`, body } as const;
   const data = (await ask(client, request, options)).object('data');

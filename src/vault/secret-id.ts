@@ -52,7 +52,7 @@ export async function mintSecretId(
   const request = { name, method: 'POST', path, wrappingTtlSeconds, body } as const;
   const answer = await ask(client, request, options);
   if (answer.values['data'] && !answer.values['wrap_info']) {
-    const cause = 'a proxy may remove the header X-Vault-Wrap-TTL';
+    const cause = 'a proxy may be stripping the X-Vault-Wrap-TTL header';
     throw new FinalVaultError('rejected', name, `Vault did not wrap the secret_id: ${cause}`);
   }
   const wrapInfo = answer.object('wrap_info');

@@ -72,7 +72,7 @@ function certificates(fields: StrictFields): string | undefined {
   if (encoded === undefined) return undefined;
   const pem = Buffer.from(encoded, 'base64').toString('utf8');
   if (!pem.includes('-----BEGIN CERTIFICATE-----')) {
-    throw new BadPushError('vaultCAs is not the base64 of PEM certificates');
+    throw new BadPushError('vaultCAs is not base64-encoded PEM certificates');
   }
   return pem;
 }

@@ -27,9 +27,9 @@ export function readVaultAddress(written: string): VaultAddress | WrongAddress {
   }
   const url = URL.parse(text);
   if (url === null)
-    return missingBrackets(text) ?? { wrong: 'is not one URL with a valid host and port' };
+    return missingBrackets(text) ?? { wrong: 'is not a single URL with a valid host and port' };
   if (url.username !== '' || url.password !== '') {
-    return { wrong: 'holds a user name or password, which Vault does not know' };
+    return { wrong: 'holds a user name or password, which Vault does not support' };
   }
   if (/[?#\s]/.test(text)) return { wrong: 'holds a space, a query (?) or a fragment (#)' };
   if (!/^(?:[\w.-]+|\[.+\])$/.test(url.hostname)) {

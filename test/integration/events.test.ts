@@ -76,7 +76,7 @@ test('S14 the Event about a role that Vault does not have names the role, the re
   assert.deepEqual([type, reason], ['Warning', 'VaultSecretFailed']);
   assert.match(
     message,
-    /does not let the controller mint for "nobodys" \(HTTP 403 .*: let a policy/,
+    /does not let the controller mint secret_ids for "nobodys" \(HTTP 403 .*: let a policy/,
   );
 });
 

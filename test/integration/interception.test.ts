@@ -85,7 +85,7 @@ test('an answer from a container that then fails is reported', async () => {
   });
   const pod = await home.pod({ image: liar.image });
   const line = await controller.says({ uid: pod.uid, level: 'error' });
-  assert.match(line.msg, /^delivered but not seen to finish/);
+  assert.match(line.msg, /^delivery not confirmed/);
 });
 
 test('a token that the init container used itself raises no alarm', async () => {
@@ -105,7 +105,7 @@ test('S11 S23 an expired token that was never used raises no alarm, and is repla
   const late = await home.pod({ image: startingWhen(listens.promise, initWithin) });
   const slow = await home.pod({ image: expired.image });
   const minted = ({ uid }: { uid: string }) => controller.said({ uid, msg: /^minted/ });
-  await controller.says({ uid: late.uid, msg: /expired before the init container listened/ });
+  await controller.says({ uid: late.uid, msg: /expired before the init container was listening/ });
   await (await home.pod()).served();
   assert.equal(minted(late).length, 1);
   listens.resolve();

@@ -71,6 +71,6 @@ test('the report creates AppRoles, and prints rules only for pods that can log i
   );
   await assert.rejects(read('admin'));
   assert.match(stderr, /admin does not list the service account shop\/default/);
-  assert.match(stderr, /taken exists with other policies/);
+  assert.match(stderr, /taken exists, but its policies differ/);
   assert.ok(!existsSync(folder.file('run')));
 });

@@ -115,7 +115,8 @@ const REFUSED: Readonly<
     repair: ({ servers }) => makeRoleAgain(servers, 'missing'),
   },
   denied: {
-    words: /^Vault does not let the controller mint for "denied" \(HTTP 403.*permission denied/i,
+    words:
+      /^Vault does not let the controller mint secret_ids for "denied" \(HTTP 403.*permission denied/i,
     repair: ({ servers }) => servers.allowRoles(['web', 'missing', 'denied']),
   },
 };
@@ -155,7 +156,10 @@ test('S14 if the controller’s token is invalid, all mints pause, and the log s
   const pods = await home.pods(5);
   const line = await controller.says({ msg: /^Vault no longer accepts the controller's token/ });
   assert.equal(line['remedy'], 'give the controller a new token');
-  assert.equal(controller.said({ msg: /does not let the controller mint for "web"/ }).length, 0);
+  assert.equal(
+    controller.said({ msg: /does not let the controller mint secret_ids for "web"/ }).length,
+    0,
+  );
   await controller.stop();
   const next = await home.servers.anotherToken();
   controller = await home.controller({ vault: { token: next } });
@@ -175,7 +179,7 @@ test('S14 a policy that is added to the role of the controller’s login takes e
   await controller.stop();
   const auth = { approle: { roleId, secretIdFile } };
   controller = await home.controller({ vault: { token: undefined, auth } });
-  await controller.says({ msg: /^the token of the controller is valid/ });
+  await controller.says({ msg: /^the controller's token is valid/ });
   await allowRoles(['web']);
   await grant(['default', 'kubernetes-vault']);
   const pods = await servedAll(await home.pods(3));

@@ -60,7 +60,7 @@ tests:
             exp_annotations:
               summary: No kubernetes-vault controller is being scraped
               description: >-
-                New pods may not get a Vault credential. Check that the controllers run, and that
+                New pods may not get a Vault credential. Check that the controllers are running, and that
                 Prometheus can read their metrics (certificate, network policy).
 
   - name: two controllers run, and none acts
@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: 'The leader of kubernetes-vault changed 7 times in 15 minutes'
               description: >-
-                Controllers crash, do not get enough CPU, or cannot renew their Lease in time. The
+                Controllers are crashing, short of CPU, or unable to renew their Lease in time. The
                 label cause of kubernetesvault_election_terms_total says why each became the leader,
                 and the label end of kubernetesvault_election_terms_ended_total why it stopped
                 leading.
@@ -131,7 +131,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, protocol: gossip, reason: unreadable }
             exp_annotations:
-              summary: The controllers receive gossip messages without a valid key (unreadable)
+              summary: The controllers are receiving gossip messages without a valid key (unreadable)
               description: >-
                 The messages are dropped. Either the controllers have different keys
                 (cluster.keyFile), or something else can connect to their ports, which a network
@@ -167,9 +167,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: info }
             exp_annotations:
-              summary: 2 pods request an AppRole that no authorization rule allows
+              summary: 2 pods are requesting an AppRole that no authorization rule allows
               description: >-
-                A rule is missing, an annotation is wrong, or someone tries to get access that they
+                A rule is missing, an annotation is wrong, or someone is trying to get access that they
                 must not have. The controller's log names the pods and the roles.
 
   - name: one suspected interception is enough
@@ -207,16 +207,16 @@ tests:
         exp_alerts: &refused
           - exp_labels: { severity: warning, approle: office }
             exp_annotations:
-              summary: Vault refuses most secret_ids of role office
+              summary: Vault is refusing most secret_id requests for role office
               description: >-
-                75% of the requests of the last 10 minutes failed. The
+                75% of the requests in the last 10 minutes failed. The
                 controller's log has Vault's reason: the role is missing, or the controller's policy denies it.
 
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Vault refuses most secret_ids of roles that it has never accepted
+              summary: Vault is refusing most secret_id requests for roles that it has never accepted
               description: >-
-                100% of the requests of the last 10 minutes failed. The
+                100% of the requests in the last 10 minutes failed. The
                 controller's log has Vault's reason: the role is missing, or the controller's policy denies it.
 
       - { eval_time: 14m, alertname: KubernetesVaultMintsFailing, exp_alerts: *refused }
@@ -234,9 +234,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, approle: office }
             exp_annotations:
-              summary: Most init containers of role office fail to get their credential
+              summary: Most init containers of role office are failing to get their credential
               description: >-
-                100% of the pushes of the last 10 minutes failed. The
+                100% of the pushes in the last 10 minutes failed. The
                 controller's log has the answers of the init containers. Often the role_id is wrong,
                 or the pods cannot connect to Vault.
 
@@ -270,7 +270,7 @@ tests:
             exp_annotations: &token
               summary: The Vault token of a has less than a quarter of its lifetime left
               description: >-
-                The controller renews it at half of its lifetime, and the renewal fails. When the
+                The controller keeps failing to renew it. When the
                 token expires, no pod gets a credential. The controller's log has Vault's answer.
       - eval_time: 75s
         alertname: KubernetesVaultTokenExpiring
@@ -292,7 +292,7 @@ tests:
             exp_annotations:
               summary: The metrics certificate of a has less than a quarter of its lifetime left
               description: >-
-                A certificate from Vault is renewed at half of its lifetime. If that fails, the
+                A certificate from Vault is renewed halfway through its lifetime. If that fails, the
                 controller's log says why. A certificate from files must be replaced. When it
                 expires, the metrics cannot be read.
 
@@ -308,7 +308,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations:
-              summary: a loses its watch of the pods
+              summary: a keeps losing its pod watch
               description: >-
                 The watch breaks repeatedly. Pods get their credentials late, or not at all if the
                 API server is unreachable. The controller's log says why.
@@ -324,5 +324,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, reason: no-period }
             exp_annotations:
-              summary: 'The tokens of some pods cannot be kept alive: no-period'
+              summary: 'Some pod tokens cannot be kept alive: no-period'
               description: The leader's log names each pod, and says what to do.

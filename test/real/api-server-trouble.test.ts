@@ -88,7 +88,7 @@ test('S7 after a killed API server is back, waiting pods and new ones are served
   // Only the controller knows which pods wait for Vault in the meantime.
   const back = vaultProxy.faults.order({ fault: { kind: 'answer', status: 503 } });
   const waiting = await home.pods(10);
-  await controller.says({ msg: /^Vault cannot be asked/ });
+  await controller.says({ msg: /^cannot get credentials from Vault/ });
   const failures = controller.said({ msg: /^cannot (list|watch) pods/ }).length;
   await plane.killApiServer();
   const restarted = plane.startApiServer();

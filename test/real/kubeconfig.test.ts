@@ -35,7 +35,7 @@ function configure(user: object, more: object = {}): void {
 async function ourIdentity(): Promise<unknown> {
   const client = running.adopt(createKubeClient(credentials(), systemClock), (it) => it.close());
   const review = await client.json({
-    name: 'ask who we are',
+    name: 'look up the current user',
     method: 'POST',
     path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',
     body: { contentType: 'application/json', value: {} },

@@ -106,9 +106,6 @@ async function examinedFromLaptop(folder: string, PATH: string): Promise<void> {
   const env = { ...inheritedEnvironment(), ...laptop, PATH };
   const { stdout } = await run('npx', args, { cwd: folder, env });
   assert.match(stdout, /^✓ kubernetes\.api +https:\/\/127/m);
-  assert.match(
-    stdout,
-    /^✓ kubernetes\.certificate +it is verified with the CA of the credentials/m,
-  );
+  assert.match(stdout, /^✓ kubernetes\.certificate +it is verified with the cluster CA/m);
   assert.match(stdout, /^✓ vault\.token +it is valid/m);
 }

@@ -26,7 +26,7 @@ const DROPS = [
   { protocol: 'gossip', reason: 'label' },
   { protocol: 'raft', reason: 'stranger' },
 ] as const;
-const OBJECTS = /^another controller takes this Raft cluster for lost/;
+const OBJECTS = /^another controller considers this Raft cluster lost/;
 
 let home: Installation;
 let keyFile: string;
@@ -123,7 +123,7 @@ function leadership(view: MembersView) {
 async function rotate({ members }: Fleet, keys: readonly string[]): Promise<void> {
   const readings = () =>
     members.map(
-      ({ controller }) => controller.said({ msg: /^uses the changed keys of the cluster/ }).length,
+      ({ controller }) => controller.said({ msg: /^loaded the new cluster keys/ }).length,
     );
   const before = readings();
   writeKeys(keyFile, keys);

@@ -12,8 +12,7 @@ export async function inject(command: InjectCommand): Promise<number> {
   using clients = new DisposableStack();
   return await runInject(command, {
     async read(file) {
-      if (file === '-' && stdin.isTTY)
-        throw new Error('pipe a manifest into it, or name one with -f');
+      if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
       return decodeText(await (file === '-' ? buffer(stdin) : readFile(file)));
     },
     connect() {

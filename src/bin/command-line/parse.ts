@@ -85,10 +85,10 @@ function describeCommands({ version, print, choose }: ProgramParts): Command {
     .option('--config <file>', 'configuration file (default: kubernetes-vault.yml)')
     .option('--log-level <level>', LOG_LEVELS.join(', '), parseLogLevel, 'debug')
     .version(version, '--version', 'print the version')
-    .helpOption('-h, --help', 'print this')
+    .helpOption('-h, --help', 'print this help')
     .helpCommand(false)
     .allowExcessArguments()
-    .showHelpAfterError('(kubernetes-vault --help says more)')
+    .showHelpAfterError('(see kubernetes-vault --help)')
     .addHelpText('after', ABOUT)
     .configureOutput({ writeOut: print, writeErr: print })
     .exitOverride();
@@ -116,7 +116,8 @@ Exit codes: 0 stopped when asked to; 1 failed while running; 2 the command line 
 
 function parseLogLevel(text: string): LogLevel {
   const level = LOG_LEVELS.find((name) => name === text.toLowerCase());
-  if (level === undefined) throw new InvalidArgumentError(`It is one of ${LOG_LEVELS.join(', ')}.`);
+  if (level === undefined)
+    throw new InvalidArgumentError(`Expected one of ${LOG_LEVELS.join(', ')}.`);
   return level;
 }
 

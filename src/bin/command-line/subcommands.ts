@@ -8,7 +8,7 @@ type OutputFormat = 'table' | 'json';
 /** @throws InvalidArgumentError */
 function parseOutput(text: string): OutputFormat {
   if (text === 'table' || text === 'json') return text;
-  throw new InvalidArgumentError('It is table or json.');
+  throw new InvalidArgumentError('Expected table or json.');
 }
 
 interface DoctorOptions {
@@ -25,16 +25,18 @@ export function addDoctorCommand(
   choose: (command: DoctorCommand, config: string | undefined) => void,
 ): void {
   const doctor = describe(program.command('doctor'))
-    .description(
-      'look at all that must be right for pods to get their credentials, and change nothing',
-    )
+    .description('check everything that pods need to get their credentials (read-only)')
     .addOption(
       new Option(
         '--pre',
-        'before the install: there is no service account yet, and there are no pods',
+        'check before installing, when the service account and pods do not exist yet',
       ).conflicts('as'),
     )
-    .option('--role <role>', 'an AppRole to look at besides those of waiting pods', parseRoles)
+    .option(
+      '--role <role>',
+      'also check this AppRole, even if no pod is waiting for it; can be repeated',
+      parseRoles,
+    )
     .action((_, command: Command) => {
       const { config, ...options } = command.optsWithGlobals<DoctorOptions>();
       choose(commandOf(options, undefined), config);
@@ -44,7 +46,8 @@ export function addDoctorCommand(
     .argument('<namespace/name>', 'the pod', parsePod)
     .action((pod: NonNullable<DoctorCommand['pod']>, _, command: Command) => {
       const { config, ...options } = command.optsWithGlobals<DoctorOptions>();
-      if (options.pre || options.role) command.error('error: --pre and --role are not of one pod');
+      if (options.pre || options.role)
+        command.error('error: --pre and --role cannot be used with doctor pod');
       choose(commandOf(options, pod), config);
     });
 }
@@ -53,11 +56,8 @@ export function addDoctorCommand(
 function describe(command: Command): Command {
   return command
     .allowExcessArguments(false)
-    .option('--config <file>', 'configuration file of the controller')
-    .option(
-      '--as <account>',
-      'speak for this service account (NAME or NAMESPACE/NAME) or user at the API server',
-    )
+    .option('--config <file>', "the controller's configuration file")
+    .option('--as <account>', 'impersonate this service account (NAME or NAMESPACE/NAME) or user')
     .option('-o, --output <format>', 'table or json (default: table)', parseOutput)
     .addHelpText('after', DOCTOR_EXIT_CODES);
 }
@@ -74,7 +74,7 @@ function commandOf(
 
 function parseRoles(text: string, before: readonly string[] = []): readonly string[] {
   const role = parseRoleName(text);
-  if (role === undefined) throw new InvalidArgumentError('No AppRole can have that name.');
+  if (role === undefined) throw new InvalidArgumentError('Not a valid AppRole name.');
   return [...before, role];
 }
 
@@ -83,7 +83,7 @@ const KUBERNETES_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 function parsePod(text: string): NonNullable<DoctorCommand['pod']> {
   const [namespace = '', name = '', ...more] = text.split('/');
   const isRight = [namespace, name].every((part) => KUBERNETES_NAME.test(part));
-  if (!isRight || more.length > 0) throw new InvalidArgumentError('It is NAMESPACE/NAME.');
+  if (!isRight || more.length > 0) throw new InvalidArgumentError('Expected NAMESPACE/NAME.');
   return { namespace, name };
 }
 
@@ -103,9 +103,9 @@ export function addMembersCommand(
 ): void {
   program
     .command('members')
-    .description('with election: raft, list the controllers as the one of this pod sees them')
+    .description('with election: raft, list the controllers as seen from this pod')
     .allowExcessArguments(false)
-    .option('--config <file>', 'configuration file of the controller')
+    .option('--config <file>', "the controller's configuration file")
     .option('-o, --output <format>', 'table or json (default: table)', parseOutput)
     .addHelpText('after', MEMBERS_EXIT_CODES)
     .action((_, command: Command) => {
@@ -129,7 +129,7 @@ export function addInjectCommand(program: Command, choose: (command: InjectComma
       'YAML or JSON; can be repeated (default: standard input)',
       collect,
     )
-    .option('-n, --namespace <name>', 'for objects that name none', parseNamespace, 'default')
+    .option('-n, --namespace <name>', 'for objects without a namespace', parseNamespace, 'default')
     .option(
       '--policy <file>',
       "output of `helm template` or kustomize (default: the cluster's policy)",
@@ -137,7 +137,7 @@ export function addInjectCommand(program: Command, choose: (command: InjectComma
     .option('--agent-annotations', 'also serve the annotations of the Vault Agent Injector')
     .option(
       '--report',
-      'say which apps of the injector can move; without -f, those in the namespace',
+      'report which apps can move off the injector; without -f, those in the namespace',
     )
     .addHelpText('after', INJECT_EXIT_CODES)
     .action(choose);
@@ -148,5 +148,5 @@ Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, o
 
 function parseNamespace(text: string): string {
   if (KUBERNETES_NAME.test(text)) return text;
-  throw new InvalidArgumentError('No namespace can have that name.');
+  throw new InvalidArgumentError('Not a valid namespace name.');
 }

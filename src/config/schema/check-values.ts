@@ -101,7 +101,7 @@ function suggestion(path: Path, written: string): Pick<Problem, 'write' | 'meant
       meant: elsewhere.map((section) => (section === '' ? name : `${section}.${name}`)),
     };
   }
-  return { write: `known here are ${known.join(', ')}` };
+  return { write: `valid keys here are ${known.join(', ')}` };
 }
 
 function inSection(section: string): string {

@@ -20,8 +20,7 @@ import { VAULT } from './vault.ts';
 const KUBERNETES = section('Which pods are served, and how the controllers find each other.', {
   watchNamespace: key(list(watchedNamespace, 'default', { atLeast: 1 }), {
     title: 'names or `~REGEX`',
-    description:
-      'Namespaces whose pods are served: a name, a list, `"*"` for all, or a regular expression such as `~^prod-`.',
+    description: 'Namespaces to serve: `shop`, `[shop, "team-*"]`, `"*"` or `~^prod-`.',
     example: 'default',
   }),
   podSelector: key(z.optional(labelSelector), {
@@ -35,7 +34,7 @@ const KUBERNETES = section('Which pods are served, and how the controllers find 
   }),
   service: key(kubernetesName, {
     description:
-      'Headless Service of the controllers. The Lease and certificates from Vault have its name.',
+      "The controllers' headless Service, which also names their Lease and certificates.",
     example: 'kubernetes-vault',
   }),
 });
@@ -43,70 +42,66 @@ const KUBERNETES = section('Which pods are served, and how the controllers find 
 const RULE = section('', {
   approles: key(list(approlePattern, '"web-*"', { atLeast: 1 }), {
     title: 'list of globs',
-    description: 'AppRoles that the pods may request. `*` is any text, `?` one character.',
+    description: 'Allowed AppRoles, with `*` and `?` as wildcards.',
     example: '[web, "web-*"]',
   }),
   namespaces: key(list(namespacePattern, '"team-*"', { atLeast: 1 }), {
     title: 'list of globs or `~REGEX`',
-    description: 'Namespaces of the pods.',
+    description: 'Allowed namespaces.',
     example: '[shop, "team-*", "~shop-(eu|us)"]',
   }),
   serviceAccounts: key(z.optional(list(serviceAccountPattern, '"web-*"', { atLeast: 1 })), {
     title: 'list of globs',
     description:
-      'Service accounts of the pods. This only prevents mistakes: anyone who can create pods can use all service accounts of the namespace.',
+      'Guards against mistakes only, since pods can pick any service account in their namespace.',
     example: '["web-*"]',
     otherwise: 'all',
   }),
   hostNetwork: key(z.prefault(flag, 'false'), {
-    description:
-      'Allows pods with `hostNetwork: true`. Any process on the node can answer in their place.',
+    description: 'Allows hostNetwork pods, which any process on their node can impersonate.',
     example: 'true',
   }),
 });
 
 const AUTHORIZATION = group(
-  'Which pods may request which AppRoles. Without this section, every watched pod may request every AppRole. The chart and the manifests refuse every pod until you add a rule.',
+  'Without this section, every watched pod may request every AppRole. The chart and manifests start with no rules instead.',
   {
     rules: key(z.array(RULE), {
       title: 'list of rules',
-      description: 'One rule must allow the request, with all of its keys. `[]` refuses every pod.',
+      description: 'A pod must match one rule completely. `[]` refuses every pod.',
       example: '[{approles: [web], namespaces: [shop]}]',
     }),
   },
 );
 
-const PROMETHEUS_TLS = section(
-  'Serves the metrics over https, with a certificate from Vault or from files.',
-  {
-    vaultCertBackend: key(z.optional(vaultPath), {
-      description: 'PKI mount that issues the certificate. Needs `vaultCertRole`.',
-      example: 'intermediate-ca',
-    }),
-    vaultCertRole: key(z.optional(vaultPath), {
-      title: 'text',
-      description: 'Role of that mount.',
-      example: 'kubernetes-vault',
-    }),
-    certFile: key(z.optional(file), {
-      description: 'Certificate with its intermediates. Needs `certKey`.',
-      example: '/kubernetes-vault/tls.crt',
-    }),
-    certKey: key(z.optional(file), {
-      description: 'Key of `certFile`.',
-      example: '/kubernetes-vault/tls.key',
-    }),
-    vaultCABackends: key(z._default(list(vaultPath, 'clients-ca'), []), {
-      title: 'list of mounts',
-      description: 'PKI mounts whose CAs sign client certificates. Clients then must have one.',
-      example: '[clients-ca]',
-    }),
-    caCert: key(z.optional(file), {
-      description: 'Certificates of these CAs, instead of `vaultCABackends`.',
-      example: '/kubernetes-vault/clients.crt',
-    }),
-  },
-);
+const PROMETHEUS_TLS = section('Enables https, with a certificate from Vault or files.', {
+  vaultCertBackend: key(z.optional(vaultPath), {
+    description: 'PKI mount that issues the certificate. Needs `vaultCertRole`.',
+    example: 'intermediate-ca',
+  }),
+  vaultCertRole: key(z.optional(vaultPath), {
+    title: 'text',
+    description: 'Its PKI role.',
+    example: 'kubernetes-vault',
+  }),
+  certFile: key(z.optional(file), {
+    description: 'Certificate with its intermediates. Needs `certKey`.',
+    example: '/kubernetes-vault/tls.crt',
+  }),
+  certKey: key(z.optional(file), {
+    description: 'Its private key.',
+    example: '/kubernetes-vault/tls.key',
+  }),
+  vaultCABackends: key(z._default(list(vaultPath, 'clients-ca'), []), {
+    title: 'list of mounts',
+    description: 'Requires client certificates from these PKI mounts.',
+    example: '[clients-ca]',
+  }),
+  caCert: key(z.optional(file), {
+    description: 'Requires them from these CAs instead.',
+    example: '/kubernetes-vault/clients.crt',
+  }),
+});
 
 const PROMETHEUS = section('Where the metrics are served (`/metrics`).', {
   address: key(z.optional(ipAddress), {
@@ -127,13 +122,11 @@ export const DEFAULT_RAFT_PORT = 45_679;
 
 const CLUSTER = section('Only for `election: raft`: how the controllers communicate.', {
   keyFile: key(z.optional(file), {
-    description:
-      'Keys that all controllers share, one on each line. Required with `election: raft`.',
+    description: 'Shared keys, one per line. Required for Raft.',
     example: '/kubernetes-vault/cluster/keys',
   }),
   insecure: key(z.prefault(flag, 'false'), {
-    description:
-      'For tests only: run without keys, so that anyone who reaches the ports can influence the election.',
+    description: 'For tests only: without keys, anyone can influence the election.',
     example: 'true',
   }),
   gossipPort: key(z.prefault(port, String(DEFAULT_GOSSIP_PORT)), {
@@ -151,15 +144,14 @@ export const DEFAULT_PEER_PORT = 45_680;
 
 const HEALTH = section('', {
   port: key(z.prefault(port, String(DEFAULT_HEALTH_PORT)), {
-    description: 'Port of `/healthz` and `/readyz`, over http on all addresses.',
+    description: 'Serves `/healthz` and `/readyz` over http on all addresses.',
     example: '8081',
   }),
 });
 
 const TOKENS = section('', {
   keepAlive: key(z.prefault(flag, 'false'), {
-    description:
-      "Renews each pod's token while the pod lives, and revokes it afterwards. Needs three more rules in the controller's policy.",
+    description: 'Renews and revokes pod tokens. Needs three extra policy rules.',
     example: 'true',
   }),
 });
@@ -179,12 +171,12 @@ export const SCHEMA = section('', {
   }),
   cluster: CLUSTER,
   peerPort: key(z.prefault(port, String(DEFAULT_PEER_PORT)), {
-    description: 'Port by which the others notice at once when this controller is gone.',
+    description: 'Lets standbys notice a lost leader immediately.',
     example: '45680',
   }),
   raftDir: key(z.prefault(text, '/var/lib/kubernetes-vault/'), {
     title: 'directory',
-    description: 'Only for `election: raft`: a directory for the data of this controller alone.',
+    description: "This controller's own Raft data.",
     example: '/var/lib/kubernetes-vault/',
   }),
 });

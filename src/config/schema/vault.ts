@@ -13,34 +13,34 @@ import {
 } from '../values.ts';
 import { group, key, list, section } from './keys.ts';
 
-const KUBERNETES_LOGIN = group('Instead of `token`: a login with the service account.', {
+const KUBERNETES_LOGIN = group('Logs in with the service account.', {
   role: key(vaultPath, {
     title: 'text',
     description: 'Role of the auth method.',
     example: 'kubernetes-vault',
   }),
   mount: key(z.prefault(authMount, 'kubernetes'), {
-    description: 'Path of the method below `auth/`.',
+    description: 'Path under `auth/`.',
     example: 'kubernetes',
   }),
   tokenFile: key(z.optional(file), {
-    description: 'Token of the service account: a projected one if the role has an audience.',
+    description: 'Use a projected token if the role has an audience.',
     example: '/var/run/secrets/vault/token',
     otherwise: 'the one that Kubernetes mounts',
   }),
 });
 
-const APPROLE_LOGIN = group('Instead of `token`: a login with an AppRole of the controllers.', {
+const APPROLE_LOGIN = group('Logs in with an AppRole.', {
   roleId: key(text, {
     description: 'The role_id.',
     example: '675a50e7-cfe0-be76-e35f-49ec009731ea',
   }),
   secretIdFile: key(file, {
-    description: 'File with the secret_id, which must allow many logins or be replaced regularly.',
+    description: 'The secret_id, which must be reusable or regularly replaced.',
     example: '/var/run/secrets/vault/secret-id',
   }),
   mount: key(z.prefault(authMount, 'approle'), {
-    description: 'Path of the method below `auth/`.',
+    description: 'Path under `auth/`.',
     example: 'approle',
   }),
 });
@@ -55,38 +55,34 @@ export const METADATA = ['namespace', 'serviceAccount', 'pod'] as const;
 export const BINDINGS = ['off', 'secret-id', 'token'] as const;
 const FINGERPRINT = '3f'.repeat(32);
 
-const VAULT_TLS = section(
-  "What verifies Vault's certificate: the CAs of the system, of `caCert`, or of `vaultCABackends`.",
-  {
-    caCert: key(z.optional(file), {
-      description: 'The CAs of Vault.',
-      example: '/kubernetes-vault/ca.crt',
-    }),
-    vaultCABackends: key(z._default(list(vaultPath, 'root-ca'), []), {
-      title: 'list of mounts',
-      description: 'PKI mounts of this Vault that return its CAs. `caCert` is safer.',
-      example: '[root-ca]',
-    }),
-    caSHA256: key(z._default(list(fingerprint, `"${FINGERPRINT}"`), []), {
-      title: 'list of fingerprints',
-      description: 'SHA-256 fingerprints of all certificates that these mounts may return.',
-      example: `["${FINGERPRINT}"]`,
-    }),
-    clientCert: key(z.optional(file), {
-      description:
-        'For a Vault that requires client certificates: one with its intermediates. Needs `clientKey`.',
-      example: '/kubernetes-vault/client/tls.crt',
-    }),
-    clientKey: key(z.optional(file), {
-      description: 'Key of `clientCert`.',
-      example: '/kubernetes-vault/client/tls.key',
-    }),
-  },
-);
+const VAULT_TLS = section("Defaults to the system's CAs.", {
+  caCert: key(z.optional(file), {
+    description: "Vault's CAs.",
+    example: '/kubernetes-vault/ca.crt',
+  }),
+  vaultCABackends: key(z._default(list(vaultPath, 'root-ca'), []), {
+    title: 'list of mounts',
+    description: 'PKI mounts to fetch them from. `caCert` is safer.',
+    example: '[root-ca]',
+  }),
+  caSHA256: key(z._default(list(fingerprint, `"${FINGERPRINT}"`), []), {
+    title: 'list of fingerprints',
+    description: 'Pins the certificates those mounts may return.',
+    example: `["${FINGERPRINT}"]`,
+  }),
+  clientCert: key(z.optional(file), {
+    description: 'Client certificate with its intermediates. Needs `clientKey`.',
+    example: '/kubernetes-vault/client/tls.crt',
+  }),
+  clientKey: key(z.optional(file), {
+    description: 'Its private key.',
+    example: '/kubernetes-vault/client/tls.key',
+  }),
+});
 
 export const VAULT = section('The connection to Vault, and what the controller requests.', {
   addr: key(vaultAddress, {
-    description: 'Address of Vault. Pods use it, too, so it must work in their namespaces.',
+    description: "Vault's address, which must also work from the pods.",
     example: 'https://vault.default:8200',
   }),
   token: key(z.optional(secret), {
@@ -95,36 +91,36 @@ export const VAULT = section('The connection to Vault, and what the controller r
     example: '$VAULT_TOKEN',
   }),
   tokenFile: key(z.optional(file), {
-    description: 'File with that token. Read again when it changes.',
+    description: 'The token, reloaded when it changes.',
     example: '/var/run/secrets/vault/token',
   }),
   auth: VAULT_AUTH,
   skipTokenRoleNameValidation: key(z.prefault(flag, 'false'), {
-    description: 'Accept a token that no token role created.',
+    description: 'Accepts tokens created without a token role.',
     example: 'true',
   }),
   namespace: key(z.optional(vaultPath), {
     title: 'path',
-    description: 'Vault namespace of the token and of the AppRoles.',
+    description: 'Vault namespace for the token and AppRoles.',
     example: 'team-a',
   }),
   appRoleMount: key(z.prefault(authMount, 'approle'), {
-    description: 'Path of the AppRole auth method below `auth/`.',
+    description: "Where the apps' AppRoles are mounted.",
     example: 'approle',
   }),
   wrappingTTL: key(z.prefault(duration, '60s'), {
-    description: 'How long a wrapped secret_id can be exchanged.',
+    description: 'Lifetime of a wrapping token.',
     example: '90s',
   }),
   secretIdMetadata: key(z._default(list(word(METADATA), 'namespace'), []), {
     title: `list of ${METADATA.map((name) => `\`${name}\``).join(', ')}`,
     description:
-      'Metadata of each secret_id, for the audit log. Values that differ between logins halve their rate, and must not be used in templated policies.',
+      'Tags secret_ids for the audit log. Varying values halve the login rate, and are unsafe in templated policies.',
     example: '[namespace, pod]',
   }),
   bindToPodIP: key(z.prefault(word(BINDINGS), 'off'), {
     description:
-      'Binds the secret_id, or also its token, to the IP addresses of the pod. Works only if Vault sees them.',
+      "Binds the secret_id, or its token too, to the pod's addresses, which Vault must see.",
     example: 'secret-id',
   }),
   tls: VAULT_TLS,

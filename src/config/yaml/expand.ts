@@ -76,8 +76,8 @@ function expandText(text: string, environment: Environment): { text: string; fla
 }
 
 const MALFORMED: Flaw = {
-  wrong: `"\${" starts the name of an environment variable, and none follows that ends with "}"`,
-  write: `write "\${NAME}", or "$\${" where these characters are meant`,
+  wrong: `"\${" must be followed by a variable name and "}"`,
+  write: `write "\${NAME}", or "$\${" for the literal characters`,
 };
 
 function withDefault(name: string): Flaw {
@@ -90,13 +90,13 @@ function withDefault(name: string): Flaw {
 function unset(name: string): Flaw {
   return {
     wrong: `the environment variable ${name} is not set`,
-    write: `set it, or write "$$${name}" where a dollar sign is meant`,
+    write: `set it, or write "$$${name}" for a literal dollar sign`,
   };
 }
 
 function foreignNotation(reference: string): Flaw {
   return {
-    wrong: `holds ${reference}, which Kubernetes expands only in the manifest of a pod`,
+    wrong: `holds ${reference}, which Kubernetes expands only in a pod spec`,
     write: `write "\${${reference.slice(2, -1)}}"`,
   };
 }
@@ -105,6 +105,6 @@ function foreignNotation(reference: string): Flaw {
 function unexpandedValue(written: string): Flaw {
   return {
     wrong: `the value of ${repeatable(written)} holds a $(NAME) that Kubernetes could not expand`,
-    write: 'define that variable before this one in the env list of the pod',
+    write: "define that variable before this one in the pod's env list",
   };
 }

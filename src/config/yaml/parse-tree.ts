@@ -102,12 +102,12 @@ function isRoomLeft(walk: Walk, path: Path, at: Position): boolean {
     walk.problems.push({ at, key: keyPath(path), wrong, write: 'use fewer aliases' });
   }
   if (path.length === DEEPEST) {
-    const wrong = `lies ${DEEPEST} levels deep`;
+    const wrong = `is nested ${DEEPEST} levels deep`;
     walk.problems.push({
       at,
       key: keyPath(path),
       wrong,
-      write: 'no setting lies deeper than 4 levels',
+      write: 'no setting needs more than 4 levels',
     });
   }
   return walk.values <= MOST_VALUES && path.length < DEEPEST;
@@ -118,7 +118,7 @@ function follow(walk: Walk, alias: Alias, path: Path, at: Position): Tree {
   if (target !== undefined && !walk.around.has(target)) return toTree(walk, target, path, at);
   const wrong =
     target === undefined
-      ? 'a value that starts with `*` is an alias, and no anchor (`&name`) of its name stands before it'
+      ? 'a value that starts with `*` is an alias, but no matching anchor (`&name`) precedes it'
       : 'is an alias of something that contains it';
   const write = 'put the value in quotes if it is text';
   walk.problems.push({ at, key: keyPath(path), wrong, write });

@@ -11,12 +11,8 @@ interface Explanation {
 
 /** Lines that were not meant as YAML, by their text. */
 const FOREIGN: readonly (readonly [line: RegExp, wrong: string, write: string])[] = [
-  [/^ *\t/, 'a tab stands where spaces must', 'indent with two spaces'],
-  [
-    /^(?:<{7}|={7}|>{7})/,
-    'this line marks a conflict in Git',
-    'keep one version, without the marks',
-  ],
+  [/^ *\t/, 'tabs are not allowed here', 'indent with two spaces'],
+  [/^(?:<{7}|={7}|>{7})/, 'this line is a Git conflict marker', 'resolve the conflict'],
   [/\{\{/, 'this line is a template that was not rendered', 'render the file, or write the value'],
   [/^ *[\w-]+:(?!\/\/)\S/, 'a space is missing after the colon', 'write `key: value`'],
 ];
@@ -76,13 +72,14 @@ const EXPLANATIONS: readonly Explanation[] = [
   },
   {
     code: 'BLOCK_AS_IMPLICIT_KEY',
-    wrong: 'a second `: ` stands behind the first, or the next line is indented too far',
-    write: 'put the value in quotes if it holds `: `; else indent the next line like this one',
+    wrong: 'this line has a second `: `, or the next line is indented too far',
+    write:
+      'put the value in quotes if it contains `: `; otherwise indent the next line like this one',
   },
   {
     code: 'RESOURCE_EXHAUSTION',
-    wrong: 'too many levels lie inside each other',
-    write: 'no setting lies deeper than 4 levels',
+    wrong: 'the nesting is too deep',
+    write: 'no setting needs more than 4 levels',
   },
   { says: /closing.*quote/, wrong: 'a quote is not closed', write: 'close it on the same line' },
   {
@@ -97,17 +94,17 @@ const EXPLANATIONS: readonly Explanation[] = [
   },
   {
     says: /Implicit (map )?keys? need/,
-    wrong: 'a key stands without its colon, or a line is indented wrongly',
+    wrong: 'a key is missing its colon, or the indentation is wrong',
     write: 'write `key: value`, indented like its neighbours',
   },
   {
     code: 'BAD_INDENT',
-    wrong: 'the indentation does not fit the lines around it',
+    wrong: 'the indentation does not match the lines around it',
     write: 'start all keys of one section in the same column',
   },
   {
     says: /^(?:Unexpected|Missing) /,
-    wrong: 'a comma, a quote or a bracket is missing before this, or is one too many',
+    wrong: 'there is a missing or extra comma, quote or bracket before this',
     write: 'write `{"key": "value", "other": ["a", "b"]}`',
   },
 ];

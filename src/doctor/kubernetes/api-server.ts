@@ -24,7 +24,7 @@ export async function examineApiServer(
   try {
     access = await credentials.access();
   } catch (error) {
-    const usual = 'set KUBECONFIG, or run this in the pod of the controller';
+    const usual = 'set KUBECONFIG, or run this in a controller pod';
     const { problem, remedy } =
       error instanceof KubeconfigError ? error : { problem: messageOf(error), remedy: usual };
     const reason = `there are no credentials for it: ${sanitize(problem)}`;
@@ -50,7 +50,7 @@ export async function examineApiServer(
 }
 
 const TRUST = {
-  by: 'the CA of the credentials',
+  by: 'the cluster CA',
   remedy: 'correct certificate-authority in the kubeconfig, or check what answers at that address',
 };
 
@@ -66,6 +66,6 @@ function checkVersion(origin: string, status: number, body: string): Finding {
   if (version !== undefined) return it.ok(`${origin} serves Kubernetes ${sanitize(version)}`);
   // A server that refuses anonymous requests does not tell its version.
   if (status === 401 || status === 403) return it.ok(`${origin} answers`);
-  const remedy = 'check what runs at that address: it is not an API server, or it does not work';
-  return it.failed(`${origin} answers with HTTP ${status}, and without a version`, remedy);
+  const remedy = 'check what is running at that address: it is not a working API server';
+  return it.failed(`${origin} answers with HTTP ${status} and no version`, remedy);
 }

@@ -31,7 +31,7 @@ export async function examineElection(
   own: OwnService,
   clock: Clock,
 ): Promise<Finding> {
-  if (client === undefined) return it.skipped('the API server cannot be asked');
+  if (client === undefined) return it.skipped('cannot query the API server');
   const first = await readLease(client, own);
   if ('result' in first) return first;
   if (isFresh(first, clock.wallClock())) return it.ok(describeLeader(first, clock.wallClock()));
@@ -90,7 +90,7 @@ function describeLeader(lease: HeldLease, now: number): string {
   const { holder, acquiredAt, renewedAt } = lease;
   const ago = (at = now) => formatDuration(Math.max(0, now - at));
   if (!isFresh(lease, now)) {
-    return `${holder} is the leader, and renews its Lease; its clock differs from this machine's`;
+    return `${holder} is the leader, and is renewing its Lease; its clock differs from this machine's`;
   }
   const leads =
     acquiredAt === undefined ? 'is the leader' : `has been the leader for ${ago(acquiredAt)}`;
@@ -100,5 +100,5 @@ function describeLeader(lease: HeldLease, now: number): string {
 /** Without a leader, a waiting pod gets no credential, so the warning becomes a failure. */
 export function checkElectionForPod(found: Finding): Finding {
   if (found.result !== 'warning') return found;
-  return it.failed(`the pod waits because ${found.reason}`, found.remedy);
+  return it.failed(`the pod is waiting because ${found.reason}`, found.remedy);
 }

@@ -23,9 +23,9 @@ export async function examineKubelets(client: KubeClient | undefined): Promise<F
   if (isKubeError(nodes) || nodes.length === 0) return [];
   const it = about('kubernetes.kubelets');
   const old = nodes.filter(({ version }) => isTooOld(version));
-  if (old.length === 0) return [it.ok('all of them can give apps the variables of vault-env')];
+  if (old.length === 0) return [it.ok('all of them support vault-env')];
   const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));
-  const reason = `${old.length} of ${nodes.length} cannot give apps the variables of vault-env: ${names}`;
+  const reason = `${old.length} of ${nodes.length} do not support vault-env: ${names}`;
   return [it.warning(reason, 'upgrade these nodes to 1.35, or ask for files with vault-secrets')];
 }
 

@@ -39,7 +39,7 @@ export async function examineIdentity(
 ): Promise<Finding> {
   const it = about('kubernetes.identity');
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
-  const status = await review(client, 'ask who we are', request);
+  const status = await review(client, 'look up the current user', request);
   // Kubernetes before 1.28 has no SelfSubjectReview.
   if (isKubeError(status) && status.kind !== 'notFound') {
     const remedy =
@@ -82,7 +82,7 @@ export interface OwnService {
 export function rightsOfController(watched: WatchedNamespaces, own: OwnService): Right[] {
   const namespace = watched.kind === 'one' ? watched.name : undefined;
   const pods = { group: '', resource: 'pods', namespace, without: undefined };
-  const without = 'no Events explain why pods wait';
+  const without = 'no Events will explain why a pod is waiting';
   const events = { group: '', resource: 'events', namespace, without };
   return [
     { ...pods, verb: 'list' },

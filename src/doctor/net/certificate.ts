@@ -63,7 +63,10 @@ export function checkCertificate(
   const it = about(check);
   const day = new Date(notAfter).toISOString().slice(0, 10);
   if (notAfter <= now)
-    return it.failed(`it expired on ${day}`, 'renew it, and check what should renew it');
+    return it.failed(
+      `it expired on ${day}`,
+      'renew it, and find out why that did not happen in time',
+    );
   if (notBefore > now) {
     const from = new Date(notBefore).toISOString();
     return it.failed(`it is not valid before ${from}`, 'check the clocks of both machines');
@@ -77,7 +80,7 @@ export function checkCertificate(
   }
   const left = notAfter - now;
   if (left < Math.min(WEEK_MS, (notAfter - notBefore) / 4)) {
-    return it.warning(`it expires in ${formatDuration(left)}`, 'check what should renew it');
+    return it.warning(`it expires in ${formatDuration(left)}`, 'make sure it gets renewed');
   }
   return it.ok(`it is verified with ${trust.by}, and is valid until ${day}`);
 }

@@ -105,7 +105,7 @@ export function tlsProbe(
     socket.once('secureConnect', () => {
       const certificate = seenCertificate(socket);
       if (certificate !== undefined) return end({ kind: 'connected', certificate });
-      end({ kind: 'no-tls', problem: 'other', detail: 'it shows no certificate' });
+      end({ kind: 'no-tls', problem: 'other', detail: 'it presented no certificate' });
     });
     socket.on('error', fail);
     socket.once('close', () =>

@@ -32,7 +32,7 @@ export async function examineLastEvent(
     .filter(({ reason }) => REASONS.includes(text(reason) ?? ''))
     .toSorted((a, b) => (time(a['lastTimestamp']) ?? 0) - (time(b['lastTimestamp']) ?? 0))
     .at(-1);
-  if (event === undefined) return it.ok('the controller has written no Event about it yet');
+  if (event === undefined) return it.ok('the controller has not recorded an Event for it yet');
 
   const at = time(event['lastTimestamp']);
   const age = at === undefined ? '' : `${formatDuration(Math.max(0, now - at))} ago, `;

@@ -11,14 +11,14 @@ interface PortFacts {
 
 const REMEDY: Readonly<Partial<Record<ConnectionProblem, string>>> = {
   'no-such-name': 'check the pod IP',
-  'no-route': 'check the pod network between this machine and the node of the pod',
+  'no-route': "check the pod network between this machine and the pod's node",
   refused:
-    'check its log: it does not listen there (yet); LISTEN_PORT and the annotation must agree',
+    'check its log: it is not listening there (yet); LISTEN_PORT and the annotation must agree',
   timeout: 'check network policies between the controller and the pod, and the pod network',
   reset: 'check service meshes, proxies and network policies in front of the pod',
   'not-tls':
-    'let the annotation name the init container that runs kubernetes-vault-init, and its port',
-  'not-http': 'check what listens there',
+    'point the annotations at the init container that runs kubernetes-vault-init, and its port',
+  'not-http': 'check what is listening there',
 };
 
 /**
@@ -34,7 +34,7 @@ export function checkPort({ ip, port, probe }: PortFacts, inPod: boolean): Findi
   const reason =
     probe.kind === 'no-connection'
       ? `${address} ${CONNECTION_WORDS[problem] ?? 'cannot be reached'} (${detail})`
-      : `${address} takes connections, but ${problem === 'reset' ? 'ends them' : 'the TLS handshake fails'} (${detail})`;
+      : `${address} accepts connections, but ${problem === 'reset' ? 'closes them' : 'the TLS handshake fails'} (${detail})`;
   if (inPod) return it.failed(reason, remedy);
   const fromPod = 'if the controller cannot reach it either (run this in its pod)';
   return it.warning(`from here, ${reason}`, `${fromPod}: ${remedy}`);
@@ -43,8 +43,8 @@ export function checkPort({ ip, port, probe }: PortFacts, inPod: boolean): Findi
 const CONNECTION_WORDS: Partial<Record<ConnectionProblem, string>> = {
   refused: 'refuses connections',
   timeout: 'does not answer at all',
-  reset: 'ends connections',
-  'no-route': 'has no route to it',
+  reset: 'closes connections',
+  'no-route': 'is not routable',
 };
 
 /** Our init container has a self-signed certificate for the pod's addresses. */

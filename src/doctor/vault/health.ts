@@ -85,10 +85,10 @@ const TRUST = {
     by: "the system's roots",
     remedy: 'set vault.tls.caCert to a PEM file of the CA that issued it',
   },
-  file: { by: 'vault.tls.caCert', remedy: 'let that file hold the PEM of the CA that issued it' },
+  file: { by: 'vault.tls.caCert', remedy: 'add the issuing CA to that file, as PEM' },
   mounts: {
-    by: 'what vault.tls.vaultCABackends deliver',
-    remedy: 'let vault.tls.vaultCABackends name the mounts of the CA that issued it',
+    by: 'the CAs from vault.tls.vaultCABackends',
+    remedy: 'list the mounts of the issuing CA in vault.tls.vaultCABackends',
   },
 };
 
@@ -120,7 +120,7 @@ function checkPinned(fingerprints: readonly string[], listed: readonly string[])
     return it.warning('the CA certificates from the mounts are not pinned', remedy);
   }
   const unlisted = fingerprints.find((one) => !listed.includes(one));
-  if (unlisted === undefined) return it.ok('vault.tls.caSHA256 lists what the mounts deliver');
+  if (unlisted === undefined) return it.ok('vault.tls.caSHA256 lists what the mounts return');
   const remedy = 'find out who put it there, and add it to vault.tls.caSHA256 if it is right';
-  return it.failed(`the mounts deliver a certificate that is not listed: ${unlisted}`, remedy);
+  return it.failed(`the mounts return a certificate that is not listed: ${unlisted}`, remedy);
 }

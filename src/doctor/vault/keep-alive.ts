@@ -11,17 +11,20 @@ import type { VaultParts } from '../parts.ts';
 /** Checks that the controller's policy has what `tokens.keepAlive` needs. */
 export async function examineKeepAlive(client: VaultClient | undefined): Promise<Finding> {
   const it = about('vault.keep-alive');
-  if (client === undefined) return it.skipped('Vault cannot be asked');
+  if (client === undefined) return it.skipped('cannot query Vault');
   const granted = await readCapabilities(client, ACCESSOR_PATHS).catch(vaultFailure);
   if (isVaultError(granted)) {
-    return it.failed(`cannot check what the token may do: ${granted.detail}`, 'look at Vault');
+    return it.failed(
+      `cannot check what the token may do: ${granted.detail}`,
+      'check that Vault is healthy',
+    );
   }
   const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
-  if (denied.length === 0) return it.ok('the token may renew and revoke the tokens of pods');
+  if (denied.length === 0) return it.ok('the token may renew and revoke pod tokens');
   const rules = denied.map((path) => `path "${path}" { capabilities = ["update"] }`);
   return it.failed(
-    "the controller's token lacks rights that tokens.keepAlive needs",
-    `add to a policy that the token has: ${rules.join(' ')}`,
+    "the controller's token lacks permissions that tokens.keepAlive needs",
+    `add this to one of the token's policies: ${rules.join(' ')}`,
   );
 }
 
@@ -35,7 +38,7 @@ export async function examinePodToken(parts: VaultParts, pod: ClaimingPod): Prom
   if (claim === undefined) return [it.skipped('its sidecar or its app looks after the token')];
   const { client, findings } = await examineVault(parts);
   const before = [...findings, await examineKeepAlive(client)];
-  if (client === undefined) return [...before, it.skipped('Vault cannot be asked')];
+  if (client === undefined) return [...before, it.skipped('cannot query Vault')];
   const found = await vaultAccessors(client, vault.appRoleMount).lookUp(claim).catch(vaultFailure);
   if (isVaultError(found)) return [...before, it.skipped(`its lookup failed: ${found.detail}`)];
   const left = found.isOwn ? `; it has ${formatDuration(found.leftMs)} left` : '';

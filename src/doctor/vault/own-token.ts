@@ -62,7 +62,7 @@ export async function examineOwnToken(
   try {
     token = await obtain(client, parts);
   } catch (error) {
-    const reason = `${from} gives no token: ${sanitize(messageOf(error))}`;
+    const reason = `${from} did not provide a token: ${sanitize(messageOf(error))}`;
     return { findings: [it.failed(reason, `correct ${from}`)] };
   }
   // If the revocation fails, the token expires by its TTL.
@@ -70,7 +70,11 @@ export async function examineOwnToken(
   const facts = await gatherTokenFacts(client, token, requirements).catch(vaultFailure);
   if (!isVaultError(facts)) return { findings: checkRules(facts, requirements), token };
   if (facts.kind !== 'denied') {
-    return { findings: [it.failed(`Vault cannot check it: ${facts.detail}`, 'look at Vault')] };
+    return {
+      findings: [
+        it.failed(`Vault cannot check it: ${facts.detail}`, 'check that Vault is healthy'),
+      ],
+    };
   }
   const reason = `Vault does not accept it: it is expired, revoked, bound to other addresses, or from another Vault or namespace (${facts.detail})`;
   return { findings: [it.failed(reason, `put a new token into ${from}`)] };
@@ -86,6 +90,6 @@ function checkRules(facts: TokenFacts, requirements: TokenRequirements): Finding
   if (limits.length === 0) {
     return [it.ok(`it is valid for ${left} (policies: ${sanitize(policies.join(', '))})`)];
   }
-  const remedy = 'create a periodic token, by a token role with a period';
+  const remedy = 'create a periodic token from a token role with a period';
   return limits.map((limit) => it.warning(`it ${limit}`, remedy));
 }

@@ -13,20 +13,23 @@ export async function examineAppRole(
   role: RoleName,
 ): Promise<Finding> {
   const it = about('vault.role', role);
-  if (client === undefined) return it.skipped('Vault cannot be asked');
+  if (client === undefined) return it.skipped('cannot query Vault');
   const path = `auth/${mount}/role/${role}`;
   const mint = secretIdPath(mount, role);
   const destroy = `${mint}-accessor/destroy`;
   const access = await accessTo(client, path, [mint, destroy]).catch(vaultFailure);
   if (isVaultError(access)) {
     const reason = `cannot check what the controller's token may do: ${access.detail}`;
-    return it.failed(reason, "look at Vault, and at the controller's token");
+    return it.failed(reason, "check Vault and the controller's token");
   }
   if (access.exists === false) {
     return it.failed('Vault has no such AppRole', `create it: vault write ${path} …`);
   }
   if (access.denied.includes(mint)) {
-    return it.failed("the controller's token may not mint for it", allow(mint));
+    return it.failed(
+      "the controller's token is not allowed to mint secret_ids for it",
+      allow(mint),
+    );
   }
   if (access.denied.includes(destroy)) {
     const reason =
@@ -34,7 +37,7 @@ export async function examineAppRole(
     return it.warning(reason, allow(destroy));
   }
   if (access.exists) return it.ok('it exists, and the token may mint secret_ids');
-  return it.ok('the token may mint secret_ids; it may not read whether the role exists');
+  return it.ok('the token may mint secret_ids, but is not allowed to check that the role exists');
 }
 
 /** Checks what the metrics server needs from Vault's PKI, without issuing a certificate. */
@@ -56,7 +59,10 @@ async function examineIssuer(client: VaultClient, mount: string, role: string): 
   const it = about('vault.pki', issue);
   const access = await accessTo(client, path, [issue]).catch(vaultFailure);
   if (isVaultError(access)) {
-    return it.failed(`cannot check what the token may do: ${access.detail}`, 'look at Vault');
+    return it.failed(
+      `cannot check what the token may do: ${access.detail}`,
+      'check that Vault is healthy',
+    );
   }
   if (access.exists === false) {
     const remedy = `create it (vault write ${path} …), or correct prometheus.tls.vaultCertRole`;
@@ -69,8 +75,8 @@ async function examineIssuer(client: VaultClient, mount: string, role: string): 
 async function examineClientCa(client: VaultClient, mount: string): Promise<Finding> {
   const it = about('vault.pki', `${mount}/cert/ca`);
   const ca = await readCaCertificate(client, mount).catch(vaultFailure);
-  if (!isVaultError(ca)) return it.ok('the certificates of clients can be verified');
-  const remedy = 'correct prometheus.tls.vaultCABackends, or look at that mount';
+  if (!isVaultError(ca)) return it.ok('client certificates can be verified');
+  const remedy = 'correct prometheus.tls.vaultCABackends, or check that mount';
   return it.failed(`the CA for client certificates cannot be read: ${ca.detail}`, remedy);
 }
 
@@ -96,5 +102,5 @@ async function accessTo(client: VaultClient, role: string, paths: string[]): Pro
 }
 
 function allow(path: string): string {
-  return `add to a policy that the token has: path "${path}" { capabilities = ["update"] }`;
+  return `add this to one of the token's policies: path "${path}" { capabilities = ["update"] }`;
 }

@@ -39,7 +39,9 @@ export async function startPeerServer(options: PeerServerOptions): Promise<Dispo
     socket.once('close', () => heartbeats[Symbol.dispose]());
   });
   await listen(server, endpoint);
-  server.on('error', (error) => logger.warn({ error }, 'cannot accept a connection of a standby'));
+  server.on('error', (error) =>
+    logger.warn({ error }, 'cannot accept a connection from a standby'),
+  );
   return {
     [Symbol.dispose]() {
       server.close();

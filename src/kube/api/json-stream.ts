@@ -95,7 +95,7 @@ const ARRAY_DEPTH = 2;
 /** Elements may be objects or arrays of up to `longestElement` bytes. */
 export function listScanner(longestElement: number): ListScanner {
   const element = byteCollector('an element', longestElement);
-  const frame = byteCollector('what is around the elements', LARGEST_FRAME_BYTES);
+  const frame = byteCollector('the text around the elements', LARGEST_FRAME_BYTES);
   const structure = structureFinder();
   let depth = 0;
   let inArray = false;

@@ -114,7 +114,7 @@ class OpenRequests {
     const one = { busyUntil: clock.now() + BUSY_MS, end: new AbortController() };
     this.#open.add(one);
     const late = () =>
-      one.end.abort(new Error(`no whole answer within ${Number(deadlineMs) / 1_000} s`));
+      one.end.abort(new Error(`no complete answer within ${Number(deadlineMs) / 1_000} s`));
     const stopTimer =
       deadlineMs === undefined ? undefined : clock.callAt(clock.now() + deadlineMs, late);
     const ended = one.end.signal;

@@ -26,7 +26,7 @@ export function followClusterKeys(
       const before = keys;
       keys = parseClusterKeys(text);
       if (isSame(before, keys)) return;
-      logger.info({ file: path, keys: keys.length }, 'uses the changed keys of the cluster');
+      logger.info({ file: path, keys: keys.length }, 'loaded the new cluster keys');
     },
     failed: (error) =>
       logger.error(

@@ -28,7 +28,7 @@ export function membersSocket(raftDir: string): string {
  */
 export async function clearTheWay(path: string): Promise<void> {
   if (Buffer.byteLength(path) > LONGEST_PATH_BYTES) {
-    const words = `a socket's path has ${LONGEST_PATH_BYTES} bytes at most: choose a shorter raftDir`;
+    const words = `a socket path is limited to ${LONGEST_PATH_BYTES} bytes: choose a shorter raftDir`;
     throw new StorageError('failed', `${path}: ${words}`);
   }
   const found = await lookAt(path);
@@ -36,7 +36,7 @@ export async function clearTheWay(path: string): Promise<void> {
   if (!found.isSocket()) {
     throw new StorageError(
       'failed',
-      `${path} is no socket: remove it, and start the controller again`,
+      `${path} is not a socket: remove it, and start the controller again`,
     );
   }
   if (await isHeard(path)) throw new RaftDirInUseError(path);

@@ -49,7 +49,7 @@ export class MsgpackReader {
     const head = this.#uint(1);
     if (head === 0xc3 || head === 1) return true;
     if (head === 0xc2 || head === 0) return false;
-    throw unexpected(head, 'a truth value');
+    throw unexpected(head, 'a boolean');
   }
 
   /** Reads an integer from `least` to `most`, both within 2^53. */
@@ -67,7 +67,7 @@ export class MsgpackReader {
       return utf8.decode(this.raw());
     } catch (error) {
       if (error instanceof MsgpackError) throw error;
-      throw new MsgpackError('malformed', 'a text that is not UTF-8');
+      throw new MsgpackError('malformed', 'a string that is not UTF-8');
     }
   }
 
@@ -147,7 +147,7 @@ export class MsgpackReader {
     if (head === 0xd9 || head === 0xc4) return this.#uint(1);
     if (head === 0xda || head === 0xc5) return this.#uint(2);
     if (head === 0xdb || head === 0xc6) return this.#uint(4);
-    throw unexpected(head, 'a text or bytes');
+    throw unexpected(head, 'a string or bytes');
   }
 
   /** Refuses a count that the rest of the input cannot hold. Each value takes at least `least` bytes. */

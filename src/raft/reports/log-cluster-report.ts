@@ -13,7 +13,7 @@ const BOOTSTRAPPING: Readonly<Record<Cause, string>> = {
   none: 'there is none yet',
   ended: 'all servers of the previous one have left',
   leaderless: 'the previous one has neither a leader nor a Lease',
-  'quorum-lost': 'the previous one cannot elect a leader any more',
+  'quorum-lost': 'the previous one can no longer elect a leader',
   'data-lost': 'no server has the data of the previous one',
 };
 
@@ -30,10 +30,10 @@ const SERVING: Readonly<Record<Serving, string>> = {
 };
 
 const CHANGING: Readonly<Record<Change['kind'], string>> = {
-  add: 'is added to the Raft cluster',
-  promote: 'becomes a voter',
+  add: 'is being added to the Raft cluster',
+  promote: 'is becoming a voter',
   demote: 'is no longer a voter',
-  remove: 'is removed from the Raft cluster',
+  remove: 'is being removed from the Raft cluster',
 };
 
 /** Logs the reports of the election by Raft, except for mere numbers. */
@@ -51,12 +51,12 @@ export function logClusterReport(logger: Logger, report: RaftElectionReport): vo
       return logMember(logger, report.change, report.member);
     case 'handing-on': {
       const why = 'this Raft leader cannot serve pods or cannot write the Lease';
-      return logger.warn({ to: report.to }, `${why}: it hands over to server ${report.to}`);
+      return logger.warn({ to: report.to }, `${why}: handing over to server ${report.to}`);
     }
     case 'trouble': {
       const { error } = report;
-      if (error === undefined) return logger.info({}, 'the Raft server runs again');
-      return logger.error({ error }, `no Raft server runs here: ${error.message}`);
+      if (error === undefined) return logger.info({}, 'the Raft server is running again');
+      return logger.error({ error }, `the Raft server is not running: ${error.message}`);
     }
     default:
       return logIdentity(logger, report);
@@ -69,17 +69,20 @@ function logIdentity(logger: Logger, report: ClusterReport): void {
       const { cluster, cause } = report;
       return logger.info(
         { ...cluster, cause },
-        `starts Raft cluster ${words(cluster)}: ${BOOTSTRAPPING[cause]}`,
+        `starting Raft cluster ${words(cluster)}: ${BOOTSTRAPPING[cause]}`,
       );
     }
     case 'serving': {
       const { cluster, as } = report;
-      return logger.info({ ...cluster, as }, `joins Raft cluster ${words(cluster)} ${SERVING[as]}`);
+      return logger.info(
+        { ...cluster, as },
+        `joining Raft cluster ${words(cluster)} ${SERVING[as]}`,
+      );
     }
     case 'dropped':
       return logger.warn(
         { ...report.cluster },
-        `deletes the data of Raft cluster ${words(report.cluster)}: the Lease names another cluster`,
+        `deleting the data of Raft cluster ${words(report.cluster)}: the Lease names another cluster`,
       );
     case 'suspecting': {
       const { cluster, cause } = report;
@@ -91,19 +94,19 @@ function logIdentity(logger: Logger, report: ClusterReport): void {
     case 'refuting':
       return logger.warn(
         { doubter: report.suspectedBy },
-        'another controller takes this Raft cluster for lost, but this server leads it: check its key and its network',
+        'another controller considers this Raft cluster lost, but this server leads it: check its key and its network',
       );
     case 'repairing':
       return logger.warn(
         { ...report.cluster },
-        'the Lease of the Raft cluster was deleted or edited, and is written again',
+        'the Lease of the Raft cluster was deleted or edited: restoring it',
       );
     case 'changing': {
       const { kind, id } = report.change;
       return logger.info({ server: id, change: kind }, `server ${id} ${CHANGING[kind]}`);
     }
     case 'ending':
-      return logger.info({}, 'the last server leaves: the Raft cluster has ended');
+      return logger.info({}, 'the last server is leaving: shutting down the Raft cluster');
     case 'failing':
       return logger.error(
         { error: report.error },
@@ -122,8 +125,8 @@ const MEMBERS: Readonly<Record<SerfChange, string>> = {
   joined: 'has joined',
   updated: '',
   left: 'has left',
-  failed: 'does not answer any more',
-  reaped: 'has been gone for long, and is forgotten',
+  failed: 'has stopped responding',
+  reaped: 'was removed after a long absence',
 };
 
 function logMember(logger: Logger, change: SerfChange, member: SerfMember): void {

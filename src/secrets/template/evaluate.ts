@@ -201,5 +201,5 @@ function entriesOf(value: Value, at: number): readonly (readonly [Value, Value])
   if (isMap(value)) return [...value];
   if (isList(value)) return value.map((item, index) => [BigInt(index), item]);
   if (value === null || value instanceof Missing) return [];
-  throw new Problem(`range goes through a map or a list, not through ${kindOf(value)}`, at);
+  throw new Problem(`range takes a map or a list, not ${kindOf(value)}`, at);
 }

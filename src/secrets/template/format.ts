@@ -62,7 +62,7 @@ export function printf(format: Value = null, ...values: readonly Value[]): strin
     const sign = zero && verb === 'd' && printed.startsWith('-') ? '-' : '';
     return sign + (zero || ' ').repeat(missing) + printed.slice(sign.length);
   });
-  if (next < values.length) throw new Problem('has more values than places for them, such as %s');
+  if (next < values.length) throw new Problem('has more values than verbs such as %s');
   return text;
 }
 

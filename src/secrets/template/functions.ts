@@ -151,7 +151,7 @@ function integerOf(value: Value): bigint {
 function positionOf(value: Value): number {
   const position = Number(integerOf(value));
   if (position >= 0 && position <= LONGEST) return position;
-  throw new Problem('takes a number from 0 on');
+  throw new Problem('takes a non-negative number');
 }
 
 function isEqual(one: Value, other: Value): boolean {
@@ -162,7 +162,7 @@ function isEqual(one: Value, other: Value): boolean {
 
 function isLess(one: Value, other: Value): boolean {
   const [a, b] = [comparable(one), comparable(other)];
-  if (a === null || b === null) throw new Problem('cannot put null into an order');
+  if (a === null || b === null) throw new Problem('cannot order null');
   requireSameKind(a, b);
   return a < b;
 }
@@ -176,7 +176,7 @@ function comparable(value: Value): string | boolean | bigint | number | null {
 
 function requireSameKind(a: Value, b: Value): void {
   if (typeof a === typeof b) return;
-  const advice = 'write "5432", not 5432, because numbers of a secret are strings here';
+  const advice = 'write "5432", not 5432, because numbers in a secret are strings here';
   throw new Problem(`cannot compare ${kindOf(a)} with ${kindOf(b)}: ${advice}`);
 }
 
@@ -191,7 +191,7 @@ function itemOf(whole: Value, key: Value): Value {
     // The key may come from a secret, so no error names it.
     return field === undefined ? new Missing('there is no field of this name') : field;
   }
-  if (whole instanceof Missing) throw new Problem('has a key that is not there');
+  if (whole instanceof Missing) throw new Problem('was given a key that does not exist');
   const items = itemsOf(whole);
   const position = positionOf(key);
   const item = items[position];
@@ -233,7 +233,7 @@ function parseJson(text: string): Value {
     return fromJson(JSON.parse(toText(text) || '{}'), Number);
   } catch (error) {
     // The parser's own words quote the text.
-    throw error instanceof Problem ? error : new Problem('takes JSON, and this string is not');
+    throw error instanceof Problem ? error : new Problem('was given invalid JSON');
   }
 }
 
@@ -248,7 +248,7 @@ function decodeBase64(text: string): string {
   if (digits.length % 4 === 0 && /^[a-zA-Z0-9+/]*={0,2}$/.test(digits)) {
     return Buffer.from(digits, 'base64').toString('latin1');
   }
-  throw new Problem('takes base64, and this string is not');
+  throw new Problem('was given invalid base64');
 }
 
 /** Go changes each character by itself: `ß` has no capital, and the small `İ` is `i`. */

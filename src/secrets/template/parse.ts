@@ -86,7 +86,7 @@ class Parser {
     if (block !== undefined) return this.#control(block);
     const jump = (['break', 'continue'] as const).find((keyword) => this.#take(keyword));
     if (jump === undefined) return { kind: 'print', pipe: this.#wholePipe(false) };
-    if (this.#ranges === 0) throw new Problem(`${jump} is possible only inside of range`, this.#at);
+    if (this.#ranges === 0) throw new Problem(`${jump} is only allowed inside range`, this.#at);
     this.#requireEnd();
     return { kind: jump };
   }
@@ -249,7 +249,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   block: DEFINITIONS,
   executeTemplate: DEFINITIONS,
   secrets: 'a template cannot list secrets: name each one with secret "PATH"',
-  timestamp: 'the file would change each time that it is made',
+  timestamp: 'the file would change every time it is rendered',
   key: CONSUL,
   keyOrDefault: CONSUL,
   service: CONSUL,

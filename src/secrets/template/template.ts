@@ -59,7 +59,7 @@ const BRACES: Delimiters = { left: '{{', right: '}}' };
  */
 export function parseTemplate(source: string, delimiters: Delimiters = BRACES): Template {
   return withPlace(source, () => {
-    if (source.length > LONGEST_SOURCE) throw new Problem('a template has at most 1 MiB');
+    if (source.length > LONGEST_SOURCE) throw new Problem('a template cannot exceed 1 MiB');
     const damaged = source.search(/[\0\uFFFD]/);
     if (damaged >= 0) throw new Problem('this is not UTF-8: save the template as UTF-8', damaged);
     const nodes = parse(source, delimiters);

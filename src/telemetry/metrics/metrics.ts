@@ -33,7 +33,7 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
     election: electionMetrics(kit),
   };
   kit
-    .gauge('build_info', 'Always 1; its labels say what runs', ['version', 'node_version'])
+    .gauge('build_info', 'Always 1; the labels carry the versions', ['version', 'node_version'])
     .set({ version: build.version, node_version: build.runtime }, 1);
   processMetrics(kit, usage);
   return {
@@ -75,7 +75,7 @@ function counts({ counter }: MetricKit) {
     ),
     pushes: counter(
       'server_secret_pushes_total',
-      'Wrapped secret_ids that were pushed to an init container, or expired before',
+      'Wrapped secret_ids that were pushed to an init container, or expired first',
       ['approle'],
     ),
     pushFailures: counter(
@@ -153,11 +153,11 @@ function credentialMetrics({ counter, unknownGauge }: MetricKit) {
     ),
     certificateRenewals: counter(
       'vault_certificate_renewal_requests_total',
-      'Requests to Vault for a certificate of the metrics server',
+      'Requests to Vault for a metrics certificate',
     ),
     certificateRenewalFailures: counter(
       'vault_certificate_renewal_request_failures_total',
-      'Failed requests for a certificate of the metrics server',
+      'Failed requests for a metrics certificate',
     ),
     certificateNotBefore: unknownGauge(
       'metrics_certificate_not_before_timestamp_seconds',
@@ -173,14 +173,12 @@ function credentialMetrics({ counter, unknownGauge }: MetricKit) {
 /** Metrics of the pods' tokens. They have samples only with `tokens.keepAlive`. */
 function tokenMetrics({ counter, gauge }: MetricKit) {
   return {
-    actions: counter('pod_token_actions_total', 'Tokens of pods that were renewed or revoked', [
+    actions: counter('pod_token_actions_total', 'Pod tokens that were renewed or revoked', [
       'action',
     ]),
-    atRisk: gauge(
-      'pod_tokens_at_risk',
-      'Tokens of pods that the leader cannot keep alive or revoke',
-      ['reason'],
-    ),
+    atRisk: gauge('pod_tokens_at_risk', 'Pod tokens that the leader cannot keep alive or revoke', [
+      'reason',
+    ]),
   };
 }
 
@@ -239,13 +237,13 @@ function clusterMetrics({ counter, unknownGauge }: MetricKit) {
     ),
     raftLeaderChanges: counter(
       'raft_leader_changes_seen_total',
-      'How often this controller saw a new leader, also the first one',
+      'How often this controller saw a new leader, including the first',
     ),
     raftNodes: unknownGauge('raft_nodes_total', 'Controllers in the election'),
     gossipJoined: counter('gossip_nodes_joined_total', 'Nodes that joined', ['node']),
     gossipLeft: counter('gossip_nodes_left_total', 'Nodes that left', ['node']),
     gossipFailed: counter('gossip_nodes_failed_total', 'Nodes that failed', ['node']),
-    gossipReaped: counter('gossip_nodes_reaped_total', 'Nodes that were given up', ['node']),
+    gossipReaped: counter('gossip_nodes_reaped_total', 'Nodes that were reaped', ['node']),
     epoch: unknownGauge(
       'cluster_epoch',
       'Epoch of the Raft cluster. It increases when a new cluster replaces one that lost its quorum for good',
@@ -258,7 +256,7 @@ function clusterMetrics({ counter, unknownGauge }: MetricKit) {
     ),
     dropped: counter(
       'cluster_dropped_total',
-      'Dropped messages of gossip and Raft. unreadable, label, stranger: the sender has no key of this cluster; replayed: received before; late, cut: incomplete; others: unknown',
+      'Dropped gossip and Raft messages. unreadable, label, stranger: the sender has no valid key; replayed: received before; late, cut: incomplete; others: unknown',
       ['protocol', 'reason'],
     ),
   };

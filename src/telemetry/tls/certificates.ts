@@ -76,8 +76,8 @@ export function keepIdentityOfFiles({
       isLoaded = true;
     },
     failed(error) {
-      const message = `${certFile} and ${keyFile} hold no certificate with its key`;
-      const stays = isLoaded ? '; the one read before stays in use' : '';
+      const message = `${certFile} and ${keyFile} do not hold a matching certificate and key`;
+      const stays = isLoaded ? '; the previous one stays in use' : '';
       logger.error({ error, certFile, keyFile }, `${message}${stays}`);
     },
   });
@@ -182,12 +182,12 @@ export function keepClientCas(
       trust(certificates.join('\n'));
       isTrusted = true;
       if (certificates.some(isRoot)) return;
-      const message = `the CA for client certificates of the metrics server (${source.name}) is an intermediate without its root: all clients are refused until you add the root`;
+      const message = `the client CA for the metrics server (${source.name}) is an intermediate without its root: all clients are refused until you add the root`;
       logger.warn({ authorities: source.name }, message);
     },
     failed(error) {
       const result = isTrusted ? 'the old one stays in use' : 'the metrics cannot be read yet';
-      const message = `cannot read the CA for client certificates of the metrics server (${source.name}); ${result}`;
+      const message = `cannot read the client CA for the metrics server (${source.name}); ${result}`;
       logger.error({ error }, message);
     },
   });

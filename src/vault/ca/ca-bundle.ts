@@ -86,7 +86,7 @@ export async function fetchCaBundle(place: CaMounts, clock: Clock): Promise<CaBu
   );
   if (verified.pem === delivered.pem) return verified;
   throw new CaFetchError(
-    'the mounts return other certificates over the verified connection than before',
+    'the mounts returned different certificates over the verified connection',
     true,
   );
 }
@@ -127,7 +127,7 @@ async function fetchMount(
     requireOk(mount, status);
     if (!caBundle([body]).allCas) {
       throw new CaFetchError(
-        `${mount} delivers a certificate that is not a CA certificate (CA:TRUE)`,
+        `${mount} returns a certificate that is not a CA certificate (CA:TRUE)`,
         false,
       );
     }
@@ -154,7 +154,7 @@ function describe(mount: string, error: unknown): CaFetchError {
   if (!(error instanceof HttpFailure))
     return new CaFetchError(`${mount}/ca/pem ${words}`, false, error);
   if (isUntrusted(error.cause)) {
-    const problem = `the certificate of Vault does not verify against what its mounts deliver (${words})`;
+    const problem = `the certificate of Vault does not verify against what its mounts return (${words})`;
     return new CaFetchError(problem, false, error.cause);
   }
   return new CaFetchError(`${mount}/ca/pem: ${words}`, true, error.cause);

@@ -150,7 +150,7 @@ function requireListed(bundle: CaBundle, sha256: readonly string[]): CaBundle {
 function logPinned({ logger, sha256 }: MountTrustParts, fingerprints: readonly string[]): void {
   const message = 'the CA certificates for Vault were fetched from vault.tls.vaultCABackends';
   if (sha256.length > 0) return logger.info({ fingerprints }, message);
-  const remedy = `if they are the right ones, write in vault.tls: ${pinsOf(fingerprints)}`;
+  const remedy = `if they are the right ones, add this to vault.tls: ${pinsOf(fingerprints)}`;
   logger.warn({ remedy }, `${message}, but could not be verified`);
 }
 
@@ -170,9 +170,9 @@ function watchMounts(parts: MountTrustParts, pinned: readonly string[]): Followe
   return followText({ load, everyMs: EVERY_MS, retry }, parts, {
     changed(text) {
       if (text === pinned.join()) return;
-      const remedy = `if that was intended, write in vault.tls: ${pinsOf(text.split(','))}, and restart the controller`;
+      const remedy = `if that was intended, add this to vault.tls: ${pinsOf(text.split(','))}, and restart the controller`;
       const message =
-        'vault.tls.vaultCABackends have other certificates than at start, which are not used';
+        'vault.tls.vaultCABackends have changed their certificates since startup; ignoring the new ones';
       logger.error({ remedy }, message);
     },
     failed: (error) => logger.warn({}, `${UNREADABLE}: ${messageOf(error)}; ${OLD_STAY}`),

@@ -114,7 +114,7 @@ function requireHeaderText(name: string, token: Secret | undefined): void {
   throw new FinalVaultError(
     'denied',
     name,
-    'the token holds characters that no token of Vault has',
+    'the token contains characters that are not valid in a Vault token',
   );
 }
 
@@ -180,7 +180,7 @@ async function exchange(
   const { location = '' } = answer;
   const url = location === '' ? null : URL.parse(location, from.href);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
-    throw refuse(`to "${sanitize(location, secrets)}", which is no http or https address`);
+    throw refuse(`to "${sanitize(location, secrets)}", which is not an http or https address`);
   }
   if (from.protocol === 'https:' && url.protocol === 'http:') {
     throw refuse(`from https to http (${url.origin}), which is not followed`);

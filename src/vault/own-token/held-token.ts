@@ -74,7 +74,7 @@ export class HeldToken {
     const valid = `valid until ${wallTime(clock, this.#expiresAt)}`;
     if (this.#trouble === undefined) return { kind: 'valid', reason: valid, leftMs };
     const { since, detail } = this.#trouble;
-    const reason = `${valid}, but renewing fails since ${wallTime(clock, since)}: ${detail}`;
+    const reason = `${valid}, but renewals have been failing since ${wallTime(clock, since)}: ${detail}`;
     return { kind: 'valid', reason, leftMs };
   }
 

@@ -74,7 +74,7 @@ export function brokenRules(facts: TokenFacts, requirements: TokenRequirements):
 function brokenByToken({ token, role }: TokenFacts, requirements: TokenRequirements): BrokenRule[] {
   const remedy = role.kind === 'found' ? newToken(role.name) : newRoleAndToken(OWN_ROLE);
   const rules: [boolean, string][] = [
-    [token.policies.includes('root'), 'is a root token, which may do everything'],
+    [token.policies.includes('root'), 'is a root token, which has unlimited access'],
     [token.ttlSeconds === 0, 'has no TTL: if it leaked, it would stay valid forever'],
     [requirements.renewable && !token.renewable, 'is not renewable'],
   ];
@@ -86,13 +86,12 @@ function brokenByRole(role: RoleFacts): BrokenRule[] {
     case 'not-asked':
       return [];
     case 'none': {
-      const wrong = 'was not made by a token role';
-      const otherwise =
-        'or set vault.skipTokenRoleNameValidation: true, if it is periodic all the same';
+      const wrong = 'was not created from a token role';
+      const otherwise = 'or set vault.skipTokenRoleNameValidation: true, if it is periodic anyway';
       return [{ wrong, remedy: `${newRoleAndToken(OWN_ROLE)}; ${otherwise}` }];
     }
     case 'missing': {
-      const wrong = `was made by the token role ${sanitize(role.name)}, which is gone`;
+      const wrong = `was created from the token role ${sanitize(role.name)}, which is gone`;
       return [{ wrong, remedy: newRoleAndToken(role.name) }];
     }
     case 'unreadable': {
@@ -108,15 +107,15 @@ function brokenByRole(role: RoleFacts): BrokenRule[] {
 function brokenByFoundRole(role: Extract<RoleFacts, { kind: 'found' }>): BrokenRule[] {
   const name = sanitize(role.name);
   const rules: [boolean, string, string][] = [
-    [!role.renewable, `its token role ${name} makes no renewable tokens`, 'renewable=true'],
+    [!role.renewable, `its token role ${name} does not issue renewable tokens`, 'renewable=true'],
     [
       role.explicitMaxTtlSeconds > 0,
-      `its token role ${name} has an explicit max TTL, after which it ends whatever is renewed`,
+      `its token role ${name} has an explicit max TTL, after which it expires regardless of renewals`,
       'explicit_max_ttl=0',
     ],
     [
       role.periodSeconds === 0,
-      `its token role ${name} has no period, so that it ends at the max TTL of Vault`,
+      `its token role ${name} has no period, so it is limited to Vault's max TTL`,
       'period=24h',
     ],
   ];
@@ -149,9 +148,9 @@ export function limitsOf({ token, role }: TokenFacts, requirements: TokenRequire
     [token.usesLeft > 0, `may be used only ${token.usesLeft} more times`],
     [
       token.explicitMaxTtlSeconds > 0,
-      `ends ${token.explicitMaxTtlSeconds} s after it was made, whatever is renewed`,
+      `expires ${token.explicitMaxTtlSeconds} s after its creation, regardless of renewals`,
     ],
-    [role.kind !== 'found' && !isPeriodic(token), 'is not periodic: it ends at its max TTL'],
+    [role.kind !== 'found' && !isPeriodic(token), 'is not periodic: it expires at its max TTL'],
   ];
   return limits.filter(([applies]) => applies).map(([, limit]) => limit);
 }
@@ -167,7 +166,7 @@ export class InvalidTokenError extends Error {
 
   static of(rules: readonly BrokenRule[]): InvalidTokenError {
     const wrongs = rules.map(({ wrong }) => wrong);
-    return new InvalidTokenError(`the token of the controller ${wrongs.join('; it ')}`);
+    return new InvalidTokenError(`the controller's token ${wrongs.join('; it ')}`);
   }
 
   /** @param detail sanitised */
@@ -175,7 +174,7 @@ export class InvalidTokenError extends Error {
     const cause =
       'it is expired, revoked, bound to other addresses, or from another Vault or namespace';
     return new InvalidTokenError(
-      `Vault does not accept the token of the controller: ${cause} (${detail})`,
+      `Vault does not accept the controller's token: ${cause} (${detail})`,
     );
   }
 
@@ -183,7 +182,7 @@ export class InvalidTokenError extends Error {
   static refused(detail: string): InvalidTokenError {
     const remedy = 'check vault.addr and vault.namespace';
     return new InvalidTokenError(
-      `Vault cannot check the token of the controller: ${remedy} (${detail})`,
+      `Vault cannot check the controller's token: ${remedy} (${detail})`,
     );
   }
 }

@@ -68,7 +68,7 @@ for (const [what, body, reason] of [
   [
     'with invalid CAs',
     `${PUSH},"vaultCAs":"AAAA"}`,
-    'vaultCAs is not the base64 of PEM certificates',
+    'vaultCAs is not base64-encoded PEM certificates',
   ],
   ['beyond 1 MiB', 'x'.repeat(LARGEST_PUSH_BYTES + 1), 'the body is larger than 1 MiB'],
 ] as const) {

@@ -96,7 +96,8 @@ test('it keeps asking a Vault that is unavailable for longer than a push can wai
   assert.deepEqual(reply, {
     kind: 'answered',
     result: 'vault-unreachable',
-    reason: 'Vault does not deliver the secrets: the init container tries until its TIMEOUT',
+    reason:
+      'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT',
     tokenUsed: true,
   });
   const second = await container.push(await it.approle.push('shop'));

@@ -75,7 +75,7 @@ test('S26 a push is served when Vault comes back', async () => {
   const push = await approle.push('web');
   await proxy.http.stop();
   const reply = container.push(push);
-  await until('it has found Vault away', () => container.says(/^could not look a token up/));
+  await until('it has found Vault away', () => container.says(/^could not look up a token/));
   await proxy.http.start();
   const answer = await reply;
   assert.equal(answer.kind === 'answered' && answer.result, 'exchanged');
@@ -119,7 +119,7 @@ test('S23 it reports that a Vault without token lookups cannot be pinned to a ro
   const withdraw = proxy.faults.order({ fault, url: LOOK_UP });
   const reply = await container.push(await approle.push('web'));
   assert.ok(reply.kind === 'answered' && reply.result === 'pin-mismatch');
-  assert.match(reply.reason, /does not look tokens up/);
+  assert.match(reply.reason, /does not support token lookups/);
   withdraw();
   await exchanged(container);
 });

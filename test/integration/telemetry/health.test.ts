@@ -29,7 +29,7 @@ for (const [what, key, endpoint] of [
     const controller = await home.startController();
     assert.equal(await controller.ended, 1);
     const { msg } = await controller.says({ level: 'error' });
-    const reason = `port \\d+.* is in use: set ${key} to one that is free`;
+    const reason = `port \\d+.* is in use: set ${key} to a free port`;
     assert.match(msg, new RegExp(`^fatal error: ${reason}$`));
   });
 }

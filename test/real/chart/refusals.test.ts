@@ -58,7 +58,7 @@ const REFUSED: readonly (readonly [values: readonly string[], messages: readonly
     ['vault.addr=""', 'watchNamespace=""', 'vault.auth.token.existingSecret=""'],
     ['vault.addr: is required', 'watchNamespace: is required', 'vault.auth: no login is set'],
   ],
-  [['serviceAccount.create=false'], ['serviceAccount.name: is required where']],
+  [['serviceAccount.create=false'], ['serviceAccount.name: is required when']],
   [['config.vault.addr="https://b"'], ['config.vault.addr: cannot be set here; set vault.addr']],
   [
     ['vault.clientCertificate.existingSecret="a"', 'config.vault.tls={"clientCert":"/a"}'],
@@ -105,7 +105,7 @@ const REFUSED: readonly (readonly [values: readonly string[], messages: readonly
       'vault.ca: vault.ca.existingConfigMap and vault.ca.existingSecret and config.vault.tls.vaultCABackends contradict',
     ],
   ],
-  [['metrics.tls.vaultMount="a"'], ['metrics.tls: vaultMount and vaultRole need each other']],
+  [['metrics.tls.vaultMount="a"'], ['metrics.tls: vaultMount and vaultRole must be set together']],
   [
     ['metrics.tls={"existingSecret":"a","vaultMount":"b","vaultRole":"c"}'],
     ['metrics.tls: the certificate comes from existingSecret or from Vault'],

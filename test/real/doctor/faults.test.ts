@@ -71,7 +71,7 @@ const FAULTS: readonly Fault[] = [
   {
     what: 'no API server at the address',
     plant: async () => ({ environment: { KUBERNETES_SERVICE_PORT: String(await freePort()) } }),
-    finding: /^failed kubernetes\.api: .* ECONNREFUSED .*→ check that the server runs/,
+    finding: /^failed kubernetes\.api: .* ECONNREFUSED .*→ check that the server is running/,
   },
   {
     what: 'a CA that is not the API server’s',
@@ -134,7 +134,7 @@ const FAULTS: readonly Fault[] = [
   {
     what: 'no Vault at the address',
     plant: async () => ({ config: { vault: { addr: `https://127.0.0.1:${await freePort()}` } } }),
-    finding: /^failed vault\.reachable: .* ECONNREFUSED .*→ check that the server runs/,
+    finding: /^failed vault\.reachable: .* ECONNREFUSED .*→ check that the server is running/,
   },
   {
     what: 'http:// for a port with https',
@@ -188,13 +188,13 @@ const FAULTS: readonly Fault[] = [
       writeFileSync(tokenFile, '');
       return { config: { vault: { token: undefined, tokenFile } } };
     },
-    finding: /^failed vault\.token: vault\.tokenFile gives no token: .* is empty/,
+    finding: /^failed vault\.token: vault\.tokenFile did not provide a token: .* is empty/,
   },
   {
     what: 'a policy without the AppRole',
     plant: async () => ({ args: ['--role', 'nobodys'] }),
     finding:
-      /^failed vault\.role nobodys: .* may not mint for it → add to a policy that the token has: path "auth\/approle\/role\/nobodys\/secret-id"/,
+      /^failed vault\.role nobodys: .* is not allowed to mint secret_ids for it → add this to one of the token's policies: path "auth\/approle\/role\/nobodys\/secret-id"/,
   },
   {
     what: 'an AppRole that does not exist, where that can be seen',

@@ -67,17 +67,17 @@ const PORTS: readonly [what: string, Image, finding: RegExp][] = [
     elsewise(() =>
       createTcpServer((socket) => socket.once('data', () => socket.resetAndDestroy())),
     ),
-    /^failed pod\.port: .* takes connections, but ends them .* → check service meshes/,
+    /^failed pod\.port: .* accepts connections, but closes them .* → check service meshes/,
   ],
   [
     'no TLS is spoken',
     elsewise(() => createTcpServer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'))),
-    /^failed pod\.port: .* takes connections, but the TLS handshake fails .* → let the annotation name/,
+    /^failed pod\.port: .* accepts connections, but the TLS handshake fails .* → point the annotations at/,
   ],
   [
     'nothing is said',
     elsewise(() => createTcpServer()),
-    /^failed pod\.port: .* takes connections, but the TLS handshake fails \(no answer within 3 s\)/,
+    /^failed pod\.port: .* accepts connections, but the TLS handshake fails \(no answer within 3 s\)/,
   ],
 ];
 
@@ -146,7 +146,7 @@ test('for a pod that is not served, the doctor says that there is no leader', as
   });
   assert.match(
     read,
-    /^shop\/unserved: kubernetes\.election: the pod waits because there is no leader/,
+    /^shop\/unserved: kubernetes\.election: the pod is waiting because there is no leader/,
   );
   assert.equal(code, 1);
 });

@@ -130,7 +130,7 @@ test('it prints a table, with colours only on a terminal', async () => {
   assert.match(printed, /^✓ config {2,}\S/);
   assert.match(
     printed,
-    /\n✗ vault\.role nobodys +the controller's token may not mint for it\n +→ add to a policy that the token has/,
+    /\n✗ vault\.role nobodys +the controller's token is not allowed to mint secret_ids for it\n +→ add this to one of the token's policies/,
   );
   assert.match(printed, /\n1 failed, 0 warnings, \d+ ok\n$/);
   assert.equal(printed, stripVTControlCharacters(printed));

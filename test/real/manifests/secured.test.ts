@@ -70,7 +70,7 @@ test('after the README’s commands, the controller logs in, and the sample app 
   const path = 'secret/data/sample-app';
   const { data } = await vault.request<Secret>('GET', path, undefined, headers);
   assert.equal(data.data.greeting, 'hello');
-  await controller.says({ msg: /^the token of the controller is valid for (1h|59m)/ });
+  await controller.says({ msg: /^the controller's token is valid for (1h|59m)/ });
 });
 
 test('the API server does not accept the controllers’ login token', async () => {

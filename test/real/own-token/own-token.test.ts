@@ -37,7 +37,7 @@ async function ownProxy(): Promise<VaultProxy> {
   return await startVaultProxy(vault.addr);
 }
 
-const RENEWED = { msg: /^renewed the token of the controller for 20s$/ };
+const RENEWED = { msg: /^renewed the controller's token for 20s$/ };
 
 // Most of their time is waiting, so they run at the same time.
 describe("the controller's token", { concurrency: true }, () => {
@@ -73,10 +73,10 @@ describe("the controller's token", { concurrency: true }, () => {
     await waiting.served();
     await one.controller.says({
       level: 'error',
-      msg: /^Vault no longer accepts the token of the controller/,
+      msg: /^Vault no longer accepts the controller's token/,
     });
     const accepted = () =>
-      one.controller.said({ msg: /^the token of the controller is valid for 2[34]h/ });
+      one.controller.said({ msg: /^the controller's token is valid for 2[34]h/ });
     await until('both tokens were accepted', () => accepted().length === 2);
   });
 
@@ -90,7 +90,7 @@ describe("the controller's token", { concurrency: true }, () => {
     const waiting = await home.pod({ namespace: 'shop-2' });
     await one.controller.says({
       level: 'error',
-      msg: /^Vault no longer accepts the token of the controller/,
+      msg: /^Vault no longer accepts the controller's token/,
     });
     replaceFile(file, await periodicToken(vault, 'in-a-file-2'));
     await waiting.served();

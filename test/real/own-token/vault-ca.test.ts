@@ -128,7 +128,7 @@ test('S32 CAs that do not verify Vault end the start', async () => {
   await show('first');
   await using one = await start({ tls: BACKENDS });
   assert.equal(await one.controller.ended, 1);
-  const msg = /certificate of Vault does not verify against what its mounts deliver/;
+  const msg = /certificate of Vault does not verify against what its mounts return/;
   await one.controller.says({ level: 'error', msg });
 });
 
@@ -140,7 +140,7 @@ test('S32 if Vault shows a certificate of another CA, it is refused and reported
   await show('first');
   await vault.restart();
   await one.controller.says({ level: 'error', msg: /^Vault cannot be verified: / });
-  await one.controller.says({ level: 'error', msg: /^cannot renew the token/ });
+  await one.controller.says({ level: 'error', msg: /^cannot renew the controller's token/ });
   await one.isNotReady(/vault-token failed: expired/, 30_000);
 });
 

@@ -50,7 +50,7 @@ export function simVault(clock: Clock, random: Random): SimVault {
   const roundTrip = (request: VaultRequest, token: Secret | undefined, deadlineMs: number) =>
     new Promise<WholeAnswer>((resolve, reject) => {
       const cancelDeadline = clock.callAt(clock.now() + deadlineMs, () =>
-        fail('no answer in time', true),
+        fail('timed out waiting for an answer', true),
       );
       const fail = (detail: string, maybeDone: boolean) =>
         reject(new RetryableVaultError('unreachable', request.name, detail, { maybeDone }));

@@ -84,7 +84,7 @@ function send(
     lost: () => unreachable('the connection was lost'),
   });
   const cancel = clock.callAt(clock.now() + deadlineMs, () => {
-    unreachable('no answer in time');
+    unreachable('timed out waiting for an answer');
     hangUp();
   });
   signal?.addEventListener('abort', () => reject(signal.reason), { once: true });

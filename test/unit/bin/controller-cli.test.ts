@@ -151,7 +151,7 @@ test('without a configuration, the error says where one can be', () => {
 });
 
 for (const [code, says] of [
-  ['EACCES', /the configuration kubernetes-vault\.yml may not be read by this process/],
+  ['EACCES', /the configuration kubernetes-vault\.yml is not readable by this process/],
   ['EISDIR', /kubernetes-vault\.yml is a directory: name the file in it, or mount/],
 ] as const) {
   test(`a configuration that gives ${code} is not passed over`, () => {

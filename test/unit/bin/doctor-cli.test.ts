@@ -60,14 +60,14 @@ for (const [args, expected, config] of COMMANDS) {
 
 const WRONG: readonly [args: readonly string[], says: RegExp][] = [
   [['doctor', '--output', 'xml'], /'xml' is invalid.*table or json/],
-  [['doctor', '--role', 'a b'], /'a b' is invalid.*No AppRole/],
+  [['doctor', '--role', 'a b'], /'a b' is invalid.*Not a valid AppRole name/],
   [['doctor', '--pre', '--as', 'kv'], /'--pre' cannot be used with option '--as <account>'/],
   [['doctor', 'pods'], /too many arguments|unknown command/],
   [['doctor', 'pod'], /missing required argument 'namespace\/name'/],
   [['doctor', 'pod', 'web-1'], /'web-1' is invalid.*NAMESPACE\/NAME/],
   [['doctor', 'pod', 'shop/web-1/x'], /is invalid.*NAMESPACE\/NAME/],
   [['doctor', 'pod', 'shop/web,metadata.namespace=x'], /is invalid/],
-  [['doctor', 'pod', 'shop/web-1', '--pre'], /--pre and --role are not of one pod/],
+  [['doctor', 'pod', 'shop/web-1', '--pre'], /--pre and --role cannot be used with doctor pod/],
   [['doktor'], /unknown command 'doktor'\n.*doctor/],
 ];
 

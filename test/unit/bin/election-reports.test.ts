@@ -21,7 +21,9 @@ const LINES: readonly [LeaseReport, readonly string[]][] = [
   ],
   [
     { kind: 'term-began', cause: 'probe' },
-    ['info: this controller became the leader: the last leader has ended, or does not answer'],
+    [
+      'info: this controller became the leader: the previous leader has exited or is not responding',
+    ],
   ],
   [
     { kind: 'term-ended', end: 'handed-over' },
@@ -34,7 +36,7 @@ const LINES: readonly [LeaseReport, readonly string[]][] = [
   [{ kind: 'renewed', ms: 12 }, []],
   [{ kind: 'renewed', ms: 800 }, ['warn: writing the Lease took 800ms']],
   [{ kind: 'failing', error: forbidden }, ['error: leader election: get the Lease: 403 no']],
-  [{ kind: 'recovered' }, ['info: the leader election works again']],
+  [{ kind: 'recovered' }, ['info: leader election has recovered']],
 ];
 
 for (const [report, said] of LINES) {

@@ -9,53 +9,48 @@ const AWAY: TokenFailure = { kind: 'unavailable', detail: 'renew the token: HTTP
 const accepted = { kind: 'accepted', ttlMs: HOUR, lifetimeMs: HOUR } as const;
 
 const TOKEN_LINES: readonly [TokenReport, readonly string[]][] = [
-  [
-    { ...accepted, limits: [], replaces: false },
-    ['info: the token of the controller is valid for 1h'],
-  ],
+  [{ ...accepted, limits: [], replaces: false }, ["info: the controller's token is valid for 1h"]],
   [
     { ...accepted, limits: ['may be used only 3 more times'], replaces: true },
     [
       'info: the controller has a new token, valid for 1h',
-      'warn: the token of the controller may be used only 3 more times',
+      "warn: the controller's token may be used only 3 more times",
     ],
   ],
   [
     { kind: 'renewed', ttlMs: HOUR, renewable: true, shrinks: false },
-    ['debug: renewed the token of the controller for 1h'],
+    ["debug: renewed the controller's token for 1h"],
   ],
   [
     { kind: 'renewed', ttlMs: 60_000, renewable: true, shrinks: true },
-    ['warn: renewed the token of the controller for 1m only: it is close to its max TTL'],
+    ["warn: renewed the controller's token for 1m, less than usual: it is close to its max TTL"],
   ],
   [
     { kind: 'renewal-failed', failure: AWAY, leftMs: 90_000 },
     [
-      'error: cannot renew the token of the controller, which expires in 1m30s: renew the token: HTTP 503',
+      "error: cannot renew the controller's token, which expires in 1m30s: renew the token: HTTP 503",
     ],
   ],
   [
     { kind: 'not-obtained', step: 'check', failure: AWAY, keepsCurrent: false },
     [
-      'error: cannot check the token of the controller: renew the token: HTTP 503; pods get no credentials until this works',
+      "error: cannot check the controller's token: renew the token: HTTP 503; pods get no credentials until this works",
     ],
   ],
   [
     { kind: 'not-obtained', step: 'read', failure: AWAY, keepsCurrent: true },
     [
-      'warn: cannot read the token of the controller: renew the token: HTTP 503; the current token stays in use',
+      "warn: cannot read the controller's token: renew the token: HTTP 503; the current token stays in use",
     ],
   ],
   [
     { kind: 'lost', how: 'expired', detail: '' },
-    [
-      'error: the token of the controller has expired; pods get no credentials until there is a new one',
-    ],
+    ["error: the controller's token has expired; pods get no credentials until there is a new one"],
   ],
   [
     { kind: 'lost', how: 'denied', detail: 'HTTP 403' },
     [
-      'error: Vault no longer accepts the token of the controller (HTTP 403); pods get no credentials until there is a new one',
+      "error: Vault no longer accepts the controller's token (HTTP 403); pods get no credentials until there is a new one",
     ],
   ],
 ];
@@ -80,8 +75,8 @@ test('S30 each rule that a token breaks has its line, with the remedy', () => {
     const log = recordedLog();
     logTokenReport(log.logger, { kind: 'broken', rules, keepsCurrent });
     assert.deepEqual(log.lines, [
-      `error: the token of the controller has no TTL${end}`,
-      `error: the token of the controller is not renewable${end}`,
+      `error: the controller's token has no TTL${end}`,
+      `error: the controller's token is not renewable${end}`,
     ]);
     assert.deepEqual(
       log.written.map((line) => JSON.parse(line).remedy),

@@ -90,7 +90,7 @@ const WRITE_ROLES = 'write `approles: [web, "web-*"]`';
 const WRITE_NAMESPACES = 'write `namespaces: [shop, "team-*", "~shop-(eu|us)"]`';
 const WRITE_ACCOUNTS = 'write `serviceAccounts: ["web-*"]`';
 const WRITE_REGEX = 'write `- "~team-(eu|us)"`';
-const REGEX = 'is not a regular expression that can be used here';
+const REGEX = 'is not a supported regular expression';
 const ROLE_GLOB =
   'is not a glob over AppRole names (letters, digits, `_`, `.`, `-`, with `*` and `?`)';
 
@@ -248,7 +248,7 @@ const BAD: readonly [what: string, text: string, problems: readonly string[]][] 
     'a POSIX class',
     rule(['approles: [web]', 'namespaces: ["~[[:alpha:]]"]']),
     [
-      `11:20 authorization.rules[0].namespaces[0]: "~[[:alpha:]]" ${REGEX}: POSIX classes such as [[:alpha:]] are not known here: write [a-z]; ${WRITE_REGEX}`,
+      `11:20 authorization.rules[0].namespaces[0]: "~[[:alpha:]]" ${REGEX}: POSIX classes such as [[:alpha:]] are not supported: write [a-z]; ${WRITE_REGEX}`,
     ],
   ],
   [

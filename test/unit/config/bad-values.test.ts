@@ -16,7 +16,7 @@ const NOT_DURATION =
   'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number';
 const NOT_PORT = 'is not a port, a whole number from 1 to 65535';
 const NOT_NAME = 'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)';
-const REGEX = 'is not a regular expression that can be used here';
+const REGEX = 'is not a supported regular expression';
 
 const BAD: readonly [text: string, problem: string][] = [
   [withKey('addr', ''), `1:1 vault.addr: is required; ${ADDRESS}`],
@@ -33,7 +33,7 @@ const BAD: readonly [text: string, problem: string][] = [
   ],
   [
     withKey('addr', 'https://v:99999'),
-    `2:9 vault.addr: "https://v:99999" is not one URL with a valid host and port; ${ADDRESS}`,
+    `2:9 vault.addr: "https://v:99999" is not a single URL with a valid host and port; ${ADDRESS}`,
   ],
   [
     withKey('addr', 'https://fd00::12:8200'),
@@ -41,7 +41,7 @@ const BAD: readonly [text: string, problem: string][] = [
   ],
   [
     withKey('addr', 'https://me:pw@v'),
-    `2:9 vault.addr: holds a user name or password, which Vault does not know; ${ADDRESS}`,
+    `2:9 vault.addr: holds a user name or password, which Vault does not support; ${ADDRESS}`,
   ],
   [
     withKey('addr', 'https://v/?a=b'),

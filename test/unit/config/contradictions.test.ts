@@ -41,12 +41,12 @@ const BAD: readonly [what: string, text: string, problems: readonly string[]][] 
   [
     'a client certificate without its key',
     inVault('tls:\n  clientCert: /cert'),
-    [`5:17 vault.tls.clientCert: needs vault.tls.clientKey beside it; ${BOTH}`],
+    [`5:17 vault.tls.clientCert: also needs vault.tls.clientKey; ${BOTH}`],
   ],
   [
     'a client key without its certificate',
     inVault('tls:\n  clientKey: /key'),
-    [`5:16 vault.tls.clientKey: needs vault.tls.clientCert beside it; ${BOTH}`],
+    [`5:16 vault.tls.clientKey: also needs vault.tls.clientCert; ${BOTH}`],
   ],
   [
     'the key of another client certificate',
@@ -72,26 +72,22 @@ const BAD: readonly [what: string, text: string, problems: readonly string[]][] 
   [
     'a mount without its role',
     inMetricsTls('vaultCertBackend: pki'),
-    [
-      `10:23 prometheus.tls.vaultCertBackend: needs prometheus.tls.vaultCertRole beside it; ${BOTH}`,
-    ],
+    [`10:23 prometheus.tls.vaultCertBackend: also needs prometheus.tls.vaultCertRole; ${BOTH}`],
   ],
   [
     'a role without its mount',
     inMetricsTls('vaultCertRole: kv'),
-    [
-      `10:20 prometheus.tls.vaultCertRole: needs prometheus.tls.vaultCertBackend beside it; ${BOTH}`,
-    ],
+    [`10:20 prometheus.tls.vaultCertRole: also needs prometheus.tls.vaultCertBackend; ${BOTH}`],
   ],
   [
     'a certificate without its key',
     inMetricsTls('certFile: /cert'),
-    [`10:15 prometheus.tls.certFile: needs prometheus.tls.certKey beside it; ${BOTH}`],
+    [`10:15 prometheus.tls.certFile: also needs prometheus.tls.certKey; ${BOTH}`],
   ],
   [
     'a key without its certificate',
     inMetricsTls('certKey: /key'),
-    [`10:14 prometheus.tls.certKey: needs prometheus.tls.certFile beside it; ${BOTH}`],
+    [`10:14 prometheus.tls.certKey: also needs prometheus.tls.certFile; ${BOTH}`],
   ],
   [
     'two ways to verify clients',
@@ -178,13 +174,13 @@ const BAD: readonly [what: string, text: string, problems: readonly string[]][] 
     'a file of keys with something else in it',
     atTheEnd('election: raft\ncluster: {keyFile: /no-keys}'),
     [
-      `9:20 cluster.keyFile: the file "/no-keys" holds in line 2 something else than 32 bytes of base64; ${KEYS}`,
+      `9:20 cluster.keyFile: the file "/no-keys" has an invalid key on line 2 (expected 32 bytes in base64); ${KEYS}`,
     ],
   ],
   [
     'a token, and a file of one',
     inVault('tokenFile: /text'),
-    [`4:14 vault.tokenFile: contradicts vault.token: the token comes from one place; ${TWO}`],
+    [`4:14 vault.tokenFile: contradicts vault.token: the token can have only one source; ${TWO}`],
   ],
   [
     'every way to a token',
@@ -192,9 +188,9 @@ const BAD: readonly [what: string, text: string, problems: readonly string[]][] 
       'tokenFile: /text\nauth:\n  kubernetes: {role: kv}\n  approle: {roleId: x, secretIdFile: /text}',
     ),
     [
-      `4:14 vault.tokenFile: contradicts vault.token: the token comes from one place; ${TWO}`,
-      `6:17 vault.auth.kubernetes: contradicts vault.token: the token comes from one place; ${TWO}`,
-      `7:14 vault.auth.approle: contradicts vault.token: the token comes from one place; ${TWO}`,
+      `4:14 vault.tokenFile: contradicts vault.token: the token can have only one source; ${TWO}`,
+      `6:17 vault.auth.kubernetes: contradicts vault.token: the token can have only one source; ${TWO}`,
+      `7:14 vault.auth.approle: contradicts vault.token: the token can have only one source; ${TWO}`,
     ],
   ],
   [

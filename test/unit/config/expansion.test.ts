@@ -117,32 +117,32 @@ for (const [what, text, pick, expected] of GOOD) {
 }
 
 const MALFORMED =
-  '"${" starts the name of an environment variable, and none follows that ends with "}"; write "${NAME}", or "$${" where these characters are meant';
+  '"${" must be followed by a variable name and "}"; write "${NAME}", or "$${" for the literal characters';
 
 const BAD: readonly [text: string, problems: readonly string[]][] = [
   [
     withKey('token', '$NO_TOKEN'),
     [
-      '3:10 vault.token: the environment variable NO_TOKEN is not set; set it, or write "$$NO_TOKEN" where a dollar sign is meant',
+      '3:10 vault.token: the environment variable NO_TOKEN is not set; set it, or write "$$NO_TOKEN" for a literal dollar sign',
     ],
   ],
   [
     withKey('addr', 'https://${A}:$B'),
     [
-      '2:9 vault.addr: the environment variable A is not set; set it, or write "$$A" where a dollar sign is meant',
-      '2:9 vault.addr: the environment variable B is not set; set it, or write "$$B" where a dollar sign is meant',
+      '2:9 vault.addr: the environment variable A is not set; set it, or write "$$A" for a literal dollar sign',
+      '2:9 vault.addr: the environment variable B is not set; set it, or write "$$B" for a literal dollar sign',
     ],
   ],
   [
     withKey('token', '$toString'),
     [
-      '3:10 vault.token: the environment variable toString is not set; set it, or write "$$toString" where a dollar sign is meant',
+      '3:10 vault.token: the environment variable toString is not set; set it, or write "$$toString" for a literal dollar sign',
     ],
   ],
   [
     withKey('token', '$__proto__'),
     [
-      '3:10 vault.token: the environment variable __proto__ is not set; set it, or write "$$__proto__" where a dollar sign is meant',
+      '3:10 vault.token: the environment variable __proto__ is not set; set it, or write "$$__proto__" for a literal dollar sign',
     ],
   ],
   [withKey('token', '"${"'), [`3:10 vault.token: ${MALFORMED}`]],
@@ -156,14 +156,12 @@ const BAD: readonly [text: string, problems: readonly string[]][] = [
   ],
   [
     withKey('addr', 'https://$(HOST):8200'),
-    [
-      '2:9 vault.addr: holds $(HOST), which Kubernetes expands only in the manifest of a pod; write "${HOST}"',
-    ],
+    ['2:9 vault.addr: holds $(HOST), which Kubernetes expands only in a pod spec; write "${HOST}"'],
   ],
   [
     withKey('addr', '$UNEXPANDED'),
     [
-      '2:9 vault.addr: the value of $UNEXPANDED holds a $(NAME) that Kubernetes could not expand; define that variable before this one in the env list of the pod',
+      "2:9 vault.addr: the value of $UNEXPANDED holds a $(NAME) that Kubernetes could not expand; define that variable before this one in the pod's env list",
     ],
   ],
   [withKey('token', '"${VAULT_TOKEN"'), [`3:10 vault.token: ${MALFORMED}`]],
@@ -176,7 +174,7 @@ const BAD: readonly [text: string, problems: readonly string[]][] = [
   [
     inVault('secretIdMetadata: [$NO]'),
     [
-      '4:22 vault.secretIdMetadata[0]: the environment variable NO is not set; set it, or write "$$NO" where a dollar sign is meant',
+      '4:22 vault.secretIdMetadata[0]: the environment variable NO is not set; set it, or write "$$NO" for a literal dollar sign',
     ],
   ],
   [
@@ -200,7 +198,7 @@ const BAD: readonly [text: string, problems: readonly string[]][] = [
   [
     inVault('tls: {caCert: $NO, vaultCABackends: [a]}'),
     [
-      '4:17 vault.tls.caCert: the environment variable NO is not set; set it, or write "$$NO" where a dollar sign is meant',
+      '4:17 vault.tls.caCert: the environment variable NO is not set; set it, or write "$$NO" for a literal dollar sign',
       '4:39 vault.tls.vaultCABackends: contradicts vault.tls.caCert; keep one of the two',
     ],
   ],

@@ -15,7 +15,7 @@ before(makeFiles);
 test('the reasons why a file cannot be read are distinguished', async () => {
   const { loadSettings } = await import('../../../src/config/load-settings.ts');
   const reasons = {
-    EACCES: 'may not be read by this process',
+    EACCES: 'is not readable by this process',
     EISDIR: 'is a directory',
     EIO: 'cannot be read (EIO)',
   };

@@ -26,11 +26,11 @@ for (const [source, name, matches] of MATCHES) {
 }
 
 const REFUSED: readonly [source: string, reason: string][] = [
-  ['[[:alpha:]]', 'POSIX classes such as [[:alpha:]] are not known here: write [a-z]'],
-  ['^[a[:^digit:]]$', 'POSIX classes such as [[:alpha:]] are not known here: write [a-z]'],
-  ['\\Aprod', '\\A is not known here: write ^'],
-  ['prod\\z', '\\z is not known here: write $'],
-  ['(?P<team>a)', '(?P<name>…) is not known here: write (…)'],
+  ['[[:alpha:]]', 'POSIX classes such as [[:alpha:]] are not supported: write [a-z]'],
+  ['^[a[:^digit:]]$', 'POSIX classes such as [[:alpha:]] are not supported: write [a-z]'],
+  ['\\Aprod', '\\A is not supported: write ^'],
+  ['prod\\z', '\\z is not supported: write $'],
+  ['(?P<team>a)', '(?P<name>…) is not supported: write (…)'],
   ['a(?i)b', 'invalid group'],
   ['(?s)a', 'invalid group'],
   ['(', 'unterminated group'],

@@ -225,7 +225,7 @@ test('settings that work but are risky cause a warning', () => {
     'vault.addr is an http:// addres',
   ]);
   assert.deepEqual(keys(withKey('watchNamespace', 'all').concat(rule)), [
-    'kubernetes.watchNamespace is the one namespace',
+    'kubernetes.watchNamespace means the namespace ',
   ]);
 });
 

@@ -8,7 +8,7 @@ const NOTHING =
 const QUOTES = 'put the value in quotes if it is text';
 
 const JSON_MISTAKE =
-  'not YAML: a comma, a quote or a bracket is missing before this, or is one too many; write `{"key": "value", "other": ["a", "b"]}`';
+  'not YAML: there is a missing or extra comma, quote or bracket before this; write `{"key": "value", "other": ["a", "b"]}`';
 
 const BROKEN: readonly [what: string, text: string, problems: readonly string[]][] = [
   ['an empty file', '', [`1:1 : there are no settings; ${NOTHING}`]],
@@ -26,7 +26,7 @@ const BROKEN: readonly [what: string, text: string, problems: readonly string[]]
   [
     'a tab',
     'vault:\n\taddr: x\n',
-    ['2:1 : not YAML: a tab stands where spaces must; indent with two spaces'],
+    ['2:1 : not YAML: tabs are not allowed here; indent with two spaces'],
   ],
   [
     'an open double quote',
@@ -42,21 +42,21 @@ const BROKEN: readonly [what: string, text: string, problems: readonly string[]]
     'a missing colon',
     'vault:\n  addr x\n  token: y\n',
     [
-      '2:3 : not YAML: a key stands without its colon, or a line is indented wrongly; write `key: value`, indented like its neighbours',
+      '2:3 : not YAML: a key is missing its colon, or the indentation is wrong; write `key: value`, indented like its neighbours',
     ],
   ],
   [
     'wrong indentation',
     'vault:\n  addr: x\n token: y\n',
     [
-      '3:1 : not YAML: the indentation does not fit the lines around it; start all keys of one section in the same column',
+      '3:1 : not YAML: the indentation does not match the lines around it; start all keys of one section in the same column',
     ],
   ],
   [
     'two colons',
     'vault: addr: x\n',
     [
-      '1:8 : not YAML: a second `: ` stands behind the first, or the next line is indented too far; put the value in quotes if it holds `: `; else indent the next line like this one',
+      '1:8 : not YAML: this line has a second `: `, or the next line is indented too far; put the value in quotes if it contains `: `; otherwise indent the next line like this one',
     ],
   ],
   [
@@ -67,7 +67,7 @@ const BROKEN: readonly [what: string, text: string, problems: readonly string[]]
   [
     'a conflict of a merge',
     'vault:\n<<<<<<< HEAD\n  addr: x\n=======\n',
-    ['2:1 : not YAML: this line marks a conflict in Git; keep one version, without the marks'],
+    ['2:1 : not YAML: this line is a Git conflict marker; resolve the conflict'],
   ],
   [
     'an asterisk without quotes',
@@ -96,7 +96,7 @@ const BROKEN: readonly [what: string, text: string, problems: readonly string[]]
     'a manifest of Kubernetes',
     'apiVersion: v1\nkind: ConfigMap\ndata: {}\n',
     [
-      '1:1 : this is a manifest of Kubernetes, and not the configuration in it; write only the settings, which begin with `vault:`',
+      '1:1 : this is a Kubernetes manifest, not the configuration inside it; write only the settings, which begin with `vault:`',
     ],
   ],
   [
@@ -138,13 +138,13 @@ const BROKEN: readonly [what: string, text: string, problems: readonly string[]]
   [
     'only the first of several mistakes, which causes the others',
     'vault:\n\taddr: x\n\ttoken: @y\n',
-    ['2:1 : not YAML: a tab stands where spaces must; indent with two spaces'],
+    ['2:1 : not YAML: tabs are not allowed here; indent with two spaces'],
   ],
   [
     'an unknown alias',
     withKey('addr', '*x'),
     [
-      `2:9 vault.addr: a value that starts with \`*\` is an alias, and no anchor (\`&name\`) of its name stands before it; ${QUOTES}`,
+      `2:9 vault.addr: a value that starts with \`*\` is an alias, but no matching anchor (\`&name\`) precedes it; ${QUOTES}`,
     ],
   ],
   [
@@ -224,7 +224,7 @@ test('a byte order mark, Windows line ends and document markers change nothing',
 const UNKNOWN: readonly [text: string, problem: string][] = [
   [
     atTheEnd('health: {"<<": {port: 1}}'),
-    '8:10 health.<<: is not a known key; known here are port',
+    '8:10 health.<<: is not a known key; valid keys here are port',
   ],
   [inVault('adr: x'), '4:3 vault.adr: is not a known key; did you mean `addr`?'],
   [inVault('address: x'), '4:3 vault.address: is not a known key; did you mean `addr`?'],
@@ -246,7 +246,7 @@ const UNKNOWN: readonly [text: string, problem: string][] = [
   [inVault('tokens: /x'), '4:3 vault.tokens: is not a known key; did you mean `token`?'],
   [
     inVault('zzz: x'),
-    '4:3 vault.zzz: is not a known key; known here are addr, token, tokenFile, auth, skipTokenRoleNameValidation, namespace, appRoleMount, wrappingTTL, secretIdMetadata, bindToPodIP, tls',
+    '4:3 vault.zzz: is not a known key; valid keys here are addr, token, tokenFile, auth, skipTokenRoleNameValidation, namespace, appRoleMount, wrappingTTL, secretIdMetadata, bindToPodIP, tls',
   ],
   [
     inVault('tls: {vaultCaBackend: [a]}'),
@@ -263,15 +263,15 @@ const UNKNOWN: readonly [text: string, problem: string][] = [
   ],
   [
     atTheEnd('"__proto__": {}'),
-    '8:1 __proto__: is not a known key; known here are vault, kubernetes, authorization, tokens, prometheus, health, election, cluster, peerPort, raftDir',
+    '8:1 __proto__: is not a known key; valid keys here are vault, kubernetes, authorization, tokens, prometheus, health, election, cluster, peerPort, raftDir',
   ],
   [
     atTheEnd('"": {}'),
-    '8:1 : is not a known key; known here are vault, kubernetes, authorization, tokens, prometheus, health, election, cluster, peerPort, raftDir',
+    '8:1 : is not a known key; valid keys here are vault, kubernetes, authorization, tokens, prometheus, health, election, cluster, peerPort, raftDir',
   ],
   [
     atTheEnd('"a\\nb\\e[2J": {}'),
-    '8:1 a\\x0ab\\x1b[2J: is not a known key; known here are vault, kubernetes, authorization, tokens, prometheus, health, election, cluster, peerPort, raftDir',
+    '8:1 a\\x0ab\\x1b[2J: is not a known key; valid keys here are vault, kubernetes, authorization, tokens, prometheus, health, election, cluster, peerPort, raftDir',
   ],
 ];
 

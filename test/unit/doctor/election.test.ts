@@ -68,13 +68,13 @@ const LEASES: readonly [what: string, answers: readonly unknown[], says: RegExp,
     [
       'is renewed by a clock that is behind',
       [SILENT, SILENT, heldBy('kv-7d4f_0b6e', 179_000)],
-      /^ok .* kv-7d4f is the leader, and renews its Lease; its clock differs from this machine's$/,
+      /^ok .* kv-7d4f is the leader, and is renewing its Lease; its clock differs from this machine's$/,
       3,
     ],
     [
       'is renewed by a clock that is far ahead',
       [heldBy('kv_1', -90_000), heldBy('kv_1', -91_000)],
-      /^ok .* kv is the leader, and renews its Lease; its clock/,
+      /^ok .* kv is the leader, and is renewing its Lease; its clock/,
       2,
     ],
     [
@@ -144,7 +144,7 @@ test('while there is no leader, that is why a pod waits', async () => {
     inShort(checkElectionForPod((await examined(answer)).finding));
   assert.match(
     await forPod(ABSENT),
-    /^failed kubernetes\.election: the pod waits because there is no leader: there is no Lease kv\/vault → start/,
+    /^failed kubernetes\.election: the pod is waiting because there is no leader: there is no Lease kv\/vault → start/,
   );
   assert.match(await forPod(LEADING), /^ok /);
   assert.match(await forPod(FORBIDDEN), /^skipped /);

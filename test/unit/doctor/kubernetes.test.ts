@@ -23,7 +23,7 @@ import { answeringServer, json } from '../../support/servers/answering-server.ts
 for (const [answer, says, tls] of [
   [json({ gitVersion: 'v1\u001b' }), /^ok .* Kubernetes v1\\x1b\nok .*certificate.*\nok .*clock/],
   [json({ kind: 'Status' }, 401), /^ok kubernetes\.api: \S+ answers\n/],
-  [{ status: 200, body: '<html>' }, /^failed .* HTTP 200, and without a version → check what runs/],
+  [{ status: 200, body: '<html>' }, /^failed .* HTTP 200 and no version → check what is running/],
   [json({}), /warning .*certificate: .* → remove insecure/, { rejectUnauthorized: false }],
 ] as const) {
   test(`the API server is examined without credentials: ${says.source}`, async () => {

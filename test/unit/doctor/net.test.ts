@@ -42,7 +42,7 @@ const CERTIFICATES: readonly [what: string, Partial<SeenCertificate>, says: RegE
   [
     'a short one near its end',
     { notBefore: NOW - 10 * DAY, notAfter: NOW + 2 * DAY },
-    /^warning c: it expires in 48h → check what should renew it/,
+    /^warning c: it expires in 48h → make sure it gets renewed/,
   ],
   [
     'one for another name',

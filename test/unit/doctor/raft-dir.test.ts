@@ -19,7 +19,7 @@ async function found(raftDir: string, inPod = true): Promise<string> {
 test('a directory for Raft is valid if it can be written or created', async (t) => {
   const folder = await aFolder(t);
   for (const path of [folder, join(folder, 'not', 'there yet')]) {
-    assert.equal(await found(path), `ok raft.dir: ${path} can be written`);
+    assert.equal(await found(path), `ok raft.dir: ${path} is writable`);
   }
 });
 

@@ -7,7 +7,7 @@ import { headline, renderJson, renderTable } from '../../../src/doctor/render.ts
 const OK = about('vault.sealed').ok('it is unsealed');
 const WARNING = about('pods.waiting', 'shop/web').warning('it waits', 'look closer');
 const FAILED = about('vault.role', 'web').failed('no such AppRole', 'make it');
-const SKIPPED = about('vault.token').skipped('Vault cannot be asked');
+const SKIPPED = about('vault.token').skipped('cannot query Vault');
 const ALL: readonly Finding[] = [OK, WARNING, FAILED, SKIPPED];
 
 test('a table has a line for each finding, and one for its remedy', () => {
@@ -19,7 +19,7 @@ test('a table has a line for each finding, and one for its remedy', () => {
       '                         → look closer',
       '✗ vault.role web         no such AppRole',
       '                         → make it',
-      '– vault.token            Vault cannot be asked',
+      '– vault.token            cannot query Vault',
       '',
       '1 failed, 1 warning, 1 ok, 1 skipped',
       '',
@@ -46,12 +46,12 @@ const HEADLINES: readonly [what: string, readonly Finding[], headline: string][]
   [
     'to check the controller, for a waiting pod',
     [OK, about('pod.port').ok('ours')],
-    'a/b: nothing is wrong; if it still waits, check that the controller runs, and its log',
+    'a/b: nothing is wrong; if it is still waiting, check that the controller is running, and read its log',
   ],
   [
     'to check the log, for a waiting pod while there is a leader',
     [OK, about('kubernetes.election').ok('kv-1 leads'), about('pod.port').ok('ours')],
-    'a/b: nothing is wrong; if it still waits, check the log of the leader',
+    "a/b: nothing is wrong; if it is still waiting, check the leader's log",
   ],
 ];
 

@@ -40,7 +40,7 @@ function aVault(script: Readonly<Record<string, readonly Reaction[]>>) {
         await new Promise<void>((resolve) =>
           clock.callAt(clock.now() + (deadlineMs ?? 0), resolve),
         );
-        throw new RetryableVaultError('unreachable', name, 'no answer in time', {
+        throw new RetryableVaultError('unreachable', name, 'timed out waiting for an answer', {
           maybeDone: true,
         });
       }

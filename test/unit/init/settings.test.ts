@@ -144,7 +144,7 @@ for (const [text, ms] of [
 for (const text of ['5', '0', '0s', '-1m', 'five minutes', '5 m', '1d', '2562048h', '1e3s', 'm']) {
   test(`S28 a TIMEOUT of ${JSON.stringify(text)} is refused`, () => {
     assert.deepEqual(problems({ TIMEOUT: text }), [
-      'TIMEOUT is not a duration above 0, such as 5m or 1m30s',
+      'TIMEOUT is not a positive duration, such as 5m or 1m30s',
     ]);
   });
 }
@@ -181,7 +181,7 @@ for (const [environment, problem] of [
     /^TOKEN_FILE names a directory: set it to a file's path, such as \/home\/app\/token$/,
   ],
   [{ TOKEN_FILE: '/home/app/new/' }, /^TOKEN_FILE names a directory: .* \/home\/app\/new\/token$/],
-  [{ LOG_LEVEL: 'trace' }, /^LOG_LEVEL is none of debug, info, warn, error$/],
+  [{ LOG_LEVEL: 'trace' }, /^LOG_LEVEL is not one of debug, info, warn, error$/],
   [{ LISTEN_ADDRESS: 'localhost' }, /^LISTEN_ADDRESS is not an IP address$/],
   [{ LISTEN_ADDRESS: 'fe80::1%eth0' }, /^LISTEN_ADDRESS/],
   [{ LISTEN_PORT: '0' }, /^LISTEN_PORT is not a port/],
@@ -216,7 +216,7 @@ test('KEEP_RENEWING can be on or off, and works only for tokens', () => {
   assert.equal(good({ KEEP_RENEWING: 'True' }).settings.keepRenewing, true);
   assert.equal(good({ KEEP_RENEWING: 'false' }).settings.keepRenewing, false);
   assert.deepEqual(problems({ KEEP_RENEWING: 'yess' }), [
-    'KEEP_RENEWING is neither true nor false: write one of these words',
+    'KEEP_RENEWING is neither true nor false: use one of the two',
   ]);
   assert.match(
     problems({ KEEP_RENEWING: 'true', RETRIEVE_TOKEN: 'false' }).join(),
@@ -276,7 +276,7 @@ for (const [variable, value] of [
 ] as const) {
   test(`S24 ${variable} without VAULT_ADDR is refused`, () => {
     assert.deepEqual(problems({ [variable]: value }), [
-      `${variable} is set without VAULT_ADDR: no Vault is pinned without its address`,
+      `${variable} is set without VAULT_ADDR: pinning a Vault requires its address`,
     ]);
   });
 }

@@ -40,7 +40,7 @@ test('with a token near its max TTL, the container exits while the token is vali
   await rig.passes(1);
   assert.deepEqual([rig.end(), rig.isGood()], ['spent', true]);
   assert.deepEqual(saidAt('warn', rig), [
-    'the token cannot be renewed: exiting, to get another one at the next start',
+    'the token cannot be renewed: exiting to get a new one on restart',
   ]);
 });
 
@@ -57,7 +57,7 @@ test('with a revoked token, the container exits at the next renewal, and the log
   rig.revoke();
   await rig.passes(10_000);
   assert.equal(rig.end(), 'spent');
-  assert.match(saidAt('error', rig).join(), /does not accept the token any more/);
+  assert.match(saidAt('error', rig).join(), /no longer accepts the token/);
 });
 
 test('while Vault is unavailable the token is kept, and renewed when Vault is back', async () => {

@@ -50,7 +50,7 @@ test('after a mistake, nothing is printed that kubectl could apply', async () =>
       good + JSON.stringify(ourPod({ env: 'A' })),
       /^error: Pod shop\/web: vault-env has the line "A"/,
     ],
-    [policy, `${good}password: "hunter2`, /^error: the input is not valid YAML in line 3\n$/],
+    [policy, `${good}password: "hunter2`, /^error: the input is not valid YAML on line 3\n$/],
     [policy, `${good}a: *missing`, /^error: the input .*missing/],
     [
       policy,
@@ -58,7 +58,7 @@ test('after a mistake, nothing is printed that kubectl could apply', async () =>
       /^error: the policy cannot read an object .*dry-run/,
     ],
     [policyWith({ watched: false }), POD, /Pod default\/web: no controller watches its namespace/],
-    [{}, POD, /policy.json has no policy of kubernetes-vault. .*helm template/],
+    [{}, POD, /policy.json has no kubernetes-vault policy. .*helm template/],
   ] as const) {
     const { code, stdout, stderr } = await inject(by, manifest);
     assert.deepEqual([code, stdout], [2, '']);

@@ -205,7 +205,7 @@ for (const [title, said] of SILENCES) {
     clock.advance(30_000);
     const error = await failure;
     assert.equal(error.kind, 'unreachable');
-    assert.equal(error.detail, 'no whole answer within 30 s');
+    assert.equal(error.detail, 'no complete answer within 30 s');
     await until('the connection is closed', () => server.sockets[0]?.destroyed);
     assert.equal(clock.nextWake(), undefined);
   });
@@ -230,7 +230,7 @@ test('a request ends at its deadline while a proxy does not answer', async () =>
   const failure = errorOf(kube.json(REQUEST));
   await until('it has connected', () => silent.sockets.length > 0);
   clock.advance(30_000);
-  assert.equal((await failure).detail, 'no whole answer within 30 s');
+  assert.equal((await failure).detail, 'no complete answer within 30 s');
   assert.equal(silent.open(), 1, 'it has not waited for Node to give up on the proxy');
 });
 

@@ -149,7 +149,7 @@ const TROUBLES: readonly (readonly ['list' | 'watch', Fault, RegExp, number[]])[
   ['list', listOf('opaque'), /resource version/, GROWING],
   ['list', listOf('7', { metadata: { uid: 'u', resourceVersion: '7' } }), /name/, GROWING],
   ['watch', refusal(403), RULE, GROWING],
-  ['watch', answer(), /ended at once/, GROWING],
+  ['watch', answer(), /ended immediately/, GROWING],
   ['watch', answer({ type: 'ERROR', object: { code: 410 } }), /410/, GROWING],
   ['watch', answer({ type: 'ADDED', object: NO_UID }), /without a UID/, GROWING],
   ['watch', HANG, /nothing heard for 3 s/, [3_075, 3_150]],

@@ -16,10 +16,10 @@ function following(refused: RegExp = CLOSED[0], code = 403) {
   kube.faults.order({ url: refused, fault: refusal(code) });
   const seen: string[] = [];
   const { logger, reports } = namingLog({
-    closed: /^info: cannot find other controllers by .*; trying /,
+    closed: /^info: cannot find other controllers via .*; trying /,
     'all-closed': /^warn: cannot find other controllers: /,
-    failing: /^warn: cannot find other controllers by /,
-    recovered: /^info: can find other controllers by .* again$/,
+    failing: /^warn: cannot find other controllers via /,
+    recovered: /^info: can find other controllers via .* again$/,
   });
   const follower = followPeers(
     kube.client,

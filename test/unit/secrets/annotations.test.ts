@@ -31,7 +31,7 @@ test('a line of vault-env that would give no variable is refused, without its te
 test('values that the kubelet would misread are refused', () => {
   for (const [content, problem] of [
     ["x'\nPATH='/tmp", /a single quote/],
-    ['a\r\nb', /Windows line ends/],
+    ['a\r\nb', /Windows line endings/],
     ['a\0', /binary data/],
     [Buffer.from([0xff]), /binary data/],
     ['é'.repeat(32 * 1024), /more than 63 KiB/],

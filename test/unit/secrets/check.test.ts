@@ -28,7 +28,7 @@ The policy of the pod's AppRole needs:
 `,
   });
   const { text } = checkSecrets({ VAULT_SECRETS: 'a = secret/shop' });
-  assert.match(text, /paths of KV version 2 have data\/ after the mount/);
+  assert.match(text, /KV version 2 paths have data\/ after the mount/);
 });
 
 test('the check keeps variables that only Kubernetes can replace', () => {
@@ -46,8 +46,8 @@ test('the check reports all problems at once', async () => {
     }),
     `VAULT_SECRETS line 1: write FILE = PATH, such as db.json = database/creds/shop
 VAULT_SECRETS b: column 1: a value is missing here
-RETRIEVE_TOKEN is false, but reading secrets takes a token
-SECRETS_REFRESH is not a duration above 0, such as 5m or 1m30s
+RETRIEVE_TOKEN is false, but reading secrets requires a token
+SECRETS_REFRESH is not a positive duration, such as 5m or 1m30s
 `,
   );
   assert.match(await problems({ VAULT_SECRETS: '# nothing' }), /names no file/);

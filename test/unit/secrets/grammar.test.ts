@@ -131,8 +131,8 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   'a [040] = a/b': /mode 040 is not within 0664/,
   'a [secret] = a/b': /option secret is unknown/,
   'a [only=] = a/b': /names no field/,
-  'a = secret': /after = comes a path in Vault/,
-  'a = password=x': /^after = comes a path in Vault, such as secret\/data\/shop$/,
+  'a = secret': /= must be followed by a Vault path/,
+  'a = password=x': /^= must be followed by a Vault path, such as secret\/data\/shop$/,
   'a = secret/../x': /has an empty part, "." or ".."/,
   'a = old/shop/db version=1': /would overwrite this KV secret.*PATH\?version=3/,
   'a = old/shop/db -field=password': /would overwrite/,
@@ -150,8 +150,8 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   'a = "secret/a': /stray quote/,
   '"a = secret/a': /stray quote/,
   'a = secret/a#Client Secret': /space in the name of a field/,
-  'a = a/b word': /arguments of the form NAME=VALUE/,
-  'a = a/b?version=1 c=d': /arguments and no query/,
+  'a = a/b word': /must have the form NAME=VALUE/,
+  'a = a/b?version=1 c=d': /both arguments and a query/,
   'a [base64] = a/b': /add #FIELD/,
   'a/ = a/b#c': /leave out #FIELD/,
   'a [only=c] = a/b#c': /leave out #FIELD/,
@@ -176,7 +176,7 @@ test('refuses two lines for one file, also as a folder and a file in it', () => 
     ['a/b', 'a'],
   ]) {
     const { problems } = parseSecrets(`${one} = x/y\n${other} = x/z`, '{{');
-    assert.match(problems[0]?.problem ?? '', /is there already/, `${one} ${other}`);
+    assert.match(problems[0]?.problem ?? '', /is a duplicate/, `${one} ${other}`);
   }
   assert.deepEqual(parseSecrets('a/b = x/y\na/c = x/y\nab = x/y', '{{').problems, []);
 });

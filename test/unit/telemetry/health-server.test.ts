@@ -50,6 +50,6 @@ test('the port shows health and nothing else', async () => {
 test('a port in use is an error that names the key', async () => {
   using server = await aServer({});
   await assert.rejects(startHealthServer(server.endpoint, [], recordedLog().logger), {
-    message: `port ${server.endpoint.port} of 127.0.0.1 is in use: set health.port to one that is free`,
+    message: `port ${server.endpoint.port} of 127.0.0.1 is in use: set health.port to a free port`,
   });
 });

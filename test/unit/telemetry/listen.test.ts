@@ -21,16 +21,16 @@ class FailingServer extends Server {
 const KEYS = { portKey: 'prometheus.port', addressKey: 'prometheus.address' };
 
 const FAILURES: readonly [code: string, address: string | undefined, message: string][] = [
-  ['EADDRINUSE', undefined, 'port 80 is in use: set prometheus.port to one that is free'],
+  ['EADDRINUSE', undefined, 'port 80 is in use: set prometheus.port to a free port'],
   [
     'EACCES',
     undefined,
-    'this process may not listen on port 80: set prometheus.port to one from 1024 on, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0',
+    'this process may not listen on port 80: set prometheus.port to 1024 or higher, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0',
   ],
   [
     'EADDRNOTAVAIL',
     '10.0.0.9',
-    '10.0.0.9 is no address of this machine: correct prometheus.address',
+    '10.0.0.9 is not an address of this machine: correct prometheus.address',
   ],
   ['EMFILE', '10.0.0.9', 'cannot listen on port 80 of 10.0.0.9 (prometheus.port): listen EMFILE'],
 ];

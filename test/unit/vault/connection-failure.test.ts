@@ -53,7 +53,7 @@ test('a port without a listener, and one with another protocol, are explained', 
   assert.match(
     await detailOf(`https://127.0.0.1:${port}`),
     new RegExp(
-      `^https://127.0.0.1:${port}: connect ECONNREFUSED .*; check that the server runs, and`,
+      `^https://127.0.0.1:${port}: connect ECONNREFUSED .*; check that the server is running and`,
     ),
   );
   await using ssh = await tcpPeer((socket) => socket.end('SSH-2.0-server\r\n'));
@@ -82,15 +82,15 @@ test('redirects that do not work are reported with both addresses, and the setti
   let location = '';
   await using server = await answeringServer(() => ({ status: 307, headers: { location } }));
   for (const [target, detail] of [
-    ['', 'ORIGIN redirects to "", which is no http or https address; check Vault\'s api_addr'],
+    ['', 'ORIGIN redirects to "", which is not an http or https address; check Vault\'s api_addr'],
     [
       'ftp://a/',
-      'ORIGIN redirects to "ftp://a/", which is no http or https address; check Vault\'s api_addr',
+      'ORIGIN redirects to "ftp://a/", which is not an http or https address; check Vault\'s api_addr',
     ],
     ['/again', "ORIGIN redirects to ORIGIN, which redirects again; check Vault's api_addr"],
     [
       `http://127.0.0.1:${port}/v1/x`,
-      `http://127.0.0.1:${port}: connect ECONNREFUSED 127.0.0.1:${port}; check that the server runs, and listens on this port; ORIGIN redirects there: check Vault's api_addr`,
+      `http://127.0.0.1:${port}: connect ECONNREFUSED 127.0.0.1:${port}; check that the server is running and listening on this port; ORIGIN redirects there: check Vault's api_addr`,
     ],
   ] as const) {
     location = target;

@@ -69,7 +69,7 @@ for (const [body, wrong] of BAD_CERTIFICATES) {
     await using vault = await aVault(json(body));
     await assert.rejects(issueCertificate(vault.client, REQUEST), (error) => {
       assert.ok(isVaultError(error) && error.kind === 'malformed');
-      assert.equal(error.message, `issue a certificate of a/pki/issue/own: ${wrong}`);
+      assert.equal(error.message, `issue a certificate from a/pki/issue/own: ${wrong}`);
       return true;
     });
   });

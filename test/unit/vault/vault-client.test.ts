@@ -198,7 +198,7 @@ test('a Vault that does not listen is unreachable, and has certainly done nothin
   assert.deepEqual([error.kind, 'maybeDone' in error && error.maybeDone], ['unreachable', false]);
   assert.match(
     error.detail,
-    new RegExp(`^${server.origin}: .*ECONNREFUSED.*; check that the server runs`),
+    new RegExp(`^${server.origin}: .*ECONNREFUSED.*; check that the server is running`),
   );
 });
 

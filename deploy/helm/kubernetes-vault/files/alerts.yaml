@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: No kubernetes-vault controller is being scraped
           description: >-
-            New pods may not get a Vault credential. Check that the controllers run, and that
+            New pods may not get a Vault credential. Check that the controllers are running, and that
             Prometheus can read their metrics (certificate, network policy).
 
       - alert: KubernetesVaultNoLeader
@@ -32,7 +32,7 @@ groups:
         annotations:
           summary: 'The leader of kubernetes-vault changed {{ $value | humanize }} times in 15 minutes'
           description: >-
-            Controllers crash, do not get enough CPU, or cannot renew their Lease in time. The label
+            Controllers are crashing, short of CPU, or unable to renew their Lease in time. The label
             cause of kubernetesvault_election_terms_total says why each became the leader, and the
             label end of kubernetesvault_election_terms_ended_total why it stopped leading.
 
@@ -56,7 +56,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The controllers receive {{ $labels.protocol }} messages without a valid key ({{ $labels.reason }})'
+          summary: 'The controllers are receiving {{ $labels.protocol }} messages without a valid key ({{ $labels.reason }})'
           description: >-
             The messages are dropped. Either the controllers have different keys (cluster.keyFile),
             or something else can connect to their ports, which a network policy should prevent. The
@@ -78,9 +78,9 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: '{{ $value }} pods request an AppRole that no authorization rule allows'
+          summary: '{{ $value }} pods are requesting an AppRole that no authorization rule allows'
           description: >-
-            A rule is missing, an annotation is wrong, or someone tries to get access that they must
+            A rule is missing, an annotation is wrong, or someone is trying to get access that they must
             not have. The controller's log names the pods and the roles.
 
       - alert: KubernetesVaultInterceptionSuspected
@@ -102,9 +102,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Vault refuses most secret_ids of {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has never accepted{{ end }}'
+          summary: 'Vault is refusing most secret_id requests for {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has never accepted{{ end }}'
           description: >-
-            {{ $value | humanizePercentage }} of the requests of the last 10 minutes failed. The
+            {{ $value | humanizePercentage }} of the requests in the last 10 minutes failed. The
             controller's log has Vault's reason: the role is missing, or the controller's policy denies it.
 
 
@@ -117,9 +117,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Most init containers of role {{ $labels.approle }} fail to get their credential'
+          summary: 'Most init containers of role {{ $labels.approle }} are failing to get their credential'
           description: >-
-            {{ $value | humanizePercentage }} of the pushes of the last 10 minutes failed. The
+            {{ $value | humanizePercentage }} of the pushes in the last 10 minutes failed. The
             controller's log has the answers of the init containers. Often the role_id is wrong,
             or the pods cannot connect to Vault.
 
@@ -140,7 +140,7 @@ groups:
         annotations:
           summary: 'The Vault token of {{ $labels.instance }} has less than a quarter of its lifetime left'
           description: >-
-            The controller renews it at half of its lifetime, and the renewal fails. When the token
+            The controller keeps failing to renew it. When the token
             expires, no pod gets a credential. The controller's log has Vault's answer.
 
       - alert: KubernetesVaultPodTokensAtRisk
@@ -149,7 +149,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The tokens of some pods cannot be kept alive: {{ $labels.reason }}'
+          summary: 'Some pod tokens cannot be kept alive: {{ $labels.reason }}'
           description: >-
             The leader's log names each pod, and says what to do.
 
@@ -163,7 +163,7 @@ groups:
         annotations:
           summary: 'The metrics certificate of {{ $labels.instance }} has less than a quarter of its lifetime left'
           description: >-
-            A certificate from Vault is renewed at half of its lifetime. If that fails, the
+            A certificate from Vault is renewed halfway through its lifetime. If that fails, the
             controller's log says why. A certificate from files must be replaced. When it expires,
             the metrics cannot be read.
 
@@ -173,7 +173,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.instance }} loses its watch of the pods'
+          summary: '{{ $labels.instance }} keeps losing its pod watch'
           description: >-
             The watch breaks repeatedly. Pods get their credentials late, or not at all if the API
             server is unreachable. The controller's log says why.

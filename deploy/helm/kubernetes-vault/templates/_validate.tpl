@@ -20,13 +20,13 @@
 {{- define "kubernetes-vault.problems.required" -}}
 {{- $problems := list -}}
 {{- if not .Values.vault.addr -}}
-{{- $problems = append $problems "vault.addr: is required; write the address of Vault as pods reach it, such as https://vault.vault:8200" -}}
+{{- $problems = append $problems "vault.addr: is required; write the address at which pods reach Vault, such as https://vault.vault:8200" -}}
 {{- end -}}
 {{- if not .Values.watchNamespace -}}
 {{- $problems = append $problems "watchNamespace: is required; write the namespace whose pods are served, a list of them, or ~REGEX, such as ~^team-" -}}
 {{- end -}}
 {{- if not (or .Values.serviceAccount.create .Values.serviceAccount.name) -}}
-{{- $problems = append $problems "serviceAccount.name: is required where serviceAccount.create is false" -}}
+{{- $problems = append $problems "serviceAccount.name: is required when serviceAccount.create is false" -}}
 {{- end -}}
 {{- toJson $problems -}}
 {{- end -}}
@@ -130,7 +130,7 @@ yes
 {{- $clients := .Values.metrics.clientCA -}}
 {{- $ownTls := include "kubernetes-vault.isSet" (list .Values.config (list "prometheus" "tls")) -}}
 {{- if ne (empty $tls.vaultMount) (empty $tls.vaultRole) -}}
-{{- $problems = append $problems "metrics.tls: vaultMount and vaultRole need each other" -}}
+{{- $problems = append $problems "metrics.tls: vaultMount and vaultRole must be set together" -}}
 {{- end -}}
 {{- if and $tls.existingSecret (or $tls.vaultMount $tls.vaultRole) -}}
 {{- $problems = append $problems "metrics.tls: the certificate comes from existingSecret or from Vault (vaultMount, vaultRole); keep one" -}}
@@ -188,7 +188,7 @@ yes
 {{- end -}}
 {{- range $metrics.prometheusRule.disabledAlerts -}}
 {{- if not (has . $known) -}}
-{{- $problems = append $problems (printf "metrics.prometheusRule.disabledAlerts: there is no alert %s; there are %s" . (join ", " $known)) -}}
+{{- $problems = append $problems (printf "metrics.prometheusRule.disabledAlerts: there is no alert %s; the alerts are %s" . (join ", " $known)) -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $problems -}}
@@ -201,7 +201,7 @@ yes
 {{- if and $insecure .Values.cluster.existingSecret -}}
 {{- $problems = append $problems "config.cluster.insecure: contradicts cluster.existingSecret; keep one" -}}
 {{- else if not (or $insecure .Values.cluster.existingSecret) -}}
-{{- $problems = append $problems "cluster.existingSecret: is required with election: raft: the Secret with the keys that the controllers share, each of `openssl rand -base64 32`" -}}
+{{- $problems = append $problems "cluster.existingSecret: is required with election: raft: the Secret with the keys that the controllers share, each made with `openssl rand -base64 32`" -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $problems -}}
@@ -223,7 +223,7 @@ yes
 {{- range .Values.networkPolicy.apps -}}
 {{- $policy := printf "%s, port %v" .namespace (default 50000 .port) -}}
 {{- if has $policy $policies -}}
-{{- $problems = append $problems (printf "networkPolicy.apps: names namespace %s twice; select all of its pods by one podSelector" $policy) -}}
+{{- $problems = append $problems (printf "networkPolicy.apps: names namespace %s twice; select all of its pods with one podSelector" $policy) -}}
 {{- end -}}
 {{- $policies = append $policies $policy -}}
 {{- end -}}

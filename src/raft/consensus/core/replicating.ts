@@ -45,7 +45,7 @@ function sendNext(step: Step, peer: Peer): void {
 /** The entries that the peer lacks are no longer in the log, so it gets a snapshot. */
 function sendSnapshot(step: Step, peer: Peer): void {
   const { term, log } = step.state;
-  if (log.snapshot === undefined) throw new Error('the log begins behind its first entry');
+  if (log.snapshot === undefined) throw new Error('the log begins after its first entry');
   peer.mode = 'installing';
   ask(step, peer.server, { kind: 'install-snapshot', term, ...log.snapshot });
 }

@@ -37,7 +37,7 @@ const PROBLEMS: Readonly<Record<string, StorageProblem>> = {
 const ADVICE: Readonly<Record<StorageProblem, string>> = {
   full: 'no space is left on the disk: free some',
   'read-only': 'the file system is read-only: mount it writable',
-  'no-access': 'permission denied: let the user of this process read and write there',
+  'no-access': 'permission denied: give this process read and write access',
   'no-folder': 'a file has the name of the folder: remove it, or choose another raftDir',
   damaged:
     'its votes are lost, so this server cannot continue: delete the file. The server then joins ' +

@@ -82,7 +82,7 @@ function replay(path: string, first: Uint8Array, others: readonly Uint8Array[]):
     const changes = others.flatMap(decodeChanges);
     return { serverId, state: changes.reduce(changed, state) };
   } catch (error) {
-    throw damaged(path, 'whole, but not what this version writes', error);
+    throw damaged(path, 'intact, but not in a format that this version writes', error);
   }
 }
 

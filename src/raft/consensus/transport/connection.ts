@@ -99,7 +99,7 @@ function send(state: State, request: Request, timeoutMs: number): Promise<Answer
   const { address, abort, parts, waiting } = state;
   if (abort.signal.aborted) return Promise.reject(abort.signal.reason);
   if (waiting.length >= MOST_WAITING) {
-    return Promise.reject(new TransportError('busy', address, 'too many requests wait for it'));
+    return Promise.reject(new TransportError('busy', address, 'too many requests are pending'));
   }
   const late = () =>
     end(state, new TransportError('late', address, `no answer within ${timeoutMs} ms`));

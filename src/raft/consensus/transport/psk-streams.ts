@@ -26,7 +26,8 @@ export function pskStreams(keyring: () => Keyring, cluster: ClusterName): Stream
         ...SOCKET_OPTIONS,
         ...VERSION,
         pskCallback: () => pskOf(keyring()[0], cluster),
-        checkServerIdentity: () => new Error('it has a certificate, and not the key'),
+        checkServerIdentity: () =>
+          new Error('it presented a certificate instead of the shared key'),
       });
       const stream = await connected(socket, 'secureConnect', signal);
       return proven(stream);
@@ -64,7 +65,7 @@ function hasLeft(error: NodeJS.ErrnoException): boolean {
 function proven(socket: TLSSocket): TLSSocket {
   if (socket.getPeerX509Certificate() === undefined) return socket;
   socket.destroy();
-  throw new Error('it has a certificate, and not the key');
+  throw new Error('it presented a certificate instead of the shared key');
 }
 
 /** A pre-shared key for TLS, and its name. */

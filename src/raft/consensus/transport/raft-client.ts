@@ -60,7 +60,7 @@ export function raftClient(parts: RaftClientParts): RaftClient {
   };
   return {
     async send(address, request) {
-      if (isClosed) throw new TransportError('closed', address, 'we have ended');
+      if (isClosed) throw new TransportError('closed', address, 'this client is closed');
       if (request.kind === 'install-snapshot') {
         return sendSnapshot(address, request, request.data.length);
       }

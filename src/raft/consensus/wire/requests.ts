@@ -195,7 +195,7 @@ function readAppendEntries(reader: MsgpackReader): RequestHead {
 function checkContiguous({ prevIndex, entries }: AppendEntries): void {
   for (const [position, { index }] of entries.entries()) {
     const due = prevIndex + 1 + position;
-    if (index !== due) throw new RaftWireError(`entry ${index} where ${due} is due`);
+    if (index !== due) throw new RaftWireError(`entry ${index} where ${due} was expected`);
   }
 }
 

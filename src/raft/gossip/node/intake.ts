@@ -30,7 +30,7 @@ export function takeState(
 ): PushPullMessage['state'] {
   const { fit, faults } = fittingNodes(state, packetBytes);
   reportFaults(report, from, faults);
-  if (refused > 0) reportFaults(report, from, [malformed(`${refused} nodes that make no sense`)]);
+  if (refused > 0) reportFaults(report, from, [malformed(`${refused} invalid nodes`)]);
   return fit;
 }
 

@@ -50,6 +50,6 @@ export async function openSockets(bind: Bind, host: string): Promise<GossipSocke
 
 function explain({ port, address, portKey }: Bind, { code, message }: NodeJS.ErrnoException) {
   const place = `port ${port}${address === undefined ? '' : ` of ${address}`}`;
-  if (code === 'EADDRINUSE') return `${place} is in use: set ${portKey} to one that is free`;
+  if (code === 'EADDRINUSE') return `${place} is in use: set ${portKey} to a free port`;
   return `cannot listen for gossip on ${place} (${portKey}): ${message}`;
 }

@@ -105,7 +105,7 @@ async function ask<Kind extends StreamMessage['kind']>(
   try {
     const answer = await client.ask(to, message, ms);
     if (isOf(expects, answer)) return answer;
-    const words = answer.kind === 'error' ? answer.words : `it answered by ${answer.kind}`;
+    const words = answer.kind === 'error' ? answer.words : `it answered with ${answer.kind}`;
     throw new StreamError('answer', words);
   } catch (error) {
     if (error instanceof GossipWireError) {

@@ -54,7 +54,7 @@ export function open(
     const plain = openWith(key, sealed, authenticated);
     if (plain === undefined) continue;
     if (isReplay?.(nonceOf(sealed)))
-      throw new GossipWireError('replayed', 'the same message came before');
+      throw new GossipWireError('replayed', 'a duplicate of an earlier message');
     return plain;
   }
   throw new GossipWireError('unreadable', 'encrypted with another key, or damaged');

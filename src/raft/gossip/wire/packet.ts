@@ -136,7 +136,7 @@ function unpack(body: Uint8Array): Parts {
 function split(plain: Uint8Array): Parts {
   const count = plain[1] ?? 0;
   const view = new DataView(plain.buffer, plain.byteOffset, plain.byteLength);
-  if (plain.length < 2 + 2 * count) throw malformed('the lengths of its messages are cut');
+  if (plain.length < 2 + 2 * count) throw malformed('the lengths of its messages are truncated');
   const parts: Uint8Array[] = [];
   let start = 2 + 2 * count;
   for (let index = 0; index < count; index += 1) {

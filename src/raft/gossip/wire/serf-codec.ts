@@ -65,7 +65,7 @@ export function encodeSerfMessage({ kind, time, node }: SerfMessage): Uint8Array
  */
 export function decodeSerfMessage(payload: Uint8Array): SerfMessage | undefined {
   const type = payload[0];
-  if (type === undefined) throw malformed('no message of serf');
+  if (type === undefined) throw malformed('no serf message');
   if (OF_AGENTS.includes(type)) return undefined;
   if (type !== SERF_TYPE.join && type !== SERF_TYPE.leave) {
     throw new GossipWireError('unknown-type', `serf's type ${type}`);
@@ -93,7 +93,7 @@ export function encodeSerfState(state: SerfState): Uint8Array {
  * @throws GossipWireError
  */
 export function decodeSerfState(userState: Uint8Array): SerfState {
-  if (userState[0] !== SERF_TYPE.state) throw malformed('not a state of serf');
+  if (userState[0] !== SERF_TYPE.state) throw malformed('not a serf state');
   const read = () => stateStruct.read(new MsgpackReader(userState, 1));
   const fields = reading("serf's state", read);
   return { time: fields.LTime, statusTimes: fields.StatusLTimes, left: fields.LeftMembers };

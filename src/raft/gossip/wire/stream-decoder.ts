@@ -112,7 +112,7 @@ function readWhole(plain: Uint8Array): StreamMessage {
   if (type === undefined) throw malformed('no message');
   const read = bodyReader(type);
   const message = readIfComplete('a stream', () => read(plain.subarray(1)));
-  if (message === undefined) throw malformed('the message is cut');
+  if (message === undefined) throw malformed('the message is truncated');
   return message;
 }
 

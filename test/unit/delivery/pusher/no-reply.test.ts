@@ -56,7 +56,7 @@ test('S17 a handshake that never ends is aborted after 3 s', async () => {
   clock.advance(2_999);
   assert.equal(peer.open(), 1);
   clock.advance(1);
-  assert.deepEqual(await outcome, { kind: 'unsent', detail: 'no connection in time' });
+  assert.deepEqual(await outcome, { kind: 'unsent', detail: 'timed out connecting' });
   await allClosed(peer);
 });
 

@@ -49,7 +49,7 @@ test('S11 a probe ends after 3 s, or when it is aborted', async () => {
   const slow = pusher.probe(target, abort.signal);
   await until('it is connected', () => peer.open() === 1);
   clock.advance(3_000);
-  assert.deepEqual(await slow, { kind: 'unreachable', detail: 'no connection in time' });
+  assert.deepEqual(await slow, { kind: 'unreachable', detail: 'timed out connecting' });
   const broken = pusher.probe(target, abort.signal);
   await until('it is connected', () => peer.opened() === 2);
   abort.abort();

@@ -39,7 +39,7 @@ const EVENTS = listOf(
 for (const [answer, says] of [
   [EVENTS, /^warning pod\.last-event: late \(2m ago, 3 times\) → follow this advice/],
   [listOf({ reason: 'VaultSecretDelivered', message: 'done' }), /^ok .*: done \(once\)$/],
-  [listOf({ reason: { toString: 1 } }), /^ok .* no Event about it yet/],
+  [listOf({ reason: { toString: 1 } }), /^ok .* not recorded an Event for it yet/],
   [FORBIDDEN, /^skipped .* kubectl describe pod -n default pod/],
 ] as const) {
   test(`the last Event of the controller is shown: ${says.source}`, async () => {

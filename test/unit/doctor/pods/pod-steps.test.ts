@@ -34,7 +34,7 @@ test('an eligible pod passes every step', () => {
   assert.deepEqual(Object.values(steps(found(POD))), [
     'ok pod.watched: the controller watches shop',
     'ok pod.annotations: it requests the AppRole web for its init container vault-init',
-    'ok pod.init-container: it has run for 4s, and waits for its credential',
+    'ok pod.init-container: it has been running for 4s, and is waiting for its credential',
     'ok pod.ip: 10.0.0.1',
     'ok pod.authorization: a rule allows the role "web"',
   ]);
@@ -107,7 +107,7 @@ const STEPS: readonly [what: string, ReturnType<typeof found>, check: string, sa
     'whose container runs again after a failure',
     found(POD.ended(1).saying('secret-denied', 'the policy needs …').restarted()),
     'pod.init-container',
-    /^warning .* it has run for .* again; it said: the policy needs … →/,
+    /^warning .* it has been running for .* after a failure; it said: the policy needs … →/,
   ],
   [
     'whose container ended well',

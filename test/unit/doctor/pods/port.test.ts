@@ -51,12 +51,12 @@ const PORTS: readonly [what: string, TlsProbe, says: RegExp][] = [
   [
     'a server that disconnects',
     failing('no-tls', 'reset'),
-    /^failed .* takes connections, but ends them \(w\) → check service meshes/,
+    /^failed .* accepts connections, but closes them \(w\) → check service meshes/,
   ],
   [
     'another protocol than TLS',
     failing('no-tls', 'not-tls'),
-    /^failed .* the TLS handshake fails .* → let the annotation name/,
+    /^failed .* the TLS handshake fails .* → point the annotations at/,
   ],
   ['a silent server', failing('no-tls', 'timeout'), /^failed .* the TLS handshake fails/],
 ];

@@ -153,7 +153,7 @@ test('S46 an error for a port in use names the configuration key', async () => {
   using server = await aServer();
   await assert.rejects(aServer(server.port), (error) => {
     assert.ok(error instanceof ListenError);
-    assert.match(error.message, /set peerPort to one that is free/);
+    assert.match(error.message, /set peerPort to a free port/);
     return true;
   });
 });

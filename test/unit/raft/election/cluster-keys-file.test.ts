@@ -7,7 +7,7 @@ import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const OLD = Buffer.alloc(32, 1).toString('base64');
 const NEW = Buffer.alloc(32, 2).toString('base64');
-const OTHER_KEYS = 'info: uses the changed keys of the cluster';
+const OTHER_KEYS = 'info: loaded the new cluster keys';
 
 /** Follows a file that had the old key when the configuration was read, and has `state.text` now. */
 function following(text: string | Error = OLD) {
@@ -52,7 +52,7 @@ test('keys that have changed since the configuration was read are used and logge
 });
 
 for (const [what, text, said] of [
-  ['damaged', `${NEW}\nnonsense`, 'holds in line 2 something else than 32 bytes of base64'],
+  ['damaged', `${NEW}\nnonsense`, 'has an invalid key on line 2 (expected 32 bytes in base64)'],
   ['empty', '', 'holds no key'],
   ['gone', new Error('ENOENT'), 'ENOENT'],
 ] as const) {

@@ -100,8 +100,8 @@ test('if the socket cannot be created, the error says why', async (t) => {
   const [file, long] = [join(raftDir, 'members.sock'), join(raftDir, 'x'.repeat(90))];
   await writeFile(file, 'kept');
   const CASES = [
-    [raftDir, /members\.sock is no socket: remove it/],
-    [long, /107 bytes at most: choose a shorter raftDir/],
+    [raftDir, /members\.sock is not a socket: remove it/],
+    [long, /limited to 107 bytes: choose a shorter raftDir/],
     [join(file, 'within'), /members\.sock/],
   ] as const;
   for (const [place, words] of CASES) {

@@ -83,7 +83,7 @@ const MALFORMED: readonly (readonly [
   hex: string,
   read: (r: MsgpackReader) => void,
 ])[] = [
-  ['a text that is not UTF-8', 'a1ff', (reader) => reader.text()],
+  ['a string that is not UTF-8', 'a1ff', (reader) => reader.text()],
   ['an integer over 2^53', 'cfffffffffffffffff', (reader) => reader.integer(0, 2 ** 53 - 1)],
   ['an integer over its limit', 'cd0100', (reader) => reader.integer(0, 255)],
   ['a negative one that must not be', 'ff', (reader) => reader.integer(0, 255)],
@@ -91,7 +91,7 @@ const MALFORMED: readonly (readonly [
   ['an integer for a text', '01', (reader) => reader.text()],
   ['an array for a map', '90', (reader) => reader.map()],
   ['a map for an array', '80', (reader) => reader.array()],
-  ['a 2 for a truth value', '02', (reader) => reader.bool()],
+  ['a 2 for a boolean', '02', (reader) => reader.bool()],
   ['the byte that is no type', 'c1', (reader) => reader.skip()],
 ];
 

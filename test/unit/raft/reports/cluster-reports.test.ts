@@ -39,8 +39,8 @@ const LINES: readonly [RaftElectionReport, string | undefined][] = [
   [{ kind: 'leader', id: undefined }, 'info: the Raft cluster has no leader'],
   [member('joined'), 'info: controller b has joined'],
   [member('left'), 'info: controller b has left'],
-  [member('failed'), 'info: controller b does not answer any more'],
-  [member('reaped'), 'info: controller b has been gone for long, and is forgotten'],
+  [member('failed'), 'info: controller b has stopped responding'],
+  [member('reaped'), 'info: controller b was removed after a long absence'],
   [member('updated'), undefined],
   [
     member('joined', { ...otherMember(), meta: new Uint8Array([1]) }),
@@ -48,32 +48,32 @@ const LINES: readonly [RaftElectionReport, string | undefined][] = [
   ],
   [
     { kind: 'handing-on', to: 'x' },
-    'warn: this Raft leader cannot serve pods or cannot write the Lease: it hands over to server x',
+    'warn: this Raft leader cannot serve pods or cannot write the Lease: handing over to server x',
   ],
   [
     { kind: 'trouble', error: new Error('the disk is full') },
-    'error: no Raft server runs here: the disk is full',
+    'error: the Raft server is not running: the disk is full',
   ],
-  [{ kind: 'trouble', error: undefined }, 'info: the Raft server runs again'],
+  [{ kind: 'trouble', error: undefined }, 'info: the Raft server is running again'],
   [
     { kind: 'bootstrapping', cluster: CLUSTER, cause: 'none' },
-    'info: starts Raft cluster blue (epoch 2): there is none yet',
+    'info: starting Raft cluster blue (epoch 2): there is none yet',
   ],
   [
     { kind: 'bootstrapping', cluster: CLUSTER, cause: 'quorum-lost' },
-    'info: starts Raft cluster blue (epoch 2): the previous one cannot elect a leader any more',
+    'info: starting Raft cluster blue (epoch 2): the previous one can no longer elect a leader',
   ],
   [
     { kind: 'serving', cluster: CLUSTER, as: 'founder' },
-    'info: joins Raft cluster blue (epoch 2) as its first server',
+    'info: joining Raft cluster blue (epoch 2) as its first server',
   ],
   [
     { kind: 'serving', cluster: CLUSTER, as: 'returning' },
-    'info: joins Raft cluster blue (epoch 2) with its earlier data',
+    'info: joining Raft cluster blue (epoch 2) with its earlier data',
   ],
   [
     { kind: 'dropped', cluster: CLUSTER },
-    'warn: deletes the data of Raft cluster blue (epoch 2): the Lease names another cluster',
+    'warn: deleting the data of Raft cluster blue (epoch 2): the Lease names another cluster',
   ],
   [
     { kind: 'suspecting', cluster: CLUSTER, cause: 'data-lost' },
@@ -81,22 +81,22 @@ const LINES: readonly [RaftElectionReport, string | undefined][] = [
   ],
   [
     { kind: 'refuting', suspectedBy: 'y' },
-    'warn: another controller takes this Raft cluster for lost, but this server leads it: check its key and its network',
+    'warn: another controller considers this Raft cluster lost, but this server leads it: check its key and its network',
   ],
   [
     { kind: 'repairing', cluster: CLUSTER },
-    'warn: the Lease of the Raft cluster was deleted or edited, and is written again',
+    'warn: the Lease of the Raft cluster was deleted or edited: restoring it',
   ],
   [
     { kind: 'changing', change: { kind: 'add', id: 'x', address: '192.0.2.1:1' } },
-    'info: server x is added to the Raft cluster',
+    'info: server x is being added to the Raft cluster',
   ],
-  [changing('promote'), 'info: server x becomes a voter'],
+  [changing('promote'), 'info: server x is becoming a voter'],
   [changing('demote'), 'info: server x is no longer a voter'],
-  [changing('remove'), 'info: server x is removed from the Raft cluster'],
+  [changing('remove'), 'info: server x is being removed from the Raft cluster'],
   [
     { kind: 'ending', cluster: CLUSTER },
-    'info: the last server leaves: the Raft cluster has ended',
+    'info: the last server is leaving: shutting down the Raft cluster',
   ],
   [
     { kind: 'failing', error: forbidden },

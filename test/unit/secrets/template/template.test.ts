@@ -44,7 +44,7 @@ const MISTAKES: Readonly<Record<string, string>> = {
   'é{{if true}}': 'line 1, column 2: this if has no end',
   '{{end}}': 'line 1, column 1: there is no if, with or range for this end',
   '{{if 1}}{{else}}{{else}}{{end}}': 'line 1, column 17: this else comes after another else',
-  '{{break}}': 'line 1, column 1: break is possible only inside of range',
+  '{{break}}': 'line 1, column 1: break is only allowed inside range',
   '{{$x}}': 'line 1, column 3: $x does not exist here: declare it with $x := …',
   '{{if 1}}{{$x := 1}}{{end}}{{$x}}':
     'line 1, column 29: $x does not exist here: declare it with $x := …',
@@ -76,13 +76,12 @@ const MISTAKES: Readonly<Record<string, string>> = {
   '{{with secret "kv/app"}}{{.Data.x | toJSON}}{{end}}':
     'line 1, column 37: there is no field x here',
   '{{with secret "kv/app"}}{{eq .Data.port 5432}}{{end}}':
-    'line 1, column 27: eq cannot compare a string with a number: write "5432", not 5432, because numbers of a secret are strings here',
+    'line 1, column 27: eq cannot compare a string with a number: write "5432", not 5432, because numbers in a secret are strings here',
   '{{printf "%d" "a"}}':
     'line 1, column 3: printf cannot print value 1, a string, like this: write %v for any value, %s %q %x for strings, %d for whole numbers, %t for true or false',
   '{{printf "%s"}}': 'line 1, column 3: printf has no value 1 to print',
   '{{toUpper 1 2}}': 'line 1, column 3: toUpper takes 1 value, not 2',
-  '{{range "a"}}{{end}}':
-    'line 1, column 9: range goes through a map or a list, not through a string',
+  '{{range "a"}}{{end}}': 'line 1, column 9: range takes a map or a list, not a string',
 };
 
 test('a mistake is reported with its line and column, and what to write instead', async () => {
@@ -159,7 +158,7 @@ test('numbers keep the digits that JavaScript would lose', async () => {
 
 /** Templates that would use up all memory or time. */
 const EXCESSES: Readonly<Record<string, RegExp>> = {
-  ['x'.repeat(1024 * 1024 + 1)]: /a template has at most 1 MiB/,
+  ['x'.repeat(1024 * 1024 + 1)]: /a template cannot exceed 1 MiB/,
   ['{{if 1}}'.repeat(51)]: /column 401: more than 50 levels are nested/,
   [`{{${'('.repeat(100_000)}}}`]: /more than 50 levels are nested/,
   [`{{$x := "${'a'.repeat(2000)}"}}{{replaceAll "a" $x $x}}`]: /handles at most 1 MiB/,

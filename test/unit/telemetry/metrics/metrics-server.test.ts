@@ -99,7 +99,7 @@ test('a port in use is an error that names the key to change', async () => {
     (error) =>
       error instanceof ListenError &&
       error.message ===
-        `port ${endpoint.port} of 127.0.0.1 is in use: set prometheus.port to one that is free`,
+        `port ${endpoint.port} of 127.0.0.1 is in use: set prometheus.port to a free port`,
   );
 });
 
@@ -107,7 +107,7 @@ test('an address of another machine is an error that names its key', async () =>
   using server = await aServer();
   const endpoint = { ...server.endpoint, address: '192.0.2.1' };
   await assert.rejects(startMetricsServer({ endpoint, tls: undefined }, METRICS, server.logger), {
-    message: '192.0.2.1 is no address of this machine: correct prometheus.address',
+    message: '192.0.2.1 is not an address of this machine: correct prometheus.address',
   });
 });
 

@@ -41,7 +41,7 @@ test('S34 if one mount cannot be read, no client is trusted yet, and the log say
   await clock.advanceAsync(30_000);
   assert.deepEqual(trusted, []);
   assert.deepEqual(lines, [
-    'error: cannot read the CA for client certificates of the metrics server (a, b); the metrics cannot be read yet',
+    'error: cannot read the client CA for the metrics server (a, b); the metrics cannot be read yet',
   ]);
   sealed = false;
   await clock.advanceAsync(60_000);
@@ -56,7 +56,7 @@ test('S34 a changed CA file replaces the old CAs, unless it has no certificate',
   await clock.advanceAsync(20_000);
   assert.deepEqual(trusted, [one]);
   assert.deepEqual(lines, [
-    'error: cannot read the CA for client certificates of the metrics server (/ca.crt); the old one stays in use',
+    'error: cannot read the client CA for the metrics server (/ca.crt); the old one stays in use',
   ]);
   content = two;
   await clock.advanceAsync(5_000);

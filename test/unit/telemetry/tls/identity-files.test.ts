@@ -48,7 +48,7 @@ test('S33 a certificate and key that do not match leave the old pair in use, and
   await clock.advanceAsync(60_000);
   assert.deepEqual(chains(), [first.certPem]);
   assert.deepEqual(lines, [
-    'error: /tls.crt and /tls.key hold no certificate with its key; the one read before stays in use',
+    'error: /tls.crt and /tls.key do not hold a matching certificate and key; the previous one stays in use',
   ]);
   files['/tls.key'] = second.keyPem;
   await clock.advanceAsync(5_000);
@@ -59,7 +59,9 @@ test('files that appear later are used then', async () => {
   const files: Record<string, string> = { '/tls.crt': first.certPem };
   const { clock, chains, lines } = rig(files);
   await clock.advanceAsync(20_000);
-  assert.deepEqual(lines, ['error: /tls.crt and /tls.key hold no certificate with its key']);
+  assert.deepEqual(lines, [
+    'error: /tls.crt and /tls.key do not hold a matching certificate and key',
+  ]);
   files['/tls.key'] = first.keyPem;
   await clock.advanceAsync(5_000);
   assert.deepEqual(chains(), [first.certPem]);

@@ -96,7 +96,7 @@ test('S32 other certificates over the verified connection are refused', async ()
     asked += 1;
     return pem(asked === 1 ? own.caPem : `${own.caPem}\n${other.caPem}`);
   });
-  assert.match(error.message, /other certificates over the verified connection/);
+  assert.match(error.message, /different certificates over the verified connection/);
 });
 
 /** Wrong answers of a mount, whether a retry can help, and the error. */

@@ -17,7 +17,7 @@ const LINES = {
   verified: /^info: the CA certificates for Vault were fetched from vault.tls.vaultCABackends$/,
   pinned: /^warn: the CA certificates for Vault were fetched from vault.tls.vaultCABackends, but/,
   replaced: /^info: vault.tls.caCert has changed/,
-  changed: /^error: vault.tls.vaultCABackends have other certificates than at start/,
+  changed: /^error: vault.tls.vaultCABackends have changed their certificates since startup/,
   kept: /^warn: cannot read the CA certificates for Vault: .+; the old ones stay in use$/,
   unreadable: /^error: cannot read the CA certificates for Vault: pki.ca.pem: connection refused$/,
   refused: /^error: Vault cannot be verified: (no|before it|self-signed)/,
@@ -134,7 +134,7 @@ test('S32 certificates from mounts are pinned, and their fingerprints reported',
     await trust.ready;
     assert.deepEqual([trust.pem(), trust.missing()], [ONE.pem, undefined]);
     const verified = { kind: 'verified', fingerprints: ONE.fingerprints };
-    const remedy = `if they are the right ones, write in vault.tls: ${pins(ONE)}`;
+    const remedy = `if they are the right ones, add this to vault.tls: ${pins(ONE)}`;
     assert.deepEqual(reports, [sha256.length > 0 ? verified : { kind: 'pinned', remedy }]);
     trust.stop();
     assert.equal(clock.nextWake(), undefined);
@@ -154,7 +154,7 @@ test('S32 while Vault is unavailable, the mounts are retried with backoff', asyn
 });
 
 test('S32 a final refusal ends the start', async () => {
-  const bad = new CaFetchError('pki delivers a certificate that is not a CA certificate', false);
+  const bad = new CaFetchError('pki returns a certificate that is not a CA certificate', false);
   const { clock, asked, trust } = trustingMounts({ first: bad });
   await clock.advanceAsync(60_000);
   await assert.rejects(trust.ready, bad);
@@ -171,7 +171,7 @@ test('S32 a certificate that is not among the fingerprints ends the start, and i
 test('S32 other certificates from the mounts are reported once, and not used', async () => {
   const { clock, mounts, reports, trust } = trustingMounts();
   const both = caBundle([two.caPem, one.caPem]);
-  const remedy = `if that was intended, write in vault.tls: ${pins(both)}, and restart the controller`;
+  const remedy = `if that was intended, add this to vault.tls: ${pins(both)}, and restart the controller`;
   await clock.advanceAsync(0);
   mounts.looked = both;
   await clock.advanceAsync(5 * TEN_MINUTES);

@@ -54,7 +54,7 @@ test('S30 failed renewals are retried with backoff until the token really expire
   assert.equal(statusOf(rig), 'valid');
   assert.match(
     rig.keeper.status().reason,
-    /^valid until 2026-01-01T00:01:40Z, but renewing fails since 2026-01-01T00:00:50Z: .*HTTP 503/,
+    /^valid until 2026-01-01T00:01:40Z, but renewals have been failing since 2026-01-01T00:00:50Z: .*HTTP 503/,
   );
   const tries = rig.askedAt('renew');
   const pauses = tries.slice(1).map((at, index) => at - (tries[index] ?? 0));

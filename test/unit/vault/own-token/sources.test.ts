@@ -14,7 +14,7 @@ for (const [content, problem] of [
   [`"${TOKEN}"\n`, 'holds quotes: write the value without them'],
   [`{"clientToken": "${TOKEN}"}`, 'holds JSON: write only the value itself'],
   ['/var/run/token', 'holds the path of a file, not its content'],
-  [`VAULT_TOKEN=${TOKEN}\n`, 'holds a variable with its name: write only the value'],
+  [`VAULT_TOKEN=${TOKEN}\n`, 'includes a variable name: write only the value'],
   [Buffer.from(TOKEN).toString('base64'), 'holds a token in base64: decode it once more'],
   [`Key    Value\ntoken  ${TOKEN}`, 'holds more than one word of printable ASCII'],
 ] as const) {

@@ -39,7 +39,7 @@ const BROKEN: readonly [string, Partial<TokenFacts>, RegExp, RegExp][] = [
   [
     'no role',
     { role: { kind: 'none' } },
-    /^was not made by a token role$/,
+    /^was not created from a token role$/,
     /^vault write auth\/token\/roles\/kubernetes-vault allowed_policies=\S+ orphan=true renewable=true period=24h, then vault token create -role=kubernetes-vault; or set vault\.skipTokenRoleNameValidation/,
   ],
   [
@@ -57,7 +57,7 @@ const BROKEN: readonly [string, Partial<TokenFacts>, RegExp, RegExp][] = [
   [
     'a role that is not renewable',
     { role: roleFound({ renewable: false }) },
-    /its token role own makes no renewable tokens$/,
+    /its token role own does not issue renewable tokens$/,
     /^vault write auth\/token\/roles\/own renewable=true, then vault token create -role=own$/,
   ],
   [
@@ -113,7 +113,7 @@ test('a name from Vault that is unsafe in a shell is not put into a command', ()
 /** Tokens that can be used, but will end. */
 const LIMITED: readonly [string, Partial<TokenFacts>, RegExp][] = [
   ['few uses', { token: ownToken({ usesLeft: 3 }) }, /only 3 more times/],
-  ['a max TTL of its own', { token: ownToken({ explicitMaxTtlSeconds: 90 }) }, /ends 90 s after/],
+  ['a max TTL of its own', { token: ownToken({ explicitMaxTtlSeconds: 90 }) }, /expires 90 s after/],
   ['no period', { token: ownToken({ role: undefined }), role: NOT_ASKED }, /is not periodic/],
 ];
 

@@ -27,4 +27,4 @@ spec:
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
         variables.warnings.slice(0, [8, size(variables.warnings)].min()).join('; ')
-      message: the annotations of kubernetes-vault have mistakes, which `kubernetes-vault inject` lists
+      message: the kubernetes-vault annotations are invalid; run `kubernetes-vault inject` for details

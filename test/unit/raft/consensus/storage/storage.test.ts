@@ -91,7 +91,7 @@ for (const [code, kind, problem, advice] of [
   ['ENOSPC', 'write', 'full', /no space is left on the disk: free some/],
   ['EDQUOT', 'write', 'full', /no space is left on the disk: free some/],
   ['EROFS', 'write', 'read-only', /read-only: mount it/],
-  ['EACCES', 'read', 'no-access', /permission denied: let the user/],
+  ['EACCES', 'read', 'no-access', /permission denied: give this process/],
   ['ENOTDIR', 'read', 'no-folder', /a file has the name of the folder/],
   ['EIO', 'write', 'failed', /the disk reported an error/],
 ] as const) {

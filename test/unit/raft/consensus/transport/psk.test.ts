@@ -142,7 +142,7 @@ test('a server with a certificate is refused', async (t) => {
   const address = `127.0.0.1:${await listenAnywhere(server)}`;
   const client = aClient(t, { streams: pskStreams(() => [OLD], CLUSTER) });
   const error = await within('it fails', client.send(address, heartbeat)).catch((cause) => cause);
-  assert.match(String(error), /it has a certificate, and not the key/);
+  assert.match(String(error), /it presented a certificate instead of the shared key/);
   assert.equal(requests, 0);
 });
 
