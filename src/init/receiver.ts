@@ -6,6 +6,7 @@ import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../wire/answer.ts';
+import { EXPIRY_PATH, type Expiry } from '../wire/expiry.ts';
 import { BadPushError, LARGEST_PUSH_BYTES, type Push, parsePush } from '../wire/push.ts';
 import type { SecretFiles } from './secret-files.ts';
 import type { SelfSigned } from './self-signed-certificate.ts';
@@ -35,6 +36,8 @@ export interface ReceiverParts {
    * there is no such path.
    */
   readonly unready?: ((userAgent?: string) => Promise<string | undefined>) | undefined;
+  /** For the status page. */
+  readonly expiry?: (() => Expiry) | undefined;
   /** For `/livez/CONTAINER`. */
   readonly probeApp?: SecretFiles['probeApp'] | undefined;
 }
@@ -107,6 +110,9 @@ async function reply(parts: ReceiverParts, request: IncomingMessage, body: Body)
   }
   if (path?.startsWith('/livez/') && parts.probeApp !== undefined) {
     return replyToProbe(request, await parts.probeApp(path.slice('/livez/'.length), request));
+  }
+  if (path === EXPIRY_PATH && parts.expiry !== undefined) {
+    return { status: 200, type: 'application/json', body: JSON.stringify(parts.expiry()) };
   }
   return text(404, 'Pushes go to /');
 }

@@ -5,6 +5,7 @@ import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
 import type { ClientToken } from '../vault/login.ts';
 import { lookupSelf, renewSelf } from '../vault/token.ts';
+import { expiresSoon } from '../wire/expiry.ts';
 import type { RetryParts } from './retry.ts';
 
 interface RenewalParts extends RetryParts {
@@ -30,12 +31,20 @@ export class Renewal {
   readonly spent: Promise<void>;
   readonly #parts: RenewalParts;
   readonly #lost = Promise.withResolvers<void>();
+  #renewedAt: number;
   #isChecking = false;
 
   constructor(parts: RenewalParts) {
     this.#parts = parts;
+    this.#renewedAt = parts.loggedInAt;
     this.endsAt = parts.loggedInAt + parts.token.leaseDurationSeconds * 1_000;
     this.spent = Promise.race([this.#renewUntilSpent(), this.#lost.promise]);
+  }
+
+  /** The token's time left, if its renewal is overdue. */
+  expiringInMs(): number | undefined {
+    const leftMs = this.endsAt - this.#parts.clock.now();
+    return expiresSoon(leftMs, this.endsAt - this.#renewedAt) ? leftMs : undefined;
   }
 
   /** Finds out whether the token is revoked, after Vault has refused a request. */
@@ -57,7 +66,8 @@ export class Renewal {
         break;
       }
       const { ttlSeconds, renewable } = renewed;
-      this.endsAt = clock.now() + ttlSeconds * 1_000;
+      this.#renewedAt = clock.now();
+      this.endsAt = this.#renewedAt + ttlSeconds * 1_000;
       isNearMaxTtl = ttlSeconds === 0 || ttlSeconds < before * FULL_TTL;
       const ttl = formatDuration(ttlSeconds * 1_000);
       if (isNearMaxTtl) log.info({ ttl }, 'renewed the token, which is close to its max TTL');

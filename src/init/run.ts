@@ -12,7 +12,12 @@ import type { ClientToken } from '../vault/login.ts';
 import type { Answer } from '../wire/answer.ts';
 import { EndError, encodeEnd, encodeToken, NO_TOKEN } from '../wire/termination.ts';
 import { checkToken } from './check-token.ts';
-import { CredentialFileError, requireDirectories, writeCa } from './credential-files.ts';
+import {
+  type Credential,
+  CredentialFileError,
+  requireDirectories,
+  writeCa,
+} from './credential-files.ts';
 import { type DeliverParts, deliver } from './exchange.ts';
 import { type Files, randomName } from './files.ts';
 import { Intake, type Job } from './intake.ts';
@@ -165,6 +170,7 @@ function receiverOf(
     clock: machine.clock,
     log,
     unready: sidecar?.unready,
+    expiry: sidecar?.expiry,
     probeApp: secrets?.probeApp,
     async take(push) {
       seen.pushes += 1;
@@ -180,10 +186,8 @@ function intakeOf(work: Work): Intake {
   const { clock, random, files, readFile, environment } = machine;
   const routes = routesOf(environment);
   const written: DeliverParts['written'] = (credential, ...rest) => {
-    if (sidecar !== undefined) return sidecar.begin(credential, ...rest);
-    if (credential.kind !== 'token') return machine.writeTermination(NO_TOKEN);
-    const { token, accessor, leaseDurationSeconds: ttlSeconds } = credential.token;
-    machine.writeTermination(encodeToken({ accessor: sanitize(accessor, [token]), ttlSeconds }));
+    if (sidecar !== undefined) sidecar.begin(credential, ...rest);
+    else machine.writeTermination(successMessage(work, credential));
   };
   const caChanged = (ca: string) => {
     try {
@@ -203,6 +207,20 @@ function intakeOf(work: Work): Intake {
       const writeSecrets = (login: ClientToken) => deliverSecrets(work, job, login, answerEarly);
       return deliver({ clock, random, files, settings, log, written, writeSecrets }, job);
     },
+  });
+}
+
+/** Tells the controllers which token to keep alive, and what expires when. */
+function successMessage({ settings, secrets }: Work, credential: Credential): string {
+  if (credential.kind !== 'token') return NO_TOKEN;
+  const { token, accessor, leaseDurationSeconds: ttlSeconds } = credential.token;
+  const { shortestMs = Infinity, hasLeases = false } = secrets?.lifetimes() ?? {};
+  return encodeToken({
+    accessor: sanitize(accessor, [token]),
+    ttlSeconds,
+    secretTtlSeconds:
+      shortestMs === Infinity ? undefined : Math.max(0, Math.round(shortestMs / 1_000)),
+    isUnused: !settings.writeToken && settings.tokenFile === undefined && !hasLeases,
   });
 }
 

@@ -42,6 +42,8 @@ export interface SecretFiles {
    * @throws EndError, or CredentialFileError
    */
   deliver(access: Access, deadlineAt: number): Promise<void>;
+  /** Of the secrets that were delivered. `shortestMs` is Infinity if none expires. */
+  lifetimes(): { readonly shortestMs: number; readonly hasLeases: boolean };
   /** Renews the secrets, and replaces the files when one of them changes. */
   keepFresh(upkeep: Upkeep): SecretRotation;
   /** Why the liveness probe of a container with `vault-on-change: restart` fails; undefined if it succeeds. */
@@ -53,4 +55,6 @@ export interface SecretFiles {
 export interface SecretRotation {
   /** Why the app cannot work with its files; undefined if it can. */
   unready(): string | undefined;
+  /** The time left of the first secret to expire, among those whose successor is overdue. */
+  expiringInMs(): number | undefined;
 }

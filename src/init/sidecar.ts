@@ -1,6 +1,7 @@
 import { pause } from '../base/clock.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/login.ts';
+import type { Expiry } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
 import { type Credential, CredentialFileError, writeCredential } from './credential-files.ts';
 import { type Files, randomName } from './files.ts';
@@ -33,6 +34,7 @@ export interface Sidecar {
    * leases end with it: no other token would be of more use to the app.
    */
   unready(userAgent?: string): Promise<string | undefined>;
+  expiry(): Expiry;
   /** The credential is written: starts to renew it. */
   begin(credential: Credential, target: Target, loggedInAt: number): void;
   /** Resolves when the sidecar is to exit. Rejects with an EndError if the app must not start. */
@@ -76,6 +78,7 @@ export function createSidecar(parts: SidecarParts): Sidecar {
       if (renewal === undefined) await Promise.race([begun, pause(parts.clock, PROBE_WAIT_MS)]);
       return renewal === undefined ? 'waiting for a push' : rotation?.unready();
     },
+    expiry: () => ({ tokenMs: renewal?.expiringInMs(), secretMs: rotation?.expiringInMs() }),
     begin(credential, target, loggedInAt) {
       if (credential.kind === 'token') end(keepValid(credential.token, target, loggedInAt));
     },

@@ -9,6 +9,7 @@ import type { SecretFilesParts, SecretRotation, Upkeep } from '../init/secret-fi
 import { roundTrip } from '../vault/client/http-round-trip.ts';
 import { vaultAgents } from '../vault/client/vault-agents.ts';
 import { isVaultError } from '../vault/client/vault-error.ts';
+import { expiresSoon } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
 import { removePreviousLater, replaceFiles } from './file-set.ts';
 import type { GatherParts } from './gather.ts';
@@ -53,11 +54,24 @@ export class Rotation implements SecretRotation {
     return this.#reportExpired() ? 'a credential in the files has expired' : undefined;
   }
 
+  expiringInMs(): number | undefined {
+    const now = this.#parts.clock.now();
+    const overdue = this.#answers().filter(({ lifetime: { kind, ms }, endsAt }) =>
+      kind === 'rotated' ? endsAt + ROTATION_GRACE_MS <= now : expiresSoon(endsAt - now, ms),
+    );
+    return overdue.length === 0
+      ? undefined
+      : Math.min(...overdue.map(({ endsAt }) => endsAt)) - now;
+  }
+
+  #answers(): SecretAnswer[] {
+    return [...this.#sources.values()].flatMap(({ answer }) => answer ?? []);
+  }
+
   /** Logs each expired secret in the files once, and returns whether there is any. */
   #reportExpired(): boolean {
     const { clock, log, renewal } = this.#parts;
-    const answers = [...this.#sources.values()].flatMap(({ answer }) => answer ?? []);
-    const expired = answers.filter(({ lifetime: { kind }, endsAt }) => {
+    const expired = this.#answers().filter(({ lifetime: { kind }, endsAt }) => {
       if (kind === 'leased') return Math.min(endsAt, renewal.endsAt) <= clock.now();
       return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0) <= clock.now();
     });

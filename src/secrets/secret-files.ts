@@ -45,11 +45,22 @@ function secretFiles(parts: SecretFilesParts, plan: SecretPlan): SecretFiles {
         : 'KEEP_RENEWING=true';
       log.warn({ paths }, `these secrets expire, and nothing renews them: set ${setting}`);
     },
+    lifetimes: () => lifetimesOf(delivered?.rendering),
     keepFresh(upkeep) {
       if (delivered === undefined) throw new Error('there are no files yet to keep fresh');
       const { gathered, rendering, changed } = delivered;
       gathered.reader.access = { ...gathered.reader.access, vault: upkeep.vault };
       return new Rotation({ ...parts, ...gathered, ...upkeep, plan, restarts }, rendering, changed);
     },
+  };
+}
+
+function lifetimesOf(rendering: Rendering | undefined): ReturnType<SecretFiles['lifetimes']> {
+  const all = [...(rendering?.sources.values() ?? [])].flatMap(
+    ({ answer }) => answer?.lifetime ?? [],
+  );
+  return {
+    shortestMs: Math.min(...all.map(({ ms }) => ms)),
+    hasLeases: all.some(({ kind }) => kind === 'leased'),
   };
 }

@@ -41,19 +41,32 @@ interface DeliveredToken {
   /** Empty for a batch token. */
   readonly accessor: string;
   readonly ttlSeconds: number;
+  /** Of the secret that expires first, if any does. */
+  readonly secretTtlSeconds?: number | undefined;
+  /** The app does not have the token, and no lease depends on it. */
+  readonly isUnused?: boolean;
 }
 
 /** The termination message after a success, if the app logs in by itself. */
 export const NO_TOKEN = 'delivered: secret_id';
 
 /** The termination message after a login. With `tokens.keepAlive`, the controllers renew and revoke that token. */
-export function encodeToken({ accessor, ttlSeconds }: DeliveredToken): string {
-  return `delivered: token accessor=${accessor} ttl=${ttlSeconds}`;
+export function encodeToken(token: DeliveredToken): string {
+  const { accessor, ttlSeconds, secretTtlSeconds, isUnused } = token;
+  const secret = secretTtlSeconds === undefined ? '' : ` secret-ttl=${secretTtlSeconds}`;
+  return `delivered: token accessor=${accessor} ttl=${ttlSeconds}${secret}${isUnused ? ' unused' : ''}`;
 }
 
 /** Later versions may add fields at the end. */
 export function parseToken(text: string): DeliveredToken | undefined {
   const [, accessor, ttl] =
     /^delivered: token accessor=([\w.-]{0,128}) ttl=(\d{1,10})\b/.exec(text) ?? [];
-  return accessor === undefined ? undefined : { accessor, ttlSeconds: Number(ttl) };
+  if (accessor === undefined) return undefined;
+  const secretTtl = / secret-ttl=(\d{1,10})\b/.exec(text)?.[1];
+  return {
+    accessor,
+    ttlSeconds: Number(ttl),
+    secretTtlSeconds: secretTtl === undefined ? undefined : Number(secretTtl),
+    isUnused: / unused\b/.test(text),
+  };
 }

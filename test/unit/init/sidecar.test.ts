@@ -68,8 +68,10 @@ test('while Vault is unavailable the token is kept, and renewed when Vault is ba
   });
   await rig.passes(95_000);
   assert.deepEqual([rig.end(), await rig.sidecar.unready()], [undefined, undefined]);
+  assert.equal(rig.sidecar.expiry().tokenMs, 5_000);
   back();
   await rig.passes(20_000);
+  assert.equal(rig.sidecar.expiry().tokenMs, undefined);
   assert.deepEqual([rig.isGood(), rig.end()], [true, undefined]);
 });
 

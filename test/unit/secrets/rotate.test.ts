@@ -195,6 +195,16 @@ test('an app is told about new files until it answers with 2xx', async () => {
   assert.equal(told, 3);
 });
 
+test('a lease that cannot be renewed counts as expiring in the last third of its life', async () => {
+  let isAway = false;
+  using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => (isAway ? 'away' : lease(nth, 90)));
+  isAway = true;
+  await rig.passes(60);
+  assert.equal(rig.rotation.expiringInMs(), undefined);
+  await rig.passes(1);
+  assert.equal(rig.rotation.expiringInMs(), 29_000);
+});
+
 test('a lease ends with its token, and the log names it once', async () => {
   using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => lease(nth, 3_600));
   rig.renewal.endsAt = rig.clock.now() + 6_000;
