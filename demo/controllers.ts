@@ -14,6 +14,8 @@ export interface Controllers {
   /** What all of them have logged so far, in the order of its times. */
   log(): LogLine[];
   members(): Member[];
+  /** Where each serves its status. */
+  readonly statusUrls: readonly string[];
   /**
    * Kills the leader (SIGKILL).
    * @throws if there is no leader
@@ -36,6 +38,7 @@ interface Started {
   readonly name: string;
   readonly controller: Controller;
   readonly readyUrl: string;
+  readonly statusUrl: string;
 }
 
 const COUNT = 3;
@@ -59,6 +62,7 @@ export async function startControllers(
   );
   let kill: Kill | undefined;
   const whole = {
+    statusUrls: all.map(({ statusUrl }) => statusUrl),
     log: () => all.flatMap(({ controller }) => controller.said()).sort(byTime),
     members: () =>
       members(
@@ -110,11 +114,17 @@ async function start(
     ports,
     raftDir: join(folder, 'raft'),
   };
-  const text = configText(input, { election });
+  const status = { port: await freePort() };
+  const text = configText(input, { election, status });
   writeFileSync(config, text, { mode: 0o600 });
   const own = { HOSTNAME: name, POD_IP: address };
   const controller = new Controller({ ...cluster.controllerEnvironment, ...own }, config);
-  return { name, controller, readyUrl: `http://127.0.0.1:${ports.health}/readyz` };
+  return {
+    name,
+    controller,
+    readyUrl: `http://127.0.0.1:${ports.health}/readyz`,
+    statusUrl: `http://127.0.0.1:${status.port}`,
+  };
 }
 
 async function isReady({ name, controller, readyUrl }: Started): Promise<void> {

@@ -1,8 +1,10 @@
+import { pageOf, statusCommand } from '../test/support/installation/status.ts';
 import { ScratchFolder } from '../test/support/real/scratch-folder.ts';
 import { CAST, MISSPELT_ROLE, NAMESPACES, ROLES } from './cast.ts';
 import type { Cluster } from './cluster.ts';
 import { startControllers } from './controllers.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
+import { hold } from './hold.ts';
 import { perform } from './play.ts';
 import { createScreen, type Screen } from './screen.ts';
 import { annotationsOf, provideSecrets } from './secrets.ts';
@@ -10,7 +12,8 @@ import { createStage, type Scene, type Stage } from './stage.ts';
 import { podSummary, shortened, takeoverSummary, withoutValues } from './summary.ts';
 
 const screen = createScreen(process.stdout);
-const real = !['', '0', undefined].includes(process.env['REAL']);
+const isSet = (name: string) => !['', '0', undefined].includes(process.env[name]);
+const [real, holds] = [isSet('REAL'), isSet('HOLD')];
 const engine = process.env['ELECTION'] === 'raft' ? 'raft' : 'lease';
 // LIKE_MACOS has Linux behave as macOS does, for tests.
 const isMac = process.platform === 'darwin' || Boolean(process.env['LIKE_MACOS']);
@@ -46,16 +49,25 @@ async function showDelivery(cluster: Cluster): Promise<boolean> {
   const cast = `${CAST.length} pods of ${NAMESPACES.length} teams`;
   const election = { lease: 'elected by a Lease', raft: 'elected by Raft' }[engine];
   line(paint('dim', `  ${cluster.title} · three controllers, ${election} · ${cast}`));
-  line('');
+  const web = statusCommand(['--web', ...controllers.statusUrls.map((url) => `--url=${url}`)]);
   try {
+    const page = await pageOf(web);
+    line(paint('dim', `  status page: ${page}${holds ? '' : ' (make demo HOLD=1 keeps it open)'}`));
+    line('');
     const stage = createStage(cluster, controllers, folder.file('volumes'));
     const scene = await perform(stage, screen);
     tellEnd(stage, scene, screen);
+    if (holds) {
+      line(`  More pods are starting, and one is stuck. Find out why at ${paint('bold', page)}`);
+      line('  Ctrl-C ends the demo.');
+      await hold(cluster, folder.file('volumes'));
+    }
     const isTakenOver = scene.controllers.some(
       ({ tookOverAfterMs }) => tookOverAfterMs !== undefined,
     );
     return isTakenOver && scene.pods.every(({ state }) => state === 'served');
   } finally {
+    web.signal('SIGTERM');
     await controllers.stop();
     folder.remove();
   }

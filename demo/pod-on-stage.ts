@@ -34,6 +34,8 @@ export interface PodOnStage {
   secretFile(): string;
   /** What a person does who finds that the annotation names the wrong role. */
   annotate(role: string): Promise<void>;
+  /** Deletes the pod once its init container has ended. */
+  remove(): Promise<void>;
 }
 
 /**
@@ -60,7 +62,8 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
   const program = new Program({
     name: `${namespace}/${name}`,
     file: builtProgram('kubernetes-vault-init'),
-    environment: { ...environment, ...own },
+    // No kubelet restarts an init container that has given up.
+    environment: { ...environment, ...own, TIMEOUT: '24h' },
   });
   let exitCode: number | undefined;
   await node.runs(program);
@@ -76,6 +79,7 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
     tokenWrittenAt: () => statSync(file, { throwIfNoEntry: false })?.mtimeMs,
     tokenFile: () => readFileSync(file, 'utf8'),
     secretFile: () => readFileSync(join(volume, KUBELET_ENV_FILE), 'utf8'),
+    remove: () => node.ended.then(() => writer.remove(pod, 0)),
     annotate: (right) => writer.change(pod, { annotations: { [ANNOTATION.approle]: right } }),
   };
 }

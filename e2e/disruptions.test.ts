@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import type { Status } from '../src/status/status.ts';
+import { pageOf, statusCommand } from '../test/support/installation/status.ts';
 import { loseSandbox, rebootNode } from './cluster/harm.ts';
 import { APPS, eventsOf, messagesOf, readyApps, servedEach, tokensWork } from './support/apps.ts';
 import { CONTROLLERS, leader, readyControllers } from './support/controllers.ts';
@@ -38,16 +40,30 @@ test(
 );
 
 test(
-  'S41 the leader’s pod is deleted by force, and another controller serves the next pods',
-  diagnosed(async () => {
+  'S41 the leader’s pod is deleted by force, another controller serves the next pods, and `status --web` shows it',
+  diagnosed(async (t) => {
     await scaled(0);
     const first = await leader();
+    const { PATH = '', KUBECONFIG = '', HOME = '' } = process.env;
+    const web = statusCommand(['--web'], { PATH, KUBECONFIG, HOME });
+    t.after(() => web.signal('SIGTERM'));
+    const page = await pageOf(web);
+    const status = async () => (await (await fetch(`${page}status.json`)).json()) as Status;
+    assert.equal((await status()).source, first.metadata.name);
     await scale(APPS, 'deployment/sample-app', 5);
     await deletePodByForce(CONTROLLERS, first.metadata.name);
     const pods = await readyApps(5);
     await servedEach(pods);
     assert.notEqual((await leader()).metadata.uid, first.metadata.uid);
     await readyControllers(3);
+    const shown = await eventually('the status has followed the controllers', async () => {
+      const now = await status();
+      const answering = now.controllers.filter(({ credentials }) => credentials.length > 0);
+      return answering.length === 3 && now.expiring.checked ? now : undefined;
+    });
+    assert.equal(shown.source, (await leader()).metadata.name);
+    assert.ok(shown.leader?.previous && shown.deliveries.length > 0);
+    assert.equal(shown.expiring.gap, null);
   }),
 );
 

@@ -31,7 +31,9 @@ function carryOut(command: Exclude<CommandLine, { kind: 'exit' }>): Promise<numb
     case 'doctor':
       return doctor(command);
     case 'inject':
-      return import('./command-line/inject.ts').then(({ inject }) => inject(command.options));
+      return import('./command-line/on-demand.ts').then(({ inject }) => inject(command.options));
+    case 'status':
+      return import('./command-line/on-demand.ts').then(({ status }) => status(command.options));
     case 'members':
       return members(command);
     case 'run':
@@ -54,7 +56,7 @@ async function members(command: Extract<CommandLine, { kind: 'members' }>): Prom
 }
 
 async function doctor(command: Extract<CommandLine, { kind: 'doctor' }>): Promise<number> {
-  const { runDoctor } = await import('../doctor/run-doctor.ts');
+  const { runDoctor } = await import('./command-line/on-demand.ts');
   return await runDoctor(command.options, command, {
     variables: process.env,
     isTerminal: Boolean(process.stdout.isTTY),

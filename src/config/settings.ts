@@ -24,6 +24,8 @@ export interface Settings {
   readonly tokens: { readonly keepAlive: boolean };
   readonly prometheus: PrometheusSettings;
   readonly health: { readonly port: number };
+  /** Port 0: no status page. */
+  readonly status: { readonly port: number };
   readonly election: ElectionSettings;
   readonly peerPort: number;
 }
@@ -124,6 +126,7 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
     tokens: config.tokens,
     prometheus: prometheusSettings(config.prometheus),
     health,
+    status: config.status,
     election: electionSettings(config, files),
     peerPort,
   };

@@ -76,6 +76,12 @@ export const port = reading(
   'is not a port, a whole number from 1 to 65535',
 );
 
+export const portOrOff = reading(
+  'port',
+  (text) => (text === '0' ? 0 : port.safeParse(text).data),
+  'is neither a port, a whole number from 1 to 65535, nor 0 for none',
+);
+
 export const ipAddress = reading(
   'IP address',
   (text) => {

@@ -21,6 +21,8 @@ export interface MintQueueParts extends Timing {
 interface Pause<Problem> {
   readonly failures: number;
   readonly problem: Problem;
+  /** A role's latest problem, which stays during a trial. */
+  readonly last?: Problem;
   isOver?: boolean;
   trial?: MintTicket;
 }
@@ -135,6 +137,12 @@ export class MintQueue<Pod extends MintTicket> {
     return problemOf(this.#rolePauses.get(role)) ?? problemOf(pause);
   }
 
+  /** The same, but it stays until a trial has succeeded. */
+  lastProblemFor(namespace: string, role: RoleName): RoleProblem | VaultProblem | undefined {
+    const pause = this.#pauses.get(ALL) ?? this.#pauses.get(namespace);
+    return this.#rolePauses.get(role)?.last ?? pause?.problem;
+  }
+
   /** Whether Vault has ever minted for the role. */
   wasAccepted(role: RoleName): boolean {
     return this.#isAccepted.has(role);
@@ -181,8 +189,8 @@ export class MintQueue<Pod extends MintTicket> {
     if (this.wasAccepted(role)) this.#isAccepted.set(role, false);
     this.#unaccepted.park(role);
     for (const pod of this.#accepted.drain(role)) this.#unaccepted.add(pod);
-    const before = this.#rolePauses.get(role)?.failures ?? 0;
-    const pause = { failures: problem === undefined ? before : before + 1, problem };
+    const { failures = 0, last } = this.#rolePauses.get(role) ?? {};
+    const pause = { failures: problem ? failures + 1 : failures, problem, last: problem ?? last };
     this.#rolePauses.set(role, pause);
     return pause;
   }

@@ -55,6 +55,8 @@ export class PodReports {
   waiting(delivery: Delivery, reason: Reason): void {
     if (!this.#isLeading()) return;
     if (reason.kind === 'not-listening' && delivery.refusals < REFUSALS_BEFORE_REPORT) return;
+    // What holds back a queued pod is the queue's to say.
+    if (delivery.step.kind !== 'queued') delivery.problem = reason;
     const topic = reason.kind === 'answered' ? reason.result : reason.kind;
     if (delivery.reported.has(topic)) return;
     delivery.reported.add(topic);

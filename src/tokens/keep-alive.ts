@@ -27,6 +27,8 @@ interface Token {
   readonly since: number;
   failures: number;
   risk: Risk | undefined;
+  /** By Vault's last answer, in milliseconds since the Unix epoch. */
+  endsAt?: number;
   cancel: Cancel | undefined;
 }
 
@@ -69,6 +71,11 @@ export class KeepAlive implements Disposable {
   lead(term: Term): void {
     this.#term = term;
     for (const token of this.#tokens.values()) this.#start(token);
+  }
+
+  /** What the leader knows about a pod's token. */
+  outlook(uid: string): Readonly<Pick<Token, 'risk' | 'endsAt'>> | undefined {
+    return this.#tokens.get(uid);
   }
 
   [Symbol.dispose](): void {
@@ -141,11 +148,15 @@ export class KeepAlive implements Disposable {
     // A standby node of Vault may not know a new token yet.
     const isDoubtful = found.risk === 'gone' && token.failures < 2;
     if (isDoubtful || !this.#mayAct(token)) return this.#retry(token);
+    if (found.risk === 'gone') token.endsAt = clock.wallClock();
     if (!found.isOwn) return this.#note(token, found.risk);
+    token.endsAt = clock.wallClock() + found.leftMs;
     const ageMs = Math.max(0, found.ttlMs - found.leftMs);
     let dueInMs = renewalDelay(claim.uid, found.ttlMs, clock.wallClock() - ageMs) - ageMs;
     if (dueInMs < TOLERANCE_MS) {
-      dueInMs = renewalDelay(claim.uid, await vault.renew(claim), clock.wallClock());
+      const ttlMs = await vault.renew(claim);
+      token.endsAt = clock.wallClock() + ttlMs;
+      dueInMs = renewalDelay(claim.uid, ttlMs, clock.wallClock());
       metrics.tokens.actions.inc({ action: 'renewed' });
     }
     token.failures = 0;

@@ -65,6 +65,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'cluster.raftPort': PORT,
   'cluster.dataSize': { pattern: '^[0-9]+(Ki|Mi|Gi)$' },
   'health.port': PORT,
+  'status.port': { ...PORT, minimum: 0 },
   'metrics.port': PORT,
   'metrics.clientCA.vaultMounts': LIST_OF_TEXTS,
   'metrics.serviceMonitor.labels': TEXTS,

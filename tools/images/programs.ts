@@ -12,7 +12,7 @@ export const IMAGES: readonly ImageOfProgram[] = [
   {
     name: 'kubernetes-vault',
     target: 'controller',
-    bundles: ['kubernetes-vault'],
+    bundles: ['kubernetes-vault', 'kubernetes-vault.page'],
   },
   { name: 'kubernetes-vault-init', target: 'init', bundles: ['kubernetes-vault-init'] },
   {

@@ -111,6 +111,11 @@ authorization:
   # AppRoles.
   allowAll: false
 
+# The status page: docs/guide/status.md.
+status:
+  # On the pod's loopback address only. 0 turns the page off.
+  port: 9180
+
 # The tokens of the pods: docs/guide/token-life.md.
 tokens:
   # Renew each token while its pod lives, and revoke it afterwards. Recommended. Needs three more rules in the

@@ -4,10 +4,12 @@ import { nearestName } from '../../base/nearest-name.ts';
 import { whyUnreadable } from '../../config/files.ts';
 import type { DoctorCommand } from '../../doctor/parts.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
+import type { StatusCommand } from './status.ts';
 import {
   addDoctorCommand,
   addInjectCommand,
   addMembersCommand,
+  addStatusCommand,
   type MembersCommand,
 } from './subcommands.ts';
 
@@ -17,6 +19,7 @@ export type CommandLine =
   | ({ readonly kind: 'doctor'; readonly options: DoctorCommand } & ConfigSource)
   | ({ readonly kind: 'members'; readonly options: MembersCommand } & ConfigSource)
   | { readonly kind: 'inject'; readonly options: InjectCommand }
+  | { readonly kind: 'status'; readonly options: StatusCommand }
   /** Print `output`, to standard error if the code is 2, and exit. */
   | { readonly kind: 'exit'; readonly code: 0 | 2; readonly output: string };
 
@@ -30,7 +33,7 @@ export interface CommandLineInputs {
 /** @param args without the paths of Node and of the script */
 export function parseCommandLine(args: readonly string[], inputs: CommandLineInputs): CommandLine {
   const parsed = parseArguments(withoutName(args), inputs.version);
-  if (parsed.kind === 'exit' || parsed.kind === 'inject') return parsed;
+  if (!('config' in parsed)) return parsed;
   const config = findConfig(parsed.config, inputs.environment, inputs.readFile);
   if (!config.ok) return { kind: 'exit', code: 2, output: `kubernetes-vault: ${config.problem}\n` };
   const { config: _, ...command } = parsed;
@@ -43,7 +46,7 @@ function withoutName(args: readonly string[]): readonly string[] {
 }
 
 type Parsed =
-  | Extract<CommandLine, { kind: 'exit' | 'inject' }>
+  | Extract<CommandLine, { kind: 'exit' | 'inject' | 'status' }>
   | (Configured & { readonly kind: 'run'; readonly logLevel: LogLevel })
   | (Configured & { readonly kind: 'doctor'; readonly options: DoctorCommand })
   | (Configured & { readonly kind: 'members'; readonly options: MembersCommand });
@@ -101,6 +104,7 @@ function describeCommands({ version, print, choose }: ProgramParts): Command {
     .description('print the version')
     .allowExcessArguments(false)
     .action(() => choose({ kind: 'exit', code: 0, output: `${version}\n` }));
+  addStatusCommand(program, (options) => choose({ kind: 'status', options }));
   addDoctorCommand(program, (options, config) => choose({ kind: 'doctor', config, options }));
   addMembersCommand(program, (options, config) => choose({ kind: 'members', config, options }));
   addInjectCommand(program, (options) => choose({ kind: 'inject', options }));

@@ -1,7 +1,10 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
+import { port } from '../../config/values.ts';
 import type { DoctorCommand } from '../../doctor/parts.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
 import { parseRoleName } from '../../wire/role-name.ts';
+import type { StatusCommand } from './status.ts';
 
 type OutputFormat = 'table' | 'json';
 
@@ -149,4 +152,46 @@ Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, o
 function parseNamespace(text: string): string {
   if (KUBERNETES_NAME.test(text)) return text;
   throw new InvalidArgumentError('Not a valid namespace name.');
+}
+
+/** Adds `status` to the program. */
+export function addStatusCommand(program: Command, choose: (command: StatusCommand) => void): void {
+  const web = new Option('--web', 'open the status page (BROWSER=none: only print its address)');
+  program
+    .command('status')
+    .description(
+      'show who leads, which pods are waiting and why, what failed, and what expires soon',
+    )
+    .allowExcessArguments(false)
+    .option('-w, --watch', 'keep updating; with json, print one line each time')
+    .addOption(web.conflicts(['watch', 'output']))
+    .option('-o, --output <format>', 'table or json (default: table)', parseOutput)
+    .option('--filter <words>', 'only these pods: any text, namespace:NAME, role:NAME or pod:NAME')
+    .option('--context <name>', 'context of the kubeconfig')
+    .option(
+      '-n, --namespace <name>',
+      "the controllers' namespace (default: find it)",
+      parseNamespace,
+    )
+    .option('-l, --selector <labels>', "the controllers' labels", 'app=kubernetes-vault')
+    .option('--port <port>', "the controllers' status.port", parsePort, DEFAULT_STATUS_PORT)
+    .option('--url <url>', 'ask this address instead of using kubectl; can be repeated', parseUrls)
+    .addHelpText('after', STATUS_NOTES)
+    .action(choose);
+}
+
+const STATUS_NOTES = `
+It needs kubectl, and permission to list the controllers' pods and to port-forward to them.
+
+Exit codes: 0 the status is shown; 1 no controller answers; 2 the command line is wrong`;
+
+function parsePort(text: string): number {
+  const { data } = port.safeParse(text);
+  if (data === undefined) throw new InvalidArgumentError('It must be a number from 1 to 65535.');
+  return data;
+}
+
+function parseUrls(text: string, before: readonly string[] = []): readonly string[] {
+  if (URL.parse(text)?.protocol === 'http:') return [...before, text];
+  throw new InvalidArgumentError(`Write it as http://127.0.0.1:${DEFAULT_STATUS_PORT}.`);
 }

@@ -14,6 +14,7 @@ import {
 } from './delivery.ts';
 import { startElection } from './election.ts';
 import { processMetrics, serveMetrics } from './metrics.ts';
+import { serveStatus } from './status.ts';
 import { openVault } from './vault.ts';
 
 export interface ControllerEnvironment {
@@ -60,10 +61,12 @@ export async function startController(
     delivery.lead(term);
     tokens?.lead(term);
   };
-  const { election } = starting.use(await startElection({ ...common, kube, onTerm }));
+  const { election, roster } = starting.use(await startElection({ ...common, kube, onTerm }));
   const pods = podsCheck();
   const checks = [CONFIG_CHECK, vault.check, pods, election.check];
   starting.use(await serveHealth(settings.health.port, checks, logger));
+  const shown = { vault, delivery, tokens, election, roster, checks, history: reporting.history };
+  starting.use(await serveStatus({ ...common, kube, ...shown }));
   const watch = starting.use(watchPods({ ...common, kube, check: pods, delivery, tokens }));
   const ready = Promise.all([vault.ready, watch.pendingListed]);
   const campaigning = ready.then(() => election.campaign());

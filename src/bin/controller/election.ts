@@ -30,6 +30,15 @@ interface ElectionParts {
   readonly onTerm: (term: Term) => void;
 }
 
+/** What this controller has seen of the others. */
+export interface Roster {
+  readonly self: Self;
+  /** The controllers behind the Service. */
+  peers: readonly Peer[];
+  /** The identities of the last two leaders. */
+  leaders: readonly string[];
+}
+
 /**
  * Starts the leader election with the configured engine.
  * @throws ListenError or GossipListenError if a port is in use
@@ -37,10 +46,11 @@ interface ElectionParts {
  */
 export async function startElection(
   parts: ElectionParts,
-): Promise<{ readonly election: Election } & Disposable> {
+): Promise<{ readonly election: Election; readonly roster: Roster } & Disposable> {
   const { settings, variables, kube, clock, logger, metrics } = parts;
   const { peerPort: port, election: engine } = settings;
   const self = selfOf(variables);
+  const roster: Roster = { self, peers: [], leaders: [] };
   const endpoint = { port, address: undefined, portKey: 'peerPort', addressKey: 'peerPort' };
   using starting = new DisposableStack();
   starting.use(await startPeerServer({ endpoint, identity: self.identity, clock, logger }));
@@ -49,25 +59,27 @@ export async function startElection(
     name: settings.kubernetes.service,
   };
   const api = createLeasesApi(kube, service, clock, random);
-  const startLease = (hooks: Partial<LeaseHooks>) => startByLease(parts, self, api, hooks);
+  const startLease = (hooks: Partial<LeaseHooks>) => startByLease(parts, roster, api, hooks);
   let election: Election;
   if (engine.kind === 'raft') {
     const { electByRaft } = await loadRaft();
     const followPods = (see: (ips: string[]) => void) =>
-      followControllers(parts, (all) => see(all.map(({ ip }) => ip)));
+      followControllers(parts, roster, (all) => see(all.map(({ ip }) => ip)));
     const raftParts = { ...parts, settings: engine, self, service, startLease, followPods };
     election = starting.use(await electByRaft(raftParts));
   } else {
     election = starting.adopt(startLease({}), (lease) => lease.stop());
     // The Lease does not show how many controllers there are, so the metric comes from the Service.
-    starting.use(followControllers(parts, (all) => metrics.cluster.raftNodes.set(all.length)));
+    starting.use(
+      followControllers(parts, roster, (all) => metrics.cluster.raftNodes.set(all.length)),
+    );
   }
   const abort = new AbortController();
   starting.defer(() => abort.abort());
   // A standby that takes over needs an open connection to the API server (S42).
   starting.use(every(clock, KEEP_CONNECTED_MS, () => void api.read(abort.signal).catch(() => {})));
   const running = starting.move();
-  return { election, [Symbol.dispose]: () => running.dispose() };
+  return { election, roster, [Symbol.dispose]: () => running.dispose() };
 }
 
 /**
@@ -95,10 +107,11 @@ function ownAddress(variables: ElectionParts['variables']): string {
 
 function startByLease(
   { settings, clock, logger, metrics, onTerm }: ElectionParts,
-  { identity, address }: Self,
+  roster: Roster,
   api: LeasesApi,
   { onRenewed, supersedes, ...hooks }: Partial<LeaseHooks>,
 ): LeaseElection {
+  const { identity, address } = roster.self;
   const measure = measureElection(metrics, clock);
   const peer = hostPort(address, settings.peerPort);
   return new LeaseElection({
@@ -109,6 +122,9 @@ function startByLease(
     onTerm,
     report(report) {
       if (report.kind === 'renewed') onRenewed?.();
+      if (report.kind === 'holder' && report.holder !== undefined) {
+        roster.leaders = [...roster.leaders.slice(-1), report.holder];
+      }
       measure(report);
       logLeaseReport(logger, report);
     },
@@ -121,11 +137,13 @@ function startByLease(
 /** Calls `see` with the controllers behind the Service, whenever they change. */
 function followControllers(
   { settings, kube, clock, logger, metrics }: ElectionParts,
+  roster: Roster,
   see: (controllers: readonly Peer[]) => void,
 ): Disposable {
   const { serviceNamespace: namespace, service } = settings.kubernetes;
   const onPeers = (controllers: readonly Peer[]) => {
     metrics.cluster.discoveredNodes.set(controllers.length);
+    roster.peers = controllers;
     see(controllers);
   };
   return followPeers(kube, { namespace, service }, { clock, random }, onPeers, logger);

@@ -52,6 +52,10 @@ export interface VaultAccess extends Disposable {
   readonly client: VaultClient;
   /** The CA certificates that verify Vault, as PEM. They are pushed to the pods as well. */
   ca(): string | undefined;
+  /** As PEM, without its key. */
+  clientCertificate(): string | undefined;
+  /** NaN without a valid token. */
+  tokenLeftMs(): number;
   /**
    * Resolves when there is a token for the first time.
    * @throws CaFetchError, InvalidTokenError
@@ -67,7 +71,7 @@ export const KEEP_CONNECTED_MS = 15_000;
 export function openVault(parts: VaultAccessParts): VaultAccess {
   const { settings, clock } = parts;
   const open = new DisposableStack();
-  const { trust, agents } = connectionTo(parts, open);
+  const { trust, agents, certificate } = connectionTo(parts, open);
   const { address, namespace } = settings;
   const place = { address, agents, namespace };
   let keeper: TokenKeeper | undefined;
@@ -106,6 +110,8 @@ export function openVault(parts: VaultAccessParts): VaultAccess {
       close: () => withToken.close(),
     },
     ca: () => trust.pem(),
+    clientCertificate: () => certificate()?.chain,
+    tokenLeftMs: () => keeper?.status().leftMs || Number.NaN,
     ready,
     check: checkOf(trust, () => keeper),
     [Symbol.dispose]: () => open.dispose(),
@@ -133,7 +139,7 @@ function connectionTo(parts: VaultAccessParts, open: DisposableStack) {
   const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
   const agents = liveAgents(tls, { routes });
   open.defer(() => agents.destroy());
-  return { trust, agents };
+  return { trust, agents, certificate };
 }
 
 /** Each request also starts a new check of the token, for the next request. */

@@ -8,6 +8,7 @@ import {
   labelSelector,
   namespacePattern,
   port,
+  portOrOff,
   serviceAccountPattern,
   text,
   vaultPath,
@@ -140,12 +141,20 @@ const CLUSTER = section('Only for `election: raft`: how the controllers communic
 });
 
 export const DEFAULT_HEALTH_PORT = 8_080;
+export const DEFAULT_STATUS_PORT = 9_180;
 export const DEFAULT_PEER_PORT = 45_680;
 
 const HEALTH = section('', {
   port: key(z.prefault(port, String(DEFAULT_HEALTH_PORT)), {
     description: 'Serves `/healthz` and `/readyz` over http on all addresses.',
     example: '8081',
+  }),
+});
+
+const STATUS = section('', {
+  port: key(z.prefault(portOrOff, String(DEFAULT_STATUS_PORT)), {
+    description: 'Port of the status page, on 127.0.0.1 only. 0 turns it off.',
+    example: '9181',
   }),
 });
 
@@ -164,6 +173,7 @@ export const SCHEMA = section('', {
   tokens: TOKENS,
   prometheus: PROMETHEUS,
   health: HEALTH,
+  status: STATUS,
   election: key(z.prefault(word(['lease', 'raft']), 'lease'), {
     title: '`lease` or `raft`',
     description: 'How the controllers elect their leader.',

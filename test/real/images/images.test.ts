@@ -72,7 +72,7 @@ test('an image contains Node, its libraries, and one program: no shell, and noth
     );
     const isPart = (name: string) => /^app\/kubernetes-vault\.[a-z-]+-\w+\.mjs$/.test(name);
     const parts: Readonly<Record<string, readonly string[]>> = {
-      'kubernetes-vault': files.filter(isPart),
+      'kubernetes-vault': [...files.filter(isPart), 'app/kubernetes-vault.page.mjs'],
       'kubernetes-vault-init': ['app/kubernetes-vault-init.with-secrets.mjs'],
     };
     const libraries = files.filter((name) => /^lib\/(?:ld-linux|lib)[\w+-]+\.so\.\d+$/.test(name));

@@ -6,6 +6,7 @@ export interface ConfigChange {
   readonly kubernetes?: object;
   readonly authorization?: object | undefined;
   readonly tokens?: object;
+  readonly status?: object;
   readonly prometheus?: object;
   /** For a second controller. */
   readonly ports?: ConfigInput['ports'];
@@ -43,6 +44,7 @@ export function configText(input: ConfigInput, change: ConfigChange = {}): strin
     prometheus: { address: '127.0.0.1', port: ports.metrics, ...change.prometheus },
     tokens: change.tokens,
     health: { port: ports.health },
+    status: change.status,
     peerPort: ports.peer,
     ...change.election,
   });

@@ -54,7 +54,7 @@ type ContainerState =
   | { readonly kind: 'ended'; readonly exitCode: number; readonly message?: string | undefined };
 
 const CREATED = '2026-01-01T00:00:00Z';
-const ENDED = '2026-01-01T00:00:30Z';
+export const ENDED = '2026-01-01T00:00:30Z';
 const IMAGE = 'kubernetes-vault-init:test';
 
 export function podJson(pod: PodDescription): PodJson {

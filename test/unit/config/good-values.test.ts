@@ -46,6 +46,7 @@ test('the smallest configuration gets the defaults of everything else', () => {
       clients: { kind: 'anyone' },
     },
     health: { port: 8080 },
+    status: { port: 9180 },
     election: { kind: 'lease' },
     peerPort: 45_680,
   });
@@ -163,6 +164,7 @@ const GOOD: readonly [what: string, text: string, pick: Pick, expected: unknown]
   ['an IPv6 address', atTheEnd('prometheus: {address: "::1"}'), (s) => s.prometheus.address, '::1'],
   ['a port', atTheEnd('prometheus: {port: 9090}'), (s) => s.prometheus.port, 9090],
   ['a port in quotes', atTheEnd('prometheus: {port: "9090"}'), (s) => s.prometheus.port, 9090],
+  ['no status page', atTheEnd('status: {port: 0}'), (s) => s.status.port, 0],
   ['a health port', atTheEnd('health: {port: 8081}'), (s) => s.health.port, 8081],
   ['a peer port', atTheEnd('peerPort: 45678'), (s) => s.peerPort, 45_678],
   ['the lease election', atTheEnd('election: lease'), (s) => s.election, { kind: 'lease' }],

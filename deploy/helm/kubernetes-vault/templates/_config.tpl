@@ -18,6 +18,9 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- range .Values.authorization.rules }}{{ $rules = append $rules (omit . "roleIds") }}{{ end -}}
 {{- $_ := set $config "authorization" (dict "rules" $rules) -}}
 {{- end -}}
+{{- if and .Values.status (ne (int (.Values.status).port) 9180) -}}
+{{- $_ := set $config "status" .Values.status -}}
+{{- end -}}
 {{- if (.Values.tokens).keepAlive -}}
 {{- $_ := set $config "tokens" (dict "keepAlive" true) -}}
 {{- end -}}

@@ -42,6 +42,7 @@
   "authorization" "set authorization.rules"
   "prometheus.port" "set metrics.port"
   "health.port" "set health.port"
+  "status.port" "set status.port"
   "peerPort" "set peerPort"
   "tokens.keepAlive" "set tokens.keepAlive"
   "election" "set election"

@@ -131,6 +131,8 @@ data:
         vaultCertBackend: intermediate-ca
         vaultCertRole: kubernetes-vault
     raftDir: /tmp
+    status:
+      port: 0
     tokens:
       keepAlive: true
     vault:
@@ -306,7 +308,7 @@ spec:
     metadata:
       annotations:
         # A changed configuration causes a rolling update.
-        checksum/config: a4e7834fbdf0ddb6571e3491c7058fef532336433f80efabd5a4b1ff991d84ae
+        checksum/config: b7e32b43785a4eb120676fecfe3aec6bfea7058e7a4f72b237ea38a5d68f2fd0
         kubectl.kubernetes.io/default-container: kubernetes-vault
         example/annotation: "yes"
       labels:

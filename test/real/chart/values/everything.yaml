@@ -128,3 +128,5 @@ extraVolumeMounts:
     mountPath: /etc/extra
 tokens:
   keepAlive: true
+status:
+  port: 0

@@ -1,6 +1,9 @@
 import { spawnSync } from 'node:child_process';
+import { pathOfInstalled } from '../../../../tools/servers/cache.ts';
 
-const parentDeathSignal = ['setpriv', '--pdeathsig', 'KILL', '--'];
+/** With its path, because the command may get another PATH. */
+const setpriv = pathOfInstalled('setpriv', process.env) ?? 'setpriv';
+const parentDeathSignal = [setpriv, '--pdeathsig', 'KILL', '--'];
 let wrapper: readonly string[] | undefined;
 
 /** The arguments that make a command end even if this process is killed by SIGKILL. */

@@ -1,0 +1,116 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { stripVTControlCharacters } from 'node:util';
+import { systemClock as clock, pause } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import { clusterStatus, type Source, statusAt } from '../../status/command/cluster.ts';
+import { type PodChoice, PortForwards } from '../../status/command/port-forwards.ts';
+import { renderStatus } from '../../status/command/terminal.ts';
+import { type ReadStatus, statusServer } from '../../status/server.ts';
+import type { Status } from '../../status/status.ts';
+
+export interface StatusCommand extends PodChoice {
+  readonly url?: readonly string[];
+  readonly filter?: string;
+  readonly output?: 'table' | 'json';
+  readonly watch?: boolean;
+  readonly web?: boolean;
+}
+
+const WATCH_EVERY_MS = 2_000;
+/** How long a single status waits until the leader has checked the running pods. */
+const SURVEY_MS = 5_000;
+const CLEAR_SCREEN = '\x1b[H\x1b[J';
+
+const { env, stdout, stderr } = process;
+
+/** Runs `kubernetes-vault status` on this machine, and exits without waiting for slow controllers. */
+export async function status(command: StatusCommand): Promise<never> {
+  const forwards = new PortForwards(command, clock);
+  process.once('exit', () => forwards[Symbol.dispose]());
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit());
+  // A reader such as `head` has had enough.
+  stdout.once('error', () => process.exit());
+  const given = command.url?.map(
+    (url): Source => ({ name: url, read: (filter) => statusAt(url, filter, clock) }),
+  );
+  const read = clusterStatus(async () => given ?? (await forwards.sources()), clock);
+  try {
+    if (stderr.isTTY) stderr.write('Asking the controllers…\n');
+    const first = await read(command.filter ?? '');
+    await (command.web ? serve : command.watch ? watch : printOnce)(command, read, first);
+    return process.exit(0);
+  } catch (error) {
+    complain(error);
+    return process.exit(1);
+  }
+}
+
+async function printOnce(command: StatusCommand, read: ReadStatus, first: Status): Promise<void> {
+  const endsAt = clock.now() + SURVEY_MS;
+  let status = first;
+  while (status.expiring.checked === null && status.expiring.gap && clock.now() < endsAt) {
+    await pause(clock, 200);
+    status = await read(command.filter ?? '');
+  }
+  await new Promise((written) => stdout.write(render(status, command), written));
+}
+
+async function watch(command: StatusCommand, read: ReadStatus, first: Status): Promise<void> {
+  const show = (status: Status) => {
+    const text = render(status, command);
+    if (command.output === 'json') stdout.write(text);
+    else stdout.write(stdout.isTTY ? CLEAR_SCREEN + oneScreen(text) : `${text}\n`);
+  };
+  show(first);
+  for (;;) {
+    await pause(clock, WATCH_EVERY_MS);
+    await read(command.filter ?? '').then(show, complain);
+  }
+}
+
+/** What matters most comes first, and must not scroll away. */
+function oneScreen(text: string): string {
+  let rows = 0;
+  const isBelow = (line: string) => {
+    rows += Math.max(1, Math.ceil(stripVTControlCharacters(line).length / stdout.columns));
+    return rows >= stdout.rows;
+  };
+  const lines = text.split('\n');
+  const end = lines.findIndex(isBelow);
+  return end < 1 ? text : [...lines.slice(0, end), '… (--web shows the rest)'].join('\n');
+}
+
+function render(status: Status, { output, watch, filter }: StatusCommand): string {
+  if (output === 'json') return `${JSON.stringify(status, null, watch ? 0 : 2)}\n`;
+  const colours = Boolean(stdout.isTTY) && !env['NO_COLOR'];
+  return renderStatus(status, { isFiltered: Boolean(filter), colours });
+}
+
+async function serve({ filter }: StatusCommand, read: ReadStatus): Promise<void> {
+  const server = statusServer(read, complain).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const query = filter ? `?filter=${encodeURIComponent(filter)}` : '';
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${query}`;
+  stdout.write(`The status page is at ${url} until you press Ctrl-C.\n`);
+  openBrowser(url);
+  await once(server, 'close');
+}
+
+/** A failure does not matter: the address has been printed. */
+function openBrowser(url: string): void {
+  const openers: Partial<Record<NodeJS.Platform, string[]>> = {
+    darwin: ['open'],
+    win32: ['rundll32', 'url.dll,FileProtocolHandler'],
+  };
+  const [program = 'xdg-open', ...args] = env['BROWSER']
+    ? [env['BROWSER']]
+    : (openers[process.platform] ?? []);
+  if (program === 'none') return;
+  spawn(program, [...args, url], { stdio: 'ignore', detached: true }).on('error', () => {});
+}
+
+function complain(error: unknown): void {
+  stderr.write(`kubernetes-vault: ${messageOf(error)}\n`);
+}

@@ -1,0 +1,58 @@
+import type { Clock } from '../../base/clock.ts';
+import type { Report } from '../../delivery/report.ts';
+import type { PodNotice } from '../../kube/events/events-api.ts';
+import type { Filter } from '../filter.ts';
+import { type Delivered, type Failures, MOST_DELIVERIES, timeText } from '../status.ts';
+import { nameOf } from './groups.ts';
+
+const MOST_WARNINGS = 1_000;
+const WARNINGS_FOR_MS = 3_600_000;
+const MOST_FAILURE_ROWS = 20;
+
+/** The latest deliveries and warnings of this controller, the latest first. */
+export class History {
+  readonly #clock: Clock;
+  readonly #deliveries: Delivered[] = [];
+  readonly #warnings: Omit<Failures, 'count'>[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Takes a report, and the Event that was made of it. */
+  record(report: Report, { type, message }: PodNotice): void {
+    const now = this.#clock.wallClock();
+    if (report.kind === 'delivered') {
+      const { minted = 0, pushed = 0, answered = 0, delivered } = report.times;
+      prepend(this.#deliveries, MOST_DELIVERIES, {
+        ...nameOf(report.pod),
+        seen: timeText(now - delivered),
+        // The next try may have minted already when an unanswered push turns out to have worked.
+        mintedMs: Math.round(Math.min(minted, pushed)),
+        pushedMs: Math.round(pushed),
+        // The pod's status can arrive before the answer to the last push.
+        exchangedMs: Math.round(answered < pushed ? delivered : answered),
+      });
+    } else if (type === 'Warning' && 'pod' in report) {
+      const warning = { ...nameOf(report.pod), time: timeText(now), message };
+      prepend(this.#warnings, MOST_WARNINGS, warning);
+    }
+  }
+
+  deliveries(filter: Filter): Delivered[] {
+    return this.#deliveries.filter(filter);
+  }
+
+  failures(filter: Filter): Failures[] {
+    const since = timeText(this.#clock.wallClock() - WARNINGS_FOR_MS);
+    const recent = this.#warnings.filter((warning) => warning.time > since && filter(warning));
+    const groups = Map.groupBy(recent, ({ namespace, role }) => `${namespace} ${role}`);
+    return [...groups.values()]
+      .slice(0, MOST_FAILURE_ROWS)
+      .flatMap(({ 0: latest, length: count }) => (latest ? { ...latest, count } : []));
+  }
+}
+
+function prepend<T>(list: T[], most: number, entry: T): void {
+  if (list.unshift(entry) > most) list.pop();
+}

@@ -1,0 +1,78 @@
+import { styleText } from 'node:util';
+import * as say from '../describe.ts';
+import type { ControllerStatus, PodGroups, Status } from '../status.ts';
+
+const COLOURS = { ok: 'green', notice: 'gray', warning: 'yellow', problem: 'red' } as const;
+const PODS_IN_GROUP = 3;
+
+/** A line, with a mark before it if it has a severity. */
+type Line = string | say.Verdict | null | undefined;
+
+/** The status as text. Sections with nothing to say are left out. */
+export function renderStatus(
+  status: Status,
+  view: { isFiltered: boolean; colours: boolean },
+): string {
+  const { waiting, expiring, failures, controllers, time } = status;
+  const paint = (style: Parameters<typeof styleText>[0], text: string) =>
+    view.colours ? styleText(style, text, { validateStream: false }) : text;
+  const render = (line: NonNullable<Line>) =>
+    typeof line === 'string'
+      ? `  ${printable(line)}`
+      : `${paint(COLOURS[line.severity], say.MARKS[line.severity])} ${printable(line.text)}`;
+  const sections: Record<string, Line[]> = {
+    'Waiting pods': groupLines(waiting, (since) => say.waitingFor(since, time)),
+    'Expiring soon': [...groupLines(expiring, (end) => say.timeLeft(end, time)), expiring.gap],
+    Controllers: controllers.flatMap((one) => controllerLines(one, status)),
+    Deliveries: [deliveryLine(status)],
+    'Failures in the last hour': failures.flatMap((row) => [
+      `${row.namespace}, role ${row.role}: ${say.counted(row.count, 'failure')}, the latest ${say.between(row.time, time)} ago (${row.name})`,
+      `  ${row.message}`,
+    ]),
+  };
+  const blocks = Object.entries(sections).flatMap(([title, lines]) => {
+    const shown = lines.flatMap((line) => (line ? render(line) : []));
+    return shown.length === 0 ? [] : [paint('bold', title), ...shown].join('\n');
+  });
+  return `${[render(say.headline(status, view.isFiltered)), ...blocks].join('\n\n')}\n`;
+}
+
+function groupLines(all: PodGroups, when: (time: string) => string): Line[] {
+  const lines = all.groups.flatMap(({ severity, count, message, remedy, pods }): Line[] => [
+    { severity, text: `${say.counted(count, 'pod')}: ${message}` },
+    severity === 'notice' ? undefined : `→ ${remedy}`,
+    ...pods
+      .slice(0, PODS_IN_GROUP)
+      .map((pod) => `  ${pod.namespace}/${pod.name}, role ${pod.role}, ${when(pod.time)}`),
+    count > PODS_IN_GROUP ? `  and ${say.number(count - PODS_IN_GROUP)} more` : undefined,
+  ]);
+  return [...lines, say.omitted(all)];
+}
+
+function controllerLines(controller: ControllerStatus, status: Status): Line[] {
+  const { pod, unreachable, checks, credentials } = controller;
+  const { severity, text } = say.stateOf(controller, status);
+  const takeover = say.takeover(pod, status);
+  const details = [
+    unreachable,
+    ...checks.map(({ name, problem }) => problem && `${name}: ${problem}`),
+    ...credentials
+      .filter(({ expiresSoon }) => expiresSoon || pod === status.source)
+      .map(({ name, expires }) => `${name}: ${say.timeLeft(expires, status.time)}`),
+  ];
+  return [
+    { severity, text: `${pod}  ${text}${takeover ? `, ${takeover}` : ''}` },
+    ...details.map((detail) => detail && `  ${detail}`),
+  ];
+}
+
+function deliveryLine({ deliveries }: Status): Line {
+  if (deliveries.length === 0) return undefined;
+  const ms = (percent: number) => `${say.number(say.percentile(deliveries, percent))} ms`;
+  return `median ${ms(50)}, p99 ${ms(99)}, over ${say.counted(deliveries.length, 'delivery', 'deliveries')}`;
+}
+
+/** Controllers sanitise their texts, but any pod can have their label. */
+function printable(text: string): string {
+  return text.replace(/\p{Cc}/gu, '?');
+}

@@ -1,0 +1,31 @@
+import http, { type IncomingMessage } from 'node:http';
+import https from 'node:https';
+import type { ConnectionOptions } from 'node:tls';
+import type { Clock } from '../base/clock.ts';
+import { failedConnection } from '../base/connection-problem.ts';
+import { readHead } from '../base/read-head.ts';
+
+const DEADLINE_MS = 5_000;
+
+/**
+ * One GET on a connection of its own, without a proxy. The text is cut after `mostBytes`.
+ * @throws Error that says why there is no answer
+ */
+export async function getText(
+  url: string,
+  { clock, mostBytes, tls }: { clock: Clock; mostBytes: number; tls?: ConnectionOptions },
+): Promise<{ readonly status: number; readonly text: string }> {
+  const request = (tls ? https : http).get(url, { ...tls, agent: false });
+  const late = () => request.destroy(new Error(`no answer within ${DEADLINE_MS / 1_000} s`));
+  const cancel = clock.callAt(clock.now() + DEADLINE_MS, late);
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request.on('response', resolve).on('error', reject);
+    });
+    return { status: response.statusCode ?? 0, text: await readHead(response, mostBytes) };
+  } catch (cause) {
+    throw new Error(failedConnection(cause as Error).detail, { cause });
+  } finally {
+    cancel();
+  }
+}

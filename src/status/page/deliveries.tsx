@@ -1,0 +1,92 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { between, counted, number, percentile } from '../describe.ts';
+import type { Delivered } from '../status.ts';
+import { type Props, Section, Table } from './sections.tsx';
+
+const STEPS = [
+  { key: 'mintedMs', label: 'seen → minted by Vault' },
+  { key: 'pushedMs', label: '→ pushed to the pod' },
+  { key: 'exchangedMs', label: '→ exchanged for a token' },
+] as const;
+
+const ROWS_AT_FIRST = 5;
+/** Keeps a few bars from filling the whole width. */
+const FEWEST_SLOTS = 30;
+
+export function Deliveries({ status: { deliveries, time } }: Props): VNode {
+  const [showsAll, setShowsAll] = useState(false);
+  const all = counted(deliveries.length, 'delivery', 'deliveries');
+  const figures = `Median ${ms(percentile(deliveries, 50))}, p99 ${ms(percentile(deliveries, 99))}, over ${all}`;
+  return (
+    <Section title="Deliveries" note={deliveries.length === 0 ? 'None yet.' : figures}>
+      {deliveries.length > 0 && (
+        <div class="card deliveries">
+          <Chart deliveries={deliveries} />
+          <Table columns={['Pod', 'Role', 'Seen', 'Minted', 'Pushed', 'Exchanged']}>
+            {deliveries.slice(0, showsAll ? undefined : ROWS_AT_FIRST).map((one) => (
+              <tr key={keyOf(one)}>
+                <td>
+                  <code>{`${one.namespace}/${one.name}`}</code>
+                </td>
+                <td>{one.role}</td>
+                <td>{between(one.seen, time)} ago</td>
+                {STEPS.map(({ key }) => (
+                  <td key={key}>{ms(one[key])}</td>
+                ))}
+              </tr>
+            ))}
+          </Table>
+          {deliveries.length > ROWS_AT_FIRST && (
+            <button type="button" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+              {showsAll ? 'Show fewer' : `Show all ${all}`}
+            </button>
+          )}
+        </div>
+      )}
+    </Section>
+  );
+}
+
+/** One bar for each delivery, the latest on the right. */
+function Chart({ deliveries }: { deliveries: readonly Delivered[] }): VNode {
+  const slots = Math.max(FEWEST_SLOTS, deliveries.length);
+  const longest = percentile(deliveries, 100);
+  // One pod that has waited for an hour must not flatten all other bars.
+  const top = Math.max(1, Math.min(longest, 2 * percentile(deliveries, 90)));
+  return (
+    <figure>
+      <p class="quiet">{`${ms(top)}${longest > top ? ' or more' : ''}`}</p>
+      <svg
+        viewBox={`0 ${-top} ${slots} ${top}`}
+        preserveAspectRatio="none"
+        role="img"
+        aria-label="The time of each delivery, as in the table below"
+      >
+        {deliveries.toReversed().map((one, x) => (
+          <g key={keyOf(one)} transform={`translate(${x})`}>
+            <title>{`${one.namespace}/${one.name}: ${ms(one.exchangedMs)}`}</title>
+            {STEPS.toReversed().map(({ key }) => (
+              <rect key={key} class={key} y={-one[key]} width={0.8} height={one[key]} />
+            ))}
+          </g>
+        ))}
+      </svg>
+      <figcaption class="quiet">
+        {STEPS.map(({ key, label }) => (
+          <span key={key} class={key}>
+            {label}
+          </span>
+        ))}
+      </figcaption>
+    </figure>
+  );
+}
+
+function keyOf({ namespace, name, seen }: Delivered): string {
+  return `${namespace}/${name} ${seen}`;
+}
+
+function ms(value: number): string {
+  return `${number(value)} ms`;
+}

@@ -1,0 +1,191 @@
+import type { ComponentChildren, VNode } from 'preact';
+import * as say from '../describe.ts';
+import type { ControllerStatus, PodGroup, PodGroups, Status } from '../status.ts';
+
+const PODS_AT_FIRST = 3;
+
+export interface Props {
+  readonly status: Status;
+}
+
+/** Describes the time of a pod in a group. */
+type When = (time: string) => string;
+
+/** `note` stands beside the title, so that a section with nothing to show takes one line. */
+export function Section(props: {
+  title: string;
+  note?: ComponentChildren;
+  children: ComponentChildren;
+}): VNode {
+  return (
+    <section aria-label={props.title}>
+      <div class="title">
+        <h2>{props.title}</h2>
+        <p class="quiet">{props.note}</p>
+      </div>
+      {props.children}
+    </section>
+  );
+}
+
+export function Mark({ severity }: Pick<say.Verdict, 'severity'>): VNode {
+  return (
+    <span class={`mark ${severity}`} role="img" aria-label={severity}>
+      {say.MARKS[severity]}
+    </span>
+  );
+}
+
+export function Table({
+  columns,
+  children,
+}: {
+  columns: string[];
+  children: ComponentChildren;
+}): VNode {
+  return (
+    <table>
+      <thead>
+        <tr>
+          {columns.map((column) => (
+            <th key={column}>{column}</th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>{children}</tbody>
+    </table>
+  );
+}
+
+/** Pods that are just starting come and go. As cards, they would make the page jump. */
+export function Waiting({ status: { waiting, time } }: Props): VNode {
+  const starting = waiting.groups.filter(({ severity }) => severity === 'notice');
+  const stuck = waiting.groups.filter(({ severity }) => severity !== 'notice');
+  const count = waiting.count - waiting.problems;
+  const when: When = (since) => say.waitingFor(since, time);
+  return (
+    <Section title="Waiting pods">
+      <Groups all={{ ...waiting, groups: stuck }} when={when} />
+      <details>
+        <summary>{say.counted(count, 'pod is', 'pods are')} starting normally</summary>
+        {starting.map((group) => (
+          <Group key={group.id} group={group} when={when} />
+        ))}
+      </details>
+    </Section>
+  );
+}
+
+export function Expiring({ status: { expiring, time } }: Props): VNode {
+  const { gap, checked, count } = expiring;
+  const age = checked && `Checked ${say.between(checked, time)} ago.`;
+  return (
+    <Section title="Expiring soon" note={gap ?? (count === 0 ? `Nothing. ${age}` : age)}>
+      <Groups all={expiring} when={(end) => say.timeLeft(end, time)} />
+    </Section>
+  );
+}
+
+function Groups({ all, when }: { all: PodGroups; when: When }): VNode {
+  return (
+    <>
+      {all.groups.map((group) => (
+        <Group key={group.id} group={group} when={when} />
+      ))}
+      <p class="quiet">{say.omitted(all)}</p>
+    </>
+  );
+}
+
+function Group({ group, when }: { group: PodGroup; when: When }): VNode {
+  const { severity, message, remedy, count, pods } = group;
+  const items = pods.map(({ namespace, name, role, time }) => (
+    <li key={`${namespace}/${name}`}>
+      <code>{`${namespace}/${name}`}</code>{' '}
+      <span class="quiet">{`role ${role} · ${when(time)}`}</span>
+    </li>
+  ));
+  return (
+    <article class={`card group ${severity}`}>
+      <h3>
+        <span class="badge">{say.counted(count, 'pod')}</span> {say.sentence(message)}
+      </h3>
+      <p>
+        <strong>{severity === 'notice' ? 'If this lasts:' : 'What to do:'}</strong> {remedy}
+      </p>
+      <ul>{items.slice(0, PODS_AT_FIRST)}</ul>
+      {count > PODS_AT_FIRST && (
+        <details>
+          <summary>{say.counted(count - PODS_AT_FIRST, 'more pod')}</summary>
+          <ul>{items.slice(PODS_AT_FIRST)}</ul>
+          {count > pods.length && <p class="quiet">Use the filter to find the others.</p>}
+        </details>
+      )}
+    </article>
+  );
+}
+
+export function FailureTable({ status: { failures, time } }: Props): VNode {
+  return (
+    <Section title="Failures in the last hour" note={failures.length === 0 && 'None.'}>
+      {failures.length > 0 && (
+        <div class="card failures">
+          <Table columns={['Namespace', 'Role', 'Count', 'Latest']}>
+            {failures.map((row) => (
+              <tr key={`${row.namespace} ${row.role}`}>
+                <td>{row.namespace}</td>
+                <td>{row.role}</td>
+                <td>{say.number(row.count)}</td>
+                <td>
+                  <code>{row.name}</code>, {say.between(row.time, time)} ago
+                  <p class="quiet">{row.message}</p>
+                </td>
+              </tr>
+            ))}
+          </Table>
+        </div>
+      )}
+    </Section>
+  );
+}
+
+export function Controllers({ status }: Props): VNode {
+  return (
+    <Section title="Controllers">
+      {status.controllers.map((controller) => (
+        <Controller key={controller.pod} controller={controller} status={status} />
+      ))}
+    </Section>
+  );
+}
+
+function Controller({ controller, status }: Props & { controller: ControllerStatus }): VNode {
+  const { pod, unreachable, checks, credentials } = controller;
+  const { severity, text } = say.stateOf(controller, status);
+  const isQuiet = severity === 'ok' && pod !== status.leader?.pod;
+  const news = unreachable ?? say.takeover(pod, status);
+  return (
+    <article class={`card controller ${isQuiet ? 'notice' : severity}`}>
+      <h3>
+        {pod} <span class="badge">{text}</span>
+      </h3>
+      {news && <p>{say.sentence(news)}</p>}
+      <ul class="checks">
+        {checks.map(({ name, problem }) => (
+          <li key={name}>
+            <Mark severity={problem === null ? 'ok' : 'problem'} /> {name}
+            {problem !== null && `: ${problem}`}
+          </li>
+        ))}
+      </ul>
+      <ul>
+        {credentials.map(({ name, expires, expiresSoon }, at) => (
+          <li key={at} class={expiresSoon ? '' : 'quiet'}>
+            {expiresSoon && <Mark severity="warning" />} {name}:{' '}
+            {say.timeLeft(expires, status.time)}
+          </li>
+        ))}
+      </ul>
+    </article>
+  );
+}

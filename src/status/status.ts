@@ -1,0 +1,102 @@
+/** What `/status.json` and `status --output json` return. Times are in RFC 3339, and texts are sanitised. */
+export interface Status {
+  readonly time: string;
+  /** The pod of the controller that has answered. Only the leader knows what waits and what expires. */
+  readonly source: string;
+  readonly leader: Leadership | null;
+  readonly controllers: readonly ControllerStatus[];
+  /** The `time` of a pod is when it began to wait. */
+  readonly waiting: PodGroups;
+  /** The `time` of a pod is when its secret or token expires. */
+  readonly expiring: PodGroups & SurveyState;
+  /** The latest first, as in `failures`. */
+  readonly deliveries: readonly Delivered[];
+  readonly failures: readonly Failures[];
+}
+
+export interface Leadership {
+  readonly pod: string;
+  /** When the source learned of it. */
+  readonly since: string;
+  readonly previous: string | null;
+}
+
+export interface ControllerStatus {
+  readonly pod: string;
+  /** Why it could not be asked. It has no checks then. */
+  readonly unreachable: string | null;
+  readonly checks: readonly { readonly name: string; readonly problem: string | null }[];
+  /** Only the controller itself knows them. */
+  readonly credentials: readonly OwnCredential[];
+}
+
+/** A token or certificate of a controller. */
+export interface OwnCredential {
+  readonly name: string;
+  /** Null: never. */
+  readonly expires: string | null;
+  readonly expiresSoon: boolean;
+}
+
+export interface PodName {
+  readonly namespace: string;
+  readonly name: string;
+  readonly role: string;
+}
+
+/** `notice`: normal while a pod starts. `warning`: the app may take care of it. */
+export type Severity = 'notice' | 'warning' | 'problem';
+
+export interface PodGroups {
+  /** The number of pods, including those of groups that are left out. */
+  readonly count: number;
+  /** How many of them have the severity `problem`. */
+  readonly problems: number;
+  /** The most severe first, then the largest. */
+  readonly groups: readonly PodGroup[];
+  readonly omittedGroups: number;
+}
+
+/** Pods with the same cause. The texts are those of the first pod. */
+export interface PodGroup {
+  readonly id: string;
+  readonly reason: string;
+  readonly severity: Severity;
+  readonly message: string;
+  readonly remedy: string;
+  readonly count: number;
+  /** Those with the earliest times. */
+  readonly pods: readonly (PodName & { readonly time: string })[];
+}
+
+export interface SurveyState {
+  /** When all running pods were last checked. Null during the first check. */
+  readonly checked: string | null;
+  /** What the check has not covered, and why. */
+  readonly gap: string | null;
+}
+
+/** The milliseconds count from `seen`, when the controller saw the init container start. */
+export interface Delivered extends PodName {
+  readonly seen: string;
+  readonly mintedMs: number;
+  readonly pushedMs: number;
+  readonly exchangedMs: number;
+}
+
+/** The warnings about the pods of one namespace and role. `name`, `time` and `message` are those of the latest. */
+export interface Failures extends PodName {
+  readonly count: number;
+  readonly time: string;
+  readonly message: string;
+}
+
+export const MOST_DELIVERIES = 500;
+
+export function timeText(wallClockMs: number): string {
+  return new Date(wallClockMs).toISOString();
+}
+
+export function unreachable(pod: string, why: string): ControllerStatus {
+  return { pod, unreachable: why, checks: [], credentials: [] };
+}

@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import type { Status } from '../../src/status/status.ts';
+import { initProcess } from '../support/installation/image.ts';
+import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { leaks } from '../support/installation/secrets.ts';
+import { pageOf, statusCommand } from '../support/installation/status.ts';
+import { freePort } from '../support/real/process/free-port.ts';
+import { call } from '../support/servers/http-client.ts';
+import { until, within } from '../support/until.ts';
+
+let home: Installation;
+let port: number;
+let url: string;
+
+before(async () => {
+  home = await startInstallation({ proxied: true, roles: ['web', 'brief'] });
+  port = await freePort();
+  url = `http://127.0.0.1:${port}`;
+  await home.controller({ status: { port } }, { environment: { HOSTNAME: 'kv-0' } });
+});
+
+after(() => home[Symbol.asyncDispose]());
+
+const get = (path: string, headers = {}) => call({ url, headers }, 'GET', path);
+
+async function run(args: string[], variables = {}) {
+  const program = statusCommand(args, variables);
+  return { code: await within('status ends', program.ended), printed: program.printed };
+}
+
+test('the command shows what waits, what expires and what was delivered, and no secret', async () => {
+  const { vault, vaultProxy } = home.servers;
+  const policy = 'path "auth/token/create" { capabilities = ["update"] }';
+  await vault.request('PUT', 'sys/policies/acl/creates', { policy });
+  await vault.request('POST', 'auth/approle/role/web', { token_policies: 'default,creates' });
+  await vault.request('POST', 'auth/approle/role/brief', { token_period: '2s' });
+  vaultProxy.insteadOf(({ url }) =>
+    /renew-self/.test(url) ? { status: 503, body: '' } : undefined,
+  );
+  await home.pod({
+    name: 'stranger',
+    role: 'admin',
+    image: () => ({ ended: new Promise(() => {}) }),
+  });
+  const environment = { VAULT_SECRETS: 'child.json = auth/token/create ttl=10m' };
+  const once = await (await home.pod({ name: 'once', environment })).served();
+  const finishedAt = new Date(Date.now() - 480_000).toISOString();
+  const status = JSON.parse(JSON.stringify(once.builder.build().status), (key, value) =>
+    key === 'finishedAt' ? finishedAt : value,
+  );
+  const path = '/api/v1/namespaces/shop/pods/once/status';
+  await home.servers.plane.request('PATCH', path, { status }, 'application/merge-patch+json');
+  const sidecar = await home.pod({
+    name: 'sidecar',
+    role: 'brief',
+    image: initProcess,
+    environment: { KEEP_RENEWING: 'true' },
+    but: (pod) => pod.nativeSidecar(),
+  });
+  await until('it has its token', () => sidecar.token());
+  await sidecar.report((pod) => pod.sidecarStarted().running());
+  await until('it expires', () => home.printed.all().get(sidecar.name)?.includes('has expired'));
+
+  const { code, printed } = await run(['--url', url]);
+  assert.equal(code, 0);
+  for (const expected of [
+    /^✗ 1 pod is stuck without a credential/,
+    /rule.*"admin"\n +→ add a rule.*\n +shop\/stranger, role admin, waiting for \d/,
+    /no sidecar to renew it\n.*\n +shop\/once, role web, 1m\d*s? left/,
+    /sidecar cannot renew the pod's token\n.*\n +shop\/sidecar, role brief, expired/,
+    /✓ kv-0 {2}leader\n +Vault token: .* left/,
+    /over 2 deliveries/,
+    /shop, role admin: 1 failure/,
+  ]) {
+    assert.match(printed, expected);
+  }
+  const json = (await get('/status.json')).text;
+  assert.deepEqual(leaks(home.secrets(), new Map([['status', json]])), []);
+});
+
+test('--watch prints a line of JSON each time, with only the pods of the filter', async () => {
+  const program = statusCommand(['--url', url, '--watch', '-o', 'json', '--filter', 'pod:late']);
+  const latest = (): Status => JSON.parse(program.printed.split('\n').at(-2) ?? '');
+  assert.deepEqual((await until('the first line', latest)).deliveries, []);
+  await home.pod({ name: 'late' });
+  await until('the delivery is shown', () => latest().deliveries[0]?.name === 'late');
+  assert.equal(latest().waiting.count, 0);
+  program.signal('SIGINT');
+  assert.equal(await within('it ends', program.ended), 0);
+});
+
+test('the page is served only on 127.0.0.1, and only under the names of that address', async () => {
+  await assert.rejects(
+    call({ url: `http://127.0.0.2:${port}`, headers: {} }, 'GET', '/'),
+    /REFUSED/,
+  );
+  const hosts = {
+    'localhost:1234': 200,
+    '[::1]:1234': 200,
+    'a.example': 403,
+    'localhost.a.example': 403,
+  };
+  for (const [host, expected] of Object.entries(hosts)) {
+    assert.equal((await get('/status.json', { host })).status, expected, host);
+  }
+});
+
+test('a controller does not start if the status.port that it was given is in use', async () => {
+  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
+  const second = await home.startController({ ports, status: { port } });
+  await until('it says why', () => /fatal.*is in use: set status.port/.test(second.printed));
+});
+
+/** A kubectl whose user may list only one namespace, and whose port-forwards lead to the controller. */
+function kubectlWith(...releases: string[]) {
+  const folder = home.file(`kubectl-${releases.length}`);
+  const items = releases.map((release) => ({
+    metadata: { namespace: 'kv', name: 'kv-0', labels: { 'app.kubernetes.io/instance': release } },
+  }));
+  const script = `#!/bin/sh
+    case "$*" in
+      *--all-namespaces*) echo 'Error from server (Forbidden)' >&2; exit 1 ;;
+      get*) echo '${JSON.stringify({ items })}' ;;
+      *) echo $$ "$@" >${folder}/forward; echo 'Forwarding from 127.0.0.1:${port} -> 9180'; exec /bin/cat ;;
+    esac`;
+  mkdirSync(folder);
+  writeFileSync(`${folder}/kubectl`, script, { mode: 0o755 });
+  return { PATH: folder };
+}
+
+test('--web opens the browser, and replaces a port-forward that has ended', async () => {
+  const { PATH } = kubectlWith('a');
+  writeFileSync(`${PATH}/browser`, `#!/bin/sh\n: >${PATH}/opened`, { mode: 0o755 });
+  const program = statusCommand(['--web', '--context', 'prod'], { PATH, BROWSER: 'browser' });
+  const page = await pageOf(program);
+  const forward = () => readFileSync(`${PATH}/forward`, 'utf8');
+  const first = forward();
+  assert.match(first, /port-forward --context=prod --namespace=kv .*pod\/kv-0 :9180/);
+  await until('the browser opens', () => existsSync(`${PATH}/opened`));
+  process.kill(Number.parseInt(first, 10));
+  await until(
+    'there is another',
+    async () => (await fetch(`${page}status.json`)).ok && forward() !== first,
+  );
+  program.signal('SIGTERM');
+});
+
+test('if there is nothing to ask, the command says what to do', async () => {
+  for (const [variables, expected] of [
+    [{ PATH: '/nowhere' }, /kubectl is not on the PATH. Install it/],
+    [kubectlWith(), /no running pod with the label app=kubernetes-vault: .*--namespace/],
+    [kubectlWith('a', 'b'), /choose one with\n +--namespace kv --selector \S+=a\n/],
+  ] as const) {
+    const { code, printed } = await run([], variables);
+    assert.equal(code, 1);
+    assert.match(printed, expected);
+  }
+});

@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import axe from 'axe-core';
+import type { Browser, Page } from 'playwright-core';
+import { groupPods } from '../../src/status/collect/groups.ts';
+import type { Status } from '../../src/status/status.ts';
+import { pageOf } from '../support/installation/status.ts';
+import { Program } from '../support/program.ts';
+import { startBrowser } from '../support/real/browser.ts';
+import { aDelivery, aStatus, NOW } from '../support/status.ts';
+
+let browser: Browser;
+let demo: Program;
+let url: string;
+let page: Page;
+const complaints: string[] = [];
+
+before(async () => {
+  browser = await startBrowser();
+  const environment = { HOLD: '1', PATH: process.env['PATH'] ?? '' };
+  demo = new Program({ name: 'the demo', file: 'demo/main.ts', environment });
+  url = await pageOf(demo);
+  page = await open();
+});
+
+after(async () => {
+  demo?.signal('SIGINT');
+  await browser?.close();
+});
+
+/** The demo's page, with another status if one is given. */
+async function open(json?: Status): Promise<Page> {
+  const tab = await browser.newPage({ viewport: { width: 1_280, height: 810 } });
+  tab.setDefaultTimeout(90_000);
+  tab.on('console', (message) => complaints.push(message.text()));
+  tab.on('pageerror', (error) => complaints.push(error.message));
+  tab.on('request', (request) => request.url().startsWith(url) || complaints.push(request.url()));
+  if (json) await tab.route('**/status.json?*', (route) => route.fulfill({ json }));
+  await tab.goto(url);
+  await region('Controllers', tab).waitFor();
+  return tab;
+}
+
+const region = (name: string, tab = page) => tab.getByRole('region', { name });
+
+test('the takeover from the killed leader is visible', async () => {
+  const cards = region('Controllers').getByRole('article');
+  const leader = await cards.filter({ hasText: 'Took over' }).innerText();
+  assert.match(
+    leader,
+    /leader.*Took over \S+ ago from kubernetes-vault-\d.*vault-token.*Vault token: .*demo CA/s,
+  );
+  await cards.filter({ hasText: 'no answer' }).first().waitFor();
+});
+
+test('the pod with the wrong role is shown with its remedy', async () => {
+  const cards = region('Waiting pods').getByRole('article').filter({ hasText: 'What to do' });
+  assert.match(
+    await cards.filter({ hasText: 'billing/refunds-1' }).innerText(),
+    /Vault has no AppRole "paymnets".*What to do: create it, or correct the annotation/s,
+  );
+  assert.match(await page.getByRole('status').innerText(), /1 pod is stuck/);
+  await region('Failures')
+    .getByRole('row', { name: /^billing paymnets/ })
+    .waitFor();
+});
+
+test('deliveries appear as they happen', async () => {
+  await region('Deliveries').locator('g', { hasText: 'search/api-3' }).waitFor();
+  assert.match(await region('Deliveries').innerText(), /Median [\d,]+ ms, p99 [\d,]+ ms/);
+  if (process.env['UPDATE_SCREENSHOT']) {
+    await region('Deliveries').locator('g').nth(29).waitFor();
+    await page.screenshot({ path: 'docs/images/status.png' });
+  }
+});
+
+test('axe finds no barrier, in light and in dark', async () => {
+  await page.evaluate(axe.source);
+  const backgrounds = new Set();
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme });
+    backgrounds.add(await page.evaluate('getComputedStyle(document.documentElement).background'));
+    const { violations } = await page.evaluate<axe.AxeResults>('axe.run()');
+    assert.deepEqual(
+      violations.map(({ help, nodes }) => `${help}: ${nodes[0]?.html}`),
+      [],
+    );
+  }
+  assert.equal(backgrounds.size, 2);
+});
+
+test('the filter works by keyboard, and survives a reload', async () => {
+  await page.keyboard.press('Tab');
+  await page.keyboard.type('role:indexer');
+  await page.waitForURL(/indexer$/);
+  await page.reload();
+  await page.getByText('No matching pod is stuck').waitFor();
+  const bars = await region('Deliveries').locator('g').allTextContents();
+  assert.deepEqual([...new Set(bars.map((bar) => bar.split('/')[0]))], ['search']);
+});
+
+test('markup stays text, and 5,000 waiting pods fit on a screen', async () => {
+  const markup = '"><img src=x onerror=alert(1)>';
+  const pod = { namespace: markup, name: markup, role: markup };
+  const cause = { reason: markup, severity: 'problem', message: markup, remedy: markup } as const;
+  const time = Date.parse(NOW);
+  const tab = await open(
+    aStatus(markup, markup, {
+      waiting: groupPods(
+        Array.from({ length: 5_000 }, (_, at) => ({
+          pod: { ...pod, name: markup + at },
+          cause,
+          time,
+        })),
+      ),
+      deliveries: [{ ...aDelivery(''), ...pod }],
+      failures: [{ ...pod, count: 1, time: NOW, message: markup }],
+    }),
+  );
+  for (const name of ['Waiting pods', 'Deliveries', 'Failures', 'Controllers']) {
+    assert.ok((await region(name, tab).innerText()).includes(markup), name);
+  }
+  assert.equal(await tab.locator('img').count(), 0);
+  assert.match(await region('Waiting pods', tab).innerText(), /5,000 pods.*4,997 more pods/s);
+  assert.ok(Number((await region('Waiting pods', tab).boundingBox())?.height) < 400);
+  await tab.close();
+});
+
+test('a standby names the leader’s pod', async () => {
+  const tab = await open(aStatus('kv-1', 'kv-2'));
+  assert.match(await tab.getByRole('main').innerText(), /Forward the port of the pod kv-2/);
+  await tab.close();
+});
+
+test('the page has kept to its own host and its policy, which the browser enforces', async () => {
+  assert.deepEqual(complaints, []);
+  await assert.rejects(page.evaluate('document.body.innerHTML = "<b>"'), /TrustedHTML/);
+});
+
+test('after Ctrl-C, the page says that its data is no longer current', async () => {
+  demo.signal('SIGINT');
+  await page.getByText(/No current data: check that/).waitFor();
+});
