@@ -22,7 +22,7 @@ export interface Options {
 export const USAGE = `Measures the controller and the init container on real servers, beside a floor.
 Usage: tools/node bench/main.ts [OPTION ...]
   --only NAME,...   only these scenarios (init, trickle, burst1000, burst5000, idle,
-                    idle50000, token-life, failover, failover-raft, node, peers)
+                    idle50000, status-page, token-life, failover, failover-raft, node, peers)
   --runs N          runs of each scenario and program (default 3, 10 of failover and failover-raft)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours

@@ -6,6 +6,7 @@ import { initStart } from './init-start.ts';
 import { onNode } from './node.ts';
 import { peers } from './peers.ts';
 import type { Scenario } from './scenario.ts';
+import { statusPage } from './status-page.ts';
 import { tokenLife } from './token-life.ts';
 import { trickle } from './trickle.ts';
 
@@ -46,6 +47,7 @@ function wholeScenarios(): Scenario[] {
       idleSeconds: 30,
       atMost: { cpu: 3, memory: 110 },
     }),
+    statusPage,
     tokenLife,
     failover('lease'),
     failover('raft'),
@@ -60,6 +62,7 @@ function quickScenarios(): Scenario[] {
     trickle(30),
     burst(1_000),
     idle({ ...IDLE, runningPods: 500, idleSeconds: 5 }),
+    statusPage,
     tokenLife,
     failover('lease'),
     failover('raft'),

@@ -18,6 +18,8 @@ export interface DeliveryRun {
   readonly pace: Pace;
   /** When to give up on pods that got no push, in milliseconds from the first start. */
   readonly withinMs: number;
+  /** Starts something that runs while the measured pods are served. */
+  readonly meanwhile?: (() => Disposable) | undefined;
 }
 
 export interface Delivered extends Summary {
@@ -31,7 +33,7 @@ export interface Delivered extends Summary {
 export async function deliveryRun(
   lab: Lab,
   subject: Subject,
-  { pods: count, pace, withinMs }: DeliveryRun,
+  { pods: count, pace, withinMs, meanwhile }: DeliveryRun,
 ): Promise<Delivered> {
   await using rig = await lab.startRig();
   const { kubelet } = rig;
@@ -44,6 +46,7 @@ export async function deliveryRun(
   if (pushed < warmUp.length) {
     throw new Error(`${subject.name} has served ${pushed} of the first ${warmUp.length} pods`);
   }
+  using _ = meanwhile?.();
   const before = usageOf(program.pid);
   const summary = await runWave({ ...common, pods, pace, withinMs, settleMs: SETTLE_MS });
   const after = usageOf(program.pid);
