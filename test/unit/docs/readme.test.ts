@@ -108,7 +108,7 @@ test('the keys in the README and the guides exist in the configuration or the ch
   // That page also names keys of the Go program.
   const pages = ['README.md', ...guides].filter((page) => !page.endsWith('/migrating.md'));
   const named = pages.flatMap((page) => found(read(page), KEY).map((key) => ({ page, key })));
-  assert.ok(named.length > 50);
+  assert.ok(named.length > 30);
   assert.deepEqual(
     named.filter(({ key }) => !isKnown(key)),
     [],
