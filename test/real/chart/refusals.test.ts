@@ -142,7 +142,9 @@ const REFUSED: readonly (readonly [values: readonly string[], messages: readonly
   ],
   [
     ['metrics.prometheusRule.disabledAlerts=["NoLeader"]'],
-    ['metrics.prometheusRule.disabledAlerts: there is no alert NoLeader; there are Kubernetes'],
+    [
+      'metrics.prometheusRule.disabledAlerts: there is no alert NoLeader; the alerts are Kubernetes',
+    ],
   ],
   [
     ['podDisruptionBudget.minAvailable=0'],

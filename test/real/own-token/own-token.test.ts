@@ -73,7 +73,7 @@ describe("the controller's token", { concurrency: true }, () => {
     await waiting.served();
     await one.controller.says({
       level: 'error',
-      msg: /^Vault no longer accepts the controller's token/,
+      msg: /^Vault has stopped accepting the controller's token/,
     });
     const accepted = () =>
       one.controller.said({ msg: /^the controller's token is valid for 2[34]h/ });
@@ -90,7 +90,7 @@ describe("the controller's token", { concurrency: true }, () => {
     const waiting = await home.pod({ namespace: 'shop-2' });
     await one.controller.says({
       level: 'error',
-      msg: /^Vault no longer accepts the controller's token/,
+      msg: /^Vault has stopped accepting the controller's token/,
     });
     replaceFile(file, await periodicToken(vault, 'in-a-file-2'));
     await waiting.served();

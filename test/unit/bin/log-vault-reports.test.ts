@@ -50,7 +50,7 @@ const TOKEN_LINES: readonly [TokenReport, readonly string[]][] = [
   [
     { kind: 'lost', how: 'denied', detail: 'HTTP 403' },
     [
-      "error: Vault no longer accepts the controller's token (HTTP 403); pods get no credentials until there is a new one",
+      "error: Vault has stopped accepting the controller's token (HTTP 403); pods get no credentials until there is a new one",
     ],
   ],
 ];
