@@ -215,12 +215,13 @@ function successMessage({ settings, secrets }: Work, credential: Credential): st
   if (credential.kind !== 'token') return NO_TOKEN;
   const { token, accessor, leaseDurationSeconds: ttlSeconds } = credential.token;
   const { shortestMs = Infinity, hasLeases = false } = secrets?.lifetimes() ?? {};
+  const isWritten = settings.writeToken || settings.tokenFile !== undefined;
   return encodeToken({
     accessor: sanitize(accessor, [token]),
     ttlSeconds,
     secretTtlSeconds:
       shortestMs === Infinity ? undefined : Math.max(0, Math.round(shortestMs / 1_000)),
-    isUnused: !settings.writeToken && settings.tokenFile === undefined && !hasLeases,
+    use: isWritten ? undefined : hasLeases ? 'leases' : 'none',
   });
 }
 

@@ -1,6 +1,14 @@
 /** The words that the page and the terminal share. */
 import { formatDuration } from '../base/duration.ts';
-import type { ControllerStatus, Delivered, PodGroups, Severity, Status } from './status.ts';
+import {
+  type ControllerStatus,
+  type Delivered,
+  FAILURES_FOR_MS,
+  MOST_FAILURE_ROWS,
+  type PodGroups,
+  type Severity,
+  type Status,
+} from './status.ts';
 
 export interface Verdict {
   readonly severity: Severity | 'ok';
@@ -21,6 +29,11 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
   if (leader === null) {
     return { severity: 'problem', text: 'There is no leader, so new pods get no credentials' };
   }
+  const ofLeader = controllers.find((one) => one.pod === leader.pod);
+  if (ofLeader?.unreachable) {
+    const text = `Cannot reach the leader, ${leader.pod}, which alone knows whether pods are waiting`;
+    return { severity: 'warning', text };
+  }
   if (leader.pod !== source) {
     const text = `${source} is a standby. Only the leader, ${leader.pod}, knows which pods are waiting`;
     return { severity: 'notice', text };
@@ -29,9 +42,11 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
     const pods = counted(waiting.problems, `${pod} is`, `${pod}s are`);
     return { severity: 'problem', text: `${pods} stuck without a credential` };
   }
+  const failing = ofLeader?.checks.find(({ problem }) => problem !== null);
+  if (failing) return { severity: 'problem', text: `The leader is not ready: ${failing.problem}` };
   if (expiring.groups[0] !== undefined) {
     const pods = counted(expiring.count, `${pod} has`, `${pod}s have`);
-    const text = `${pods} a secret or token that is running out`;
+    const text = `${pods} a secret or token that has expired or soon will`;
     return { severity: expiring.groups[0].severity, text };
   }
   const unwell = controllers.filter((one) => stateOf(one, status).severity !== 'ok');
@@ -56,6 +71,13 @@ export function stateOf(controller: ControllerStatus, { leader }: Status): Verdi
 export function takeover(pod: string, { leader, time }: Status): string | undefined {
   if (leader?.pod !== pod || leader.previous === null) return undefined;
   return `took over ${between(leader.since, time)} ago from ${leader.previous}`;
+}
+
+/** A new leader does not know the failures from before its time. */
+export function failuresTitle({ leader, time, failures }: Status): string {
+  const isNew = leader !== null && Date.parse(time) - Date.parse(leader.since) < FAILURES_FOR_MS;
+  const cut = failures.length < MOST_FAILURE_ROWS ? '' : ` (the latest ${MOST_FAILURE_ROWS} rows)`;
+  return `Failures ${isNew ? 'under this leader' : 'in the last hour'}${cut}`;
 }
 
 export function omitted({ omittedGroups }: PodGroups): string | undefined {

@@ -92,6 +92,12 @@ export interface Failures extends PodName {
 }
 
 export const MOST_DELIVERIES = 500;
+export const MOST_FAILURE_ROWS = 20;
+export const FAILURES_FOR_MS = 3_600_000;
+
+export function isOfLeader({ leader, source }: Status): boolean {
+  return leader?.pod === source;
+}
 
 export function timeText(wallClockMs: number): string {
   return new Date(wallClockMs).toISOString();

@@ -37,14 +37,14 @@ export function parseEnd(text: string): Pick<EndError, 'reason' | 'message'> | u
   return reason === undefined ? undefined : { reason, message: sanitize(text.slice(at + 2)) };
 }
 
-interface DeliveredToken {
+export interface DeliveredToken {
   /** Empty for a batch token. */
   readonly accessor: string;
   readonly ttlSeconds: number;
   /** Of the secret that expires first, if any does. */
   readonly secretTtlSeconds?: number | undefined;
-  /** The app does not have the token, and no lease depends on it. */
-  readonly isUnused?: boolean;
+  /** What depends on a token that the app does not have. Undefined if the app has it. */
+  readonly use?: 'leases' | 'none' | undefined;
 }
 
 /** The termination message after a success, if the app logs in by itself. */
@@ -52,9 +52,9 @@ export const NO_TOKEN = 'delivered: secret_id';
 
 /** The termination message after a login. With `tokens.keepAlive`, the controllers renew and revoke that token. */
 export function encodeToken(token: DeliveredToken): string {
-  const { accessor, ttlSeconds, secretTtlSeconds, isUnused } = token;
+  const { accessor, ttlSeconds, secretTtlSeconds, use } = token;
   const secret = secretTtlSeconds === undefined ? '' : ` secret-ttl=${secretTtlSeconds}`;
-  return `delivered: token accessor=${accessor} ttl=${ttlSeconds}${secret}${isUnused ? ' unused' : ''}`;
+  return `delivered: token accessor=${accessor} ttl=${ttlSeconds}${secret}${use ? ` use=${use}` : ''}`;
 }
 
 /** Later versions may add fields at the end. */
@@ -67,6 +67,6 @@ export function parseToken(text: string): DeliveredToken | undefined {
     accessor,
     ttlSeconds: Number(ttl),
     secretTtlSeconds: secretTtl === undefined ? undefined : Number(secretTtl),
-    isUnused: / unused\b/.test(text),
+    use: (['leases', 'none'] as const).find((use) => text.includes(` use=${use}`)),
   };
 }

@@ -8,7 +8,7 @@ import { clusterStatus, type Source, statusAt } from '../../status/command/clust
 import { type PodChoice, PortForwards } from '../../status/command/port-forwards.ts';
 import { renderStatus } from '../../status/command/terminal.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
-import type { Status } from '../../status/status.ts';
+import { isOfLeader, type Status } from '../../status/status.ts';
 
 export interface StatusCommand extends PodChoice {
   readonly url?: readonly string[];
@@ -40,7 +40,7 @@ export async function status(command: StatusCommand): Promise<never> {
     if (stderr.isTTY) stderr.write('Asking the controllers…\n');
     const first = await read(command.filter ?? '');
     await (command.web ? serve : command.watch ? watch : printOnce)(command, read, first);
-    return process.exit(0);
+    return process.exit();
   } catch (error) {
     complain(error);
     return process.exit(1);
@@ -54,6 +54,7 @@ async function printOnce(command: StatusCommand, read: ReadStatus, first: Status
     await pause(clock, 200);
     status = await read(command.filter ?? '');
   }
+  process.exitCode = isOfLeader(status) ? 0 : 1;
   await new Promise((written) => stdout.write(render(status, command), written));
 }
 

@@ -183,7 +183,7 @@ export function addStatusCommand(program: Command, choose: (command: StatusComma
 const STATUS_NOTES = `
 It needs kubectl, and permission to list the controllers' pods and to port-forward to them.
 
-Exit codes: 0 the status is shown; 1 no controller answers; 2 the command line is wrong`;
+Exit codes: 0 the leader responded; 1 it did not; 2 the command line is wrong`;
 
 function parsePort(text: string): number {
   const { data } = port.safeParse(text);

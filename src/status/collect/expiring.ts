@@ -4,10 +4,10 @@ import { checkEligibility, type EligibilityOptions } from '../../delivery/eligib
 import type { Target } from '../../delivery/pusher.ts';
 import { named, type PodFacts } from '../../kube/pod-facts.ts';
 import { RISKS } from '../../tokens/accessors.ts';
-import { decodeClaimingPod, KEEP_ALIVE } from '../../tokens/claim.ts';
+import { type ClaimingPod, decodeClaimingPod, KEEP_ALIVE } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
 import { type Expiry, expiresSoon } from '../../wire/expiry.ts';
-import { parseToken } from '../../wire/termination.ts';
+import { type DeliveredToken, NO_TOKEN, parseToken } from '../../wire/termination.ts';
 import type { PodName } from '../status.ts';
 import { type Cause, type Listed, nameOf } from './groups.ts';
 
@@ -44,48 +44,57 @@ export interface Sidecar extends Target {
   readonly pod: PodName;
 }
 
-/** Reads a `v1` Pod. Undefined if nothing in it expires soon. */
-export function examinePod(
-  json: unknown,
-  rules: ExpiryRules,
-  now: number,
-): Listed | Sidecar | undefined {
+/** `unknown`: there is no way to tell. Undefined: nothing expires soon. */
+type Finding = Listed | 'unknown' | undefined;
+
+/** Reads a `v1` Pod. */
+export function examinePod(json: unknown, rules: ExpiryRules, now: number): Finding | Sidecar {
   const facts = decodeClaimingPod(json);
   if (facts === undefined || facts.deleting) return undefined;
   if (facts.container.kind !== 'ended') return sidecarOf(facts, rules);
-  const status = named(
-    facts.initContainer,
-    fields(fields(json)['status'])['initContainerStatuses'],
-  );
-  const { message, finishedAt } = fields(fields(status?.['state'])['terminated']);
-  const [delivered, deliveredAt] = [parseToken(text(message) ?? ''), time(finishedAt)];
-  if (delivered === undefined || deliveredAt === undefined) return undefined;
-  const pod = nameOf(facts);
-
+  const statuses = fields(fields(json)['status'])['initContainerStatuses'];
+  const state = fields(named(facts.initContainer, statuses)?.['state']);
+  const { message, finishedAt } = fields(state['terminated']);
+  if (facts.container.exitCode !== 0 || message === NO_TOKEN) return undefined;
+  const [delivered, at] = [parseToken(text(message) ?? ''), time(finishedAt)];
+  if (delivered === undefined || at === undefined) return 'unknown';
   const secretMs = (delivered.secretTtlSeconds ?? Infinity) * 1_000;
-  if (expiresSoon(deliveredAt + secretMs - now, secretMs)) {
-    return { pod, cause: SECRET_NOT_RENEWED, time: deliveredAt + secretMs };
-  }
-  const ttlMs = delivered.ttlSeconds * 1_000;
-  if (delivered.isUnused || facts.claim === 'opted-out' || ttlMs === 0) return undefined;
-  const { risk, endsAt = deliveredAt + ttlMs } = rules.tokens?.outlook(facts.uid) ?? {};
-  if (rules.tokens === undefined || risk === 'unconfirmed') {
+  return expiresSoon(at + secretMs - now, secretMs)
+    ? { pod: nameOf(facts), cause: SECRET_NOT_RENEWED, time: at + secretMs }
+    : examineToken(facts, { ...delivered, at }, rules, now);
+}
+
+function examineToken(
+  facts: ClaimingPod,
+  { ttlSeconds, use, at }: DeliveredToken & { readonly at: number },
+  { tokens }: ExpiryRules,
+  now: number,
+): Finding {
+  const ttlMs = ttlSeconds * 1_000;
+  const { risk, endsAt } = tokens?.outlook(facts.uid) ?? {};
+  const time = endsAt ?? at + ttlMs;
+  if (use === 'none' || ttlMs === 0 || !expiresSoon(time - now, ttlMs)) return undefined;
+  const [pod, hasOptedOut] = [nameOf(facts), facts.claim === 'opted-out'];
+  if (tokens === undefined || hasOptedOut || risk === 'unconfirmed') {
+    if (use === 'leases') return { pod, cause: SECRET_NOT_RENEWED, time };
     // An app that still runs long after the end most likely renews its token.
-    const isNear = expiresSoon(Math.abs(endsAt - now), ttlMs);
-    return isNear ? { pod, cause: TOKEN_NOT_RENEWED, time: endsAt } : undefined;
+    const isRenewedByApp = hasOptedOut || !expiresSoon(now - time, ttlMs);
+    return isRenewedByApp ? undefined : { pod, cause: TOKEN_NOT_RENEWED, time };
   }
-  if (risk === undefined || !expiresSoon(endsAt - now, ttlMs)) return undefined;
-  const [why, remedy] = RISKS[risk];
-  return { pod, cause: { reason: risk, severity: 'problem', message: why, remedy }, time: endsAt };
+  if (risk === undefined) return undefined;
+  // A previous leader may have renewed it.
+  if (risk === 'failing' && endsAt === undefined) return 'unknown';
+  const [message, remedy] = RISKS[risk];
+  return { pod, cause: { reason: risk, severity: 'problem', message, remedy }, time };
 }
 
 /** The controller connects only to pods that it would push to if their sidecar were waiting. */
-function sidecarOf(facts: PodFacts, options: EligibilityOptions): Sidecar | undefined {
+function sidecarOf(facts: PodFacts, options: EligibilityOptions): Sidecar | Finding {
   const { container } = facts;
   if (container.kind !== 'running' || !container.sidecarStarted) return undefined;
   const waiting = { ...facts, container: { ...container, sidecarStarted: false } };
   const found = checkEligibility(waiting, options);
-  if (found.kind !== 'eligible') return undefined;
+  if (found.kind !== 'eligible') return 'unknown';
   return { pod: nameOf(facts), ip: found.pod.ip, port: found.pod.port };
 }
 

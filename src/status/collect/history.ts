@@ -2,12 +2,17 @@ import type { Clock } from '../../base/clock.ts';
 import type { Report } from '../../delivery/report.ts';
 import type { PodNotice } from '../../kube/events/events-api.ts';
 import type { Filter } from '../filter.ts';
-import { type Delivered, type Failures, MOST_DELIVERIES, timeText } from '../status.ts';
+import {
+  type Delivered,
+  FAILURES_FOR_MS,
+  type Failures,
+  MOST_DELIVERIES,
+  MOST_FAILURE_ROWS,
+  timeText,
+} from '../status.ts';
 import { nameOf } from './groups.ts';
 
 const MOST_WARNINGS = 1_000;
-const WARNINGS_FOR_MS = 3_600_000;
-const MOST_FAILURE_ROWS = 20;
 
 /** The latest deliveries and warnings of this controller, the latest first. */
 export class History {
@@ -44,7 +49,7 @@ export class History {
   }
 
   failures(filter: Filter): Failures[] {
-    const since = timeText(this.#clock.wallClock() - WARNINGS_FOR_MS);
+    const since = timeText(this.#clock.wallClock() - FAILURES_FOR_MS);
     const recent = this.#warnings.filter((warning) => warning.time > since && filter(warning));
     const groups = Map.groupBy(recent, ({ namespace, role }) => `${namespace} ${role}`);
     return [...groups.values()]

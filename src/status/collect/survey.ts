@@ -67,10 +67,7 @@ export class Survey implements Disposable {
     try {
       const found = await listRunning((json) => examinePod(json, this.#parts, clock.wallClock()));
       restMs = Math.max(restMs, (clock.now() - startedAt) / LISTING_SHARE);
-      await this.#askSidecars(
-        found.filter((one) => 'ip' in one),
-        found.filter((one) => 'cause' in one),
-      );
+      if (!(await this.#complete(found))) restMs = 0;
     } catch (error) {
       const gap = `The running pods cannot be checked: ${messageOf(error)}`;
       this.#findings = { ...this.#findings, gap };
@@ -78,11 +75,17 @@ export class Survey implements Disposable {
     this.#nextAt = clock.now() + restMs;
   }
 
-  async #askSidecars(sidecars: Sidecar[], listed: Listed[]): Promise<void> {
+  /** Asks the sidecars. False if the reader has left before the end. */
+  async #complete(pods: readonly (Listed | Sidecar | 'unknown')[]): Promise<boolean> {
     const { clock, ask } = this.#parts;
-    let silent = 0;
+    const known = pods.filter((one) => one !== 'unknown');
+    const sidecars = known.filter((one) => 'ip' in one);
+    const listed = known.filter((one) => 'cause' in one);
+    let unknown = pods.length - known.length;
     const askInTurn = async () => {
-      for (let next = sidecars.pop(); next && (await this.#mayAsk()); next = sidecars.pop()) {
+      while (sidecars.length > 0 && (await this.#mayAsk())) {
+        const next = sidecars.pop();
+        if (next === undefined) return;
         if (this.#findings.checked === null) {
           const gap = `Checking the running pods: ${counted(sidecars.length + 1, 'sidecar')} to go…`;
           this.#findings = { listed, checked: null, gap };
@@ -90,13 +93,15 @@ export class Survey implements Disposable {
         const [answer] = await Promise.all([ask(next), pause(clock, BETWEEN_QUESTIONS_MS)]);
         const found = answer && examineAnswer(next.pod, answer, clock.wallClock());
         if (found !== undefined) listed.push(found);
-        if (answer === undefined) silent += 1;
+        if (answer === undefined) unknown += 1;
       }
     };
     await Promise.all(Array.from({ length: ASKERS }, askInTurn));
-    const gap = `${counted(silent, 'sidecar')} did not answer: update the image, or check the network policies.`;
+    if (sidecars.length > 0) return false;
+    const gap = `${counted(unknown, 'pod')} could not be checked. The usual causes are an older init image and a network policy.`;
     const checked = timeText(clock.wallClock());
-    this.#findings = { listed, checked, gap: silent > 0 ? gap : null };
+    this.#findings = { listed, checked, gap: unknown > 0 ? gap : null };
+    return true;
   }
 
   /** Waits while deliveries go first or no one reads. False if the reader has left. */

@@ -38,21 +38,22 @@ export function listWaiting(pods: Iterable<WaitingPod>, clock: Clock): Listed[] 
 
 function causeOf(pod: WaitingPod, role: string): Cause {
   const severity = 'problem';
+  const app = `${pod.facts.namespace} ${role}`;
   if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason)) {
     const { reason, detail, mismatch } = pod;
-    const about = `${role} ${mismatch?.key ?? ''}`;
-    return { reason, severity, about, ...explainIneligible(reason, detail, mismatch) };
+    const explanation = explainIneligible(reason, detail, mismatch);
+    return { reason, severity, about: `${detail} ${explanation.remedy}`, ...explanation };
   }
   if (pod.kind === 'waiting' && pod.problem !== undefined) {
     const { problem } = pod;
     const reason = problem.kind === 'answered' ? problem.result : problem.kind;
     if (reason === 'busy' || reason === 'done') return BEING_SERVED;
-    const about = GENERAL.includes(problem.kind) ? '' : role;
+    const about = GENERAL.includes(problem.kind) ? '' : 'role' in problem ? role : app;
     return { reason, severity, about, ...explainReason(problem) };
   }
   if (pod.facts.failure !== undefined) {
     const { reason, message } = pod.facts.failure;
-    return { reason, severity, about: role, ...explainInitFailure(reason, message) };
+    return { reason, severity, about: app, ...explainInitFailure(reason, message) };
   }
   if (pod.kind === 'waiting') return BEING_SERVED;
   return { reason: pod.reason, severity: 'notice', ...explainIneligible(pod.reason, pod.detail) };

@@ -5,7 +5,13 @@ import { sanitize } from '../../base/sanitize.ts';
 import { parseFilter } from '../filter.ts';
 import { getText } from '../get-text.ts';
 import type { ReadStatus } from '../server.ts';
-import { type Delivered, MOST_DELIVERIES, type Status, unreachable } from '../status.ts';
+import {
+  type Delivered,
+  isOfLeader,
+  MOST_DELIVERIES,
+  type Status,
+  unreachable,
+} from '../status.ts';
 
 /** One controller. */
 export interface Source {
@@ -27,7 +33,7 @@ export function clusterStatus(find: () => Promise<readonly Source[]>, clock: Clo
     const main = leaders[0] ?? answers[0];
     if (main === undefined) {
       const lines = silent.map(({ pod, unreachable }) => `${pod}: ${unreachable}`);
-      throw new Error(['no controller answers', ...lines].join('\n  '));
+      throw new Error(['no controller responded', ...lines].join('\n  '));
     }
     const own = answers.flatMap((one) => one.controllers.filter(({ pod }) => pod === one.source));
     // A controller of an older version has no status port, but the leader can read its health checks.
@@ -75,10 +81,6 @@ export async function statusAt(url: string, filter: string, clock: Clock): Promi
   );
   if (status === 200 && Array.isArray(fieldsIn(text)['controllers'])) return JSON.parse(text);
   throw new Error(`the answer is not a status (HTTP ${status}: ${sanitize(text.trim())})`);
-}
-
-function isOfLeader({ leader, source }: Status): boolean {
-  return leader?.pod === source;
 }
 
 /** Keeps the last one for each key. */

@@ -26,6 +26,8 @@ interface Forward extends Source, Disposable {
 }
 
 const LIST_EVERY_MS = 5_000;
+/** Long enough to log in with a browser. */
+const LIST_MS = 60_000;
 const CONNECT_MS = 20_000;
 const RELEASE_LABEL = 'app.kubernetes.io/instance';
 
@@ -35,6 +37,7 @@ export class PortForwards implements Disposable {
   readonly #clock: Clock;
   readonly #flags: readonly string[];
   readonly #forwards = new Map<string, Forward>();
+  readonly #end = new AbortController();
   #namespace: string | undefined;
   #updated: Promise<void> = Promise.resolve();
   #updateAt = -Infinity;
@@ -61,6 +64,7 @@ export class PortForwards implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#end.abort();
     for (const forward of this.#forwards.values()) forward[Symbol.dispose]();
   }
 
@@ -81,7 +85,10 @@ export class PortForwards implements Disposable {
     const { selector } = this.#choice;
     const query = [`--selector=${selector}`, '--field-selector=status.phase=Running'];
     const list = (...scope: string[]) =>
-      kubectl(['get', 'pods', ...this.#flags, ...scope, ...query, '--output=json']);
+      kubectl(
+        ['get', 'pods', ...this.#flags, ...scope, ...query, '--output=json'],
+        this.#end.signal,
+      );
     const json = await (this.#namespace === undefined
       ? list('--all-namespaces').catch((error: Error) =>
           /forbidden/i.test(error.message) ? list() : Promise.reject(error),
@@ -121,6 +128,8 @@ export class PortForwards implements Disposable {
       const local = await url;
       if (local === undefined) throw new Error(`cannot forward a port: ${complaint}`);
       return await statusAt(local, filter, clock).catch((error: unknown) => {
+        // A tunnel can stall while kubectl lives on. The next update replaces it.
+        child.kill();
         const causes = `it is restarting, its version has no status page, or its status.port is not ${port}`;
         throw new Error(`${messageOf(error)}: ${causes}`);
       });
@@ -138,16 +147,21 @@ function controllerPod(json: unknown): ControllerPod {
   return { namespace, name, installation: `--namespace ${namespace}${selector}` };
 }
 
-function kubectl(args: readonly string[]): Promise<string> {
+function kubectl(args: readonly string[], signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
-    execFile('kubectl', args, { maxBuffer: 64_000_000 }, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout);
-      const why =
-        error.code === 'ENOENT'
-          ? "kubectl is not on the PATH. Install it, or in a controller's pod, use --url http://127.0.0.1:9180"
-          : lastLine(stderr || error.message);
-      reject(new Error(`cannot look for the controllers: ${why}`));
-    });
+    execFile(
+      'kubectl',
+      args,
+      { signal, timeout: LIST_MS, maxBuffer: 64_000_000 },
+      (error, stdout, stderr) => {
+        if (error === null) return resolve(stdout);
+        const why =
+          error.code === 'ENOENT'
+            ? "kubectl is not on the PATH. Install it, or in a controller's pod, use --url http://127.0.0.1:9180"
+            : lastLine(stderr) || 'kubectl did not answer';
+        reject(new Error(`cannot look for the controllers: ${why}`));
+      },
+    );
   });
 }
 

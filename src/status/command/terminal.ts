@@ -22,10 +22,10 @@ export function renderStatus(
       : `${paint(COLOURS[line.severity], say.MARKS[line.severity])} ${printable(line.text)}`;
   const sections: Record<string, Line[]> = {
     'Waiting pods': groupLines(waiting, (since) => say.waitingFor(since, time)),
-    'Expiring soon': [...groupLines(expiring, (end) => say.timeLeft(end, time)), expiring.gap],
+    'Expiring in pods': [...groupLines(expiring, (end) => say.timeLeft(end, time)), expiring.gap],
     Controllers: controllers.flatMap((one) => controllerLines(one, status)),
     Deliveries: [deliveryLine(status)],
-    'Failures in the last hour': failures.flatMap((row) => [
+    [say.failuresTitle(status)]: failures.flatMap((row) => [
       `${row.namespace}, role ${row.role}: ${say.counted(row.count, 'failure')}, the latest ${say.between(row.time, time)} ago (${row.name})`,
       `  ${row.message}`,
     ]),

@@ -23,7 +23,9 @@ export function Deliveries({ status: { deliveries, time } }: Props): VNode {
       {deliveries.length > 0 && (
         <div class="card deliveries">
           <Chart deliveries={deliveries} />
-          <Table columns={['Pod', 'Role', 'Seen', 'Minted', 'Pushed', 'Exchanged']}>
+          <Table
+            columns={['Pod', 'Role', 'Seen', 'Minted after', 'Pushed after', 'Exchanged after']}
+          >
             {deliveries.slice(0, showsAll ? undefined : ROWS_AT_FIRST).map((one) => (
               <tr key={keyOf(one)}>
                 <td>
@@ -78,6 +80,7 @@ function Chart({ deliveries }: { deliveries: readonly Delivered[] }): VNode {
             {label}
           </span>
         ))}
+        Latest on the right
       </figcaption>
     </figure>
   );

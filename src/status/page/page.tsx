@@ -2,7 +2,7 @@
 import { render, type VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { headline, MARKS, type Verdict } from '../describe.ts';
-import type { Status } from '../status.ts';
+import { isOfLeader, type Status } from '../status.ts';
 import { Deliveries } from './deliveries.tsx';
 import style from './page.css';
 import { Controllers, Expiring, FailureTable, Mark, Waiting } from './sections.tsx';
@@ -66,11 +66,11 @@ function FilterBox({ filter, onChange }: { filter: string; onChange(to: string):
 }
 
 function Sections({ status }: { status: Status }): VNode {
-  const isLeader = status.source === status.leader?.pod;
+  const isLeader = isOfLeader(status);
   return (
     <>
       <div>
-        {status.leader && !isLeader && (
+        {status.leader && headline(status, false).severity === 'notice' && (
           <p class="card">
             Forward the port of the pod <code>{status.leader.pod}</code>, or run{' '}
             <code>kubernetes-vault status --web</code>, which follows the leader.
@@ -79,7 +79,7 @@ function Sections({ status }: { status: Status }): VNode {
         {isLeader && <Waiting status={status} />}
         {isLeader && <Expiring status={status} />}
         <Deliveries status={status} />
-        <FailureTable status={status} />
+        {isLeader && <FailureTable status={status} />}
       </div>
       <Controllers status={status} />
     </>

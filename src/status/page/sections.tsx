@@ -80,7 +80,10 @@ export function Expiring({ status: { expiring, time } }: Props): VNode {
   const { gap, checked, count } = expiring;
   const age = checked && `Checked ${say.between(checked, time)} ago.`;
   return (
-    <Section title="Expiring soon" note={gap ?? (count === 0 ? `Nothing. ${age}` : age)}>
+    <Section
+      title="Expiring in pods"
+      note={gap ?? (count === 0 ? `No secret or token expires soon. ${age}` : age)}
+    >
       <Groups all={expiring} when={(end) => say.timeLeft(end, time)} />
     </Section>
   );
@@ -125,9 +128,10 @@ function Group({ group, when }: { group: PodGroup; when: When }): VNode {
   );
 }
 
-export function FailureTable({ status: { failures, time } }: Props): VNode {
+export function FailureTable({ status }: Props): VNode {
+  const { failures, time } = status;
   return (
-    <Section title="Failures in the last hour" note={failures.length === 0 && 'None.'}>
+    <Section title={say.failuresTitle(status)} note={failures.length === 0 && 'None.'}>
       {failures.length > 0 && (
         <div class="card failures">
           <Table columns={['Namespace', 'Role', 'Count', 'Latest']}>

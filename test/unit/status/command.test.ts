@@ -36,7 +36,9 @@ test('the status follows the leader, and keeps the deliveries of one that has di
   assert.deepEqual(controllers[1], unreachable('b', 'refused'));
   assert.equal((await read('pod:old')).deliveries.length, 1);
   answers['a'] = undefined;
-  await assert.rejects(read(''), { message: 'no controller answers\n  a: refused\n  b: refused' });
+  await assert.rejects(read(''), {
+    message: 'no controller responded\n  a: refused\n  b: refused',
+  });
 });
 
 test('a controller that hangs delays the status by a second', async () => {
@@ -53,12 +55,19 @@ test('a quiet cluster takes a few lines', () => {
   );
 });
 
-test('without the leader, the status does not claim that all is well', () => {
+test('without a working leader, the status does not claim that all is well', () => {
   assert.match(
     text(aStatus('a', 'b\x1b[2J')),
     /^… a is a standby. Only the leader, b\?\[2J, knows/,
   );
   assert.match(text(aStatus('a', 'a', { leader: null })), /^✗ There is no leader/);
+  const silent = unreachable('b', 'refused');
+  assert.match(text(aStatus('a', 'b', { controllers: [silent] })), /^! Cannot reach the leader, b/);
+  const blind = { ...silent, unreachable: null, checks: [{ name: 'pods', problem: 'forbidden' }] };
+  assert.match(
+    text(aStatus('b', 'b', { controllers: [blind] })),
+    /^✗ The leader is not ready: forb/,
+  );
 });
 
 test('a controller reads the health checks of the others', async () => {

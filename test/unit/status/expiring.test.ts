@@ -18,21 +18,24 @@ const ended = (more = {}) =>
 
 function found(pod: PodBuilder, now: number, rules: Partial<ExpiryRules> = {}) {
   const it = examinePod(pod.build(), { ...RULES, ...rules }, now);
-  return it && ('cause' in it ? it.cause.reason : `ask ${it.ip}`);
+  if (typeof it !== 'object') return it;
+  return 'cause' in it ? it.cause.reason : `ask ${it.ip}`;
 }
 
 for (const [what, pod, minutes, expected] of [
   ['a young token', ended(), 39, undefined],
   ['a token in its last third', ended(), 41, 'token-not-renewed'],
   ['a token that its app has long outlived', ended(), 81, undefined],
-  ['a token that nothing uses', ended({ isUnused: true }), 59, undefined],
+  ['a token that nothing uses', ended({ use: 'none' }), 59, undefined],
+  ['leases whose token has expired', ended({ use: 'leases' }), 999, 'secret-not-renewed'],
+  ['an older init container', STARTED.withInitEnded(0).running(), 0, 'unknown'],
   ['a token that the app renews', ended().withAnnotation(KEEP_ALIVE, 'false'), 59, undefined],
   ['a pod that is being deleted', ended().deleting(), 59, undefined],
   ['a young secret', ended({ secretTtlSeconds: 900 }), 9, undefined],
   ['a secret in its last third', ended({ secretTtlSeconds: 900 }), 11, 'secret-not-renewed'],
   ['a secret long after its end', ended({ secretTtlSeconds: 900 }), 999, 'secret-not-renewed'],
   ['a sidecar', SIDECAR, 0, 'ask 10.0.0.1'],
-  ['a sidecar on loopback', SIDECAR.withIp('127.0.0.1'), 0, undefined],
+  ['a sidecar on loopback', SIDECAR.withIp('127.0.0.1'), 0, 'unknown'],
 ] as const) {
   test(`${what}: ${expected ?? 'not listed'}`, () => {
     assert.equal(found(pod, Date.parse(ENDED) + minutes * 60_000), expected);
@@ -40,7 +43,7 @@ for (const [what, pod, minutes, expected] of [
 }
 
 test('a sidecar that no rule allows is not asked', () => {
-  assert.equal(found(SIDECAR, 0, { authorization: [] }), undefined);
+  assert.equal(found(SIDECAR, 0, { authorization: [] }), 'unknown');
 });
 
 test('with keepAlive, a token is listed only when its renewals have failed for long', async () => {
@@ -94,7 +97,7 @@ test('the survey asks 50 sidecars a second, and says what it has not covered', a
     ['secret-renewal-failing'],
   );
   assert.ok(checked);
-  assert.match(gap ?? '', /^1 sidecar did not answer/);
+  assert.match(gap ?? '', /^1 pod could not be checked/);
   assert.deepEqual(counts, { lists: 1, questions: 500 });
 });
 
@@ -111,4 +114,5 @@ test('the survey lets deliveries go first, and ends when its reader leaves', asy
   assert.ok(counts.questions < 400);
   assert.equal(clock.nextWake(), undefined);
   assert.equal((await watch(0)).checked, null);
+  assert.equal(counts.lists, 2);
 });
