@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import { chmodSync, cpSync, mkdtempSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import { blocksIn } from '../test/support/docs/markdown.ts';
-import { FORMER_VERSION, formerDist } from '../test/support/former/former-dist.ts';
 import { agentPod, ourPod, workload } from '../test/support/inject/pods.ts';
+import type { OpenBao } from '../test/support/real/openbao.ts';
 import { startPostgres } from '../test/support/real/postgres.ts';
 import { importImages } from './cluster/import-images.ts';
-import { ADDRESSES, inState } from './cluster/layout.ts';
-import { APPS } from './support/apps.ts';
+import { ADDRESSES, API_SERVER, inState } from './cluster/layout.ts';
 import { CONTROLLERS } from './support/controllers.ts';
 import { diagnosed, diagnosedHook } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
@@ -18,19 +17,24 @@ import { INJECTED, installInjector, removeInjector } from './support/injector.ts
 import { buildPeerImages } from './support/injector-images.ts';
 import { applyObjects, kubectl, kubectlWith } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
-import { isReady, logOf, type PodSeen, podsOf } from './support/pods.ts';
-import { quickStart } from './support/quick-start.ts';
+import { logOf } from './support/pods.ts';
 import { passage, Reader } from './support/reader.ts';
-import { deleteNamespaces, endContainer, restart } from './support/users.ts';
-import { vaultCli, vaultCliWith } from './support/vault-cli.ts';
+import {
+  environmentOf,
+  existingVault,
+  guide,
+  inApp,
+  install,
+  readyPod,
+  SHOP,
+  UPGRADE,
+  uninstall,
+} from './support/shop.ts';
+import { endContainer, restart } from './support/users.ts';
 
 const GUIDE = 'docs/guide/annotations.md';
 const MOVE = 'docs/guide/agent-injector.md';
-const SHOP = '--namespace=shop';
-const UPGRADE = `helm upgrade --install kubernetes-vault deploy/helm/kubernetes-vault -n ${CONTROLLERS} --wait -f values.yaml`;
 const PASSWORD = 'two\nlines with "quotes", $(HOME) and \\';
-const POLICY = `path "secret/data/shop/*" { capabilities = ["read"] }
-  path "database/static-creds/web" { capabilities = ["read"] }`;
 
 /** Knows nothing of Vault, and meets the standard `restricted`. */
 const APP = {
@@ -52,80 +56,72 @@ const APP = {
 
 const reader = new Reader();
 after(() => reader.remove());
-let ca: string;
+let vault: OpenBao;
 
 describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
-  before(diagnosedHook(install));
+  before(
+    diagnosedHook(async () => {
+      vault = await existingVault(reader);
+      await install(reader);
+    }),
+  );
   after(async () => {
-    await reader.typed(`helm uninstall kubernetes-vault -n ${CONTROLLERS} --ignore-not-found`);
-    await Promise.all([removeInjector(), deleteNamespaces('shop', CONTROLLERS)]);
-    await quickStart('down', 'secured');
+    await Promise.all([removeInjector(), uninstall(reader)]);
+    await vault[Symbol.asyncDispose]();
   });
 
   test(
-    'the Deployment of the README has its variable before, while and after the former controllers are replaced',
+    'the Deployments of the guide and the README get their variable over https',
     diagnosed(async () => {
-      const version = () =>
-        kubectl(
-          'exec',
-          '-n',
-          CONTROLLERS,
-          'deploy/kubernetes-vault',
-          '--',
-          '/usr/bin/node',
-          '/app/kubernetes-vault.mjs',
-          'version',
-        );
-      const hasIt = async () =>
-        assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, PASSWORD);
-      assert.equal((await version()).trim(), FORMER_VERSION);
+      const said = await reader.types({ page: GUIDE, heading: 'Annotate the pod template' });
+      assert.match(said, /successfully rolled out/);
+      const pod = await readyPod();
+      await eventually('the app reports its variable', async () =>
+        /DB_PASSWORD: +7 characters/.test(await logOf(pod, { container: 'web' })),
+      );
+      const data = { user: 'shop', password: PASSWORD, motto: "it's", empty: '' };
+      await vault.request('POST', 'secret/data/shop/db', { data });
       await deploy(shownIn('README.md'));
-      await hasIt();
-      let isUpgraded = false;
-      const upgrade = reader.typed(UPGRADE).finally(() => {
-        isUpgraded = true;
-      });
-      for (let isLast = false; !isLast; ) {
-        isLast = isUpgraded;
-        await restart('shop', 'deployment/web');
-        await hasIt();
-      }
-      await upgrade;
-      assert.notEqual((await version()).trim(), FORMER_VERSION);
+      assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, PASSWORD);
     }),
   );
 
   test(
-    'after a rotation, the app alone restarts, with its grace period and a password that works',
+    'the app follows a new database user and a rotated password: it alone restarts, with its grace period',
     diagnosed(async () => {
       await using postgres = await startPostgres(ADDRESSES.node);
-      await postgres.run('CREATE ROLE web LOGIN;');
-      await vaultCli('secrets', 'enable', 'database');
-      const connection = {
-        ...postgres.admin,
-        plugin_name: 'postgresql-database-plugin',
-        connection_url: `postgresql://{{username}}:{{password}}@${ADDRESSES.node}:${postgres.port}/postgres`,
-        allowed_roles: 'web',
-      };
-      await vaultCliWith(JSON.stringify(connection), 'write', 'database/config/shop', '-');
-      await vaultCli(
-        'write',
-        'database/static-roles/web',
-        'db_name=shop',
-        'username=web',
-        'rotation_period=24h',
-      );
+      await postgres.run(`CREATE ROLE shop; CREATE ROLE web LOGIN IN ROLE shop;
+        CREATE TABLE orders (id int); ALTER TABLE orders OWNER TO shop;`);
+      reader.exports({
+        PGHOST: ADDRESSES.node,
+        PGPORT: String(postgres.port),
+        PGDATABASE: 'postgres',
+        PGUSER: postgres.admin.username,
+        PGPASSWORD: postgres.admin.password,
+      });
       const logIn = ({ DB_USER: username, DB_PASSWORD: password }: KubeObject) =>
-        postgres.query({ username, password }, 'SELECT 1;', 1);
+        postgres.query({ username, password }, 'SELECT * FROM orders;', 1);
+      await reader.types(guide('database', 'A user for each pod'));
+      await logIn(await environmentOf(await readyPod()));
+
+      await reader.typed(`vault write database/roles/web default_ttl=50s max_ttl=50s
+        ${UPGRADE} --set injection.env.SECRETS_REFRESH=2s`);
+      await restart('shop', 'deployment/web');
+      const expiring = await environmentOf(await readyPod());
+      const next = await environmentOf(await readyPod('0 1'));
+      assert.notEqual(next.DB_USER, expiring.DB_USER);
+      await logIn(next);
+
       const livenessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
-      await deploy(shownIn(GUIDE, 'Annotate the pod template'), { livenessProbe });
+      reader.writes('web.yaml', manifestOf(shownIn('docs/guide/database.md'), { livenessProbe }));
+      await reader.types(guide('database', 'One fixed user'));
       const pod = await readyPod();
       const first = await environmentOf(pod);
       await logIn(first);
 
       await endContainer('shop', pod.metadata.name, 'kubernetes-vault');
       await readyPod('1 0');
-      await vaultCli('write', '-force', 'database/rotate-role/web');
+      await reader.typed('vault write -f database/rotate-role/web-fixed');
       const restarted = await readyPod('1 1');
       assert.deepEqual(
         [restarted.metadata.uid, restarted.status.podIP],
@@ -140,6 +136,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
   test(
     'a Job ends although it has a sidecar, a StatefulSet gets its file, and a bare pod its token',
     diagnosed(async () => {
+      await kubectl('label', 'namespace/shop', 'pod-security.kubernetes.io/enforce=restricted');
       const needing = (check: string) => ({
         ...APP,
         name: 'check',
@@ -205,7 +202,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
   test(
     '`inject` serves an app as the guide says',
     diagnosed(async () => {
-      reader.writes('web.yaml', manifestOf(shownIn('README.md')));
+      reader.writes('web.yaml', manifestOf(shownIn(GUIDE)));
       await reader.types({ page: GUIDE, heading: 'Older clusters' });
       assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, PASSWORD);
     }),
@@ -216,14 +213,14 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
     diagnosed(async () => {
       for (const image of await buildPeerImages(() => mkdtempSync(inState('image-'))))
         await importImages(image);
-      await installInjector(ca);
-      const bound = ['bound_service_account_names=default', 'bound_service_account_namespaces=sh*'];
-      await vaultCli(
-        'write',
-        'auth/kubernetes/role/legacy',
-        ...bound,
-        'token_policies=web,sample-app',
-      );
+      await installInjector(vault.caPem ?? '', vault.addr);
+      await reader.typed(`vault auth enable kubernetes
+        kubectl -n ${CONTROLLERS} create token kubernetes-vault | vault write auth/kubernetes/config \
+          token_reviewer_jwt=- kubernetes_host=${API_SERVER} kubernetes_ca_cert=@${inState('pki', 'ca.crt')}
+        vault write auth/kubernetes/role/legacy token_policies=web,sample-app \
+          bound_service_account_names=default bound_service_account_namespaces='sh*'
+        vault policy write sample-app deploy/quick-start/policies/sample-app.hcl
+        vault kv put secret/sample-app greeting=hello`);
       const app = workload(
         'Deployment',
         agentPod(
@@ -260,54 +257,20 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
       );
       await reader.types({ page: MOVE, heading: 'Move an app' });
       assert.deepEqual(await servedFiles(), ['kubernetes-vault web', files]);
+      const { rules } = parse(await reader.typed('cat values.yaml')).authorization;
+      assert.deepEqual(
+        rules.flatMap(({ approles }: KubeObject) => approles),
+        ['legacy', 'web'],
+      );
       await reader.types({ page: MOVE, heading: 'Go back' });
       assert.deepEqual(await servedFiles(), [byInjector, files]);
     }),
   );
 });
 
-/** The chart with the values of its guides, beside the quick start's Vault. The controllers are of the former release. */
-async function install(): Promise<void> {
-  await quickStart('up', 'secured');
-  ca = await kubectl('get', 'configmap/vault-ca', '-n', APPS, '--output=jsonpath={.data.ca\\.crt}');
-  await deleteNamespaces(CONTROLLERS, APPS);
-  const values = { ...shownIn('docs/guide/helm.md', 'Install'), ...shownIn(GUIDE), replicas: 2 };
-  values.vault.auth.kubernetes.audience = 'vault';
-  values.injection.env = { SECRETS_REFRESH: '2s' };
-  await vaultCliWith(POLICY, 'policy', 'write', 'web', '-');
-  const mints = 'path "auth/approle/role/+/secret-id*" { capabilities = ["update"] }';
-  await vaultCliWith(mints, 'policy', 'write', 'kubernetes-vault', '-');
-  await vaultCli('write', 'auth/approle/role/web', 'token_policies=web', 'token_period=1h');
-  values.authorization.rules[0].roleIds.web = await vaultCli(
-    'read',
-    '-field=role_id',
-    'auth/approle/role/web/role-id',
-  );
-  const secret = { user: 'shop', password: PASSWORD, motto: "it's", empty: '' };
-  await vaultCliWith(JSON.stringify(secret), 'kv', 'put', 'secret/shop/db', '-');
-
-  const path = inState('former');
-  cpSync(await formerDist(), path, { recursive: true });
-  chmodSync(path, 0o755);
-  const former = {
-    extraVolumes: [{ name: 'former', hostPath: { path } }],
-    extraVolumeMounts: [{ name: 'former', mountPath: '/app' }],
-  };
-  reader.writes('former.yaml', stringify(former));
-  reader.writes('values.yaml', stringify(values));
-  reader.writes('ca.crt', ca);
-  await reader.typed(`
-    for namespace in shop ${CONTROLLERS}; do
-      kubectl create namespace $namespace
-      kubectl -n $namespace create configmap vault-ca --from-file=ca.crt
-    done
-    kubectl label namespace shop pod-security.kubernetes.io/enforce=restricted
-    ${UPGRADE} -f former.yaml`);
-}
-
-/** The first YAML of a page or section. */
-function shownIn(page: string, heading?: string): KubeObject {
-  return parse(blocksIn(passage(heading ? { page, heading } : { page }), 'yaml')[0] ?? '');
+/** The first YAML of a page. */
+function shownIn(page: string): KubeObject {
+  return parse(blocksIn(passage({ page }), 'yaml')[0] ?? '');
 }
 
 function manifestOf(deployment: KubeObject, more: object = {}): string {
@@ -317,26 +280,6 @@ function manifestOf(deployment: KubeObject, more: object = {}): string {
 
 async function deploy(deployment: KubeObject, more: object = {}): Promise<void> {
   await kubectlWith(manifestOf(deployment, more), 'apply', '--filename=-');
-}
-
-/** The Deployment's only pod, once its first init container and its app have restarted so many times. */
-async function readyPod(restarts = '0 0'): Promise<PodSeen> {
-  await kubectl('rollout', 'status', SHOP, 'deployment/web', '--timeout=2m');
-  return await eventually(`the pod is ready after the restarts ${restarts}`, async () => {
-    const [pod, other] = await podsOf('shop', 'app=web');
-    const statuses = [pod?.status.initContainerStatuses, pod?.status.containerStatuses];
-    const counts = statuses.map((list) => list?.[0]?.restartCount).join(' ');
-    return pod && !other && isReady(pod) && counts === restarts && pod;
-  });
-}
-
-async function inApp({ metadata }: PodSeen, expression: string): Promise<KubeObject> {
-  const node = ['/usr/bin/node', '--print', `JSON.stringify(${expression})`];
-  return JSON.parse(await kubectl('exec', SHOP, metadata.name, '--container=web', '--', ...node));
-}
-
-function environmentOf(pod: PodSeen): Promise<KubeObject> {
-  return inApp(pod, 'process.env');
 }
 
 /** The names of the pod's containers, and the app's files with their content, mode and owner. */

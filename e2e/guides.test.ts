@@ -1,159 +1,263 @@
+/** An operator's jobs, typed as their guides show them, on one installation. Those of apps are in annotations.test.ts. */
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { parse } from 'yaml';
+import { chmodSync, cpSync } from 'node:fs';
+import { after, before, describe, test } from 'node:test';
+import { parse, stringify } from 'yaml';
+import { version } from '../src/base/version.ts';
+import { definitionOf, OPERATOR_KINDS } from '../test/support/chart/chart-cluster.ts';
+import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import { blocksIn, commandsIn } from '../test/support/docs/markdown.ts';
-import { APPS, readyApps, servedEach, tokensWork } from './support/apps.ts';
+import { FORMER_VERSION, formerDist } from '../test/support/former/former-dist.ts';
+import type { OpenBao } from '../test/support/real/openbao.ts';
+import { findBinary } from '../test/support/real/process/binaries.ts';
+import { inState } from './cluster/layout.ts';
 import { CONTROLLERS, leader, readyControllers } from './support/controllers.ts';
 import { diagnosed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
 import { imageOf } from './support/images.ts';
-import { applyObjects, kubectl } from './support/kubectl.ts';
+import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
 import { nothingLeft, objectsOfCluster } from './support/leftovers.ts';
 import { threeMembers } from './support/members.ts';
-import { isReady, podsOf } from './support/pods.ts';
+import { isOwnCluster } from './support/own-cluster.ts';
 import { passage, Reader } from './support/reader.ts';
-import { deleteNamespaces, deletePodByForce } from './support/users.ts';
-import { vaultCli } from './support/vault-cli.ts';
+import {
+  environmentOf,
+  existingVault,
+  guide,
+  install,
+  readyPod,
+  SHOP,
+  UPGRADE,
+  uninstall,
+} from './support/shop.ts';
+import { deleteNamespaces, restart } from './support/users.ts';
 
-const HELM = 'docs/guide/helm.md';
-const VAULT_ACCESS = 'docs/guide/vault-access.md';
-const HIGH_AVAILABILITY = 'docs/guide/high-availability.md';
-const SECURED = 'deploy/secured-external-ca';
 const SELECTOR = 'app.kubernetes.io/name=kubernetes-vault';
-/** The pod in all guides. */
-const POD = { namespace: 'shop', name: 'web-6c9f-x2x7k' };
+const ALERTS = 'deploy/helm/kubernetes-vault/files/alerts.yaml';
+const POD = 'web-6c9f-x2x7k';
 
-let cluster: readonly string[];
 const reader = new Reader();
+after(() => reader.remove());
+let cluster: readonly string[];
+let vault: OpenBao;
 
-before(async () => {
-  cluster = await objectsOfCluster();
-});
-after(async () => {
-  await removeAll();
-  reader.remove();
-});
-
-test(
-  'S32 after the commands of deploy/secured-external-ca, five pods have valid tokens',
-  diagnosed(async () => {
-    await reader.types({ page: `${SECURED}/README.md` });
-    const pods = await readyApps(5);
-    await servedEach(pods);
-    await tokensWork(pods);
-  }),
-);
-
-test(
-  'the chart can be installed with the login and the AppRole of their guides',
-  diagnosed(async () => {
-    // The chart's controllers replace those of the manifests, beside the same Vault.
-    await deleteNamespaces(CONTROLLERS, APPS);
-    await reader.typed(`kubectl create namespace ${POD.namespace}`);
-    // It would keep the audience that the manifests use.
-    await vaultCli('delete', 'auth/kubernetes/role/kubernetes-vault');
-    for (const heading of [
-      'The AppRoles',
-      'Policies',
-      'A token by login',
-      'A token that is given',
-      'Role lockout',
-    ]) {
-      await reader.types({ page: VAULT_ACCESS, heading });
-    }
-    reader.writes('values.yaml', valuesOf('Install'));
-    await reader.types({ page: HELM, heading: 'Install' });
-    await reader.typed(`kubectl create configmap vault-ca -n ${POD.namespace} --from-file=ca.crt`);
-    await readyControllers(3, SELECTOR);
-  }),
-);
-
-test(
-  'the pod of the guide is served, and the guides’ commands show that',
-  diagnosed(async () => {
-    await startPod();
-    const page = 'docs/guide/troubleshooting.md';
-    const said = await reader.types({ page, heading: 'Three commands' });
-    assert.match(said, /VaultSecretDelivered .* A credential of role "web" was delivered/);
-    assert.match(said, /✓ pod\.authorization +a rule allows the role "web"/);
-    assert.match(said, /"msg":"delivered/);
-    await reader.types({ page: HELM, heading: 'Test' });
-    // The first command is the doctor, which exits with 1 if a check has failed.
-    const [doctor = ''] = commandsIn(passage({ page: 'docs/guide/production.md' })).split('\n');
-    assert.match(await reader.typed(doctor), /\b0 failed/);
-  }),
-);
-
-test(
-  'S41 the controllers change to Raft as the guides say, and another serves when their leader is gone',
-  diagnosed(async () => {
-    const where = { page: HELM, heading: 'An election by Raft' };
-    await reader.types(where);
-    reader.writes('values.yaml', valuesOf('Install') + valuesOf(where.heading));
-    await reader.typed(lineOf('helm upgrade'));
-    await readyControllers(3, SELECTOR);
-    await threeMembers(reader);
-    await reader.types({ page: HIGH_AVAILABILITY, heading: 'Who leads' });
-    const first = await leader(SELECTOR);
-    await deletePodByForce(CONTROLLERS, first.metadata.name);
-    await startPod();
-    assert.notEqual((await leader(SELECTOR)).metadata.uid, first.metadata.uid);
-    await readyControllers(3, SELECTOR);
-    await threeMembers(reader);
-    await reader.types({ page: HIGH_AVAILABILITY, heading: 'Handing over by hand' });
-    await leader(SELECTOR);
-  }),
-);
-
-test(
-  'a rollback and an uninstall as in the guide leave nothing behind',
-  diagnosed(async () => {
-    await reader.typed(lineOf('helm rollback'));
-    await readyControllers(3, SELECTOR);
-    await startPod();
-    await reader.typed(lineOf('helm uninstall'));
-    await removeAll();
-    await nothingLeft(cluster);
-  }),
-);
-
-/** A command of the chart's guide. */
-function lineOf(beginning: string): string {
-  const lines = commandsIn(passage({ page: HELM })).split('\n');
-  const line = lines.find((one) => one.startsWith(beginning));
-  assert.ok(line, `${HELM} does not say: ${beginning}`);
-  return line;
-}
-
-/** The first values in a section of the chart's guide. */
-function valuesOf(heading: string): string {
-  const [values = ''] = blocksIn(passage({ page: HELM, heading }), 'yaml');
-  assert.ok(values);
-  const prefix = process.env['E2E_IMAGE_PREFIX'];
-  return heading === 'Install' && prefix ? `${values}global: {imageRegistry: ${prefix}}\n` : values;
-}
-
-/** The pod in the init container's guide. It is replaced, and ready afterwards. */
-async function startPod(): Promise<void> {
-  const { namespace, name } = POD;
-  const where = [`--namespace=${namespace}`, '--ignore-not-found', '--grace-period=1'];
-  await kubectl('delete', 'pod', name, ...where);
-  const [shown = ''] = blocksIn(passage({ page: 'docs/guide/init-container.md' }), 'yaml');
-  const { metadata, spec } = parse(shown);
-  const [install] = spec.initContainers;
-  install.image = imageOf('kubernetes-vault-init');
-  spec.containers[0].image = imageOf('kubernetes-vault-sample-app');
-  const roleId = install.env.find((one: { name: string }) => one.name === 'VAULT_ROLE_ID');
-  roleId.value = await vaultCli('read', '-field=role_id', 'auth/approle/role/web/role-id');
-  const about = { ...metadata, ...POD, labels: { app: 'web' } };
-  await applyObjects({ apiVersion: 'v1', kind: 'Pod', metadata: about, spec });
-  await eventually(`${name} is ready`, async () => {
-    const pods = await podsOf(namespace, 'app=web');
-    return pods.length === 1 && pods.every(isReady);
+describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
+  before(async () => {
+    cluster = await objectsOfCluster();
+    vault = await existingVault(reader);
   });
+  after(async () => {
+    await Promise.all([uninstall(reader), removeMonitoring()]);
+    await vault[Symbol.asyncDispose]();
+  });
+
+  test(
+    'S32 the chart passes its test and serves an app, with an outside Vault that has a private CA',
+    diagnosed(async () => {
+      await install(reader);
+      await reader.types(guide('annotations', 'Annotate the pod template'));
+      const [doctor = ''] = commandsIn(passage({ page: 'docs/guide/production.md' })).split('\n');
+      assert.match(await reader.typed(doctor), /\b0 failed/);
+    }),
+  );
+
+  test(
+    'each of the three commands says why a pod hangs in Init, and the remedy starts it',
+    diagnosed(async () => {
+      await reader.typed(
+        'vault policy write kubernetes-vault deploy/quick-start/policies/controller.hcl',
+      );
+      await createPod();
+      const cause = /controller.* mint /;
+      await eventually('the pod has its Event', async () =>
+        cause.test(await kubectl('events', SHOP, `--for=pod/${POD}`)),
+      );
+      const block = commandsIn(passage(guide('troubleshooting', 'Three commands')));
+      const [name, events, doctor, log] = block.split('\n');
+      for (const command of [events, `! ${doctor}`, log]) {
+        assert.match(await reader.typed(`${name}\n${command}`), cause);
+      }
+      reader.exports({ pod: POD });
+      assert.match(await reader.types(guide('troubleshooting', 'A pod waits')), /condition met/);
+    }),
+  );
+
+  test(
+    'S41 of three replicas, another one serves when the leader is deleted',
+    diagnosed(async () => {
+      await readyControllers(3, SELECTOR);
+      const first = await leader(SELECTOR);
+      await reader.types(guide('high-availability', 'Three replicas'));
+      assert.notEqual((await leader(SELECTOR)).metadata.uid, first.metadata.uid);
+      await reader.types(guide('high-availability', 'Who leads'));
+      await newPodIsServed();
+      await readyControllers(3, SELECTOR);
+    }),
+  );
+
+  test(
+    'without the operator, Prometheus scrapes all controllers and has the alerts',
+    diagnosed(async () => {
+      reader.saves(guide('metrics', 'Without the operator'));
+      await startPrometheus();
+      const api = '/api/v1/namespaces/monitoring/pods/prometheus:9090/proxy/api/v1';
+      const ask = async (path: string) =>
+        JSON.parse(await kubectl('get', '--raw', `${api}/${path}`)).data;
+      await eventually('it sees two standbys and a leader', async () => {
+        const { result } = await ask('query?query=kubernetesvault_election_acting');
+        return (
+          result
+            .map(({ value }: KubeObject) => value[1])
+            .toSorted()
+            .join() === '0,0,1'
+        );
+      });
+      assert.match(JSON.stringify(await ask('rules')), /KubernetesVaultNoLeader/);
+    }),
+  );
+
+  test(
+    'the operator gets the same alerts, and a ServiceMonitor for the controllers’ port',
+    diagnosed(async () => {
+      await applyObjects(...OPERATOR_KINDS.map(definitionOf));
+      await kubectl('wait', '--for=condition=Established', 'crd', '--all');
+      await reader.types(guide('metrics', 'With the Prometheus Operator'));
+      const specOf = async (kind: string, labels = 'release=prometheus') =>
+        (await kubectlJson<KubeObject>('get', kind, '-n', CONTROLLERS, '-l', labels)).items[0].spec;
+      assert.deepEqual(await specOf('prometheusrules'), parse(passage({ page: ALERTS })));
+      const { selector, endpoints } = await specOf('servicemonitors');
+      const labels = Object.entries(selector.matchLabels).map((label) => label.join('='));
+      const { ports } = await specOf('services', labels.join());
+      assert.ok(ports.some(({ name }: KubeObject) => name === endpoints[0].port));
+    }),
+  );
+
+  test(
+    'new pods are served before, during and after an upgrade from the former version, and after a rollback',
+    diagnosed(async () => {
+      await runFormerVersion();
+      assert.equal(await runningVersion(), FORMER_VERSION);
+      await newPodIsServed();
+      let isUpgraded = false;
+      const upgrade = reader.types(guide('upgrading', 'With the chart')).finally(() => {
+        isUpgraded = true;
+      });
+      for (let isLast = false; !isLast; ) {
+        isLast = isUpgraded;
+        await newPodIsServed();
+      }
+      await upgrade;
+      assert.equal(await runningVersion(), version());
+      await reader.types(guide('upgrading', 'Roll back'));
+      assert.equal(await runningVersion(), FORMER_VERSION);
+      await newPodIsServed();
+    }),
+  );
+
+  test(
+    'the controllers switch to Raft and to an AppRole of their own, and keep serving',
+    diagnosed(async () => {
+      const login = guide('vault-access', 'An AppRole of their own');
+      const { auth } = parse(blocksIn(passage(login), 'yaml')[0] ?? '').vault;
+      auth.approle.roleId = /[\da-f-]{36}/.exec(await reader.types(login))?.[0];
+      const values = parse(await reader.typed('cat values.yaml'));
+      values.vault.auth = auth;
+      reader.writes('values.yaml', stringify(values));
+      await reader.types(guide('raft', 'Switch to Raft'));
+      await readyControllers(3, SELECTOR);
+      await threeMembers(reader);
+      await newPodIsServed();
+    }),
+  );
+
+  test(
+    'an uninstall leaves nothing behind',
+    diagnosed(async () => {
+      await Promise.all([
+        reader.types(guide('upgrading', 'Uninstall')),
+        deleteNamespaces('shop', 'monitoring'),
+      ]);
+      await removeMonitoring();
+      await nothingLeft(cluster);
+    }),
+  );
+});
+
+async function newPodIsServed(): Promise<void> {
+  await restart('shop', 'deployment/web');
+  assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
 }
 
-async function removeAll(): Promise<void> {
-  await reader.typed(`kubectl delete -k ${SECURED} --ignore-not-found`);
-  await deleteNamespaces(POD.namespace, CONTROLLERS);
+/** The pod in the init container's guide. */
+async function createPod(): Promise<void> {
+  const pod = parse(blocksIn(passage({ page: 'docs/guide/init-container.md' }), 'yaml')[0] ?? '');
+  const own: Readonly<Record<string, string>> = {
+    VAULT_ADDR: vault.addr,
+    VAULT_ROLE_ID: await reader.typed('vault read -field=role_id auth/approle/role/web/role-id'),
+  };
+  for (const variable of pod.spec.initContainers[0].env) {
+    variable.value = own[variable.name] ?? variable.value;
+  }
+  await applyObjects({ ...pod, metadata: { ...pod.metadata, name: POD, namespace: 'shop' } });
+}
+
+/** Mounts the former release's programs over those of the image. */
+async function runFormerVersion(): Promise<void> {
+  const path = inState('former');
+  cpSync(await formerDist(), path, { recursive: true });
+  chmodSync(path, 0o755);
+  const former = {
+    extraVolumes: [{ name: 'former', hostPath: { path } }],
+    extraVolumeMounts: [{ name: 'former', mountPath: '/app' }],
+  };
+  reader.writes('former.yaml', stringify(former));
+  await kubectl('label', 'namespace', CONTROLLERS, 'pod-security.kubernetes.io/enforce-');
+  await reader.typed(`${UPGRADE} -f former.yaml`);
+}
+
+async function runningVersion(): Promise<string> {
+  await readyControllers(3, SELECTOR);
+  const { name } = (await leader(SELECTOR)).metadata;
+  const program = ['/usr/bin/node', '/app/kubernetes-vault.mjs', 'version'];
+  return (await kubectl('exec', '-n', CONTROLLERS, name, '--', ...program)).trim();
+}
+
+/** The node's Prometheus in a pod, with the reader's configuration. The image only supplies the C library. */
+async function startPrometheus(): Promise<void> {
+  await reader.typed(`kubectl create namespace monitoring
+    kubectl -n monitoring wait --for=create serviceaccount/default
+    kubectl -n monitoring create configmap prometheus --from-file=prometheus.yml --from-file=${ALERTS}`);
+  const volumes = [
+    { name: 'prometheus', hostPath: { path: findBinary('prometheus') } },
+    { name: 'config', configMap: { name: 'prometheus' } },
+    { name: 'data', emptyDir: {} },
+  ];
+  const container = {
+    name: 'prometheus',
+    image: imageOf('kubernetes-vault-sample-app'),
+    command: ['/prometheus', '--config.file=/config/prometheus.yml', '--storage.tsdb.path=/data'],
+    volumeMounts: volumes.map(({ name }) => ({ name, mountPath: `/${name}` })),
+    readinessProbe: { httpGet: { path: '/-/ready', port: 9090 }, periodSeconds: 1 },
+  };
+  const metadata = { name: 'prometheus', namespace: 'monitoring' };
+  await applyObjects({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata,
+    spec: { containers: [container], volumes },
+  });
+  await kubectl(
+    'wait',
+    '-n',
+    'monitoring',
+    '--for=condition=Ready',
+    'pod/prometheus',
+    '--timeout=2m',
+  );
+}
+
+async function removeMonitoring(): Promise<void> {
+  const names = OPERATOR_KINDS.map((kind) => definitionOf(kind).metadata.name);
+  await kubectl('delete', 'crd', ...names, '--ignore-not-found');
+  await deleteNamespaces('monitoring');
 }

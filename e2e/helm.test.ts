@@ -66,20 +66,6 @@ test(
 );
 
 test(
-  'an upgrade changes the configuration without an interruption, and a rollback reverts it',
-  diagnosed(async () => {
-    const before = await argumentsOf();
-    await helm('upgrade', RELEASE, CHART, ...options(), '--set=logLevel=debug');
-    assert.notEqual(await argumentsOf(), before);
-    await newPodsAreServed();
-    await helm('rollback', RELEASE, '1', `--namespace=${CONTROLLERS}`, '--wait', '--timeout=3m');
-    assert.equal(await argumentsOf(), before);
-    await readyControllers(3, SELECTOR);
-    await newPodsAreServed();
-  }),
-);
-
-test(
   'uninstalling leaves nothing behind',
   diagnosed(async () => {
     await helm('uninstall', RELEASE, `--namespace=${CONTROLLERS}`, '--wait', '--timeout=3m');
@@ -104,11 +90,6 @@ async function newPodsAreServed(): Promise<void> {
   const pods = await readyApps(5);
   await servedEach(pods);
   await tokensWork(pods);
-}
-
-function argumentsOf(): Promise<string> {
-  const what = '--output=jsonpath={.items[*].spec.template.spec.containers[0].args}';
-  return kubectl('get', 'deployments', `--namespace=${CONTROLLERS}`, what);
 }
 
 function options(): string[] {

@@ -69,7 +69,7 @@ test(
   'the doctor finds nothing wrong before and after an upgrade, as the guide says',
   diagnosed(async () => {
     const page = 'docs/guide/upgrading.md';
-    const said = await reader.types({ page, heading: 'Steps' });
+    const said = await reader.types({ page, heading: 'With the manifests' });
     assert.equal(said.match(/^0 failed, /gm)?.length, 2, said);
   }),
 );

@@ -18,8 +18,11 @@ const labels = { app: NAME } as const;
  * The Vault Agent Injector with one replica, installed as its documentation says.
  * @param ca of Vault
  */
-export async function installInjector(ca: string): Promise<void> {
-  await applyObjects(...injectorObjects(ca));
+export async function installInjector(
+  ca: string,
+  addr = 'https://vault.vault:8200',
+): Promise<void> {
+  await applyObjects(...injectorObjects(ca, addr));
   await rolledOut(NAMESPACE, `deployment/${NAME}`);
   const authority = '--output=jsonpath={.webhooks[0].clientConfig.caBundle}';
   await eventually(
@@ -29,11 +32,11 @@ export async function installInjector(ca: string): Promise<void> {
 }
 
 export async function removeInjector(): Promise<void> {
-  const list = { apiVersion: 'v1', kind: 'List', items: injectorObjects('') };
+  const list = { apiVersion: 'v1', kind: 'List', items: injectorObjects('', '') };
   await kubectlWith(JSON.stringify(list), 'delete', '--filename=-', '--ignore-not-found');
 }
 
-function injectorObjects(ca: string): object[] {
+function injectorObjects(ca: string, addr: string): object[] {
   const account = { kind: 'ServiceAccount', ...metadata };
   return [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } },
@@ -64,15 +67,15 @@ function injectorObjects(ca: string): object[] {
       metadata,
       spec: { selector: labels, ports: [{ port: 443, targetPort: PORT }] },
     },
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: deployment(ca) },
+    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: deployment(ca, addr) },
     { apiVersion: 'admissionregistration.k8s.io/v1', ...webhook() },
   ];
 }
 
-function deployment(ca: string): object {
+function deployment(ca: string, addr: string): object {
   const env = {
     AGENT_INJECT_LISTEN: `:${PORT}`,
-    AGENT_INJECT_VAULT_ADDR: 'https://vault.vault:8200',
+    AGENT_INJECT_VAULT_ADDR: addr,
     AGENT_INJECT_VAULT_CACERT_BYTES: ca,
     AGENT_INJECT_VAULT_IMAGE: AGENT_IMAGE,
     AGENT_INJECT_TLS_AUTO: WEBHOOK,

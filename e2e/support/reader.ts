@@ -9,16 +9,12 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
+import { blocksIn, commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
-/** What the reader has installed. `vault` is the command line in the cluster's Vault, which has root rights in its pod. */
-const PROGRAMS = {
-  vault: 'kubectl exec -i -n vault deploy/vault -- bao',
-  'kubernetes-vault': `'${process.execPath}' '${join(ROOT, 'dist', 'kubernetes-vault.mjs')}'`,
-};
+const COMMAND_LINE = `'${process.execPath}' '${join(ROOT, 'dist', 'kubernetes-vault.mjs')}'`;
 
 /** A section of a page, or the whole page without a heading. */
 export interface Passage {
@@ -35,19 +31,34 @@ export function passage({ page, heading }: Passage): string {
 /** A user with a shell, in a folder with the project's deploy/, who types the guides' commands. */
 export class Reader {
   readonly #folder = mkdtempSync(join(tmpdir(), 'reader-'));
+  readonly #environment = { ...process.env };
 
   constructor() {
     const prefix = process.env['E2E_IMAGE_PREFIX'];
     cpSync(join(ROOT, 'deploy'), this.path('deploy'), { recursive: true });
     mkdirSync(this.path('bin'));
-    for (const [name, program] of Object.entries(PROGRAMS)) {
-      writeFileSync(this.path('bin', name), `#!/bin/sh\nexec ${program} "$@"\n`, { mode: 0o755 });
-    }
+    this.installs('kubernetes-vault', COMMAND_LINE);
     if (prefix) this.#takeImagesFrom(prefix);
   }
 
   path(...names: readonly string[]): string {
     return join(this.#folder, ...names);
+  }
+
+  installs(name: string, program: string): void {
+    writeFileSync(this.path('bin', name), `#!/bin/sh\nexec ${program} "$@"\n`, { mode: 0o755 });
+  }
+
+  exports(variables: Readonly<Record<string, string>>): void {
+    Object.assign(this.#environment, variables);
+  }
+
+  /** Saves the YAML blocks of a passage that have a file's name in their first line. */
+  saves(where: Passage): void {
+    for (const block of blocksIn(passage(where), 'yaml')) {
+      const [, name] = /^# (\S+)\n/.exec(block) ?? [];
+      if (name) this.writes(name, block);
+    }
   }
 
   /** Saves a file in the folder. */
@@ -56,11 +67,12 @@ export class Reader {
   }
 
   /**
-   * Types all commands of a passage, one after another, and stops at the first that fails.
+   * Saves the files of a passage, types its commands one after another, and stops at the first that fails.
    * @returns the output
    * @throws Error with the output, if a command fails
    */
   types(where: Passage): Promise<string> {
+    this.saves(where);
     return this.typed(commandsIn(passage(where)));
   }
 
@@ -68,7 +80,7 @@ export class Reader {
   async typed(commands: string): Promise<string> {
     if (commands.trim() === '') throw new Error('there is no command');
     const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${commands}`];
-    return (await execute('bash', args, { cwd: this.#folder })).stdout;
+    return (await execute('bash', args, { cwd: this.#folder, env: this.#environment })).stdout;
   }
 
   remove(): void {

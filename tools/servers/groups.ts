@@ -23,6 +23,7 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
   /** For `make e2e`, in addition: the programs of a whole cluster on one machine. */
   e2e: [
     'openbao',
+    'prometheus',
     'nft',
     'postgres',
     'initdb',

@@ -33,18 +33,12 @@ async function run(commands: string, token = vault.rootToken): Promise<string> {
 }
 
 test('with the commands that set up Vault, the controllers’ token can only create wrapped secret_ids of one AppRole', async () => {
-  await run('vault auth enable kubernetes');
-  await run('vault auth enable approle').catch(() => 'it is enabled already');
-  for (const heading of [
-    'The AppRoles',
-    'Policies',
-    'A token by login',
-    'A token that is given',
-    'Role lockout',
-  ]) {
+  for (const heading of ['The AppRoles', 'Policies', 'Role lockout']) {
     await run(commandsIn(sectionOf(page, heading)));
   }
-  const token = await run('vault token create -role=kubernetes-vault -field=token');
+  const given = commandsIn(sectionOf(page, 'A token that is given'));
+  // There is no cluster here: the token is printed instead of stored.
+  const token = (await run(given.replace(/\|\n +kubectl .*/, ''))).split('\n').at(-1) ?? '';
   const asController = (command: string) => run(command, token);
   const other = 'auth/approle/role/other/secret-id';
   assert.equal(await asController(`vault token capabilities ${other}`), 'deny');

@@ -111,6 +111,11 @@ test('the release contains the sources of the manifests for your own overlays, a
   const { stdout } = await kubectl(['kustomize', overlay], {});
   assert.match(stdout, /^ *kubernetes-vault\.yml: \|\n *of: my own$/m);
   assert.match(stdout, new RegExp(`image: ${PREFIX}kubernetes-vault:${version}$`, 'm'));
+  const rights = objectsIn(stdout).filter(({ metadata }) => metadata.namespace === 'shop');
+  assert.deepEqual(
+    rights.map(({ kind }) => kind),
+    ['Role', 'RoleBinding'],
+  );
   const files = globSync('**/*.*', { cwd: unpacked });
   assert.deepEqual(
     files.filter((file) => !/\.(?:yaml|yml|json|hcl|md)$/.test(file)),

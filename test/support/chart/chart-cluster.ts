@@ -7,7 +7,7 @@ const { name: NAME, namespace: NAMESPACE } = RELEASE;
 const ENFORCED = { 'pod-security.kubernetes.io/enforce': 'restricted' };
 const NAMESPACES = [NAMESPACE, 'sample-app', 'shop', 'web', 'monitoring', 'grafana'];
 /** The Prometheus Operator's kinds, as far as the API server needs them to store objects. */
-const OPERATOR_KINDS = ['ServiceMonitor', 'PrometheusRule'];
+export const OPERATOR_KINDS = ['ServiceMonitor', 'PrometheusRule'];
 
 /** helm for the tests' release on one API server. */
 export interface ReleaseHelm {
@@ -71,13 +71,16 @@ export async function startChartCluster(): Promise<ChartCluster> {
   };
 }
 
-async function defineKind(kube: ControlPlane, kind: string): Promise<void> {
+/** The CustomResourceDefinition of one of the operator's kinds. */
+export function definitionOf(kind: string): KubeObject {
   const [group, singular] = ['monitoring.coreos.com', kind.toLowerCase()];
   const names = { kind, singular, plural: `${singular}s`, listKind: `${kind}List` };
   const schema = {
     openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
   };
-  await kube.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
     metadata: { name: `${names.plural}.${group}` },
     spec: {
       group,
@@ -85,7 +88,13 @@ async function defineKind(kube: ControlPlane, kind: string): Promise<void> {
       scope: 'Namespaced',
       versions: [{ name: 'v1', served: true, storage: true, schema }],
     },
-  });
+  };
+}
+
+async function defineKind(kube: ControlPlane, kind: string): Promise<void> {
+  const definition = definitionOf(kind);
+  await kube.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition);
+  const { group, names } = definition.spec;
   const path = `/apis/${group}/v1/${names.plural}`;
   await until(`${kind} is served`, () => kube.request('GET', path));
 }

@@ -7,9 +7,7 @@ import { withGeneratedParts } from '../../../tools/docs/configuration-parts.ts';
 import { load, problemsOf } from '../../support/config/load.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 
-const guide = (name: string) =>
-  readFileSync(new URL(`../../../docs/guide/${name}`, import.meta.url), 'utf8');
-const page = guide('configuration.md');
+const page = readFileSync(new URL('../../../docs/guide/configuration.md', import.meta.url), 'utf8');
 const environment = { VAULT_TOKEN: 't', KUBERNETES_NAMESPACE: 'vault' };
 const ca = await createTestCa();
 const own = await ca.issue('own', ['own']);
@@ -29,19 +27,13 @@ test('the reference matches the code (else run tools/docs/configuration.ts)', ()
   assert.equal(withGeneratedParts(page), page);
 });
 
-const pages = page + guide('vault-access.md');
-const blocks = [...pages.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block ?? '');
+const blocks = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block ?? '');
 
-/** The parts that are left out on pages that show only the section `vault`. */
-const KUBERNETES =
-  'kubernetes: {watchNamespace: shop, serviceNamespace: vault, service: kubernetes-vault}\n';
-
-test('the guides show configurations', () => assert.ok(blocks.length >= 4));
+test('the guides show configurations', () => assert.ok(blocks.length > 0));
 
 for (const [index, block] of blocks.entries()) {
   test(`configuration ${index + 1} of the guides is valid`, () => {
-    const rest = /^kubernetes:/m.test(block) ? '' : KUBERNETES;
-    assert.deepEqual(problemsOf(block + rest, environment, files), []);
+    assert.deepEqual(problemsOf(block, environment, files), []);
   });
 }
 

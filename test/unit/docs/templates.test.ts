@@ -15,7 +15,7 @@ const templates = [...section.matchAll(/`([^`]*\{\{[^`]*\}\}[^`]*)`/g)].map(([, 
 );
 
 test('the guide lists each template function, and no others', () => {
-  const [, list = ''] = /^The functions are (.*?)\.$/ms.exec(section) ?? [];
+  const [, list = ''] = section.split('### Functions\n');
   const named = [...list.matchAll(/`(\w+)`/g)].map(([, name = '']) => name);
   const known = [...SPECIAL_FUNCTIONS, ...functions.keys()];
   assert.deepEqual(named.toSorted(), known.toSorted());

@@ -1,0 +1,85 @@
+/** The installation on which all guides build, and their Deployment `web` in the namespace `shop`. */
+import assert from 'node:assert/strict';
+import { version } from '../../src/base/version.ts';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
+import { commandsIn } from '../../test/support/docs/markdown.ts';
+import { execute } from '../../test/support/execute.ts';
+import { type OpenBao, startOpenBao } from '../../test/support/real/openbao.ts';
+import { findBinary } from '../../test/support/real/process/binaries.ts';
+import { IMAGES } from '../../tools/images/programs.ts';
+import { ADDRESSES } from '../cluster/layout.ts';
+import { CONTROLLERS } from './controllers.ts';
+import { eventually } from './eventually.ts';
+import { kubectl } from './kubectl.ts';
+import { isReady, type PodSeen, podsOf } from './pods.ts';
+import { type Passage, passage, type Reader } from './reader.ts';
+import { deleteNamespaces } from './users.ts';
+
+export const SHOP = '--namespace=shop';
+export const UPGRADE = `helm upgrade kubernetes-vault deploy/helm/kubernetes-vault -n ${CONTROLLERS} -f values.yaml --wait`;
+const REGISTRY = 'registry.example/team';
+
+export function guide(name: string, heading: string): Passage {
+  return { page: `docs/guide/${name}.md`, heading };
+}
+
+/** A Vault outside the cluster, with a private CA and a KV engine. The reader is its administrator. */
+export async function existingVault(reader: Reader): Promise<OpenBao> {
+  const vault = await startOpenBao({ address: ADDRESSES.node, tls: true });
+  await vault.request('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  reader.installs('vault', `'${findBinary('openbao')}'`);
+  // OpenBao prefers its own variables, which a developer may have set.
+  for (const prefix of ['VAULT', 'BAO']) {
+    reader.exports({
+      [`${prefix}_ADDR`]: vault.addr,
+      [`${prefix}_CACERT`]: vault.caFile,
+      [`${prefix}_TOKEN`]: vault.rootToken,
+    });
+  }
+  return vault;
+}
+
+/** Follows vault-access.md. The node reaches no registry, so its images get the names that a push would give them. */
+export async function install(reader: Reader): Promise<void> {
+  for (const { name } of IMAGES) {
+    const names = ['docker.io/library', REGISTRY].map((from) => `${from}/${name}:${version()}`);
+    await execute(findBinary('ctr'), ['--namespace=k8s.io', 'images', 'tag', '--force', ...names]);
+  }
+  reader.exports({ REGISTRY });
+  for (const heading of ['The AppRoles', 'Policies', 'A token by login']) {
+    await reader.types(guide('vault-access', heading));
+  }
+  const chart = commandsIn(passage(guide('vault-access', 'The chart')));
+  assert.match(await reader.typed(`exec 2>&1\n${chart}`), /\b0 failed/);
+}
+
+/** Also cleans up after an installation that failed halfway. */
+export async function uninstall(reader: Reader): Promise<void> {
+  await reader.typed(`helm uninstall kubernetes-vault -n ${CONTROLLERS} --ignore-not-found`);
+  await kubectl('delete', 'clusterrolebinding/kubernetes-vault-login', '--ignore-not-found');
+  await deleteNamespaces('shop', CONTROLLERS);
+}
+
+/** The Deployment's only pod, once its first init container and its app have restarted so many times. */
+export async function readyPod(restarts = '0 0'): Promise<PodSeen> {
+  await kubectl('rollout', 'status', SHOP, 'deployment/web', '--timeout=2m');
+  return await eventually(
+    `the pod is ready after the restarts ${restarts}`,
+    async () => {
+      const [pod, other] = await podsOf('shop', 'app=web');
+      const statuses = [pod?.status.initContainerStatuses, pod?.status.containerStatuses];
+      const counts = statuses.map((list) => list?.[0]?.restartCount).join(' ');
+      return pod && !other && isReady(pod) && counts === restarts && pod;
+    },
+    120_000,
+  );
+}
+
+export async function inApp({ metadata }: PodSeen, expression: string): Promise<KubeObject> {
+  const node = ['/usr/bin/node', '--print', `JSON.stringify(${expression})`];
+  return JSON.parse(await kubectl('exec', SHOP, metadata.name, '--container=web', '--', ...node));
+}
+
+export function environmentOf(pod: PodSeen): Promise<KubeObject> {
+  return inApp(pod, 'process.env');
+}
