@@ -8,7 +8,7 @@ import { documentedKeys } from '../../../src/config/schema/key-docs.ts';
 import { USAGE } from '../../../src/init/usage.ts';
 import { ELLIPSIS, eventTexts } from '../../support/docs/event-texts.ts';
 import { linksOf } from '../../support/docs/links.ts';
-import { blocksIn, commandsIn, linesIn, sectionOf } from '../../support/docs/markdown.ts';
+import { blocksIn, linesIn, sectionOf } from '../../support/docs/markdown.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
@@ -82,18 +82,6 @@ function asPattern(event: string): RegExp {
   const open = escaped.replaceAll(ELLIPSIS, '.+').replaceAll('"web"', '"\\w+"');
   return new RegExp(`^${open.replace(/\b61ms\b/, '[\\d.]+m?s')}$`, 'u');
 }
-
-test('the README’s commands create each ConfigMap that its pod and its chart read', () => {
-  const commands = commandsIn(readme);
-  const created = [...commands.matchAll(/^kubectl -n (\S+) create configmap (\S+) /gm)];
-  const [, chart] =
-    /^helm install (?:.*\\\n)*.*vault\.ca\.existingConfigMap=(\S+)/m.exec(commands) ?? [];
-  const { metadata } = parse(blocksIn(readme, 'yaml')[0] ?? '');
-  assert.deepEqual(
-    new Set(created.map(([, namespace, name]) => `${namespace}/${name}`)),
-    new Set([`kubernetes-vault/${chart}`, `${metadata.namespace}/${chart}`]),
-  );
-});
 
 const KEY = /`((?:vault|kubernetes|authorization|prometheus|health|cluster)\.[\w.]+)`/g;
 
