@@ -28,7 +28,7 @@ jobs:
       - name: Prepare the container
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends iproute2 python3-pip
+          apt-get install --yes --no-install-recommends chromium iproute2 python3-pip
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
       - if: failure()
