@@ -50,7 +50,7 @@ export async function install(reader: Reader): Promise<void> {
     await reader.types(guide('vault-access', heading));
   }
   const chart = commandsIn(passage(guide('vault-access', 'The chart')));
-  assert.match(await reader.typed(`exec 2>&1\n${chart}`), /\b0 failed/);
+  assert.match(await reader.typed(`exec 2>&1\n${chart}`), /\D0 failed/);
 }
 
 /** Also cleans up after an installation that failed halfway. */
