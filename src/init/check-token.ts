@@ -3,10 +3,19 @@ import { sanitize } from '../base/sanitize.ts';
 import type { CallOptions } from '../vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
 import { lookupWrappingToken } from '../vault/secret-id.ts';
+import type { Answer } from '../wire/answer.ts';
 import type { Push } from '../wire/push.ts';
-import { type RoleName, roleOfCreationPath, secretIdPath } from '../wire/role-name.ts';
-import type { LookUpOutcome } from './admission.ts';
+import { roleOfCreationPath, secretIdPath } from '../wire/role-name.ts';
 import type { Target } from './target.ts';
+
+/** The result of looking up a pushed token. */
+export type LookUpOutcome =
+  | { readonly kind: 'accepted' }
+  | { readonly kind: 'refused'; readonly answer: Answer }
+  /** Vault does not know the token. */
+  | { readonly kind: 'gone' }
+  /** Vault did not answer. */
+  | { readonly kind: 'failed'; readonly reason: string };
 
 /**
  * Asks Vault whether a pushed token may be exchanged here, without using up the token.
@@ -23,7 +32,7 @@ export async function checkToken(
   try {
     const found = await lookupWrappingToken(target.vault, push.token, options);
     if (found.kind === 'gone') return { kind: 'gone' };
-    return outcomeOf(checkCreationPath(found.creationPath, target.mount, target.role), log);
+    return checkCreationPath(found.creationPath, target, log);
   } catch (error) {
     if (error instanceof RetryableVaultError) return { kind: 'failed', reason: error.message };
     if (!(error instanceof FinalVaultError)) throw error;
@@ -63,24 +72,10 @@ function lookUpRefused(error: FinalVaultError, { role }: Target, log: Logger): L
   );
 }
 
-function outcomeOf(verdict: CreationPathCheck, log: Logger): LookUpOutcome {
-  if (verdict.kind === 'refused') return mismatch(verdict.reason);
-  if (verdict.kind === 'unchecked') {
-    log.warn({}, 'Vault does not report which role the token is for: unwrapping it unchecked');
-  } else log.debug({ role: verdict.role }, 'the token wraps a secret_id for this role');
-  return { kind: 'accepted' };
-}
-
 function mismatch(reason: string): LookUpOutcome {
   const answer = { result: 'pin-mismatch', reason: sanitize(reason), tokenUsed: false } as const;
   return { kind: 'refused', answer };
 }
-
-export type CreationPathCheck =
-  | { readonly kind: 'accepted'; readonly role: RoleName }
-  /** The role is unknown, which is acceptable since no role is pinned. */
-  | { readonly kind: 'unchecked' }
-  | { readonly kind: 'refused'; readonly reason: string };
 
 /**
  * Whether a wrapping token holds a secret_id that may be exchanged here: one minted at the AppRole
@@ -89,25 +84,25 @@ export type CreationPathCheck =
  */
 export function checkCreationPath(
   creationPath: string | undefined,
-  mount: string,
-  role: RoleName | undefined,
-): CreationPathCheck {
+  { mount, role }: Pick<Target, 'mount' | 'role'>,
+  log: Logger,
+): LookUpOutcome {
   if (creationPath === undefined) {
-    if (role === undefined) return { kind: 'unchecked' };
-    return refused(
-      `this Vault does not report which role a token is for; VAULT_APPROLE is ${role}`,
-    );
+    if (role !== undefined) {
+      return mismatch(
+        `this Vault does not tell which role a token is for; VAULT_APPROLE is ${role}`,
+      );
+    }
+    log.warn({}, 'Vault does not tell which role the token is for: unwrapping it unchecked');
+    return { kind: 'accepted' };
   }
   const made = roleOfCreationPath(mount, creationPath);
   if (made === undefined) {
-    return refused(`the token holds no secret_id of the auth method at ${mount}`);
+    return mismatch(`the token holds no secret_id of the auth method at ${mount}`);
   }
   if (role !== undefined && made !== role) {
-    return refused(`the token is for ${secretIdPath(mount, made)}, VAULT_APPROLE is ${role}`);
+    return mismatch(`the token is for ${secretIdPath(mount, made)}, VAULT_APPROLE is ${role}`);
   }
-  return { kind: 'accepted', role: made };
-}
-
-function refused(reason: string): CreationPathCheck {
-  return { kind: 'refused', reason };
+  log.debug({ role: made }, 'the token is a secret_id of this role');
+  return { kind: 'accepted' };
 }

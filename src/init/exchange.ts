@@ -6,10 +6,9 @@ import { isVaultError, RetryableVaultError } from '../vault/client/vault-error.t
 import { type ClientToken, loginAppRole } from '../vault/login.ts';
 import { type Unwrapped, unwrapSecretId } from '../vault/secret-id.ts';
 import type { Answer } from '../wire/answer.ts';
-import { TOKEN_GONE } from './admission.ts';
 import { type Credential, writeCredential } from './credential-files.ts';
 import { type Files, randomName } from './files.ts';
-import type { Job } from './intake.ts';
+import { type Job, TOKEN_GONE } from './intake.ts';
 import { type RetryParts, retryUntilDeadline, revoke } from './retry.ts';
 import type { Settings } from './settings.ts';
 import type { Target } from './target.ts';

@@ -1,21 +1,48 @@
-import type { Timing } from '../base/clock.ts';
-import { type Driver, drive } from '../base/driver.ts';
+import { type Backoff, backoffDelay } from '../base/backoff.ts';
+import { type Cancel, pause, type Timing } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { CallOptions } from '../vault/client/vault-client.ts';
 import { type Answer, EXCHANGE_BUDGET_MS } from '../wire/answer.ts';
 import type { Push } from '../wire/push.ts';
-import {
-  Admission,
-  type AdmissionAction,
-  type AdmissionInput,
-  type LookUpOutcome,
-  type PushId,
-} from './admission.ts';
+import type { LookUpOutcome } from './check-token.ts';
 import type { Target } from './target.ts';
 
 /** How long one lookup of a token may take. */
 const LOOK_UP_MS = 3_000;
+/**
+ * Far more than there are controllers, but below the connection limit, which closes no connection of a candidate.
+ */
+const MOST_CANDIDATES = 50;
+/** How many tokens are looked up at the same time. */
+const SLOTS = 4;
+/**
+ * A lookup that has run for longer gives its slot to a waiting push. Otherwise junk that names a Vault that
+ * never answers could block all slots.
+ */
+const DISPLACE_AFTER_MS = 250;
+/** A standby may not know a new token yet: the delays before each retry. */
+const ASK_AGAIN_AFTER_MS: readonly number[] = [100, 300, 600];
+/** Between lookups that got no answer. */
+const FAILED: Backoff = { baseMs: 200, capMs: 2_000 };
+
+const BUSY: Answer = {
+  result: 'busy',
+  reason: 'another push is being exchanged',
+  tokenUsed: false,
+};
+const DONE: Answer = { result: 'done', reason: 'the credential is written', tokenUsed: false };
+const TOO_MANY_PUSHES: Answer = {
+  result: 'busy',
+  reason: 'too many pushes at once',
+  tokenUsed: false,
+};
+export const TOKEN_GONE: Answer = {
+  result: 'token-gone',
+  reason:
+    'Vault does not know the wrapping token: it was already used, has expired, or came from another Vault',
+  tokenUsed: false,
+};
 
 /** One push, and where to exchange it. */
 export interface Job {
@@ -39,30 +66,40 @@ export interface IntakeParts extends Timing {
   exchange(job: Job, answerEarly: (answer: Answer) => void): Promise<Answer>;
 }
 
-interface Entry extends Job {
+/** A push whose token is not accepted yet. */
+interface Candidate extends Job {
   readonly reply: (answer: Answer) => void;
-  readonly lookUp: AbortController;
+  readonly dismissal: AbortController;
+  readonly cancelDeadline: Cancel;
+  /** Set while it waits for a slot. */
+  takeSlot?: (() => void) | undefined;
+  /** How often Vault did not know the token. */
+  unknown: number;
+  /** How many lookups got no answer, and why the last one failed. */
+  failures: number;
+  lastFailure?: string;
 }
 
-/** Takes pushes, and carries out the actions of `Admission`. */
+/**
+ * Decides which push is exchanged. Several tokens are looked up in parallel, but only one accepted token is
+ * exchanged at a time, and none after the first success.
+ */
 export class Intake {
+  readonly #end = Promise.withResolvers<Answer>();
   /** Resolves with the answer that ends this container's work: `exchanged` or `write-failed`. */
-  readonly ended: Promise<Answer>;
-  readonly #end: (answer: Answer) => void;
+  readonly ended: Promise<Answer> = this.#end.promise;
   readonly #parts: IntakeParts;
-  readonly #driver: Driver<AdmissionInput>;
-  readonly #entries = new Map<PushId, Entry>();
-  #lastId: PushId = 0;
+  /** In the order of their arrival. */
+  readonly #candidates = new Set<Candidate>();
+  /** The lookups that run, and since when; the oldest first. */
+  readonly #slots = new Map<Candidate, number>();
+  #cancelDisplacement: Cancel | undefined;
+  /** The answer to all pushes during an exchange, and after a success. */
+  #refusal: Answer | undefined;
   #exchange = Promise.resolve();
 
   constructor(parts: IntakeParts) {
-    const { clock, random } = parts;
-    const { promise, resolve } = Promise.withResolvers<Answer>();
-    this.ended = promise;
-    this.#end = resolve;
     this.#parts = parts;
-    const perform = (action: AdmissionAction) => this.#perform(action);
-    this.#driver = drive({ core: new Admission(), clock, random, perform });
   }
 
   /**
@@ -71,54 +108,141 @@ export class Intake {
    */
   async submit(push: Push): Promise<Answer> {
     const { clock, targetOf, until } = this.#parts;
-    const target = targetOf(push);
     const deadlineAt = clock.now() + Math.min(EXCHANGE_BUDGET_MS, push.ttl * 1_000);
     const { promise, resolve: reply } = Promise.withResolvers<Answer>();
-    const id = ++this.#lastId;
-    this.#entries.set(id, { push, target, deadlineAt, reply, lookUp: new AbortController() });
-    this.#driver.feed({ kind: 'pushed', id, deadlineAt: Math.min(deadlineAt, until) });
+    const expire = () => this.#dismiss(candidate, timeIsUp(candidate));
+    const candidate: Candidate = {
+      push,
+      target: targetOf(push),
+      deadlineAt,
+      reply,
+      dismissal: new AbortController(),
+      cancelDeadline: clock.callAt(Math.min(deadlineAt, until), expire),
+      unknown: 0,
+      failures: 0,
+    };
+    this.#serve(candidate).catch((error: unknown) => {
+      if (!candidate.dismissal.signal.aborted) throw error;
+    });
     return await promise;
   }
 
-  /** Answers the pushes whose time is over, and resolves when no exchange is under way. */
+  /** For the time `until`: answers the pushes that wait, and resolves when no exchange is under way. */
   idle(): Promise<void> {
-    this.#driver.feed({ kind: 'wake' });
+    for (const one of this.#candidates) this.#dismiss(one, timeIsUp(one));
     return this.#exchange;
   }
 
-  #perform(action: AdmissionAction): void {
-    const { id } = action;
-    const entry = this.#entries.get(id);
-    if (entry === undefined) return;
-    switch (action.kind) {
-      case 'look-up':
-        void lookUp(this.#parts, entry).then((outcome) =>
-          this.#driver.feed({ kind: 'looked-up', id, outcome }),
-        );
-        break;
-      case 'cancel':
-        entry.lookUp.abort();
-        break;
-      case 'exchange':
-        this.#exchange = exchange(this.#parts, entry).then((answer) => {
-          this.#driver.feed({ kind: 'exchange-ended', id, answer });
-          if (answer.result === 'exchanged' || answer.result === 'write-failed') this.#end(answer);
-        });
-        break;
-      case 'answer':
-        this.#entries.delete(id);
-        entry.target.release();
-        entry.reply(action.answer);
+  /** @throws the reason of its signal, if the candidate is dismissed meanwhile */
+  async #serve(candidate: Candidate): Promise<void> {
+    const { clock, random, until } = this.#parts;
+    const { signal } = candidate.dismissal;
+    if (this.#refusal !== undefined) return this.#dismiss(candidate, this.#refusal);
+    if (clock.now() >= until) return this.#dismiss(candidate, TOO_MANY_PUSHES);
+    this.#admit(candidate);
+    for (;;) {
+      await new Promise<void>((resolve) => {
+        candidate.takeSlot = resolve;
+        this.#fillSlots();
+      });
+      signal.throwIfAborted();
+      candidate.takeSlot = undefined;
+      const outcome = await lookUp(this.#parts, candidate);
+      signal.throwIfAborted();
+      if (outcome.kind === 'accepted') return this.#accept(candidate);
+      if (outcome.kind === 'refused') return this.#dismiss(candidate, outcome.answer);
+      if (outcome.kind === 'failed') candidate.lastFailure = outcome.reason;
+      const delay =
+        outcome.kind === 'gone'
+          ? ASK_AGAIN_AFTER_MS[candidate.unknown++]
+          : backoffDelay(FAILED, ++candidate.failures, random());
+      if (delay === undefined) return this.#dismiss(candidate, TOKEN_GONE);
+      this.#freeSlot(candidate);
+      await pause(clock, delay, signal);
     }
+  }
+
+  #admit(candidate: Candidate): void {
+    this.#candidates.add(candidate);
+    if (this.#candidates.size <= MOST_CANDIDATES) return;
+    const [dropped] = this.#withoutSlot().sort((a, b) => triesOf(b) - triesOf(a));
+    if (dropped !== undefined) this.#dismiss(dropped, TOO_MANY_PUSHES);
+  }
+
+  #accept(candidate: Candidate): void {
+    this.#refusal = BUSY;
+    this.#remove(candidate);
+    for (const other of this.#candidates) this.#dismiss(other, BUSY);
+    this.#exchange = exchange(this.#parts, candidate).then((answer) => {
+      this.#refusal = answer.result === 'exchanged' ? DONE : undefined;
+      candidate.target.release();
+      candidate.reply(answer);
+      if (['exchanged', 'write-failed'].includes(answer.result)) this.#end.resolve(answer);
+    });
+  }
+
+  #dismiss(candidate: Candidate, answer: Answer): void {
+    candidate.dismissal.abort();
+    candidate.target.release();
+    candidate.reply(answer);
+    this.#remove(candidate);
+  }
+
+  #remove(candidate: Candidate): void {
+    candidate.cancelDeadline();
+    this.#candidates.delete(candidate);
+    this.#freeSlot(candidate);
+  }
+
+  #freeSlot(candidate: Candidate): void {
+    this.#slots.delete(candidate);
+    this.#fillSlots();
+  }
+
+  /** Gives slots to the waiting tokens with the fewest tries, so that new ones come before retries. */
+  #fillSlots(): void {
+    const { clock } = this.#parts;
+    const queue = this.#withoutSlot()
+      .filter(({ takeSlot }) => takeSlot !== undefined)
+      .sort((a, b) => triesOf(a) - triesOf(b));
+    for (const next of queue.splice(0, SLOTS - this.#slots.size)) {
+      this.#slots.set(next, clock.now());
+      next.takeSlot?.();
+    }
+    this.#cancelDisplacement?.();
+    const [oldest] = this.#slots;
+    if (oldest === undefined || queue.length === 0) return;
+    const [holder, since] = oldest;
+    const displace = () => this.#dismiss(holder, TOO_MANY_PUSHES);
+    if (clock.now() >= since + DISPLACE_AFTER_MS) return displace();
+    this.#cancelDisplacement = clock.callAt(since + DISPLACE_AFTER_MS, displace);
+  }
+
+  #withoutSlot(): Candidate[] {
+    return [...this.#candidates].filter((one) => !this.#slots.has(one));
   }
 }
 
-async function lookUp(parts: IntakeParts, entry: Entry): Promise<LookUpOutcome> {
+function triesOf({ unknown, failures }: Candidate): number {
+  return unknown + failures;
+}
+
+function timeIsUp({ takeSlot, unknown, lastFailure }: Candidate): Answer {
+  if (lastFailure !== undefined) {
+    return { result: 'vault-unreachable', reason: lastFailure, tokenUsed: false };
+  }
+  if (unknown > 0) return TOKEN_GONE;
+  if (takeSlot !== undefined) return TOO_MANY_PUSHES;
+  const reason = 'timed out waiting for an answer';
+  return { result: 'vault-unreachable', reason, tokenUsed: false };
+}
+
+async function lookUp(parts: IntakeParts, candidate: Candidate): Promise<LookUpOutcome> {
   const { clock, log } = parts;
-  const { signal } = entry.lookUp;
-  const deadlineMs = Math.max(0, Math.min(LOOK_UP_MS, entry.deadlineAt - clock.now()));
+  const { signal } = candidate.dismissal;
+  const deadlineMs = Math.max(0, Math.min(LOOK_UP_MS, candidate.deadlineAt - clock.now()));
   try {
-    const outcome = await parts.lookUp(entry, { deadlineMs, signal });
+    const outcome = await parts.lookUp(candidate, { deadlineMs, signal });
     if (outcome.kind === 'failed' && !signal.aborted)
       log.debug({ reason: outcome.reason }, 'could not look up a token');
     return outcome;
@@ -128,9 +252,9 @@ async function lookUp(parts: IntakeParts, entry: Entry): Promise<LookUpOutcome> 
   }
 }
 
-async function exchange(parts: IntakeParts, entry: Entry): Promise<Answer> {
+async function exchange(parts: IntakeParts, candidate: Candidate): Promise<Answer> {
   try {
-    return await parts.exchange(entry, entry.reply);
+    return await parts.exchange(candidate, candidate.reply);
   } catch (error) {
     parts.log.error({ reason: messageOf(error) }, 'the exchange failed unexpectedly');
     const reason = 'the exchange failed unexpectedly';

@@ -8,6 +8,7 @@ import { Intake } from '../../../src/init/intake.ts';
 import type { Settings } from '../../../src/init/settings.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { parsePush } from '../../../src/wire/push.ts';
+import { aTarget } from '../../support/init/intake.ts';
 import { ROLE_ID, type SimVault } from './sim-vault.ts';
 
 /** One start of an init container: the real admission and exchange, without the TLS server. */
@@ -54,17 +55,7 @@ export function startInitContainer(parts: Parts): SimInitContainer {
     clientCertificate: undefined,
   };
   let phase: 'starting' | 'listening' | 'over' = 'starting';
-  const client = vault.client(undefined);
-  const target = {
-    vault: client,
-    address: 'https://vault:8200',
-    ca: undefined,
-    namespace: undefined,
-    mount: 'approle',
-    role: undefined,
-    release: () => {},
-    lasting: () => client,
-  };
+  const target = aTarget(vault.client(undefined));
   const deliverParts = {
     clock,
     random,

@@ -1,14 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Wake } from '../../../src/base/driver.ts';
-import {
-  Admission,
-  type AdmissionAction,
-  type AdmissionInput,
-  type LookUpOutcome,
-} from '../../../src/init/admission.ts';
+import type { LookUpOutcome } from '../../../src/init/check-token.ts';
 import type { Answer, Result } from '../../../src/wire/answer.ts';
+import { anIntake, aPush } from '../../support/init/intake.ts';
 
 const BUDGET_MS = 20_000;
 const ACCEPTED: LookUpOutcome = { kind: 'accepted' };
@@ -16,56 +11,81 @@ const GONE: LookUpOutcome = { kind: 'gone' };
 const failed = (reason: string): LookUpOutcome => ({ kind: 'failed', reason });
 const answerOf = (result: Result): Answer => ({ result, reason: 'because', tokenUsed: false });
 
-/** An admission on virtual time. Every input returns its actions as short texts. */
+/** An intake whose lookups and exchanges the test ends. Every input returns what follows from it, as short texts. */
 function anAdmission() {
-  const admission = new Admission();
-  let now = 0;
-  const input = (it: AdmissionInput | Wake) => admission.step(it, now, 0).map(inShort);
+  const seen: string[] = [];
+  const pending = new Set<number>();
+  const lookUps = new Map<number, (outcome: LookUpOutcome) => void>();
+  const exchanges = new Map<number, (answer: Answer) => void>();
+  const { intake, clock, released } = anIntake({
+    lookUp({ push }, { signal }) {
+      const id = Number(push.role);
+      seen.push(`look-up ${id}`);
+      signal?.addEventListener('abort', () => lookUps.delete(id) && seen.push(`cancel ${id}`));
+      return new Promise((resolve) => {
+        lookUps.set(id, resolve);
+        // The answer of Vault may be on its way already.
+        signal?.addEventListener('abort', () => resolve(ACCEPTED));
+      });
+    },
+    exchange({ push }) {
+      seen.push(`exchange ${push.role}`);
+      return new Promise((resolve) => exchanges.set(Number(push.role), resolve));
+    },
+  });
+  const advance = async (ms: number) => {
+    await clock.advanceAsync(ms);
+    return seen.splice(0).sort();
+  };
+  const end = <T>(running: Map<number, (result: T) => void>, id: number, result: T) => {
+    running.get(id)?.(result);
+    running.delete(id);
+    return advance(0);
+  };
   return {
-    push: (id: number, budgetMs = BUDGET_MS) =>
-      input({ kind: 'pushed', id, deadlineAt: now + budgetMs }),
-    lookedUp: (id: number, outcome: LookUpOutcome) => input({ kind: 'looked-up', id, outcome }),
-    exchanged: (id: number, answer: Answer) => input({ kind: 'exchange-ended', id, answer }),
+    state: { pending, lookUps, exchanges, released },
+    push(id: number, budgetMs = BUDGET_MS) {
+      pending.add(id);
+      void intake.submit({ ...aPush(budgetMs / 1_000), role: String(id) }).then(({ result }) => {
+        pending.delete(id);
+        seen.push(`${id}: ${result}`);
+      });
+      return advance(0);
+    },
+    lookedUp: (id: number, outcome: LookUpOutcome) => end(lookUps, id, outcome),
+    exchanged: (id: number, answer: Answer) => end(exchanges, id, answer),
     /** Advances to the next wake, and returns its time. */
-    sleep() {
-      now = admission.nextWake() ?? assert.fail('it sleeps for ever');
-      return { at: now, actions: input({ kind: 'wake' }) };
+    async sleep() {
+      const at = clock.nextWake() ?? assert.fail('it sleeps forever');
+      return { at, actions: await advance(at - clock.now()) };
     },
-    advance(ms: number) {
-      now += ms;
-    },
-    wake: () => admission.nextWake(),
+    advance,
+    wake: () => clock.nextWake(),
   };
 }
 
-function inShort(action: AdmissionAction): string {
-  const { kind, id } = action;
-  return kind === 'answer' ? `${id}: ${action.answer.result}` : `${kind} ${id}`;
-}
-
-test('S22 a push is looked up, then exchanged, then answered', () => {
+test('S22 a push is looked up, then exchanged, then answered', async () => {
   const door = anAdmission();
-  assert.deepEqual(door.push(1), ['look-up 1']);
-  assert.deepEqual(door.lookedUp(1, ACCEPTED), ['exchange 1']);
-  assert.deepEqual(door.exchanged(1, answerOf('exchanged')), ['1: exchanged']);
+  assert.deepEqual(await door.push(1), ['look-up 1']);
+  assert.deepEqual(await door.lookedUp(1, ACCEPTED), ['exchange 1']);
+  assert.deepEqual(await door.exchanged(1, answerOf('exchanged')), ['1: exchanged']);
   assert.equal(door.wake(), undefined);
 });
 
-test('S22 of two simultaneous pushes, the first accepted one is exchanged, and the other gets busy', () => {
+test('S22 of two simultaneous pushes, the first accepted one is exchanged, and the other gets busy', async () => {
   const door = anAdmission();
-  door.push(1);
-  assert.deepEqual(door.push(2), ['look-up 2']);
-  assert.deepEqual(door.lookedUp(2, ACCEPTED), ['cancel 1', '1: busy', 'exchange 2']);
-  assert.deepEqual(door.push(3), ['3: busy']);
-  assert.deepEqual(door.lookedUp(1, ACCEPTED), []);
+  await door.push(1);
+  assert.deepEqual(await door.push(2), ['look-up 2']);
+  assert.deepEqual(await door.lookedUp(2, ACCEPTED), ['1: busy', 'cancel 1', 'exchange 2']);
+  assert.deepEqual(await door.push(3), ['3: busy']);
 });
 
-test('S22 a push after a success gets done', () => {
+test('S22 a push after a success gets done', async () => {
   const door = anAdmission();
-  door.push(1);
-  door.lookedUp(1, ACCEPTED);
-  door.exchanged(1, answerOf('exchanged'));
-  assert.deepEqual(door.push(2), ['2: done']);
+  await door.push(1);
+  await door.lookedUp(1, ACCEPTED);
+  await door.exchanged(1, answerOf('exchanged'));
+  assert.deepEqual(await door.push(2), ['2: done']);
 });
 
 for (const result of [
@@ -74,79 +94,80 @@ for (const result of [
   'token-gone',
   'write-failed',
 ] as const) {
-  test(`S21 after an exchange that ended in ${result} it waits for another push`, () => {
+  test(`S21 after an exchange that ended in ${result} it waits for another push`, async () => {
     const door = anAdmission();
-    door.push(1);
-    door.lookedUp(1, ACCEPTED);
-    assert.deepEqual(door.exchanged(1, answerOf(result)), [`1: ${result}`]);
-    assert.deepEqual(door.push(2), ['look-up 2']);
+    await door.push(1);
+    await door.lookedUp(1, ACCEPTED);
+    assert.deepEqual(await door.exchanged(1, answerOf(result)), [`1: ${result}`]);
+    assert.deepEqual(await door.push(2), ['look-up 2']);
   });
 }
 
-test('S22 up to four tokens are looked up at once, and the fifth waits for a slot', () => {
+test('S22 up to four tokens are looked up at once, and the fifth waits for a slot', async () => {
   const door = anAdmission();
-  for (const id of [1, 2, 3, 4]) assert.deepEqual(door.push(id), [`look-up ${id}`]);
-  assert.deepEqual(door.push(5), []);
+  for (const id of [1, 2, 3, 4]) assert.deepEqual(await door.push(id), [`look-up ${id}`]);
+  assert.deepEqual(await door.push(5), []);
   const refused: LookUpOutcome = { kind: 'refused', answer: answerOf('pin-mismatch') };
-  assert.deepEqual(door.lookedUp(3, refused), ['3: pin-mismatch', 'look-up 5']);
+  assert.deepEqual(await door.lookedUp(3, refused), ['3: pin-mismatch', 'look-up 5']);
 });
 
-test('S22 invalid pushes with hanging lookups make room for a waiting push, the oldest first', () => {
+test('S22 invalid pushes with hanging lookups make room for a waiting push, the oldest first', async () => {
   const door = anAdmission();
-  for (const id of [1, 2, 3, 4]) door.push(id);
-  door.advance(100);
-  assert.deepEqual(door.push(5), []);
-  assert.deepEqual(door.sleep(), { at: 250, actions: ['cancel 1', '1: busy', 'look-up 5'] });
-  door.advance(1);
-  assert.deepEqual(door.push(6), ['cancel 2', '2: busy', 'look-up 6']);
+  for (const id of [1, 2, 3, 4]) await door.push(id);
+  await door.advance(100);
+  assert.deepEqual(await door.push(5), []);
+  assert.deepEqual(await door.sleep(), { at: 250, actions: ['1: busy', 'cancel 1', 'look-up 5'] });
+  await door.advance(1);
+  assert.deepEqual(await door.push(6), ['2: busy', 'cancel 2', 'look-up 6']);
 });
 
-test('S22 hanging lookups continue while no push waits', () => {
+test('S22 hanging lookups continue while no push waits', async () => {
   const door = anAdmission();
-  for (const id of [1, 2, 3, 4]) door.push(id);
+  for (const id of [1, 2, 3, 4]) await door.push(id);
   assert.equal(door.wake(), BUDGET_MS);
 });
 
-test('S23 a token that Vault does not know is looked up three more times before it counts as gone', () => {
+test('S23 a token that Vault does not know is looked up three more times before it counts as gone', async () => {
   const door = anAdmission();
-  door.push(1);
+  await door.push(1);
   const asked: number[] = [];
   for (let again = 0; again < 3; again += 1) {
-    assert.deepEqual(door.lookedUp(1, GONE), []);
-    const { at, actions } = door.sleep();
+    assert.deepEqual(await door.lookedUp(1, GONE), []);
+    const { at, actions } = await door.sleep();
     assert.deepEqual(actions, ['look-up 1']);
     asked.push(at);
   }
   assert.deepEqual(asked, [100, 400, 1_000]);
-  assert.deepEqual(door.lookedUp(1, GONE), ['1: token-gone']);
+  assert.deepEqual(await door.lookedUp(1, GONE), ['1: token-gone']);
 });
 
-test('S23 a token that a standby did not know yet is exchanged as soon as it does', () => {
+test('S23 a token that a standby did not know yet is exchanged as soon as it does', async () => {
   const door = anAdmission();
-  door.push(1);
-  door.lookedUp(1, GONE);
-  door.sleep();
-  assert.deepEqual(door.lookedUp(1, ACCEPTED), ['exchange 1']);
+  await door.push(1);
+  await door.lookedUp(1, GONE);
+  await door.sleep();
+  assert.deepEqual(await door.lookedUp(1, ACCEPTED), ['exchange 1']);
 });
 
-test('S22 a token that waits for its next lookup holds no slot, and new tokens go first', () => {
+test('S22 a token that waits for its next lookup holds no slot, and new tokens go first', async () => {
   const door = anAdmission();
   for (const id of [1, 2, 3, 4]) {
-    door.push(id);
-    assert.deepEqual(door.lookedUp(id, GONE), []);
+    await door.push(id);
+    assert.deepEqual(await door.lookedUp(id, GONE), []);
   }
-  for (const id of [5, 6, 7]) assert.deepEqual(door.push(id), [`look-up ${id}`]);
-  door.advance(100);
-  assert.deepEqual(door.push(8), ['look-up 8']);
+  for (const id of [5, 6, 7, 8]) assert.deepEqual(await door.push(id), [`look-up ${id}`]);
+  await door.advance(100);
+  await door.push(9);
+  assert.deepEqual(await door.lookedUp(5, GONE), ['look-up 9']);
 });
 
-test('S26 a Vault that does not answer is retried until the push’s time is over', () => {
+test('S26 a Vault that does not answer is retried until the push’s time is over', async () => {
   const door = anAdmission();
-  door.push(1, 5_000);
+  await door.push(1, 5_000);
   const asked: number[] = [];
   for (;;) {
-    door.lookedUp(1, failed('unreachable: no route'));
-    const { at, actions } = door.sleep();
+    await door.lookedUp(1, failed('unreachable: no route'));
+    const { at, actions } = await door.sleep();
     if (actions[0] !== 'look-up 1') {
       assert.deepEqual([at, actions], [5_000, ['1: vault-unreachable']]);
       break;
@@ -157,30 +178,30 @@ test('S26 a Vault that does not answer is retried until the push’s time is ove
 });
 
 for (const [when, prepare, result] of [
-  ['while it is looked up', () => {}, ['cancel 1', '1: vault-unreachable']],
+  ['while it is looked up', () => {}, ['1: vault-unreachable', 'cancel 1']],
   ['after Vault did not know it', (door) => door.lookedUp(1, GONE), ['1: token-gone']],
-] satisfies [string, (door: ReturnType<typeof anAdmission>) => void, string[]][]) {
-  test(`S25 a push whose TTL ends ${when} is answered then`, () => {
+] satisfies [string, (door: ReturnType<typeof anAdmission>) => unknown, string[]][]) {
+  test(`S25 a push whose TTL ends ${when} is answered then`, async () => {
     const door = anAdmission();
-    door.push(1, 50);
-    prepare(door);
-    assert.deepEqual(door.sleep(), { at: 50, actions: result });
+    await door.push(1, 50);
+    await prepare(door);
+    assert.deepEqual(await door.sleep(), { at: 50, actions: result });
   });
 }
 
-test('S20 if there are more pushes than there can be controllers, the oldest waiting one is refused', () => {
+test('S20 if there are more pushes than there can be controllers, the oldest waiting one is refused', async () => {
   const door = anAdmission();
-  for (let id = 1; id <= 50; id += 1) door.push(id);
-  assert.deepEqual(door.push(51), ['5: busy']);
+  for (let id = 1; id <= 50; id += 1) await door.push(id);
+  assert.deepEqual(await door.push(51), ['5: busy']);
 });
 
-test('S20 S22 an invalid push that waits for its next lookup makes room for a new push', () => {
+test('S20 S22 an invalid push that waits for its next lookup makes room for a new push', async () => {
   const door = anAdmission();
   for (let id = 1; id <= 50; id += 1) {
-    door.push(id);
-    door.lookedUp(id, failed('unreachable'));
+    await door.push(id);
+    await door.lookedUp(id, failed('unreachable'));
   }
-  assert.deepEqual(door.push(51), ['1: busy', 'look-up 51']);
+  assert.deepEqual(await door.push(51), ['1: busy', 'look-up 51']);
 });
 
 type Move =
@@ -213,63 +234,24 @@ const moves = fc.array(
  * Runs the moves, and checks that every push has one answer, and that at most four are looked up and one is
  * exchanged at a time.
  */
-function play(script: readonly Move[]) {
-  const admission = new Admission();
-  let [now, lastId] = [0, 0];
-  const [pending, asking, exchanging] = [new Set<number>(), new Set<number>(), new Set<number>()];
-  const advance = (input: AdmissionInput | Wake) => {
-    for (const action of admission.step(input, now, 0.5)) {
-      const { id } = action;
-      if (action.kind === 'look-up') asking.add(id);
-      if (action.kind === 'cancel') asking.delete(id);
-      if (action.kind === 'exchange') exchanging.add(id);
-      if (action.kind === 'answer') {
-        assert.ok(pending.delete(id), `${id} is answered twice`);
-        assert.equal(asking.has(id), false, `${id} is answered, and still looked up`);
-      }
-    }
-    assert.ok(asking.size <= 4);
-    assert.ok(exchanging.size <= 1);
-    assert.ok((admission.nextWake() ?? Number.POSITIVE_INFINITY) > now, 'it would wake at once');
-  };
-  const pass = (until: number) => {
-    for (let wake = admission.nextWake(); wake !== undefined && wake <= until; ) {
-      now = wake;
-      advance({ kind: 'wake' });
-      wake = admission.nextWake();
-    }
-    now = until;
-  };
-  const end = (result: Result) => {
-    const [id] = exchanging;
-    if (id === undefined) return;
-    exchanging.delete(id);
-    advance({ kind: 'exchange-ended', id, answer: answerOf(result) });
-  };
+async function play(script: readonly Move[]): Promise<void> {
+  const door = anAdmission();
+  const { pending, lookUps, exchanges, released } = door.state;
+  const end = (result: Result) => door.exchanged([...exchanges.keys()][0] ?? 0, answerOf(result));
+  let pushes = 0;
   for (const move of script) {
-    if (move.kind === 'push') {
-      lastId += 1;
-      pending.add(lastId);
-      advance({ kind: 'pushed', id: lastId, deadlineAt: now + move.budgetMs });
-    } else if (move.kind === 'result') {
-      const id = [...asking][move.pick % asking.size];
-      if (id === undefined) continue;
-      asking.delete(id);
-      advance({ kind: 'looked-up', id, outcome: move.outcome });
-    } else if (move.kind === 'end') end(move.result);
-    else pass(now + move.ms);
+    if (move.kind === 'push') await door.push(++pushes, move.budgetMs);
+    else if (move.kind === 'end') await end(move.result);
+    else if (move.kind === 'pass') await door.advance(move.ms);
+    else await door.lookedUp([...lookUps.keys()][move.pick % lookUps.size] ?? 0, move.outcome);
+    for (const id of lookUps.keys()) assert.ok(pending.has(id), `${id} is answered already`);
+    assert.ok(lookUps.size <= 4 && exchanges.size <= 1);
   }
-  end('login-refused');
-  pass(now + BUDGET_MS);
-  return { pending, wake: admission.nextWake() };
+  await end('login-refused');
+  await door.advance(BUDGET_MS);
+  assert.deepEqual([[...pending], released.length, door.wake()], [[], pushes, undefined]);
 }
 
-test('S20 S22 in any order of events, each push is answered once, and in time', () => {
-  fc.assert(
-    fc.property(moves, (script) => {
-      const { pending, wake } = play(script);
-      assert.deepEqual([[...pending], wake], [[], undefined]);
-    }),
-    { numRuns: 1_000 },
-  );
+test('S20 S22 in any order of events, each push is answered once, and in time', async () => {
+  await fc.assert(fc.asyncProperty(moves, play), { numRuns: 1_000 });
 });

@@ -3,26 +3,27 @@ import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
 import { checkCreationPath, checkToken } from '../../../src/init/check-token.ts';
 import { createLog } from '../../../src/init/log.ts';
-import type { Target } from '../../../src/init/target.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
-import { parseRoleName } from '../../../src/wire/role-name.ts';
+import { parseRoleName, type RoleName } from '../../../src/wire/role-name.ts';
+import { aTarget } from '../../support/init/intake.ts';
 import { LOOKED_UP, WRAPPING_TOKEN } from '../../support/vault/vault-answers.ts';
 
 const WEB = parseRoleName('web') ?? assert.fail('a role name');
 
+/** The outcome, followed by the reason for a refusal, or else by the log. */
+function verdictOn(path: string | undefined, role?: RoleName, mount = 'approle'): string {
+  const lines: string[] = [];
+  const log = createLog('debug', systemClock, (line) => lines.push(line));
+  const outcome = checkCreationPath(path, { mount, role }, log);
+  return `${outcome.kind} ${outcome.kind === 'refused' ? outcome.answer.reason : lines.join()}`;
+}
+
 test('S23 a secret_id of the mount is accepted, for any role if none is pinned', () => {
   const path = 'auth/approle/role/web/secret-id';
-  assert.deepEqual(checkCreationPath(path, 'approle', undefined), {
-    kind: 'accepted',
-    role: 'web',
-  });
-  assert.deepEqual(checkCreationPath(path, 'approle', WEB), { kind: 'accepted', role: 'web' });
-  const nested = checkCreationPath(
-    'auth/team/approle/role/a.b-c/secret-id',
-    'team/approle',
-    undefined,
-  );
-  assert.deepEqual(nested, { kind: 'accepted', role: 'a.b-c' });
+  assert.match(verdictOn(path), /^accepted .*"role":"web"/);
+  assert.match(verdictOn(path, WEB), /^accepted .*"role":"web"/);
+  const nested = verdictOn('auth/team/approle/role/a.b-c/secret-id', undefined, 'team/approle');
+  assert.match(nested, /^accepted .*"role":"a.b-c"/);
 });
 
 for (const path of [
@@ -44,21 +45,19 @@ for (const path of [
   '',
 ]) {
   test(`S23 a token for ${JSON.stringify(path)} is refused if the role web is pinned`, () => {
-    const verdict = checkCreationPath(path, 'approle', WEB);
-    assert.equal(verdict.kind, 'refused');
-    assert.ok(verdict.reason.length < 200);
+    assert.match(verdictOn(path, WEB), /^refused .{1,199}$/);
   });
 }
 
 test('S23 without a pinned role, a token that wraps no secret_id of the mount is still refused', () => {
   for (const path of ['sys/wrapping/wrap', 'auth/other/role/web/secret-id', 'cubbyhole/x']) {
-    assert.equal(checkCreationPath(path, 'approle', undefined).kind, 'refused');
+    assert.match(verdictOn(path), /^refused/);
   }
 });
 
 test('S23 without a creation path from Vault, a token is accepted only if no role is pinned', () => {
-  assert.equal(checkCreationPath(undefined, 'approle', undefined).kind, 'unchecked');
-  assert.equal(checkCreationPath(undefined, 'approle', WEB).kind, 'refused');
+  assert.match(verdictOn(undefined), /^accepted .*"warn"/);
+  assert.match(verdictOn(undefined, WEB), /^refused/);
 });
 
 /** Checks a push with a namespace, while another one or none is pinned. */
@@ -72,16 +71,7 @@ async function checked(pushed: string, pinned: string | undefined) {
     },
     close() {},
   };
-  const target: Target = {
-    vault,
-    address: 'https://vault',
-    ca: undefined,
-    namespace: pinned,
-    mount: 'approle',
-    role: undefined,
-    release() {},
-    lasting: () => vault,
-  };
+  const target = { ...aTarget(vault), namespace: pinned };
   const log = createLog('warn', systemClock, (line) => lines.push(line));
   const vaultAddr = 'https://vault';
   const push = { token: WRAPPING_TOKEN, creationTime: '', ttl: 60, vaultAddr };

@@ -1,54 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Secret } from '../../../src/base/secret.ts';
-import type { LookUpOutcome } from '../../../src/init/admission.ts';
-import { Intake, type IntakeParts } from '../../../src/init/intake.ts';
-import { createLog } from '../../../src/init/log.ts';
-import type { Target } from '../../../src/init/target.ts';
-import type { CallOptions, VaultClient } from '../../../src/vault/client/vault-client.ts';
+import type { IntakeParts } from '../../../src/init/intake.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
-import { BadPushError, type Push } from '../../../src/wire/push.ts';
-import { type VirtualClock, virtualClock } from '../../support/virtual-clock.ts';
-
-const EXCHANGED: Answer = { result: 'exchanged', reason: '', tokenUsed: true };
-
-function aPush(ttl = 60): Push {
-  return { token: new Secret('hvs.wrapping'), creationTime: '', ttl, vaultAddr: 'https://vault' };
-}
-
-interface Watched {
-  readonly clock: VirtualClock;
-  readonly released: number[];
-  readonly lookUps: CallOptions[];
-}
-
-/** An intake whose Vault behaves as in `parts`. By default it accepts and exchanges at once. */
-function anIntake(parts: Partial<IntakeParts> = {}) {
-  const clock = virtualClock();
-  const watched: Watched = { clock, released: [], lookUps: [] };
-  const vault: VaultClient = { send: () => assert.fail('no request is expected'), close() {} };
-  const target: Target = {
-    vault,
-    address: 'https://vault',
-    ca: undefined,
-    namespace: undefined,
-    mount: 'approle',
-    role: undefined,
-    release: () => watched.released.push(clock.now()),
-    lasting: () => vault,
-  };
-  const intake = new Intake({
-    clock,
-    until: Number.POSITIVE_INFINITY,
-    random: () => 0,
-    log: createLog('error', clock, () => {}),
-    targetOf: () => target,
-    lookUp: async (): Promise<LookUpOutcome> => ({ kind: 'accepted' }),
-    exchange: async () => EXCHANGED,
-    ...parts,
-  });
-  return { intake, ...watched };
-}
+import { BadPushError } from '../../../src/wire/push.ts';
+import { anIntake, aPush, EXCHANGED } from '../../support/init/intake.ts';
+import type { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** An answer, and its time. */
 function timed(clock: VirtualClock, answer: Promise<Answer>) {

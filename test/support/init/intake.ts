@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { Secret } from '../../../src/base/secret.ts';
+import { Intake, type IntakeParts } from '../../../src/init/intake.ts';
+import { createLog } from '../../../src/init/log.ts';
+import type { Target } from '../../../src/init/target.ts';
+import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
+import type { Answer } from '../../../src/wire/answer.ts';
+import type { Push } from '../../../src/wire/push.ts';
+import { virtualClock } from '../virtual-clock.ts';
+
+/** The target of a push without pins. */
+export function aTarget(vault: VaultClient): Target {
+  return {
+    vault,
+    address: 'https://vault:8200',
+    ca: undefined,
+    namespace: undefined,
+    mount: 'approle',
+    role: undefined,
+    release: () => {},
+    lasting: () => vault,
+  };
+}
+
+export const EXCHANGED: Answer = { result: 'exchanged', reason: '', tokenUsed: true };
+
+export function aPush(ttl = 60): Push {
+  return { token: new Secret('hvs.wrapping'), creationTime: '', ttl, vaultAddr: 'https://vault' };
+}
+
+/** An intake whose Vault behaves as in `parts`. By default it accepts and exchanges at once. */
+export function anIntake(parts: Partial<IntakeParts> = {}) {
+  const clock = virtualClock();
+  const released: number[] = [];
+  const vault: VaultClient = { send: () => assert.fail('no request is expected'), close() {} };
+  const target = { ...aTarget(vault), release: () => released.push(clock.now()) };
+  const intake = new Intake({
+    clock,
+    until: Number.POSITIVE_INFINITY,
+    random: () => 0,
+    log: createLog('error', clock, () => {}),
+    targetOf: () => target,
+    lookUp: async () => ({ kind: 'accepted' }),
+    exchange: async () => EXCHANGED,
+    ...parts,
+  });
+  return { intake, clock, released };
+}
