@@ -23,7 +23,7 @@ export type WatchedNamespaces =
 export interface AuthorizationRule {
   readonly approles: readonly Pattern[];
   readonly namespaces: readonly Pattern[];
-  readonly serviceAccounts?: readonly Pattern[];
+  readonly serviceAccounts?: readonly Pattern[] | undefined;
   /** Whether it includes pods with hostNetwork, for which any process of the node can answer. */
   readonly hostNetwork: boolean;
 }

@@ -71,11 +71,11 @@ export interface ClientCertificateFiles {
   readonly certFile: string;
   readonly keyFile: string;
   /** The content at start. */
-  readonly first: ClientCertificate;
+  readonly first: KeyPair;
 }
 
-/** For a Vault that requires one. */
-export interface ClientCertificate {
+/** A certificate with its private key. */
+export interface KeyPair {
   /** PEM: the certificate, then its intermediates. */
   readonly chain: string;
   /** PEM. */

@@ -27,3 +27,21 @@ export class Secret {
     return '[secret]';
   }
 }
+
+/** Where the controller's own token comes from. */
+export type OwnTokenSettings =
+  | { readonly kind: 'token'; readonly token: Secret }
+  | { readonly kind: 'file'; readonly path: string }
+  | {
+      readonly kind: 'kubernetes';
+      readonly mount: string;
+      readonly role: string;
+      /** Undefined: the token of the pod's service account. */
+      readonly jwtFile: string | undefined;
+    }
+  | {
+      readonly kind: 'approle';
+      readonly mount: string;
+      readonly roleId: string;
+      readonly secretIdFile: string;
+    };

@@ -1,7 +1,7 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
 import { messageOf } from '../base/errors.ts';
-import type { ClientCertificate } from '../base/pem.ts';
+import type { KeyPair } from '../base/pem.ts';
 import {
   certificateBundle,
   checkPrivateKey,
@@ -21,7 +21,7 @@ export interface ConfiguredFiles {
   /** The PEM certificates, without other text of the file. */
   readonly vaultCa: string | undefined;
   /** The certificate that the controller shows to Vault, and its key. */
-  readonly vaultClient: ClientCertificate | undefined;
+  readonly vaultClient: KeyPair | undefined;
   readonly clusterKeys: ClusterKeys | undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { AuthorizationRule, WatchedNamespaces } from '../base/pattern.ts';
 import type { ClientCertificateFiles } from '../base/pem.ts';
-import type { Secret } from '../base/secret.ts';
+import type { OwnTokenSettings } from '../base/secret.ts';
 import type { ClusterKeys, ConfiguredFiles } from './files.ts';
 import { defaultMetricsPort } from './rules.ts';
 import type { ValidConfiguration } from './schema/configuration.ts';
@@ -59,24 +59,6 @@ interface VaultSettings {
   readonly clientCertificate: ClientCertificateFiles | undefined;
 }
 
-/** Where the controller's own token comes from. */
-type OwnTokenSettings =
-  | { readonly kind: 'token'; readonly token: Secret }
-  | { readonly kind: 'file'; readonly path: string }
-  | {
-      readonly kind: 'kubernetes';
-      readonly mount: string;
-      readonly role: string;
-      /** Undefined: the token of the pod's service account. */
-      readonly jwtFile: string | undefined;
-    }
-  | {
-      readonly kind: 'approle';
-      readonly mount: string;
-      readonly roleId: string;
-      readonly secretIdFile: string;
-    };
-
 /** The CA for Vault's certificate. */
 type VaultCa =
   | { readonly kind: 'system' }
@@ -122,7 +104,7 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
       serviceNamespace: kubernetes.serviceNamespace,
       service: kubernetes.service,
     },
-    authorization: authorizationRules(config.authorization),
+    authorization: config.authorization?.rules,
     tokens: config.tokens,
     prometheus: prometheusSettings(config.prometheus),
     health,
@@ -193,14 +175,6 @@ function vaultCa(tls: ValidConfiguration['vault']['tls'], files: ConfiguredFiles
   const { caCert: path } = tls;
   if (path === undefined || files.vaultCa === undefined) return { kind: 'system' };
   return { kind: 'file', path, pem: files.vaultCa };
-}
-
-function authorizationRules(
-  config: ValidConfiguration['authorization'],
-): readonly AuthorizationRule[] | undefined {
-  return config?.rules.map(({ serviceAccounts, ...rule }) =>
-    serviceAccounts === undefined ? rule : { ...rule, serviceAccounts },
-  );
 }
 
 function prometheusSettings({

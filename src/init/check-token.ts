@@ -31,7 +31,7 @@ export async function checkToken(
   if (wrongNamespace !== undefined) return mismatch(wrongNamespace);
   try {
     const found = await lookupWrappingToken(target.vault, push.token, options);
-    if (found.kind === 'gone') return { kind: 'gone' };
+    if (found === undefined) return { kind: 'gone' };
     return checkCreationPath(found.creationPath, target, log);
   } catch (error) {
     if (error instanceof RetryableVaultError) return { kind: 'failed', reason: error.message };
@@ -90,10 +90,10 @@ export function checkCreationPath(
   if (creationPath === undefined) {
     if (role !== undefined) {
       return mismatch(
-        `this Vault does not tell which role a token is for; VAULT_APPROLE is ${role}`,
+        `this Vault does not report which role a token is for; VAULT_APPROLE is ${role}`,
       );
     }
-    log.warn({}, 'Vault does not tell which role the token is for: unwrapping it unchecked');
+    log.warn({}, 'Vault does not report which role the token is for: unwrapping it unchecked');
     return { kind: 'accepted' };
   }
   const made = roleOfCreationPath(mount, creationPath);
@@ -103,6 +103,6 @@ export function checkCreationPath(
   if (role !== undefined && made !== role) {
     return mismatch(`the token is for ${secretIdPath(mount, made)}, VAULT_APPROLE is ${role}`);
   }
-  log.debug({ role: made }, 'the token is a secret_id of this role');
+  log.debug({ role: made }, 'the token wraps a secret_id for this role');
   return { kind: 'accepted' };
 }

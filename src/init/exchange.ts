@@ -104,9 +104,7 @@ export async function exchange(parts: ExchangeParts, job: Job): Promise<Credenti
 /** The lookup has just found the token, but the standby that unwraps it may not know it yet. */
 const STANDBY_LAG_MS = 500;
 
-type Opened = Extract<Unwrapped, { kind: 'unwrapped' }>;
-
-async function unwrap(parts: ExchangeParts, job: Job): Promise<Opened> {
+async function unwrap(parts: ExchangeParts, job: Job): Promise<Unwrapped> {
   const secrets = [job.push.token];
   let maybeUsed = false;
   const attempt = () =>
@@ -120,11 +118,11 @@ async function unwrap(parts: ExchangeParts, job: Job): Promise<Opened> {
     });
   try {
     let unwrapped = await attempt();
-    if (unwrapped.kind === 'gone' && !maybeUsed) {
+    if (unwrapped === undefined && !maybeUsed) {
       await pause(parts.clock, STANDBY_LAG_MS);
       unwrapped = await attempt();
     }
-    if (unwrapped.kind === 'unwrapped') return unwrapped;
+    if (unwrapped !== undefined) return unwrapped;
   } catch (error) {
     throw failed(error, maybeUsed, secrets);
   }
@@ -142,7 +140,7 @@ async function logIn(
   parts: ExchangeParts,
   job: Job,
   roleId: string,
-  { secretId, uses }: Opened,
+  { secretId, uses }: Unwrapped,
 ): Promise<ClientToken> {
   const credentials = { mount: job.target.mount, roleId, secretId };
   const secrets = [job.push.token, secretId];

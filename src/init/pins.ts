@@ -3,7 +3,6 @@ import type { ClientCertificateFiles } from '../base/pem.ts';
 import { certificateBundle } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
-import { parseNamespace } from '../vault/client/vault-settings.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import { endsInApiPath } from '../wire/vault-address.ts';
 import type { EnvironmentReader } from './variables.ts';
@@ -47,7 +46,7 @@ export function readPins(reader: EnvironmentReader, readFile: ReadFile): Pins | 
     ca: readCa(reader, readFile),
     caFile: reader.text('VAULT_CACERT'),
     serverName: reader.parsed('VAULT_TLS_SERVER_NAME', parse.hostName),
-    namespace: reader.parsed('VAULT_NAMESPACE', parseNamespace),
+    namespace: reader.parsed('VAULT_NAMESPACE', parse.namespace),
     mount: reader.parsed('VAULT_APPROLE_MOUNT', parse.mount) ?? DEFAULT_MOUNT,
     role: reader.parsed('VAULT_APPROLE', parse.role),
   };

@@ -1,17 +1,21 @@
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
-import type { ClientCertificate } from '../base/pem.ts';
-import { type ClientCertificateFiles, certificateBundle, checkPrivateKey } from '../base/pem.ts';
+import {
+  type ClientCertificateFiles,
+  certificateBundle,
+  checkPrivateKey,
+  type KeyPair,
+  NoCertificatesError,
+} from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
 import { liveAgents } from '../vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
 import type { FindRoute } from '../vault/client/vault-route.ts';
-import { VaultSettingError } from '../vault/client/vault-settings.ts';
 import { BadPushError, type Push } from '../wire/push.ts';
 import type { RoleName } from '../wire/role-name.ts';
-import { parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
+import { isHeaderText, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
 import { DEFAULT_MOUNT, type Pins } from './pins.ts';
 import type { Settings } from './settings.ts';
 import { bundle } from './variables.ts';
@@ -116,7 +120,7 @@ function currentCa(
 function currentCertificate(
   { certFile, keyFile, first }: ClientCertificateFiles,
   readFile: ReadFile,
-): () => ClientCertificate {
+): () => KeyPair {
   let last = first;
   return () => {
     try {
@@ -138,15 +142,16 @@ function pushedTarget(push: Push, connect: (place: VaultPlace) => VaultClient): 
   const vaultAddress = readVaultAddress(push.vaultAddr);
   if ('wrong' in vaultAddress) throw new BadPushError(`vaultAddr ${vaultAddress.wrong}`);
   const [address, ca, namespace] = [vaultAddress.text, push.vaultCas, push.vaultNamespace];
+  if (namespace !== undefined && !isHeaderText(namespace)) {
+    throw new BadPushError('vaultNamespace is not a name of printable ASCII characters');
+  }
   const lasting = () => connect({ address, ca: () => ca, namespace });
   try {
     const vault = lasting();
     const release = () => vault.close();
     return { vault, address, ca, namespace, mount, role: undefined, release, lasting };
   } catch (error) {
-    if (!(error instanceof VaultSettingError)) throw error;
-    throw new BadPushError(`${FIELD_OF[error.setting]} ${error.message}`);
+    if (!(error instanceof NoCertificatesError)) throw error;
+    throw new BadPushError(`vaultCAs ${error.message}`);
   }
 }
-
-const FIELD_OF = { address: 'vaultAddr', ca: 'vaultCAs', namespace: 'vaultNamespace' } as const;

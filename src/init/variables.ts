@@ -12,7 +12,12 @@ import {
   unexpandedVariable,
 } from '../base/user-text.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
-import { parseAuthMount, readVaultAddress, type VaultAddress } from '../wire/vault-address.ts';
+import {
+  isHeaderText,
+  parseAuthMount,
+  readVaultAddress,
+  type VaultAddress,
+} from '../wire/vault-address.ts';
 import { unknownVariables } from './unknown-variables.ts';
 
 /** The longest duration in Go, in which the original is written: 292 years. */
@@ -192,4 +197,9 @@ export function role(text: string): RoleName {
   const name = parseRoleName(text);
   if (name !== undefined) return name;
   throw new Error('is not the name of a role, such as web');
+}
+
+export function namespace(text: string): string {
+  if (isHeaderText(text)) return text;
+  throw new Error('is not a name of printable ASCII characters');
 }

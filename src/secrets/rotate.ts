@@ -225,7 +225,7 @@ export class Rotation implements SecretRotation {
     if (url === undefined) return;
     const change = ++this.#changes;
     const agents = vaultAgents({});
-    const call = { method: 'POST', url, headers: {}, body: undefined, signal } as const;
+    const call = { method: 'POST', url, headers: {}, signal } as const;
     await this.#persist({}, 'could not notify the app (NOTIFY_URL)', async () => {
       if (change !== this.#changes) return;
       const deadlineAt = clock.now() + NOTIFY_MS;

@@ -1,5 +1,4 @@
 import { Secret } from '../base/secret.ts';
-import { saysSecretIdRejected } from '../wire/answer.ts';
 import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
 import { FinalVaultError } from './client/vault-error.ts';
 
@@ -23,10 +22,6 @@ export function loginAppRole(
   const body = { role_id: roleId, secret_id: secretId };
   const ifDenied = 'failed logins may have locked the role for 15 minutes (user lockout)';
   return logIn(client, { name: 'log in with the AppRole', mount, body, ifDenied }, options);
-}
-
-export function isSecretIdRejected(error: unknown): error is FinalVaultError {
-  return error instanceof FinalVaultError && saysSecretIdRejected(error.detail);
 }
 
 export interface KubernetesCredentials {

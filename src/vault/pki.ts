@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/errors.ts';
-import { parseCertificates } from '../base/pem.ts';
+import { type KeyPair, parseCertificates } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
 import { RetryableVaultError } from './client/vault-error.ts';
@@ -15,13 +15,6 @@ export interface CertificateRequest {
   readonly ipSans: readonly string[];
 }
 
-export interface IssuedCertificate {
-  /** PEM: the certificate, then the intermediate CAs. */
-  readonly chain: string;
-  /** PEM. */
-  readonly key: Secret;
-}
-
 /**
  * Has Vault make a key and its certificate.
  * Vault API: PKI, "Generate certificate and key".
@@ -31,8 +24,8 @@ export async function issueCertificate(
   client: VaultClient,
   { mount, role, commonName, altNames, ipSans }: CertificateRequest,
   options?: CallOptions,
-): Promise<IssuedCertificate> {
-  const name = `issue a certificate from ${mount}/issue/${role}`;
+): Promise<KeyPair> {
+  const name = `issue a certificate of ${mount}/issue/${role}`;
   const body = { common_name: commonName, alt_names: altNames.join(), ip_sans: ipSans.join() };
   const request = { name, method: 'POST', path: `${mount}/issue/${role}`, body } as const;
   const data = (await ask(client, request, options)).object('data');

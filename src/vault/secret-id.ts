@@ -1,7 +1,7 @@
 import { Secret } from '../base/secret.ts';
 import { secretIdPath } from '../wire/role-name.ts';
 import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
-import { FinalVaultError, isVaultError } from './client/vault-error.ts';
+import { FinalVaultError, vaultFailure } from './client/vault-error.ts';
 
 export interface MintRequest {
   /** Where the AppRole method is mounted, such as `approle`. */
@@ -65,89 +65,69 @@ export async function mintSecretId(
   };
 }
 
-export type WrappingLookup =
-  | {
-      readonly kind: 'found';
-      /** The path of the request whose answer is wrapped. Vault before 0.8 omits it. */
-      readonly creationPath: string | undefined;
-      readonly creationTtlSeconds: number;
-    }
-  /** Used up, expired, revoked, or never a wrapping token of this Vault. */
-  | { readonly kind: 'gone' };
+interface WrappingLookup {
+  /** The path of the request whose answer is wrapped. Vault before 0.8 omits it. */
+  readonly creationPath: string | undefined;
+  readonly creationTtlSeconds: number;
+}
 
 /**
  * Looks up a wrapping token without using it. The token goes in the body: Vault before 0.8 would
  * use it up if it came as X-Vault-Token.
  * Vault API: `sys/wrapping/lookup`.
+ * @returns undefined if the token is gone
  * @throws VaultError
  */
 export async function lookupWrappingToken(
   client: VaultClient,
   token: Secret,
   options?: CallOptions,
-): Promise<WrappingLookup> {
+): Promise<WrappingLookup | undefined> {
   const name = 'look up a wrapping token';
-  try {
-    const path = 'sys/wrapping/lookup';
-    const request = { name, method: 'POST', path, token: 'none', body: { token } } as const;
-    const data = (await ask(client, request, options)).object('data');
-    return {
-      kind: 'found',
-      creationPath: data.optionalText('creation_path'),
-      creationTtlSeconds: data.number('creation_ttl'),
-    };
-  } catch (error) {
-    if (saysTokenGone(error)) return { kind: 'gone' };
-    throw error;
-  }
+  const path = 'sys/wrapping/lookup';
+  const request = { name, method: 'POST', path, token: 'none', body: { token } } as const;
+  const data = (await ask(client, request, options).catch(ifGone))?.object('data');
+  if (data === undefined) return undefined;
+  return {
+    creationPath: data.optionalText('creation_path'),
+    creationTtlSeconds: data.number('creation_ttl'),
+  };
 }
 
-export type Unwrapped =
-  | {
-      readonly kind: 'unwrapped';
-      readonly secretId: Secret;
-      readonly accessor: string;
-      /** How many logins it allows; 0 where that is unlimited or unknown. */
-      readonly uses: number;
-    }
-  /** Used up, expired, revoked, or never a wrapping token of this Vault. */
-  | { readonly kind: 'gone' };
+export interface Unwrapped {
+  readonly secretId: Secret;
+  readonly accessor: string;
+  /** How many logins it allows; 0 where that is unlimited or unknown. */
+  readonly uses: number;
+}
 
 /**
  * Unwraps the secret_id, which uses up the wrapping token.
  * Vault API: `sys/wrapping/unwrap`.
+ * @returns undefined if the token is gone
  * @throws VaultError; a retryable one says in `maybeDone` whether the token may be used up
  */
 export async function unwrapSecretId(
   client: VaultClient,
   token: Secret,
   options?: CallOptions,
-): Promise<Unwrapped> {
+): Promise<Unwrapped | undefined> {
   const name = 'unwrap a secret_id';
-  try {
-    const request = { name, method: 'POST', path: 'sys/wrapping/unwrap', token } as const;
-    const data = (await ask(client, request, options)).object('data');
-    return {
-      kind: 'unwrapped',
-      secretId: new Secret(data.text('secret_id')),
-      accessor: data.text('secret_id_accessor'),
-      uses: data.number('secret_id_num_uses', 0),
-    };
-  } catch (error) {
-    if (saysTokenGone(error)) return { kind: 'gone' };
-    throw error;
-  }
+  const request = { name, method: 'POST', path: 'sys/wrapping/unwrap', token } as const;
+  const data = (await ask(client, request, options).catch(ifGone))?.object('data');
+  if (data === undefined) return undefined;
+  return {
+    secretId: new Secret(data.text('secret_id')),
+    accessor: data.text('secret_id_accessor'),
+    uses: data.number('secret_id_num_uses', 0),
+  };
 }
 
-/**
- * Whether a wrapping token is used up, expired, revoked or unknown: Vault gives the same answer to all of these.
- */
-function saysTokenGone(error: unknown): boolean {
-  return (
-    error instanceof FinalVaultError &&
-    error.kind === 'rejected' &&
-    error.detail.includes('wrapping token is not valid or does not exist')
-  );
+/** A wrapping token that is used up, expired, revoked or unknown is gone: Vault gives the same answer to all of these. */
+function ifGone(error: unknown): undefined {
+  const { kind, detail } = vaultFailure(error);
+  const saysGone = detail.includes('wrapping token is not valid or does not exist');
+  if (kind !== 'rejected' || !saysGone) throw error;
 }
 
 export interface MintedAccessor {
@@ -174,11 +154,7 @@ export async function destroySecretId(
   try {
     await client.send({ name, method: 'POST', path, body }, options);
   } catch (error) {
-    if (!isGone(error)) throw error;
+    // If it is gone, OpenBao says so with 500, and Vault with 404.
+    if (!vaultFailure(error).detail.includes('failed to find accessor entry')) throw error;
   }
-}
-
-/** OpenBao says so with 500, Vault with 404: `failed to find accessor entry for secret_id_accessor: …`. */
-function isGone(error: unknown): boolean {
-  return isVaultError(error) && error.detail.includes('failed to find accessor entry');
 }

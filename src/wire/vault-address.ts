@@ -52,6 +52,16 @@ export function endsInApiPath({ pathname }: URL): boolean {
   return /\/v1\/?$/.test(pathname);
 }
 
+/** The URL of a path below `v1/`. */
+export function apiUrl(address: string, path: string): URL {
+  return new URL(`${new URL(address).href.replace(/\/+$/, '')}/v1/${path}`);
+}
+
+/** Whether an HTTP header may contain the text, as it may all tokens and namespaces of Vault. */
+export function isHeaderText(text: string): boolean {
+  return /^[\x21-\x7e]+$/.test(text);
+}
+
 const SEGMENT = /^[A-Za-z0-9_.~+@-]+$/;
 
 /**

@@ -22,7 +22,7 @@ import {
   keepIssuedIdentity,
   type ServerIdentity,
 } from '../../telemetry/tls/certificates.ts';
-import type { VaultClient } from '../../vault/client/vault-client.ts';
+import { observed, type VaultClient } from '../../vault/client/vault-client.ts';
 import { isVaultError } from '../../vault/client/vault-error.ts';
 import type { TokenKeeper } from '../../vault/own-token/keeper.ts';
 import type { TokenReport } from '../../vault/own-token/status.ts';
@@ -182,17 +182,8 @@ export function measuringVault(
   client: VaultClient,
   { vaultUp }: Pick<CredentialMetrics, 'vaultUp'>,
 ): VaultClient {
-  return {
-    ...client,
-    async send(request, options) {
-      try {
-        const body = await client.send(request, options);
-        vaultUp.set(1);
-        return body;
-      } catch (error) {
-        if (isVaultError(error)) vaultUp.set(error.retryable ? 0 : 1);
-        throw error;
-      }
-    },
-  };
+  return observed(client, (error) => {
+    if (error === undefined) vaultUp.set(1);
+    else if (isVaultError(error)) vaultUp.set(error.retryable ? 0 : 1);
+  });
 }

@@ -1,8 +1,7 @@
-import { join } from 'node:path';
 import { type Clock, every } from '../../base/clock.ts';
 import { readText as read } from '../../base/follow-file.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { ClientCertificate } from '../../base/pem.ts';
+import type { KeyPair } from '../../base/pem.ts';
 import { systemRandom as random } from '../../base/random.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Check } from '../../telemetry/health.ts';
@@ -19,19 +18,14 @@ import {
 import { liveAgents } from '../../vault/client/vault-agents.ts';
 import {
   createVaultClient,
+  observed,
   type VaultClient,
   type VaultRequest,
 } from '../../vault/client/vault-client.ts';
 import { FinalVaultError } from '../../vault/client/vault-error.ts';
 import { routesOf } from '../../vault/client/vault-route.ts';
 import { TokenKeeper } from '../../vault/own-token/keeper.ts';
-import {
-  appRoleLogin,
-  fixedToken,
-  kubernetesLogin,
-  type TokenSource,
-  tokenInFile,
-} from '../../vault/own-token/sources.ts';
+import { tokenSource } from '../../vault/own-token/sources.ts';
 import { logTokenReport } from './log-reports.ts';
 import { measureToken, measureTokenTtl, measuringVault } from './metrics.ts';
 
@@ -73,20 +67,14 @@ export function openVault(parts: VaultAccessParts): VaultAccess {
   const open = new DisposableStack();
   const { trust, agents, certificate } = connectionTo(parts, open);
   const { address, namespace } = settings;
-  const place = { address, agents, namespace };
   let keeper: TokenKeeper | undefined;
-  const untrusted = (words: string) => trust.doubt(words);
-  const client = (token: () => ReturnType<TokenKeeper['token']>) =>
-    measuringVault(
-      reportingUntrusted(createVaultClient({ ...place, token }, clock), clock, untrusted),
-      parts.metrics.credentials,
-    );
+  const token = () => keeper?.token();
+  const plain = createVaultClient({ address, agents, namespace, token }, clock);
+  const reporting = reportingUntrusted(plain, clock, (words) => trust.doubt(words));
+  const client = measuringVault(reporting, parts.metrics.credentials);
   const ready = trust.ready.then(() => {
     if (open.disposed) return new Promise<void>(() => {});
-    keeper = keeperFor(
-      parts,
-      client(() => undefined),
-    );
+    keeper = keeperFor(parts, client);
     open.defer(() => keeper?.stop());
     measureTokenTtl(parts.metrics, keeper);
     return keeper.ready;
@@ -95,17 +83,14 @@ export function openVault(parts: VaultAccessParts): VaultAccess {
   ready.catch(() => {});
   // A standby that takes over needs an open connection to Vault (S42).
   open.use(every(clock, KEEP_CONNECTED_MS, () => keeper?.recheck()));
-  const withToken = client(() => keeper?.token());
+  const withToken = observed(client, (error, request) => {
+    if (isDenied(error, request)) keeper?.denied();
+  });
   return {
     client: {
       async send(request, options) {
         await ready;
-        try {
-          return await withToken.send(request, options);
-        } catch (error) {
-          if (isDenied(error, request)) keeper?.denied();
-          throw error;
-        }
+        return await withToken.send(request, options);
       },
       close: () => withToken.close(),
     },
@@ -163,7 +148,7 @@ function followClientCertificate(parts: VaultAccessParts, open: DisposableStack)
   const { clientCertificate: files } = parts.settings;
   if (files === undefined) return () => undefined;
   let current = files.first;
-  const show = (next: ClientCertificate) => {
+  const show = (next: KeyPair) => {
     // A new object would open new connections.
     if (next.chain !== current.chain || next.key.reveal() !== current.key.reveal()) current = next;
   };
@@ -196,7 +181,7 @@ function keeperFor(parts: VaultAccessParts, client: VaultClient): TokenKeeper {
   const { settings, clock, logger, metrics } = parts;
   return new TokenKeeper({
     client,
-    source: sourceFor(parts, client),
+    source: tokenSource(settings.ownToken, { ...parts, client, read, random }),
     skipRoleCheck: settings.skipTokenRoleNameValidation,
     clock,
     random,
@@ -205,21 +190,4 @@ function keeperFor(parts: VaultAccessParts, client: VaultClient): TokenKeeper {
       logTokenReport(logger, report);
     },
   });
-}
-
-function sourceFor(parts: VaultAccessParts, client: VaultClient): TokenSource {
-  const { settings, serviceAccountDir, clock } = parts;
-  const { ownToken } = settings;
-  switch (ownToken.kind) {
-    case 'token':
-      return fixedToken(ownToken.token);
-    case 'file':
-      return tokenInFile(ownToken.path, { read, clock, random });
-    case 'approle':
-      return appRoleLogin(client, ownToken, { read, clock });
-    case 'kubernetes': {
-      const { mount, role, jwtFile = join(serviceAccountDir, 'token') } = ownToken;
-      return kubernetesLogin(client, { mount, role, jwtFile }, read);
-    }
-  }
 }

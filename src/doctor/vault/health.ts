@@ -5,6 +5,7 @@ import { sanitize } from '../../base/sanitize.ts';
 import type { Settings } from '../../config/settings.ts';
 import { CaFetchError, fetchCaBundle } from '../../vault/ca/ca-bundle.ts';
 import { type AgentOptions, vaultAgents } from '../../vault/client/vault-agents.ts';
+import { apiUrl } from '../../wire/vault-address.ts';
 import { about, type Finding } from '../finding.ts';
 import { checkCertificate, type SeenCertificate, type Trust } from '../net/certificate.ts';
 import { checkClock, httpProbe } from '../net/probe.ts';
@@ -25,7 +26,7 @@ export async function examineHealth(
   clock: Clock,
 ): Promise<{ findings: Finding[]; ca: string | undefined }> {
   const { ca, trust, finding: aboutCa } = await findCa(vault, connection, clock);
-  const url = new URL(`${vault.url.href.replace(/\/+$/, '')}/v1/sys/health?${ALWAYS_200}`);
+  const url = apiUrl(vault.address, `sys/health?${ALWAYS_200}`);
   const agents = vaultAgents({ ...connection, ca });
   const options = { ...agents.requestOptions(url), headers: { 'x-vault-request': 'true' } };
   const probe = await httpProbe(url, options, clock).finally(() => agents.destroy());

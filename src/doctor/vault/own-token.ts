@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { formatDuration } from '../../base/duration.ts';
 import { messageOf } from '../../base/errors.ts';
 import { readText as read } from '../../base/follow-file.ts';
@@ -14,7 +13,7 @@ import {
   type TokenFacts,
   type TokenRequirements,
 } from '../../vault/own-token/rules.ts';
-import { appRoleLogin, kubernetesLogin, readCredential } from '../../vault/own-token/sources.ts';
+import { loginBy, readCredential } from '../../vault/own-token/sources.ts';
 import { revokeSelf } from '../../vault/token.ts';
 import { about, type Finding } from '../finding.ts';
 import type { VaultParts } from '../parts.ts';
@@ -31,19 +30,10 @@ const KEYS = {
 async function obtain(client: VaultClient, parts: VaultParts): Promise<Secret> {
   const { settings, variables, clock } = parts;
   const { ownToken } = settings.vault;
-  const { signal } = new AbortController();
-  switch (ownToken.kind) {
-    case 'token':
-      return ownToken.token;
-    case 'file':
-      return await readCredential(ownToken.path, read);
-    case 'approle':
-      return await appRoleLogin(client, ownToken, { read, clock }).logIn(signal);
-    case 'kubernetes': {
-      const { mount, role, jwtFile = join(serviceAccountDir(variables), 'token') } = ownToken;
-      return await kubernetesLogin(client, { mount, role, jwtFile }, read).logIn(signal);
-    }
-  }
+  if (ownToken.kind === 'token') return ownToken.token;
+  if (ownToken.kind === 'file') return await readCredential(ownToken.path, read);
+  const reading = { read, clock, serviceAccountDir: serviceAccountDir(variables) };
+  return await loginBy(ownToken, { ...reading, client })();
 }
 
 const it = about('vault.token');

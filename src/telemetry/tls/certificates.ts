@@ -1,9 +1,15 @@
 import { X509Certificate } from 'node:crypto';
 import { type Backoff, keepFresh, renewalDelay } from '../../base/backoff.ts';
 import type { Cancel, Timing } from '../../base/clock.ts';
-import { followText, type TextSource } from '../../base/follow-file.ts';
+import { followText, type ReadTextFile, type TextSource } from '../../base/follow-file.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type ClientCertificateFiles, checkPrivateKey, parseCertificates } from '../../base/pem.ts';
+import {
+  type ClientCertificateFiles,
+  certificateBundle,
+  checkPrivateKey,
+  type KeyPair,
+  parseCertificates,
+} from '../../base/pem.ts';
 import { Secret } from '../../base/secret.ts';
 
 interface RefreshParts extends Timing {
@@ -16,11 +22,7 @@ const FILE_RETRY: Backoff = { baseMs: 1_000, capMs: REREAD_FILES_MS };
 const VAULT_RETRY: Backoff = { baseMs: 1_000, capMs: 60_000 };
 
 /** The certificate and key of a TLS server. */
-export interface ServerIdentity {
-  /** PEM: the server's certificate, then the intermediates. */
-  readonly chain: string;
-  /** PEM. */
-  readonly key: Secret;
+export interface ServerIdentity extends KeyPair {
   /** Milliseconds since the Unix epoch. */
   readonly notBefore: number;
   readonly notAfter: number;
@@ -31,12 +33,11 @@ export interface ServerIdentity {
  * @throws UnfitKeyError if the key is invalid, or belongs to another certificate
  */
 export function parseServerIdentity(chain: string, key: Secret): ServerIdentity {
-  const pems = parseCertificates(chain);
-  const [own = ''] = pems;
-  checkPrivateKey(key.reveal(), own);
-  const { validFromDate, validToDate } = new X509Certificate(own);
+  const bundle = certificateBundle(chain);
+  checkPrivateKey(key.reveal(), bundle);
+  const { validFromDate, validToDate } = new X509Certificate(bundle);
   return {
-    chain: `${pems.join('\n')}\n`,
+    chain: bundle,
     key,
     notBefore: validFromDate.getTime(),
     notAfter: validToDate.getTime(),
@@ -50,7 +51,7 @@ function lifeLeft({ notBefore, notAfter }: ServerIdentity, wallClock: number): n
 
 interface IdentityFilesParts extends RefreshParts {
   readonly files: Pick<ClientCertificateFiles, 'certFile' | 'keyFile'>;
-  readonly read: (path: string) => Promise<string>;
+  readonly read: ReadTextFile;
   readonly show: (identity: ServerIdentity) => void;
 }
 
@@ -85,8 +86,7 @@ export function keepIdentityOfFiles({
 }
 
 interface IssuedIdentityParts extends RefreshParts {
-  /** Issues a certificate and its key, both PEM. */
-  readonly issue: () => Promise<{ readonly chain: string; readonly key: Secret }>;
+  readonly issue: () => Promise<KeyPair>;
   readonly show: (identity: ServerIdentity) => void;
   readonly metrics: Record<'certificateRenewals' | 'certificateRenewalFailures', { inc(): void }>;
 }
@@ -159,10 +159,7 @@ export function clientCasOfMounts(
   };
 }
 
-export function clientCasOfFile(
-  file: string,
-  read: (path: string) => Promise<string>,
-): ClientCaSource {
+export function clientCasOfFile(file: string, read: ReadTextFile): ClientCaSource {
   return { name: file, load: () => read(file), everyMs: REREAD_FILES_MS, retry: FILE_RETRY };
 }
 

@@ -3,10 +3,10 @@ import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { parseCertificates } from '../../base/pem.ts';
 import { sanitize } from '../../base/sanitize.ts';
+import { apiUrl } from '../../wire/vault-address.ts';
 import { isUntrusted } from '../client/connection-failure.ts';
 import { HttpFailure, roundTrip } from '../client/http-round-trip.ts';
 import { type AgentOptions, type VaultAgents, vaultAgents } from '../client/vault-agents.ts';
-import { parseVaultAddress } from '../client/vault-settings.ts';
 
 /** Certificates that verify Vault, exactly as they are used and pushed. */
 export interface CaBundle {
@@ -69,7 +69,7 @@ const DEADLINE_MS = 10_000;
  * @throws CaFetchError if a mount returns anything but CA certificates
  */
 export function fetchUnverifiedCaBundle(place: CaMounts, clock: Clock): Promise<CaBundle> {
-  return fetchOver(vaultAgents({ ...place.connection, unverified: true }), place, clock);
+  return fetchOver({ unverified: true }, place, clock);
 }
 
 /**
@@ -79,11 +79,7 @@ export function fetchUnverifiedCaBundle(place: CaMounts, clock: Clock): Promise<
  */
 export async function fetchCaBundle(place: CaMounts, clock: Clock): Promise<CaBundle> {
   const delivered = await fetchUnverifiedCaBundle(place, clock);
-  const verified = await fetchOver(
-    vaultAgents({ ...place.connection, ca: delivered.pem }),
-    place,
-    clock,
-  );
+  const verified = await fetchOver({ ca: delivered.pem }, place, clock);
   if (verified.pem === delivered.pem) return verified;
   throw new CaFetchError(
     'the mounts returned different certificates over the verified connection',
@@ -91,7 +87,8 @@ export async function fetchCaBundle(place: CaMounts, clock: Clock): Promise<CaBu
   );
 }
 
-async function fetchOver(agents: VaultAgents, place: CaMounts, clock: Clock): Promise<CaBundle> {
+async function fetchOver(trust: AgentOptions, place: CaMounts, clock: Clock): Promise<CaBundle> {
+  const agents = vaultAgents({ ...place.connection, ...trust });
   try {
     const texts: string[] = [];
     for (const mount of place.mounts) texts.push(await fetchMount(agents, place, mount, clock));
@@ -107,20 +104,18 @@ async function fetchMount(
   mount: string,
   clock: Clock,
 ): Promise<string> {
-  const base = parseVaultAddress(address).href.replace(/\/+$/, '');
-  if (base.startsWith('http:')) {
+  const url = apiUrl(address, `${mount}/ca/pem`);
+  if (url.protocol === 'http:') {
     throw new CaFetchError('an http:// address has no certificate to verify', false);
   }
   const call = {
     method: 'GET',
-    url: new URL(`${base}/v1/${mount}/ca/pem`),
+    url,
     headers: {
       'x-vault-request': 'true',
       ...(namespace === undefined ? {} : { 'x-vault-namespace': namespace }),
     },
-    body: undefined,
     deadlineAt: clock.now() + DEADLINE_MS,
-    signal: undefined,
   } as const;
   try {
     const { status, body } = await roundTrip(clock, agents, call);

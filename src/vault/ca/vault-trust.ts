@@ -11,7 +11,7 @@ import {
 import type { Logger } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { isUntrusted } from '../client/connection-failure.ts';
-import type { VaultClient } from '../client/vault-client.ts';
+import { observed, type VaultClient } from '../client/vault-client.ts';
 import { RetryableVaultError } from '../client/vault-error.ts';
 import { type CaBundle, CaFetchError, caBundle } from './ca-bundle.ts';
 
@@ -189,19 +189,10 @@ export function reportingUntrusted(
   report: (words: string) => void,
 ): VaultClient {
   let reportAgainAt = Number.NEGATIVE_INFINITY;
-  return {
-    async send(request, options) {
-      try {
-        return await client.send(request, options);
-      } catch (error) {
-        const refused = error instanceof RetryableVaultError && isUntrusted(error.cause);
-        if (refused && clock.now() >= reportAgainAt) {
-          reportAgainAt = clock.now() + REPORT_EVERY_MS;
-          report(error.detail);
-        }
-        throw error;
-      }
-    },
-    close: () => client.close(),
-  };
+  return observed(client, (error) => {
+    const refused = error instanceof RetryableVaultError && isUntrusted(error.cause);
+    if (!refused || clock.now() < reportAgainAt) return;
+    reportAgainAt = clock.now() + REPORT_EVERY_MS;
+    report(error.detail);
+  });
 }

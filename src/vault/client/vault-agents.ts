@@ -38,7 +38,7 @@ interface Pools extends VaultAgents {
   isUnused(): boolean;
 }
 
-/** @throws VaultSettingError if `ca` holds no certificate */
+/** @throws NoCertificatesError if `ca` holds no certificate */
 export function vaultAgents(options: AgentOptions): Pools {
   const { ca, routes, serverName, unverified = false, maxSockets = DEFAULT_MAX_SOCKETS } = options;
   // One context for all connections: parsing the bundle for each would cost more than the handshake.
@@ -92,7 +92,7 @@ export function vaultAgents(options: AgentOptions): Pools {
 /**
  * Connections that follow the values of `tls` at the time they are made. When one changes, new
  * requests use new connections, and requests under way finish on theirs.
- * @throws VaultSettingError, also from its methods, if `ca` holds no certificate
+ * @throws NoCertificatesError, also from its methods, if `ca` holds no certificate
  */
 export function liveAgents(
   tls: () => VaultTls,

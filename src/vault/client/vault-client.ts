@@ -2,10 +2,10 @@ import type { Clock } from '../../base/clock.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { Secret } from '../../base/secret.ts';
 import { StrictFields } from '../../base/strict-fields.ts';
+import { apiUrl, isHeaderText } from '../../wire/vault-address.ts';
 import { type HttpAnswer, HttpFailure, roundTrip } from './http-round-trip.ts';
 import { type AgentOptions, type VaultAgents, vaultAgents } from './vault-agents.ts';
-import { errorOfAnswer, FinalVaultError, RetryableVaultError } from './vault-error.ts';
-import { isHeaderText, parseNamespace, parseVaultAddress } from './vault-settings.ts';
+import { checkAnswer, FinalVaultError, RetryableVaultError } from './vault-error.ts';
 
 const DEFAULT_DEADLINE_MS = 10_000;
 /** Standbys lag for less. A restored Vault may start to count again, and would refuse an old index for days. */
@@ -59,10 +59,9 @@ export interface VaultClient {
   close(): void;
 }
 
-/** @throws VaultSettingError if an option cannot be used */
+/** @throws NoCertificatesError if `ca` holds no certificate */
 export function createVaultClient(options: VaultClientOptions, clock: Clock): VaultClient {
-  const address = parseVaultAddress(options.address);
-  const namespace = options.namespace === undefined ? undefined : parseNamespace(options.namespace);
+  const { address, namespace } = options;
   const agents = options.agents ?? vaultAgents(options);
   let last = { index: '', until: 0 };
   return {
@@ -88,6 +87,24 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
       return checkAnswer(request.name, answer, secrets, request.path);
     },
     close: () => agents.destroy(),
+  };
+}
+
+/** The same client, which tells `see` how each request has ended. There is no error after a success. */
+export function observed(
+  client: VaultClient,
+  see: (error: unknown, request: VaultRequest) => void,
+): VaultClient {
+  return {
+    async send(request, options) {
+      const body = await client.send(request, options).catch((error: unknown) => {
+        see(error, request);
+        throw error;
+      });
+      see(undefined, request);
+      return body;
+    },
+    close: () => client.close(),
   };
 }
 
@@ -126,9 +143,7 @@ function headersOf(request: VaultRequest, token: Secret | undefined, namespace?:
     ...(request.body === undefined ? {} : { 'content-type': 'application/json' }),
     ...(token === undefined ? {} : { 'x-vault-token': token.reveal() }),
     ...(namespace === undefined ? {} : { 'x-vault-namespace': namespace }),
-    ...(request.wrappingTtlSeconds === undefined
-      ? {}
-      : { 'x-vault-wrap-ttl': `${request.wrappingTtlSeconds}s` }),
+    ...(request.wrappingTtlSeconds && { 'x-vault-wrap-ttl': `${request.wrappingTtlSeconds}s` }),
   };
 }
 
@@ -137,9 +152,9 @@ function requiring(index: string) {
   return { 'x-vault-index': index, 'x-vault-inconsistent': 'await-state' };
 }
 
-function urlOf(address: URL, { path, query = '' }: VaultRequest): URL {
+function urlOf(address: string, { path, query = '' }: VaultRequest): URL {
   const encoded = path.split('/').map(encodeURIComponent).join('/');
-  const url = new URL(`${address.href.replace(/\/+$/, '')}/v1/${encoded}`);
+  const url = apiUrl(address, encoded);
   url.search = query;
   return url;
 }
@@ -193,19 +208,3 @@ async function exchange(
 
 /** A standby redirects to the `api_addr` that the active node announces. */
 const CHECK_REDIRECTS = "check Vault's api_addr";
-
-/**
- * The body of a 2xx answer; any other becomes the error that says what Vault meant by it.
- * @param secrets what was sent, which an error text may repeat
- * @param path of the request, below `v1/`
- * @throws VaultError
- */
-export function checkAnswer(
-  name: string,
-  answer: HttpAnswer,
-  secrets: readonly Secret[],
-  path?: string,
-): string {
-  if (answer.status >= 200 && answer.status < 300) return answer.body;
-  throw errorOfAnswer(name, answer, secrets, path);
-}

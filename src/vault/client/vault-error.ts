@@ -52,41 +52,43 @@ export function vaultFailure(error: unknown): VaultError {
 }
 
 /**
- * The error for an answer of Vault that is not a 2xx.
+ * The body of a 2xx answer; any other becomes the error that says what Vault meant by it.
  * @param secrets what was sent, which an error text may repeat
  * @param path of the request, below `v1/`
+ * @throws VaultError
  */
-export function errorOfAnswer(
+export function checkAnswer(
   name: string,
   { status, origin, body }: HttpAnswer,
   secrets: readonly Secret[],
   path = '',
-): VaultError {
+): string {
+  if (status >= 200 && status < 300) return body;
   const errors = errorsIn(body);
   const text = sanitize((errors ?? body).trim(), secrets);
   const detail = `HTTP ${status} from ${origin}${text === '' ? '' : `: ${text}`}`;
   const temporary = TEMPORARY.find((one) => status === one.status && errors?.includes(one.error));
   if (temporary !== undefined) {
     const { kind, maybeDone } = temporary;
-    return new RetryableVaultError(kind, name, detail, { maybeDone });
+    throw new RetryableVaultError(kind, name, detail, { maybeDone });
   }
   if (status === 429) {
     // A proxy limits requests before it passes them on, and a standby of OpenBao that lags gives no text.
-    return new RetryableVaultError('throttled', name, detail, { maybeDone: Boolean(errors) });
+    throw new RetryableVaultError('throttled', name, detail, { maybeDone: Boolean(errors) });
   }
   if (status >= 500 && !errors?.includes(CIDR_MISMATCH)) {
     // Even after 503: a Vault that is sealed amid a login has used the secret_id up (OpenBao 2.7).
-    return new RetryableVaultError('unavailable', name, detail, { maybeDone: true });
+    throw new RetryableVaultError('unavailable', name, detail, { maybeDone: true });
   }
   const isOutsideApi = status === 404 && errors === '' && ALWAYS_THERE.test(path);
   // A proxy's own 403 or 404 says nothing about a role: only an answer of Vault's is final.
   if (status < 400 || errors === undefined || isOutsideApi) {
     const problem = `${detail} (not an answer from Vault; check scheme, host, port and path)`;
-    return new RetryableVaultError('malformed', name, problem);
+    throw new RetryableVaultError('malformed', name, problem);
   }
-  if (status === 403) return new FinalVaultError('denied', name, detail);
-  if (status === 404) return new FinalVaultError('missing', name, detail);
-  return new FinalVaultError('rejected', name, detail);
+  if (status === 403) throw new FinalVaultError('denied', name, detail);
+  if (status === 404) throw new FinalVaultError('missing', name, detail);
+  throw new FinalVaultError('rejected', name, detail);
 }
 
 /** Where Vault gives a 404 without a text only if its address has a wrong path. */

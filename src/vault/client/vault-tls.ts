@@ -8,23 +8,22 @@ import {
   type SecureContext,
   setDefaultCACertificates,
 } from 'node:tls';
-import type { ClientCertificate } from '../../base/pem.ts';
-import { parseCaBundle } from './vault-settings.ts';
+import { type KeyPair, parseCertificates } from '../../base/pem.ts';
 
 /** What a connection to Vault is verified by, and what it shows. */
 export interface VaultTls {
   /** PEM certificates that alone verify Vault; without them, the system's roots do. */
   readonly ca?: string | undefined;
-  readonly clientCertificate?: ClientCertificate | undefined;
+  readonly clientCertificate?: KeyPair | undefined;
 }
 
-/** @throws VaultSettingError if `ca` holds no certificate */
+/** @throws NoCertificatesError if `ca` holds no certificate */
 export function secureContextOf({ ca, clientCertificate }: VaultTls): SecureContext {
   const { chain: cert, key } = clientCertificate ?? {};
   const own = cert === undefined || key === undefined ? {} : { cert, key: key.reveal() };
   if (ca === undefined) return createSecureContext({ ...own, ca: systemRoots() });
   // An intermediate CA may be all that is configured: OpenSSL would not trust it alone.
-  return createSecureContext({ ...own, ca: parseCaBundle(ca), allowPartialTrustChain: true });
+  return createSecureContext({ ...own, ca: parseCertificates(ca), allowPartialTrustChain: true });
 }
 
 /** The system's, or Node's own where an image has none, with those of NODE_EXTRA_CA_CERTS. */

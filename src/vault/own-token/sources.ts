@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import {
   type FileReading,
@@ -6,22 +7,23 @@ import {
   type ReadTextFile,
 } from '../../base/follow-file.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { Secret } from '../../base/secret.ts';
+import { type OwnTokenSettings, Secret } from '../../base/secret.ts';
 import { credentialProblem } from '../../base/user-text.ts';
-import type { VaultClient } from '../client/vault-client.ts';
+import { saysSecretIdRejected } from '../../wire/answer.ts';
+import type { CallOptions, VaultClient } from '../client/vault-client.ts';
 import { FinalVaultError } from '../client/vault-error.ts';
-import { isSecretIdRejected, loginAppRole, loginKubernetes } from '../login.ts';
+import { loginAppRole, loginKubernetes } from '../login.ts';
 
 /** Where the controller's token comes from. */
-export type TokenSource = GivenSource | LoginSource;
+export type TokenSource = GivenSource | { readonly kind: 'login'; readonly logIn: LogIn };
 
 /** A token that is configured, or written to a file by something else. */
-export interface GivenSource {
+interface GivenSource {
   readonly kind: 'given';
   /** Whether it may be replaced. */
   readonly changes: boolean;
   /** Passes on the token now, and each replacement later. */
-  follow(listener: GivenListener): FollowedText;
+  follow(listener: GivenListener): FollowedText | undefined;
 }
 
 interface GivenListener {
@@ -30,50 +32,45 @@ interface GivenListener {
   unreadable(detail: string): void;
 }
 
-/** An auth method: each login makes a new token. */
-export interface LoginSource {
-  readonly kind: 'login';
-  /** @throws VaultError, or UnreadableCredentialError */
-  logIn(signal: AbortSignal): Promise<Secret>;
+/** Makes a new token each time. Throws VaultError, or UnreadableCredentialError. */
+type LogIn = (options?: CallOptions) => Promise<Secret>;
+
+interface SourceParts extends FileReading {
+  readonly client: VaultClient;
+  readonly serviceAccountDir: string;
 }
 
-/** The token in the configuration. */
-export function fixedToken(token: Secret): GivenSource {
-  return {
-    kind: 'given',
-    changes: false,
-    follow(listener) {
-      listener.offered(token);
-      return { look: () => {}, stop: () => {} };
-    },
-  };
+export function tokenSource(settings: OwnTokenSettings, parts: SourceParts): TokenSource {
+  switch (settings.kind) {
+    case 'token': {
+      const follow = ({ offered }: GivenListener): undefined => {
+        offered(settings.token);
+      };
+      return { kind: 'given', changes: false, follow };
+    }
+    case 'file': {
+      // Such as a mounted Secret, or the sink of Vault Agent.
+      const follow = ({ offered, unreadable }: GivenListener) =>
+        followFile(settings.path, parts, {
+          changed: (text) => offered(parseCredential(settings.path, text)),
+          failed: (error) => unreadable(asUnreadable(error).message),
+        });
+      return { kind: 'given', changes: true, follow };
+    }
+    default:
+      return { kind: 'login', logIn: loginBy(settings, parts) };
+  }
 }
 
-/** The token in a file, such as a mounted Secret or the sink of Vault Agent. Follows its changes. */
-export function tokenInFile(path: string, reading: FileReading): GivenSource {
-  return {
-    kind: 'given',
-    changes: true,
-    follow: ({ offered, unreadable }) =>
-      followFile(path, reading, {
-        changed: (text) => offered(parseCredential(path, text)),
-        failed: (error) => unreadable(asUnreadable(error).message),
-      }),
-  };
-}
+type LoginSettings = Extract<OwnTokenSettings, { mount: string }>;
 
-/** Logs in with a service account's token. Reads the file each time, since the kubelet replaces it. */
-export function kubernetesLogin(
-  client: VaultClient,
-  { mount, role, jwtFile }: { mount: string; role: string; jwtFile: string },
-  read: ReadTextFile,
-): LoginSource {
-  return {
-    kind: 'login',
-    async logIn(signal) {
-      const jwt = await readCredential(jwtFile, read);
-      return (await loginKubernetes(client, { mount, role, jwt }, { signal })).token;
-    },
+/** Each login reads its file again, since the kubelet replaces it. */
+export function loginBy(settings: LoginSettings, parts: Omit<SourceParts, 'random'>): LogIn {
+  if (settings.kind === 'approle') return appRoleLogin(settings, parts);
+  const { mount, role, jwtFile = join(parts.serviceAccountDir, 'token') } = settings;
+  return async (options) => {
+    const jwt = await readCredential(jwtFile, parts.read);
+    return (await loginKubernetes(parts.client, { mount, role, jwt }, options)).token;
   };
 }
 
@@ -83,33 +80,28 @@ export function kubernetesLogin(
  */
 const REJECTED_AGAIN_MS = 60 * 60_000;
 
-/** Logs in with a role_id and a secret_id, whose file is read each time. */
-export function appRoleLogin(
-  client: VaultClient,
-  { mount, roleId, secretIdFile }: { mount: string; roleId: string; secretIdFile: string },
-  { read, clock }: Pick<FileReading, 'read' | 'clock'>,
-): LoginSource {
+function appRoleLogin(
+  { mount, roleId, secretIdFile }: Extract<LoginSettings, { kind: 'approle' }>,
+  { client, read, clock }: Omit<SourceParts, 'random'>,
+): LogIn {
   let rejected: { secretId: string; until: number; error: FinalVaultError } | undefined;
-  return {
-    kind: 'login',
-    async logIn(signal) {
-      const secretId = await readCredential(secretIdFile, read);
-      if (rejected?.secretId === secretId.reveal() && clock.now() < rejected.until) {
-        throw rejected.error;
-      }
-      try {
-        return (await loginAppRole(client, { mount, roleId, secretId }, { signal })).token;
-      } catch (error) {
-        if (!isSecretIdRejected(error)) throw error;
-        const remedy = `check roleId, and write a new secret_id to ${sanitize(secretIdFile)} (the rejected one is tried only once an hour, since failed logins lock the role)`;
-        rejected = {
-          secretId: secretId.reveal(),
-          until: clock.now() + REJECTED_AGAIN_MS,
-          error: new FinalVaultError('rejected', error.request, `${error.detail}; ${remedy}`),
-        };
-        throw rejected.error;
-      }
-    },
+  return async (options) => {
+    const secretId = await readCredential(secretIdFile, read);
+    if (rejected?.secretId === secretId.reveal() && clock.now() < rejected.until) {
+      throw rejected.error;
+    }
+    try {
+      return (await loginAppRole(client, { mount, roleId, secretId }, options)).token;
+    } catch (error) {
+      if (!(error instanceof FinalVaultError && saysSecretIdRejected(error.detail))) throw error;
+      const remedy = `check roleId, and write a new secret_id to ${sanitize(secretIdFile)} (the rejected one is tried only once an hour, since failed logins lock the role)`;
+      rejected = {
+        secretId: secretId.reveal(),
+        until: clock.now() + REJECTED_AGAIN_MS,
+        error: new FinalVaultError('rejected', error.request, `${error.detail}; ${remedy}`),
+      };
+      throw rejected.error;
+    }
   };
 }
 
@@ -120,13 +112,11 @@ export class UnreadableCredentialError extends Error {
 
 /** @throws UnreadableCredentialError */
 export async function readCredential(path: string, read: ReadTextFile): Promise<Secret> {
-  let text: string;
   try {
-    text = await read(path);
+    return parseCredential(path, await read(path));
   } catch (cause) {
     throw asUnreadable(cause);
   }
-  return parseCredential(path, text);
 }
 
 /** Turns an error of reading or parsing into an UnreadableCredentialError. */

@@ -5,8 +5,7 @@ import type {
   VaultClient,
   VaultRequest,
 } from '../../../src/vault/client/vault-client.ts';
-import { checkAnswer } from '../../../src/vault/client/vault-client.ts';
-import { RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+import { checkAnswer, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
 import type { Handler, SimRequest } from '../../embedded/exchange.ts';
 import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
 import { ask } from '../../embedded/in-memory.ts';

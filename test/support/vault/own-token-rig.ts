@@ -1,7 +1,7 @@
+import assert from 'node:assert/strict';
 import { Secret } from '../../../src/base/secret.ts';
 import { TokenKeeper } from '../../../src/vault/own-token/keeper.ts';
-import type { TokenSource } from '../../../src/vault/own-token/sources.ts';
-import { appRoleLogin, fixedToken, tokenInFile } from '../../../src/vault/own-token/sources.ts';
+import { tokenSource } from '../../../src/vault/own-token/sources.ts';
 import type { TokenReport } from '../../../src/vault/own-token/status.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { type VirtualClock, virtualClock } from '../virtual-clock.ts';
@@ -71,7 +71,20 @@ export function ownTokenRig(options: RigOptions): OwnTokenRig {
   write(TOKEN_FILE, `${first}\n`);
   write(SECRET_ID_FILE, options.firstSecretId ?? newSecretId());
   options.before?.(vault, clock);
-  const source = sourceOf(options, { first, vault, clock, files });
+  const read = async (path: string) =>
+    files.get(path) ?? assert.fail(`ENOENT: no such file, open '${path}'`);
+  const sources = {
+    fixed: { kind: 'token', token: new Secret(first) },
+    file: { kind: 'file', path: TOKEN_FILE },
+    approle: {
+      kind: 'approle',
+      mount: 'approle',
+      roleId: 'own-role-id',
+      secretIdFile: SECRET_ID_FILE,
+    },
+  } as const;
+  const reading = { read, clock, random: seededRandom(5), serviceAccountDir: '' };
+  const source = tokenSource(sources[options.source], { ...reading, client: vault.client });
   const keeper = new TokenKeeper({
     client: vault.client,
     source,
@@ -120,27 +133,6 @@ function setUp({ asRoot }: InMemoryVault, seconds: number): void {
 export function tokenOf({ asRoot }: InMemoryVault, path: string, but: object): string {
   const made = asRoot('POST', path, { policies: [OWN], ...but });
   return (made as { auth: { client_token: string } }).auth.client_token;
-}
-
-function sourceOf(
-  { source }: RigOptions,
-  about: {
-    readonly first: string;
-    readonly vault: InMemoryVault;
-    readonly clock: VirtualClock;
-    readonly files: ReadonlyMap<string, string>;
-  },
-): TokenSource {
-  const { first, vault, clock, files } = about;
-  const read = async (path: string) => {
-    const text = files.get(path);
-    if (text === undefined) throw new Error(`ENOENT: no such file, open '${path}'`);
-    return text;
-  };
-  if (source === 'fixed') return fixedToken(new Secret(first));
-  if (source === 'file') return tokenInFile(TOKEN_FILE, { read, clock, random: seededRandom(5) });
-  const credentials = { mount: 'approle', roleId: 'own-role-id', secretIdFile: SECRET_ID_FILE };
-  return appRoleLogin(vault.client, credentials, { read, clock });
 }
 
 function isGood({ server }: InMemoryVault, token: Secret | undefined): boolean {

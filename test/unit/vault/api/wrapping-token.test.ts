@@ -21,7 +21,6 @@ test('S23 a wrapping token is looked up in the body, without any token in the he
     ['/v1/sys/wrapping/lookup', { token: WRAPPING_TOKEN.reveal() }, undefined],
   );
   assert.deepEqual(made.result, {
-    kind: 'found',
     creationPath: 'auth/approle/role/web/secret-id',
     creationTtlSeconds: 60,
   });
@@ -30,13 +29,13 @@ test('S23 a wrapping token is looked up in the body, without any token in the he
 test('S23 Vault before 0.8 has no creation path', async () => {
   const answer = json({ data: { creation_ttl: 60 } });
   const { result } = await against(answer, (vault) => lookupWrappingToken(vault, WRAPPING_TOKEN));
-  assert.deepEqual(result, { kind: 'found', creationPath: undefined, creationTtlSeconds: 60 });
+  assert.deepEqual(result, { creationPath: undefined, creationTtlSeconds: 60 });
 });
 
 test('S23 a used, expired or invalid wrapping token is a result of its own, not an error', async () => {
   const lookup = await against(GONE, (vault) => lookupWrappingToken(vault, WRAPPING_TOKEN));
   const unwrap = await against(GONE, (vault) => unwrapSecretId(vault, WRAPPING_TOKEN));
-  assert.deepEqual([lookup.result.kind, unwrap.result.kind], ['gone', 'gone']);
+  assert.deepEqual([lookup.result, unwrap.result], [undefined, undefined]);
 });
 
 test('a wrapping token is exchanged for its secret_id', async () => {
@@ -45,7 +44,7 @@ test('a wrapping token is exchanged for its secret_id', async () => {
     [made.path, made.token, made.body],
     ['/v1/sys/wrapping/unwrap', WRAPPING_TOKEN.reveal(), undefined],
   );
-  assert.ok(made.result.kind === 'unwrapped');
+  assert.ok(made.result);
   assert.equal(made.result.secretId.reveal(), SECRET_ID.reveal());
   assert.equal(made.result.accessor, UNWRAPPED.data.secret_id_accessor);
 });
