@@ -32,7 +32,9 @@ export function connectionLimit(most: number): ConnectionLimit {
       size += 1;
       member.once('close', () => remove(address, member));
       if (size <= most) return;
-      const [crowded, oldest] = oldestOfLargest(byAddress);
+      const [crowded, [oldest = member]] = [...byAddress].reduce((a, b) =>
+        b[1].size > a[1].size ? b : a,
+      );
       // The close event may come only after the next connection.
       remove(crowded, oldest);
       oldest.destroy();
@@ -41,12 +43,4 @@ export function connectionLimit(most: number): ConnectionLimit {
       for (const members of byAddress.values()) for (const member of members) member.destroy();
     },
   };
-}
-
-function oldestOfLargest(byAddress: ReadonlyMap<string, ReadonlySet<Member>>): [string, Member] {
-  const groups = [...byAddress].map(([address, members]) => ({ address, members }));
-  const { address, members } = groups.reduce((a, b) => (b.members.size > a.members.size ? b : a));
-  const [oldest] = members;
-  if (oldest === undefined) throw new RangeError('there are no connections');
-  return [address, oldest];
 }

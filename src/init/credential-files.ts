@@ -44,7 +44,6 @@ export function requireDirectories(files: Files, settings: FileSettings): void {
 /**
  * Writes the CA bundle that verified Vault (or removes one that did not), the token file, and the
  * credential last. All are whole on the disk before the first gets its name.
- * @param randomName makes an unpredictable name
  * @throws CredentialFileError
  */
 export function writeCredential(
@@ -52,21 +51,21 @@ export function writeCredential(
   settings: FileSettings,
   credential: Credential,
   target: Pick<Target, 'address' | 'ca'>,
-  randomName: () => string,
 ): void {
-  const contents = contentsOf(settings, credential, target);
-  const written: (Place & { readonly temporary: string })[] = [];
+  const hasOldCa = settings.writeCa && target.ca === undefined;
+  const obsolete = hasOldCa ? join(settings.credentialsPath, CA_FILE) : undefined;
+  replaceAll(files, contentsOf(settings, credential, target), settings.credentialsMode, obsolete);
+}
+
+function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: string): void {
+  const written: (Content & { readonly temporary: string })[] = [];
   try {
-    for (const { variable, path, content } of contents) {
-      const temporary = join(dirname(path), `.${randomName()}`);
-      written.push({ variable, path, temporary });
-      const create = () => files.create(temporary, content.reveal(), settings.credentialsMode);
-      orFail(variable, path, create);
+    for (const file of contents) {
+      const temporary = join(dirname(file.path), `.${files.randomName()}`);
+      written.push({ ...file, temporary });
+      orFail(file.variable, file.path, () => files.create(temporary, file.content.reveal(), mode));
     }
-    const caFile = join(settings.credentialsPath, CA_FILE);
-    if (settings.writeCa && target.ca === undefined) {
-      orFail('CREDENTIALS_PATH', caFile, () => files.remove(caFile));
-    }
+    if (obsolete !== undefined) orFail('CREDENTIALS_PATH', obsolete, () => files.remove(obsolete));
     for (const { variable, path, temporary } of written) {
       orFail(variable, path, () => files.rename(temporary, path));
     }
@@ -80,57 +79,44 @@ export function writeCredential(
  * Replaces `ca.crt` alone, so that the app can follow a new CA, too.
  * @throws CredentialFileError
  */
-export function writeCa(
-  files: Files,
-  { credentialsPath, credentialsMode }: FileSettings,
-  ca: string,
-  randomName: () => string,
-): void {
-  const path = join(credentialsPath, CA_FILE);
-  const temporary = join(credentialsPath, `.${randomName()}`);
-  try {
-    orFail('CREDENTIALS_PATH', path, () => {
-      files.create(temporary, ca, credentialsMode);
-      files.rename(temporary, path);
-    });
-  } finally {
-    removeQuietly(files, temporary);
-  }
+export function writeCa(files: Files, settings: FileSettings, ca: string): void {
+  replaceAll(files, [inDirectory(settings, CA_FILE, ca)], settings.credentialsMode);
 }
 
 const CA_FILE = 'ca.crt';
 
 /** A file to write, and the variable that says where. */
-interface Place {
+interface Content {
   readonly variable: 'CREDENTIALS_PATH' | 'TOKEN_FILE';
   readonly path: string;
+  readonly content: Secret;
+}
+
+function inDirectory({ credentialsPath }: FileSettings, name: string, text: string): Content {
+  const path = join(credentialsPath, name);
+  return { variable: 'CREDENTIALS_PATH', path, content: new Secret(text) };
 }
 
 function contentsOf(
   settings: FileSettings,
   credential: Credential,
   { address: vaultAddr, ca }: Pick<Target, 'address' | 'ca'>,
-): (Place & { readonly content: Secret })[] {
-  const { credentialsPath, tokenFile, roleId, writeToken } = settings;
-  const inDirectory = (name: string, content: Secret) => ({
-    variable: 'CREDENTIALS_PATH' as const,
-    path: join(credentialsPath, name),
-    content,
-  });
-  const contents: (Place & { readonly content: Secret })[] = [];
-  if (settings.writeCa && ca !== undefined) contents.push(inDirectory(CA_FILE, new Secret(ca)));
+): Content[] {
+  const { tokenFile, roleId, writeToken } = settings;
+  const contents: Content[] = [];
+  if (settings.writeCa && ca !== undefined) contents.push(inDirectory(settings, CA_FILE, ca));
   if (tokenFile !== undefined && credential.kind === 'token') {
     contents.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
   }
   if (writeToken) {
-    const content = new Secret(JSON.stringify(fieldsOf(credential, roleId, vaultAddr)));
-    contents.push(inDirectory(CREDENTIAL_FILE[credential.kind], content));
+    const content = JSON.stringify(fieldsOf(credential, roleId, vaultAddr));
+    contents.push(inDirectory(settings, CREDENTIAL_FILE[credential.kind], content));
   }
   return contents;
 }
 
 /** @throws CredentialFileError that says what to do about an error of Node */
-export function orFail(variable: Place['variable'], path: string, act: () => void): void {
+export function orFail(variable: Content['variable'], path: string, act: () => void): void {
   try {
     act();
   } catch (cause) {

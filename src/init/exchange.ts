@@ -7,7 +7,7 @@ import { type ClientToken, loginAppRole } from '../vault/login.ts';
 import { type Unwrapped, unwrapSecretId } from '../vault/secret-id.ts';
 import type { Answer } from '../wire/answer.ts';
 import { type Credential, writeCredential } from './credential-files.ts';
-import { type Files, randomName } from './files.ts';
+import type { Files } from './files.ts';
 import { type Job, TOKEN_GONE } from './intake.ts';
 import { type RetryParts, retryUntilDeadline, revoke } from './retry.ts';
 import type { Settings } from './settings.ts';
@@ -39,7 +39,7 @@ export async function deliver(parts: DeliverParts, job: Job): Promise<Answer> {
   const tokenUsed = credential.kind !== 'wrapped-secret-id';
   try {
     if (credential.kind === 'token') await parts.writeSecrets?.(credential.token);
-    writeCredential(files, settings, credential, job.target, randomName);
+    writeCredential(files, settings, credential, job.target);
   } catch (error) {
     if (credential.kind === 'token') {
       const { token } = credential.token;

@@ -29,6 +29,7 @@ export interface Files {
   readonly rename: (from: string, to: string) => void;
   /** Removes a file, if it is there. */
   readonly remove: (path: string) => void;
+  readonly randomName: () => string;
 }
 
 const CREATE_ONLY =
@@ -67,6 +68,7 @@ export const nodeFiles: Files = {
     const [a, b] = [statOf(one), statOf(other)];
     return a !== undefined && a.dev === b?.dev && a.ino === b.ino;
   },
+  randomName,
   create: createFile,
   rename: renameSync,
   remove: (path) => rmSync(path, { force: true }),

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo, ListenOptions } from 'node:net';
 import type { Clock } from '../base/clock.ts';
+import type { Member } from '../base/connection-limit.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../wire/answer.ts';
@@ -201,12 +202,9 @@ async function readBody(request: IncomingMessage): Promise<Body | undefined> {
 const MOST_CONNECTIONS = 100;
 
 /** The part of a socket that the limit needs. */
-export interface Connection {
+export interface Connection extends Member {
   readonly localAddress?: string | undefined;
-  readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
-  once(event: 'close', listener: () => void): unknown;
-  destroy(): unknown;
 }
 
 /** Limits a server's connections, so that slow or idle peers cannot block it. */

@@ -1,10 +1,9 @@
 import type { AddressInfo } from 'node:net';
-import { type Clock, pause } from '../base/clock.ts';
+import { pause, type Timing } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
 import type { Logger } from '../base/logger.ts';
-import type { Random } from '../base/random.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import { routesOf } from '../vault/client/vault-route.ts';
@@ -19,24 +18,22 @@ import {
   writeCa,
 } from './credential-files.ts';
 import { type DeliverParts, deliver } from './exchange.ts';
-import { type Files, randomName } from './files.ts';
+import type { Files } from './files.ts';
 import { Intake, type Job } from './intake.ts';
 import { createLog } from './log.ts';
 import { createReceiver, type Receiver } from './receiver.ts';
 import { REVOKE_MS } from './renewal.ts';
 import { revoke } from './retry.ts';
 import type { OpenSecretFiles, SecretFiles } from './secret-files.ts';
-import { type SelfSigned, selfSignedCertificate } from './self-signed-certificate.ts';
+import { selfSignedCertificate } from './self-signed-certificate.ts';
 import { readSettings, type Settings } from './settings.ts';
 import { createSidecar, type Sidecar, type SidecarEnd } from './sidecar.ts';
 import { targets } from './target.ts';
 import type { Problem } from './variables.ts';
 
 /** What the init container takes from its machine. */
-export interface Machine {
+export interface Machine extends Timing {
   readonly environment: Environment;
-  readonly clock: Clock;
-  readonly random: Random;
   readonly files: Files;
   readonly readFile: ReadFile;
   /** The addresses at which the controller may reach this pod. */
@@ -70,8 +67,8 @@ export async function run(machine: Machine): Promise<number> {
   const problem = machine.environment['INJECTION_PROBLEMS'];
   if (problem) return refuse(machine, [{ variable: 'annotations:', problem }], []);
   const read = readSettings(machine.environment, machine.readFile, machine.files);
-  if (read.kind === 'problems') return refuse(machine, read.problems, read.warnings);
-  const { settings, warnings } = read;
+  const { settings, problems, warnings } = read;
+  if (problems.length > 0) return refuse(machine, problems, warnings);
   const log = createLog(settings.logLevel, clock, writeLine);
   try {
     const secrets = machine.openSecretFiles?.({ ...machine, settings, log });
@@ -109,8 +106,7 @@ function endOf(error: unknown): EndError {
 }
 
 /** What this run of the init container is made of. */
-interface Work {
-  readonly machine: Machine;
+interface Work extends Machine {
   readonly settings: Settings;
   readonly log: Logger;
   readonly secrets: SecretFiles | undefined;
@@ -139,7 +135,7 @@ async function serve(
   const until = clock.now() + timeoutMs;
   const seen: Seen = { pushes: 0, last: undefined, failure: undefined };
   const sidecar = keepRenewing ? createSidecar({ ...machine, settings, log, secrets }) : undefined;
-  const work = { machine, settings, log, secrets, sidecar, until, seen };
+  const work = { ...machine, settings, log, secrets, sidecar, until, seen };
   const intake = intakeOf(work);
   const receiver = receiverOf(work, intake);
   try {
@@ -149,7 +145,7 @@ async function serve(
       { address: hostPort(address, port), mode, timeout: formatDuration(timeoutMs), pinned },
       'waiting for the controller to push a wrapped secret_id',
     );
-    const last = await outcome(intake, clock, until, log);
+    const last = await outcome(work, intake);
     await Promise.race([receiver.drained(), pause(clock, FLUSH_MS)]);
     if (last === undefined) throw new EndError('no-credential', timeoutMessage(settings, seen));
     if (last.result !== 'exchanged') {
@@ -161,13 +157,13 @@ async function serve(
   }
 }
 
-function receiverOf(
-  { machine, settings, log, sidecar, secrets, seen }: Work,
-  intake: Intake,
-): Receiver {
+function receiverOf(work: Work, intake: Intake): Receiver {
+  const { clock, log, sidecar, secrets, seen } = work;
+  const { listenAddress, timeoutMs: validForMs } = work.settings;
+  const addresses = listenAddress === undefined ? work.ownAddresses() : [listenAddress];
   return createReceiver({
-    identity: identityOf(machine, settings),
-    clock: machine.clock,
+    identity: selfSignedCertificate({ addresses, now: clock.wallClock(), validForMs }),
+    clock,
     log,
     unready: sidecar?.unready,
     expiry: sidecar?.expiry,
@@ -182,30 +178,25 @@ function receiverOf(
 }
 
 function intakeOf(work: Work): Intake {
-  const { machine, settings, log, sidecar, until } = work;
-  const { clock, random, files, readFile, environment } = machine;
-  const routes = routesOf(environment);
+  const { settings, log, sidecar, files, environment } = work;
   const written: DeliverParts['written'] = (credential, ...rest) => {
     if (sidecar !== undefined) sidecar.begin(credential, ...rest);
-    else machine.writeTermination(successMessage(work, credential));
+    else work.writeTermination(successMessage(work, credential));
   };
   const caChanged = (ca: string) => {
     try {
-      if (settings.writeCa) writeCa(files, settings, ca, randomName);
+      if (settings.writeCa) writeCa(files, settings, ca);
     } catch (error) {
       log.warn({ reason: messageOf(error) }, 'could not write the new CAs for the app');
     }
   };
   return new Intake({
-    clock,
-    until,
-    random,
-    log,
-    targetOf: targets({ settings, routes, readFile, clock, log, caChanged }),
+    ...work,
+    targetOf: targets({ ...work, routes: routesOf(environment), caChanged }),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
     exchange(job, answerEarly) {
       const writeSecrets = (login: ClientToken) => deliverSecrets(work, job, login, answerEarly);
-      return deliver({ clock, random, files, settings, log, written, writeSecrets }, job);
+      return deliver({ ...work, written, writeSecrets }, job);
     },
   });
 }
@@ -227,13 +218,13 @@ function successMessage({ settings, secrets }: Work, credential: Credential): st
 
 /** Goes on until TIMEOUT, and answers the push before that if Vault is away for longer than a push can wait. */
 async function deliverSecrets(
-  { machine, log, secrets, seen, until }: Work,
+  { clock, random, log, takeStop, secrets, seen, until }: Work,
   { push, target, deadlineAt }: Job,
   login: ClientToken,
   answerEarly: (answer: Answer) => void,
 ): Promise<void> {
   if (secrets === undefined) return;
-  const cancel = machine.clock.callAt(deadlineAt, () => {
+  const cancel = clock.callAt(deadlineAt, () => {
     const reason =
       'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT';
     answerEarly({ result: 'vault-unreachable', reason, tokenUsed: true });
@@ -241,10 +232,10 @@ async function deliverSecrets(
   const role = sanitize(push.role ?? target.role ?? 'of the pod');
   try {
     const delivered = secrets.deliver({ vault: target.vault, login, role }, until);
-    const endProcess = await Promise.race([delivered, machine.takeStop()]);
+    const endProcess = await Promise.race([delivered, takeStop()]);
     if (endProcess === undefined) return;
     const revocation = { token: login.token, about: {}, withinMs: REVOKE_MS };
-    await revoke({ ...machine, log }, target.vault, revocation);
+    await revoke({ clock, random, log }, target.vault, revocation);
     endProcess();
   } catch (error) {
     seen.failure = error;
@@ -252,14 +243,6 @@ async function deliverSecrets(
   } finally {
     cancel();
   }
-}
-
-function identityOf(machine: Machine, { listenAddress, timeoutMs }: Settings): SelfSigned {
-  return selfSignedCertificate({
-    addresses: listenAddress === undefined ? machine.ownAddresses() : [listenAddress],
-    now: machine.clock.wallClock(),
-    validForMs: timeoutMs,
-  });
 }
 
 /** @throws EndError, if the port is in use, say */
@@ -274,12 +257,7 @@ async function listen(receiver: Receiver, settings: Settings): Promise<AddressIn
 }
 
 /** The final answer; undefined after `until`, when an exchange that is under way may still finish. */
-async function outcome(
-  intake: Intake,
-  clock: Clock,
-  until: number,
-  log: Logger,
-): Promise<Answer | undefined> {
+async function outcome({ clock, until, log }: Work, intake: Intake): Promise<Answer | undefined> {
   const { promise: timedOut, resolve } = Promise.withResolvers<undefined>();
   const cancel = clock.callAt(until, () => {
     log.debug({}, 'TIMEOUT has passed: only an exchange that is under way may still finish');

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 
 const COMMON_NAME = 'kubernetes-vault-init';
@@ -37,7 +37,7 @@ export function selfSignedCertificate(subject: Subject): SelfSigned {
   const name = distinguishedName(COMMON_NAME);
   const body = sequence(
     VERSION_3,
-    integer(randomBytes(16)),
+    serialNumber(),
     ECDSA_WITH_SHA256,
     name,
     sequence(time(subject.now - BACKDATED_MS), time(subject.now + subject.validForMs)),
@@ -48,7 +48,7 @@ export function selfSignedCertificate(subject: Subject): SelfSigned {
   const der = sequence(body, ECDSA_WITH_SHA256, bitString(sign('sha256', body, privateKey)));
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
-    certificate: pem(der),
+    certificate: new X509Certificate(der).toString(),
   };
 }
 
@@ -83,14 +83,7 @@ function groups(text: string): number[] {
   return text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16));
 }
 
-function pem(der: Buffer): string {
-  const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
-  return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n');
-}
-
 // ASN.1 in DER (ITU-T X.690), limited to what an X.509 certificate needs.
-
-const BIT_STRING_WITHOUT_UNUSED_BITS = Buffer.of(0);
 
 function sequence(...parts: readonly Buffer[]): Buffer {
   return tagged(0x30, ...parts);
@@ -100,17 +93,14 @@ function set(...parts: readonly Buffer[]): Buffer {
   return tagged(0x31, ...parts);
 }
 
-/** A positive INTEGER from its big-endian bytes. */
-function integer(bytes: Buffer): Buffer {
-  const firstSet = bytes.findIndex((byte) => byte !== 0);
-  const shortest = firstSet < 0 ? Buffer.of(0) : bytes.subarray(firstSet);
-  const needsSignByte = (shortest[0] ?? 0) >= 0x80;
-  return tagged(0x02, ...(needsSignByte ? [Buffer.of(0), shortest] : [shortest]));
+/** A random INTEGER. Its first byte keeps it positive and in the shortest form. */
+function serialNumber(): Buffer {
+  return tagged(0x02, Buffer.of(1), randomBytes(16));
 }
 
-/** A BIT STRING of whole bytes. */
+/** A BIT STRING of whole bytes: the first byte counts the unused bits. */
 function bitString(bytes: Buffer): Buffer {
-  return tagged(0x03, BIT_STRING_WITHOUT_UNUSED_BITS, bytes);
+  return tagged(0x03, Buffer.of(0), bytes);
 }
 
 function octetString(bytes: Buffer): Buffer {

@@ -36,13 +36,12 @@ export interface Settings {
   readonly clientCertificate: ClientCertificateFiles | undefined;
 }
 
-export type ReadSettings =
-  | { readonly kind: 'settings'; readonly settings: Settings; readonly warnings: readonly string[] }
-  | {
-      readonly kind: 'problems';
-      readonly problems: readonly Problem[];
-      readonly warnings: readonly string[];
-    };
+interface ReadSettings {
+  /** Usable only if there are no problems. */
+  readonly settings: Settings;
+  readonly problems: readonly Problem[];
+  readonly warnings: readonly string[];
+}
 
 const DEFAULT_CREDENTIALS_PATH = '/var/run/secrets/boostport.com';
 const DEFAULT_CREDENTIALS_MODE = 0o444;
@@ -83,8 +82,8 @@ export function readSettings(
   };
   reader.warnOfUnknown(['VAULT_SECRETS', 'TEMPLATES_PATH', 'VAULT_PROXY_ADDR']);
   const { problems, warnings } = reader;
-  if (problems.length > 0) return { kind: 'problems', problems, warnings };
-  return { kind: 'settings', settings, warnings: [...warnings, ...warningsOf(settings)] };
+  if (problems.length === 0) warnings.push(...warningsOf(settings));
+  return { settings, problems, warnings };
 }
 
 /** Whether the pod wants secrets as files, which `src/secrets` reads. */

@@ -4,7 +4,7 @@ import type { ClientToken } from '../vault/login.ts';
 import type { Expiry } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
 import { type Credential, CredentialFileError, writeCredential } from './credential-files.ts';
-import { type Files, randomName } from './files.ts';
+import type { Files } from './files.ts';
 import { limitOf, REVOKE_MS, Renewal } from './renewal.ts';
 import { type RetryParts, revoke } from './retry.ts';
 import type { SecretFiles, SecretRotation } from './secret-files.ts';
@@ -104,7 +104,7 @@ async function finish(
 /** A failure does little harm: the existing file contains the same token. */
 function rewrite({ files, settings, log }: SidecarParts, credential: Credential, target: Target) {
   try {
-    writeCredential(files, settings, credential, target, randomName);
+    writeCredential(files, settings, credential, target);
   } catch (error) {
     if (!(error instanceof CredentialFileError)) throw error;
     log.warn({ reason: error.message }, 'could not write the new TTL of the token to its file');

@@ -114,7 +114,7 @@ export function fileMode(text: string): number {
 }
 
 /** The bits beyond 0664 are executable, writable by all, and set-id. */
-function isAllowedMode(mode: number): boolean {
+export function isAllowedMode(mode: number): boolean {
   return (mode & 0o400) !== 0 && (mode & ~0o664) === 0;
 }
 

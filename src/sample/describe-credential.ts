@@ -1,3 +1,5 @@
+import { StrictFields } from '../base/strict-fields.ts';
+
 /** Reads a file of the credentials directory; undefined where it is not there. */
 export type ReadCredentialFile = (name: string) => string | undefined;
 
@@ -62,7 +64,8 @@ export function describeCredential(
   for (const kind of KINDS) {
     const content = read(kind.file);
     if (content === undefined) continue;
-    const fields = parse(kind.file, content);
+    const unreadable = () => new NoCredentialError(`${kind.file} is not a JSON object`);
+    const fields = StrictFields.parse(kind.file, content, unreadable).values;
     const rows = kind.lines.map(([label, key]) => [label, show(key, fields[key])] as const);
     const bundle = read('ca.crt') !== undefined;
     return [kind.title, ...aligned([...rows, ['CA Bundle Exists', String(bundle)]])].join('\n');
@@ -79,16 +82,6 @@ export function describeCredential(
   if (lines.length > 0) return lines.join('\n');
   const files = KINDS.map(({ file }) => file).join(', ');
   throw new NoCredentialError(`found none of ${files}`);
-}
-
-function parse(file: string, content: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(content);
-    if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
-  } catch {
-    // Said below: the parser's own message would repeat the content.
-  }
-  throw new NoCredentialError(`${file} is not a JSON object`);
 }
 
 function show(key: string, value: unknown): string {

@@ -1,5 +1,6 @@
 import { sanitize } from '../base/sanitize.ts';
 import { cleanText, unexpandedVariable } from '../base/user-text.ts';
+import { isAllowedMode } from '../init/variables.ts';
 import { looksLikeKv, requestProblem, type SecretRequest } from './request.ts';
 
 /** One line of `VAULT_SECRETS`: a file, or a folder of files, and what goes into it. */
@@ -166,7 +167,7 @@ function modeOf(word: string): number {
     const known = 'an octal mode, base64, optional and only=A,B';
     throw new LineError(`the option ${sanitize(word)} is unknown: the options are ${known}`);
   }
-  if ((mode & 0o400) !== 0 && (mode & ~0o664) === 0) return mode;
+  if (isAllowedMode(mode)) return mode;
   throw new LineError(`the mode ${word} is not within 0664 and readable by the file's owner`);
 }
 

@@ -109,6 +109,7 @@ const CREDENTIAL = `${DIRECTORY}/vault-token`;
 
 function filesIn(files: Map<string, string>): Files {
   return {
+    randomName: () => String(files.size),
     requireWritable: () => {},
     requireReplaceable() {},
     isDirectory: () => false,

@@ -110,7 +110,7 @@ function settings() {
   };
   const folders = { isDirectory: () => false, isSameDirectory: () => false };
   const read = readSettings(environment, () => '', folders);
-  if (read.kind === 'problems') throw new Error(JSON.stringify(read.problems));
+  if (read.problems.length > 0) throw new Error(JSON.stringify(read.problems));
   return read.settings;
 }
 

@@ -28,13 +28,13 @@ function read(environment: Environment) {
 
 function good(environment: Environment): { settings: Settings; warnings: readonly string[] } {
   const result = read(environment);
-  assert.ok(result.kind === 'settings', JSON.stringify(result));
+  assert.deepEqual(result.problems, []);
   return result;
 }
 
 function problems(environment: Environment): string[] {
   const result = read(environment);
-  assert.ok(result.kind === 'problems', 'it is accepted');
+  assert.ok(result.problems.length > 0, 'it is accepted');
   return result.problems.map(({ variable, problem }) => `${variable} ${problem}`);
 }
 
@@ -112,10 +112,10 @@ test('the variables that Kubernetes sets for Services get no warning', () => {
 });
 
 test('a misspelt name is also reported beside the problem that it causes', () => {
-  const { kind, warnings } = read({ VAULT_ADR: 'https://vault', VAULT_APPROLE: 'web' });
+  const { problems, warnings } = read({ VAULT_ADR: 'https://vault', VAULT_APPROLE: 'web' });
   assert.deepEqual(
-    [kind, ...warnings],
-    ['problems', 'VAULT_ADR has no effect: did you mean VAULT_ADDR?'],
+    [problems.length, ...warnings],
+    [1, 'VAULT_ADR has no effect: did you mean VAULT_ADDR?'],
   );
 });
 

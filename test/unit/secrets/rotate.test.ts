@@ -54,7 +54,7 @@ async function aRig(
     ...environment,
   };
   const read = readSettings(all, () => '', nodeFiles);
-  assert.ok(read.kind === 'settings');
+  assert.deepEqual(read.problems, []);
   const opened = openSecretFiles({
     environment: all,
     settings: read.settings,
