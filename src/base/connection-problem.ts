@@ -1,4 +1,4 @@
-import { codeOf } from './errors.ts';
+import { codeOf, messageOf } from './errors.ts';
 import { sanitize } from './sanitize.ts';
 
 /**
@@ -51,7 +51,7 @@ const PROBLEMS: Readonly<Record<string, ConnectionProblem>> = {
 const OPENSSL_REASON = /:SSL routines:[^:]*:([^:]+):/;
 
 /** Classifies an error that Node threw while connecting. */
-export function failedConnection(error: Error): FailedConnection {
+export function failedConnection(error: unknown): FailedConnection {
   // If several addresses fail, Node throws an AggregateError without a message of its own.
   const [first] = error instanceof AggregateError ? (error.errors as unknown[]) : [];
   const told = first instanceof Error ? first : error;
@@ -59,7 +59,7 @@ export function failedConnection(error: Error): FailedConnection {
   if (code.startsWith('HPE_'))
     return { problem: 'not-http', detail: 'the server does not use HTTP' };
   if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {
-    const reason = sanitize(OPENSSL_REASON.exec(told.message)?.[1] ?? code);
+    const reason = sanitize(OPENSSL_REASON.exec(messageOf(told))?.[1] ?? code);
     if (/alert/i.test(reason)) return { problem: 'tls-refused', detail: reason };
     return { problem: 'not-tls', detail: `the server does not use TLS (${reason})` };
   }
@@ -67,10 +67,10 @@ export function failedConnection(error: Error): FailedConnection {
   // Node says "socket hang up", and other words within a TLS handshake.
   if (problem === 'reset') return { problem, detail: `the connection was closed (${code})` };
   if (problem === 'proxy') {
-    const status = /: (HTTP\/.*)$/.exec(told.message)?.[1] ?? 'no answer';
+    const status = /: (HTTP\/.*)$/.exec(messageOf(told))?.[1] ?? 'no answer';
     return { problem, detail: `the proxy did not connect (${sanitize(status)})` };
   }
-  return { problem, detail: sanitize(told.message || code || 'unknown error') };
+  return { problem, detail: sanitize(messageOf(told) || code || 'unknown error') };
 }
 
 /** What to check if a server cannot be reached. */

@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
-import { messageOf } from '../base/errors.ts';
+import { codeOf, messageOf } from '../base/errors.ts';
 import type { KeyPair } from '../base/pem.ts';
 import {
   certificateBundle,
@@ -96,7 +96,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** Continues "the file …". */
 export function whyUnreadable(error: unknown): string {
-  const { code = '' } = error as NodeJS.ErrnoException;
+  const code = codeOf(error);
   return REASONS[code] ?? `cannot be read (${sanitize(code)})`;
 }
 

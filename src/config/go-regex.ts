@@ -1,6 +1,7 @@
-type CompiledRegex =
-  | { readonly ok: true; readonly regex: RegExp }
-  | { readonly ok: false; readonly reason: string };
+import { messageOf } from '../base/errors.ts';
+
+/** The expression, or why it cannot be used. */
+type CompiledRegex = RegExp | string;
 
 /** Go syntax that JavaScript lacks or understands differently. */
 const NOT_SHARED: readonly [found: RegExp, reason: string][] = [
@@ -25,34 +26,27 @@ export function compileGoRegex(source: string): CompiledRegex {
 /** The same for a whole name, case-sensitive. */
 export function compileWholeGoRegex(source: string): CompiledRegex {
   if (source.startsWith('(?i)')) {
-    return { ok: false, reason: 'names are compared case-sensitively here: remove (?i)' };
+    return 'names are compared case-sensitively here: remove (?i)';
   }
   const bare = compile(source, 'u');
-  return bare.ok ? { ok: true, regex: new RegExp(`^(?:${bare.regex.source})$`, 'u') } : bare;
+  return bare instanceof RegExp ? new RegExp(`^(?:${bare.source})$`, 'u') : bare;
 }
 
 function compile(source: string, flags: string): CompiledRegex {
   const withoutPairs = source.replaceAll('\\\\', '');
   const notShared = NOT_SHARED.find(([found]) => found.test(withoutPairs));
-  if (notShared !== undefined) return { ok: false, reason: notShared[1] };
+  if (notShared !== undefined) return notShared[1];
   const portable = source.replace(ESCAPE, (whole, character: string) =>
     NEEDLESS.test(character) ? hexEscape(character) : whole,
   );
   try {
-    return { ok: true, regex: new RegExp(portable, flags) };
+    return new RegExp(portable, flags);
   } catch (error) {
-    return { ok: false, reason: engineReason(error) };
+    // V8 says `Invalid regular expression: /(/iu: Unterminated group`. Only the last part is useful.
+    return messageOf(error).replace(/.*: /s, '').toLowerCase();
   }
 }
 
 function hexEscape(character: string): string {
   return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
-}
-
-/**
- * V8 says `Invalid regular expression: /(/iu: Unterminated group`. Only the last part is useful.
- */
-function engineReason(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error);
-  return message.slice(message.lastIndexOf(': ') + 2).toLowerCase();
 }

@@ -38,31 +38,17 @@ function load(text: string, environment: Environment, readFile: ReadFile): Loade
     return { ok: false, problems: [{ ...MANIFEST, at: tree.at }] };
   }
   const expanded = expandTree(tree, environment);
-  const { settings, problems } = validate(expanded.tree, readFile);
+  const { config, problems: ofValues } = checkValues(expanded.tree);
+  const { files, problems: ofFiles } = readConfiguredFiles(expanded.tree, readFile);
+  const ofRules = [...contradictions(expanded.tree), ...equalPorts(expanded.tree)];
+  const problems = withoutConsequences([...ofValues, ...ofRules, ...ofFiles]);
   const unread = [...parsed.problems, ...expanded.problems];
-  if (unread.length > 0 || settings === undefined) {
+  if (unread.length > 0 || problems.length > 0 || config === undefined) {
     return { ok: false, problems: inFileOrder([...unread, ...withoutKeysOf(unread, problems)]) };
   }
+  const settings = toSettings(config, files);
   const warnings = settingsWarnings(settings, expanded.tree);
   return { ok: true, settings, warnings: [...warnings, ...ignoredVariables(tree, environment)] };
-}
-
-function validate(
-  tree: Tree,
-  readFile: ReadFile,
-): { settings: Settings | undefined; problems: readonly Problem[] } {
-  const { config, problems: valueProblems } = checkValues(tree);
-  const { files, problems: fileProblems } = readConfiguredFiles(tree, readFile);
-  const problems = [
-    ...valueProblems,
-    ...contradictions(tree),
-    ...equalPorts(tree),
-    ...fileProblems,
-  ];
-  if (config !== undefined && problems.length === 0) {
-    return { settings: toSettings(config, files), problems };
-  }
-  return { settings: undefined, problems: withoutConsequences(problems) };
 }
 
 /** A key that is misspelt, misplaced or in a section that cannot be read is not missing as well. */

@@ -181,8 +181,8 @@ export const watchedNamespace = value('name', (text): WatchedNamespaces | Refusa
 function unanchoredPattern(text: string): WatchedNamespaces | Refusal {
   if (text === '~') return new Refusal(NO_REGEX, { example: '"~.*"' });
   const compiled = compileGoRegex(text.slice(1));
-  if (!compiled.ok) return unusable(text, compiled.reason, REGEX);
-  return { kind: 'matching', regex: compiled.regex };
+  if (typeof compiled === 'string') return unusable(text, compiled, REGEX);
+  return { kind: 'matching', regex: compiled };
 }
 
 function globOver(allowed: RegExp, what: string): (text: string) => Pattern | Refusal {
@@ -211,8 +211,8 @@ export const namespacePattern = value('glob', (text): Pattern | Refusal => {
   if (!text.startsWith('~')) return readNamespaceGlob(text);
   if (text === '~') return new Refusal(NO_REGEX, { example: '"*"' });
   const compiled = compileWholeGoRegex(text.slice(1));
-  if (!compiled.ok) return unusable(text, compiled.reason, '"~team-(eu|us)"');
-  return { source: text, matches: compiled.regex };
+  if (typeof compiled === 'string') return unusable(text, compiled, '"~team-(eu|us)"');
+  return { source: text, matches: compiled };
 });
 
 function unusable(text: string, reason: string, example: string): Refusal {

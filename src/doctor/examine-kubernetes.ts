@@ -13,7 +13,7 @@ import {
 import type { DoctorParts } from './parts.ts';
 
 /** The findings about the API server, and clients for further checks. */
-export interface Kubernetes {
+interface Kubernetes {
   readonly findings: readonly Finding[];
   /** Undefined if no further requests are possible. */
   readonly clients: KubeClients | undefined;

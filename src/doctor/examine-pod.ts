@@ -84,8 +84,8 @@ async function examinePort(
     return it.skipped('it has no usable IP');
   }
   const eligible = eligibilityIfRunning(pod, eligibility);
-  if (typeof eligible === 'string') return it.skipped('the controller would not connect to it');
-  const target = { ip, port: eligible.port };
+  if (eligible.kind !== 'eligible') return it.skipped('the controller would not connect to it');
+  const target = { ip, port: eligible.pod.port };
   const port = checkPort({ ...target, probe: await tlsProbe(target, clock) }, inPod);
   if (port.result !== 'ok' || isNativeSidecar) return port;
   // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.

@@ -29,11 +29,14 @@ export async function runDoctor(
   { configName, configText }: { readonly configName: string; readonly configText: string },
   environment: DoctorEnvironment,
 ): Promise<number> {
-  const { variables } = environment;
+  const { variables, isTerminal, print } = environment;
+  const { pod, output } = command;
   const loaded = loadSettings(configText, variables, readTextSync);
   const found = configFindings(configName, loaded);
   if (loaded.ok) found.push(...(await examined(command, loaded.settings, variables)));
-  print(found, command, environment);
+  const colours = isTerminal && !variables['NO_COLOR'];
+  const first = pod && headline(`${pod.namespace}/${pod.name}`, found);
+  print(output === 'json' ? renderJson(found) : renderTable(found, { headline: first, colours }));
   if (!loaded.ok) return EXIT.badConfiguration;
   return hasFailed(found) ? EXIT.failed : EXIT.fine;
 }
@@ -79,15 +82,4 @@ function credentialsFrom(variables: DoctorEnvironment['variables']): KubeCredent
   } catch (error) {
     return { access: () => Promise.reject(error), refused: () => {} };
   }
-}
-
-function print(
-  findings: readonly Finding[],
-  { pod, output }: DoctorCommand,
-  { variables, isTerminal, print: write }: DoctorEnvironment,
-): void {
-  if (output === 'json') return write(renderJson(findings));
-  const colours = isTerminal && !variables['NO_COLOR'];
-  const first = pod && headline(`${pod.namespace}/${pod.name}`, findings);
-  write(renderTable(findings, { headline: first, colours }));
 }

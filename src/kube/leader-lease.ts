@@ -6,6 +6,7 @@ import {
   createLeaseApi,
   type LeaseApi,
   type LeaseContent,
+  type LeaseId,
   type LeaseKind,
   type LeasePlace,
   leaseFields,
@@ -13,10 +14,7 @@ import {
 } from './lease-api.ts';
 
 /** The fields of a Lease (coordination.k8s.io/v1) that the election uses. */
-export interface KubeLease {
-  readonly uid: string;
-  /** metadata.resourceVersion. The greater of two is the newer one. */
-  readonly version: string;
+export interface KubeLease extends LeaseId {
   /** Undefined if the Lease is free: holderIdentity is missing or empty. */
   readonly holder: string | undefined;
   /** The number of changes of the holder; 0 if missing. */
@@ -59,7 +57,7 @@ export type LeasesApi = LeaseApi<KubeLease, LeaseChange>;
 
 const KIND: LeaseKind<KubeLease, LeaseChange> = {
   decode: decodeLease,
-  content: (change, now) => ({ annotations: annotations(change), spec: spec(change, now) }),
+  content,
   // The leader renews every 1.5 s, so 3 s without an event mean that the watch is dead or there is
   // no leader.
   silenceMs: 3_000,
@@ -98,24 +96,21 @@ export const LEASE_ANNOTATION = {
   claim: 'lease.boostport.com/raft-term',
 } as const;
 
-function annotations({ peer, isTakenByProbe, claim }: LeaseChange): LeaseContent['annotations'] {
+function content(change: LeaseChange, now: number): LeaseContent {
+  const { holder, isTakenByProbe } = change;
   return {
-    ...(peer !== undefined && { [LEASE_ANNOTATION.peer]: peer }),
-    ...(isTakenByProbe !== undefined && {
-      [LEASE_ANNOTATION.takenByProbe]: isTakenByProbe ? 'true' : null,
-    }),
-    ...(claim !== undefined && { [LEASE_ANNOTATION.claim]: claim }),
-  };
-}
-
-function spec(change: LeaseChange, now: number): object {
-  const { holder, transitions, durationSeconds, isAcquired } = change;
-  return {
-    // An empty string, as client-go writes it: other readers expect a string.
-    ...(holder !== undefined && { holderIdentity: holder ?? '' }),
-    ...(transitions !== undefined && { leaseTransitions: transitions }),
-    ...(durationSeconds !== undefined && { leaseDurationSeconds: durationSeconds }),
-    ...(isAcquired && { acquireTime: microTime(now) }),
-    renewTime: microTime(now),
+    annotations: {
+      [LEASE_ANNOTATION.peer]: change.peer,
+      [LEASE_ANNOTATION.takenByProbe]: isTakenByProbe === false ? null : isTakenByProbe?.toString(),
+      [LEASE_ANNOTATION.claim]: change.claim,
+    },
+    spec: {
+      // An empty string, as client-go writes it: other readers expect a string.
+      holderIdentity: holder === null ? '' : holder,
+      leaseTransitions: change.transitions,
+      leaseDurationSeconds: change.durationSeconds,
+      acquireTime: change.isAcquired && microTime(now),
+      renewTime: microTime(now),
+    },
   };
 }

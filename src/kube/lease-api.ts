@@ -32,7 +32,7 @@ export interface LeaseApi<Lease extends LeaseId, Change> {
 
 export interface LeaseId {
   readonly uid: string;
-  /** metadata.resourceVersion */
+  /** metadata.resourceVersion. The greater of two is the newer one. */
   readonly version: string;
 }
 
@@ -111,10 +111,10 @@ export interface LeasePlace {
   readonly name: string;
 }
 
-/** The parts of a Lease to write. Omitted fields keep their value. */
+/** The parts of a Lease to write. Undefined fields keep their value. */
 export interface LeaseContent {
   /** Null removes an annotation. */
-  readonly annotations: Readonly<Record<string, string | null>>;
+  readonly annotations: Readonly<Record<string, string | null | undefined>>;
   readonly spec: object;
 }
 

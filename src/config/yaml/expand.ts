@@ -32,10 +32,7 @@ function expand(tree: Tree, path: Path, environment: Environment, problems: Prob
   return flaws.length > 0 ? tree : scalar;
 }
 
-interface Flaw {
-  readonly wrong: string;
-  readonly write: string;
-}
+type Flaw = Pick<Problem, 'wrong' | 'write'>;
 
 function expandScalar(written: Scalar, environment: Environment) {
   const { text: expanded, flaws } = expandText(written.text, environment);

@@ -29,7 +29,7 @@ const DEEPEST = 32;
 interface Walk {
   readonly document: Document;
   readonly positionAt: (offset: number) => Position;
-  readonly problems: Problem[];
+  readonly report: (at: Position, path: Path, wrong: string, write: string) => void;
   /** The parents of the current node. An alias to one of them would never end. */
   readonly around: Set<Node>;
   values: number;
@@ -64,9 +64,12 @@ export function parseTree(written: string): {
     const line = text.split('\n')[at.line - 1] ?? '';
     return { tree: undefined, problems: [syntaxProblem(error, at, line)] };
   }
-  const walk = { document, positionAt, problems: [], around: new Set<Node>(), values: 0 };
+  const problems: Problem[] = [];
+  const report: Walk['report'] = (at, path, wrong, write) =>
+    problems.push({ at, key: keyPath(path), wrong, write });
+  const walk = { document, positionAt, report, around: new Set<Node>(), values: 0 };
   const tree = toTree(walk, document.contents, [], positionAt(0));
-  return { tree, problems: walk.problems };
+  return { tree, problems };
 }
 
 /**
@@ -99,16 +102,11 @@ function isRoomLeft(walk: Walk, path: Path, at: Position): boolean {
   walk.values += 1;
   if (walk.values === MOST_VALUES + 1) {
     const wrong = `the configuration has more than ${MOST_VALUES} values from here on`;
-    walk.problems.push({ at, key: keyPath(path), wrong, write: 'use fewer aliases' });
+    walk.report(at, path, wrong, 'use fewer aliases');
   }
   if (path.length === DEEPEST) {
     const wrong = `is nested ${DEEPEST} levels deep`;
-    walk.problems.push({
-      at,
-      key: keyPath(path),
-      wrong,
-      write: 'no setting needs more than 4 levels',
-    });
+    walk.report(at, path, wrong, 'no setting needs more than 4 levels');
   }
   return walk.values <= MOST_VALUES && path.length < DEEPEST;
 }
@@ -121,7 +119,7 @@ function follow(walk: Walk, alias: Alias, path: Path, at: Position): Tree {
       ? 'a value that starts with `*` is an alias, but no matching anchor (`&name`) precedes it'
       : 'is an alias of something that contains it';
   const write = 'put the value in quotes if it is text';
-  walk.problems.push({ at, key: keyPath(path), wrong, write });
+  walk.report(at, path, wrong, write);
   return nothing(at);
 }
 
@@ -142,8 +140,6 @@ function toMapping(
 ): Mapping {
   const entries = new Map<string, Entry>();
   const merged: Mapping[] = [];
-  const report = (keyAt: Position, name: string, wrong: string, write: string) =>
-    walk.problems.push({ at: keyAt, key: keyPath([...path, name]), wrong, write });
   for (const { key, value } of node.items) {
     const keyAt = key.range ? walk.positionAt(key.range[0]) : at;
     const name = cleanText(String(key.value));
@@ -154,11 +150,11 @@ function toMapping(
       const sources = tree.kind === 'list' ? tree.items : [tree];
       const mappings = sources.filter((source) => source.kind === 'mapping');
       merged.push(...mappings);
-      if (mappings.length < sources.length) report(keyAt, name, ...NO_MAPPING);
+      if (mappings.length < sources.length) walk.report(keyAt, [...path, name], ...NO_MAPPING);
     } else if (first === undefined) entries.set(name, { keyAt, value: tree });
     else {
       const wrong = `is set a second time (first on line ${first.keyAt.line})`;
-      report(keyAt, name, wrong, 'keep one of the two');
+      walk.report(keyAt, [...path, name], wrong, 'keep one of the two');
     }
   }
   return { kind: 'mapping', at, entries: withMerged(entries, merged) };

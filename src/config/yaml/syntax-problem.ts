@@ -1,12 +1,10 @@
 import type { ErrorCode, YAMLError } from 'yaml';
 import type { Position, Problem } from '../problem.ts';
 
-interface Explanation {
+interface Explanation extends Pick<Problem, 'wrong' | 'write'> {
   readonly code?: ErrorCode;
   /** Matches the library's message, where several causes have the same code. */
   readonly says?: RegExp;
-  readonly wrong: string;
-  readonly write: string;
 }
 
 /** Lines that were not meant as YAML, by their text. */

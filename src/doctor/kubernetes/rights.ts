@@ -63,7 +63,7 @@ interface Right {
   /** Undefined: all namespaces. */
   readonly namespace: string | undefined;
   /** The name of a single object. Undefined: all objects. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /** Distinguishes permissions with the same verb and resource. */
   readonly subject?: string;
   /** What fails without it. Undefined: everything. */
@@ -99,30 +99,25 @@ const LEASE_VERBS = ['get', 'list', 'watch', 'patch'];
  * The permissions for the election. A controller that cannot write the Lease never becomes the
  * leader.
  */
-function rightsOfMember({
-  serviceNamespace: namespace,
-  service,
-  clusterLease,
-}: OwnService): Right[] {
+function rightsOfMember(own: OwnService): Right[] {
+  const { serviceNamespace: namespace, service, clusterLease: name } = own;
   const group = 'coordination.k8s.io';
   const leases = { group, resource: 'leases', namespace, without: undefined };
   const without = 'the controllers use Endpoints instead, if they are allowed to';
   const slices = { group: 'discovery.k8s.io', resource: 'endpointslices', namespace, without };
+  const ofCluster = (verb: string) => ({
+    ...leases,
+    verb,
+    name,
+    subject: `${verb} leases/${name}`,
+  });
   return [
     ...LEASE_VERBS.map((verb) => ({ ...leases, verb, name: service })),
     { ...leases, verb: 'create' },
-    ...ofAnotherLease(leases, clusterLease),
+    ...(name === undefined ? [] : LEASE_VERBS.map(ofCluster)),
     { ...slices, verb: 'list' },
     { ...slices, verb: 'watch' },
   ];
-}
-
-function ofAnotherLease(leases: Omit<Right, 'verb'>, name: string | undefined): Right[] {
-  if (name === undefined) return [];
-  return LEASE_VERBS.map((verb) => {
-    const subject = `${verb} leases/${name}`;
-    return { ...leases, verb, name, subject };
-  });
 }
 
 const RBAC = 'rbac.authorization.k8s.io';

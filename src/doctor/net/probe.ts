@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet, type RequestOptions } from 'node:https';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
@@ -61,7 +62,6 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
     const skewMs = skewOf(response.headers.date, (askedAt + clock.wallClock()) / 2);
     return { kind: 'answered', status: response.statusCode ?? 0, body, certificate, skewMs };
   } catch (error) {
-    if (!(error instanceof Error)) throw error;
     return { kind: 'failed', ...failedConnection(error) };
   }
 }
@@ -83,35 +83,26 @@ export type TlsProbe =
 const TLS_DEADLINE_MS = 3_000;
 
 /** Connects and disconnects, without sending data. */
-export function tlsProbe(
+export async function tlsProbe(
   { ip: host, port }: { readonly ip: string; readonly port: number },
   clock: Clock,
 ): Promise<TlsProbe> {
-  return new Promise((resolve) => {
-    const socket = connectTls({ host, port, rejectUnauthorized: false });
-    let kind: 'no-connection' | 'no-tls' = 'no-connection';
-    const end = (probe: TlsProbe) => {
-      cancel();
-      socket.destroy();
-      resolve(probe);
-    };
-    const fail = (error: Error) => end({ kind, ...failedConnection(error) });
-    const cancel = clock.callAt(clock.now() + TLS_DEADLINE_MS, () =>
-      fail(new LateError(TLS_DEADLINE_MS)),
-    );
-    socket.once('connect', () => {
-      kind = 'no-tls';
-    });
-    socket.once('secureConnect', () => {
-      const certificate = seenCertificate(socket);
-      if (certificate !== undefined) return end({ kind: 'connected', certificate });
-      end({ kind: 'no-tls', problem: 'other', detail: 'it presented no certificate' });
-    });
-    socket.on('error', fail);
-    socket.once('close', () =>
-      fail(Object.assign(new Error('it hung up'), { code: 'ECONNRESET' })),
-    );
-  });
+  const socket = connectTls({ host, port, rejectUnauthorized: false });
+  const giveUp = () => socket.destroy(new LateError(TLS_DEADLINE_MS));
+  socket.once('close', clock.callAt(clock.now() + TLS_DEADLINE_MS, giveUp));
+  let kind: 'no-connection' | 'no-tls' = 'no-connection';
+  try {
+    await once(socket, 'connect');
+    kind = 'no-tls';
+    await once(socket, 'secureConnect');
+    const certificate = seenCertificate(socket);
+    if (certificate !== undefined) return { kind: 'connected', certificate };
+    return { kind, problem: 'other', detail: 'it shows no certificate' };
+  } catch (error) {
+    return { kind, ...failedConnection(error) };
+  } finally {
+    socket.destroy();
+  }
 }
 
 /** Latency and a header in whole seconds explain this much. */

@@ -1,12 +1,12 @@
 import { elements, type Fields, fields, text } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
+import { named } from '../../kube/pod-facts.ts';
 import { about, type Finding } from '../finding.ts';
 
 /** The init container of this name, if it has `restartPolicy: Always`. */
 export function nativeSidecar(pod: unknown, container: string | undefined): Fields | undefined {
-  return elements(fields(fields(pod)['spec'])['initContainers'])
-    .map(fields)
-    .find(({ name, restartPolicy }) => name === container && restartPolicy === 'Always');
+  const found = named(container, fields(fields(pod)['spec'])['initContainers']);
+  return found?.['restartPolicy'] === 'Always' ? found : undefined;
 }
 
 /**

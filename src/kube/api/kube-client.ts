@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../base/clock.ts';
 import { failedConnection } from '../../base/connection-problem.ts';
+import { fieldsIn } from '../../base/json.ts';
+import { readHead } from '../../base/read-head.ts';
 import type { KubeCredentials } from './credentials.ts';
 import { type HttpRequest, httpExchange } from './http-exchange.ts';
 import { byteCollector, MalformedJsonError, parseJson } from './json-stream.ts';
@@ -77,7 +79,9 @@ export function createKubeClient(credentials: KubeCredentials, clock: Clock): Ku
   }
   const json = async (request: KubeRequest): Promise<unknown> => {
     try {
-      return parseJson(await whole(stream(request), LARGEST_OBJECT_BYTES));
+      const bytes = byteCollector('the answer', LARGEST_OBJECT_BYTES);
+      for await (const part of stream(request)) bytes.add(part);
+      return parseJson(bytes.take());
     } catch (error) {
       request.signal?.throwIfAborted();
       throw kubeError(request, error);
@@ -141,9 +145,8 @@ async function readAccess(credentials: KubeCredentials, request: KubeRequest) {
   try {
     return await credentials.access();
   } catch (error) {
-    throw new FinalKubeError('unauthorized', request.name, `no credentials: ${messageOf(error)}`, {
-      cause: error,
-    });
+    const detail = `no credentials: ${failedConnection(error).detail}`;
+    throw new FinalKubeError('unauthorized', request.name, detail, { cause: error });
   }
 }
 
@@ -182,32 +185,16 @@ async function refusal(
   answer: IncomingMessage,
 ): Promise<KubeError> {
   const [code = 0, retryAfter] = [answer.statusCode, answer.headers['retry-after']];
-  const bytes = await whole(answer, LARGEST_REFUSAL_BYTES);
+  const body = await readHead(answer, LARGEST_REFUSAL_BYTES);
+  // A proxy may answer with plain text or nothing instead of a Status object.
+  const status = body.startsWith('{') ? fieldsIn(body) : { message: body };
   const secrets = access.token === undefined ? [] : [access.token];
-  return refusalError(request.name, { code, retryAfter, status: statusObject(bytes) }, secrets);
-}
-
-/** A proxy may answer with plain text or nothing instead of a Status object. */
-function statusObject(bytes: Buffer): unknown {
-  try {
-    return parseJson(bytes);
-  } catch {
-    return { message: bytes.toString('utf8') };
-  }
-}
-
-async function whole(body: AsyncIterable<Buffer>, limit: number): Promise<Buffer> {
-  const bytes = byteCollector('the answer', limit);
-  for await (const part of body) bytes.add(part);
-  return bytes.take();
+  return refusalError(request.name, { code, retryAfter, status }, secrets);
 }
 
 function kubeError(request: KubeRequest, error: unknown): KubeError {
   if (isKubeError(error)) return error;
   const kind = error instanceof MalformedJsonError ? 'malformed' : 'unreachable';
-  return new RetryableKubeError(kind, request.name, messageOf(error), { cause: error });
-}
-
-function messageOf(error: unknown): string {
-  return failedConnection(error instanceof Error ? error : new Error(String(error))).detail;
+  const { detail } = failedConnection(error);
+  return new RetryableKubeError(kind, request.name, detail, { cause: error });
 }

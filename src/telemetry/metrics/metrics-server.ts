@@ -1,11 +1,11 @@
 import { constants } from 'node:crypto';
 import { createServer as createHttpServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from '../../base/logger.ts';
 import { type Endpoint, SERVER_LIMITS, serve, textHandler } from '../http-server.ts';
 import type { ServerIdentity } from '../tls/certificates.ts';
+import { CONTENT_TYPE } from './metric-kit.ts';
 import type { Metrics } from './metrics.ts';
 
 interface MetricsServerOptions {
@@ -16,36 +16,27 @@ interface MetricsServerOptions {
 
 /** Serves `/metrics`. */
 interface MetricsServer {
-  readonly port: number;
   /** The TLS settings. Undefined for plain http. */
   readonly context: LiveContext | undefined;
   close(): void;
 }
 
-type Exposed = Pick<Metrics, 'expose' | 'contentType'>;
-
 /** @throws ListenError */
 export async function startMetricsServer(
   { endpoint, tls }: MetricsServerOptions,
-  metrics: Exposed,
+  { expose }: Pick<Metrics, 'expose'>,
   logger: Logger,
 ): Promise<MetricsServer> {
-  const handler = metricsHandler(metrics, logger);
+  const scrape = async () => ({ status: 200, type: CONTENT_TYPE, text: await expose() });
+  const onFault = (error: unknown) => logger.error({ error }, 'cannot collect the metrics');
+  const handler = textHandler({ '/metrics': scrape }, onFault);
   const https = tls === undefined ? undefined : newHttpsServer(handler, tls.checksClients, logger);
   const server: Server | HttpsServer = https ?? createHttpServer(SERVER_LIMITS, handler);
   const serving = await serve(server, endpoint);
   return {
-    port: (server.address() as AddressInfo).port,
     context: https && liveContext(https, tls?.checksClients === true),
     close: () => serving[Symbol.dispose](),
   };
-}
-
-function metricsHandler({ expose, contentType }: Exposed, logger: Logger): RequestListener {
-  const scrape = async () => ({ status: 200, type: contentType, text: await expose() });
-  return textHandler({ '/metrics': scrape }, (error) =>
-    logger.error({ error }, 'cannot collect the metrics'),
-  );
 }
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;

@@ -1,4 +1,4 @@
-import { CONTENT_TYPE, exposition, type Metric, type MetricKit, metricKit } from './metric-kit.ts';
+import { exposition, type Metric, type MetricKit, metricKit } from './metric-kit.ts';
 
 /** All metrics. docs/guide/metrics.md lists them. */
 export interface Metrics {
@@ -10,9 +10,8 @@ export interface Metrics {
   readonly all: readonly Metric[];
   /** Calls `measure` before each scrape, to update gauges. */
   onScrape(measure: () => void): void;
-  /** The response to a scrape, in the format `contentType`. */
+  /** The response to a scrape. */
   expose(): Promise<string>;
-  readonly contentType: string;
 }
 
 interface BuildInfo {
@@ -44,7 +43,6 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
       for (const measure of measures) measure();
       return all.map(exposition).join('\n');
     },
-    contentType: CONTENT_TYPE,
   };
 }
 

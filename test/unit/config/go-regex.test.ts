@@ -19,9 +19,9 @@ const MATCHES: readonly [source: string, name: string, matches: boolean][] = [
 for (const [source, name, matches] of MATCHES) {
   test(`~${source} ${matches ? 'matches' : 'does not match'} ${name}`, () => {
     const compiled = compileGoRegex(source);
-    assert.ok(compiled.ok);
-    assert.equal(compiled.regex.test(name), matches);
-    assert.equal(compiled.regex.test(name), matches, 'it has no state');
+    assert.ok(compiled instanceof RegExp);
+    assert.equal(compiled.test(name), matches);
+    assert.equal(compiled.test(name), matches, 'it has no state');
   });
 }
 
@@ -43,19 +43,19 @@ const REFUSED: readonly [source: string, reason: string][] = [
 
 for (const [source, reason] of REFUSED) {
   test(`~${source} is refused: ${reason}`, () => {
-    assert.deepEqual(compileGoRegex(source), { ok: false, reason });
+    assert.deepEqual(compileGoRegex(source), reason);
   });
 }
 
 test('an escaped backslash before A is not \\A', () => {
-  assert.ok(compileGoRegex('a\\\\A').ok);
+  assert.ok(compileGoRegex('a\\\\A') instanceof RegExp);
 });
 
 test('S9 a regular expression matches only whole names, and is case-sensitive', () => {
   const matches = (source: string, name: string) => {
     const compiled = compileWholeGoRegex(source);
-    assert.ok(compiled.ok);
-    return compiled.regex.test(name);
+    assert.ok(compiled instanceof RegExp);
+    return compiled.test(name);
   };
   assert.equal(matches('prod', 'prod'), true);
   assert.equal(matches('prod', 'nonprod-x'), false);
@@ -68,6 +68,6 @@ test('S9 a regular expression matches only whole names, and is case-sensitive', 
 });
 
 test('S9 a regular expression that could escape its anchors is refused', () => {
-  assert.equal(compileWholeGoRegex('a)|(b').ok, false);
-  assert.equal(compileWholeGoRegex('(?i)a').ok, false);
+  assert.equal(typeof compileWholeGoRegex('a)|(b'), 'string');
+  assert.equal(typeof compileWholeGoRegex('(?i)a'), 'string');
 });

@@ -21,7 +21,7 @@ async function anIdentity() {
   return parseServerIdentity(certPem, new Secret(keyPem));
 }
 
-const METRICS = { expose: async () => 'some_total 1\n', contentType: 'text/plain; version=0.0.4' };
+const METRICS = { expose: async () => 'some_total 1\n' };
 
 async function aServer({
   tls,
@@ -34,7 +34,7 @@ async function aServer({
   const keys = { portKey: 'prometheus.port', addressKey: 'prometheus.address' };
   const { logger, lines, written } = recordedLog();
   const endpoint = { port, address: '127.0.0.1', ...keys };
-  const server = await startMetricsServer({ endpoint, tls }, { ...METRICS, expose }, logger);
+  const server = await startMetricsServer({ endpoint, tls }, { expose }, logger);
   const url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
   const context = server.context ?? undefined;
   return {
@@ -67,7 +67,7 @@ test('GET and HEAD of /metrics are answered, and nothing else', async () => {
   using server = await aServer();
   const got = await scrape(`${server.url}/metrics`);
   assert.deepEqual([got.status, got.text], [200, 'some_total 1\n']);
-  assert.equal(got.headers['content-type'], METRICS.contentType);
+  assert.equal(got.headers['content-type'], 'text/plain; version=0.0.4; charset=utf-8');
   const head = await scrape(`${server.url}/metrics?x=y`, {}, { method: 'HEAD' });
   assert.deepEqual([head.status, head.text], [200, '']);
   assert.equal(head.headers['content-length'], '13');
