@@ -2,10 +2,11 @@ import { createSecretKey, type KeyObject } from 'node:crypto';
 
 const KEY_BYTES = 32;
 
+export type ClusterKeys = readonly [KeyObject, ...KeyObject[]];
+
 /** The message continues "this file …". It names the line, and never quotes it. */
 export class ClusterKeysError extends Error {
   override readonly name = 'ClusterKeysError';
-  readonly retryable = false;
 }
 
 /**
@@ -13,7 +14,7 @@ export class ClusterKeysError extends Error {
  * accepted, so that keys can be rotated.
  * @throws ClusterKeysError
  */
-export function parseClusterKeys(text: string): readonly [KeyObject, ...KeyObject[]] {
+export function parseClusterKeys(text: string): ClusterKeys {
   const lines = text.split('\n').map((line, index) => ({ line: line.trim(), number: index + 1 }));
   const [first, ...others] = lines.filter(({ line }) => line !== '').map(parseKey);
   if (first === undefined) throw new ClusterKeysError('holds no key');

@@ -1,3 +1,5 @@
+import type { Agent } from 'node:http';
+
 /** The part of a socket that is needed here. */
 export interface Member {
   readonly remoteAddress?: string | undefined;
@@ -43,4 +45,8 @@ export function connectionLimit(most: number): ConnectionLimit {
       for (const members of byAddress.values()) for (const member of members) member.destroy();
     },
   };
+}
+
+export function closeIdle({ freeSockets }: Agent): void {
+  for (const socket of Object.values(freeSockets).flat()) socket?.destroy();
 }

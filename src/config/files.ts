@@ -1,5 +1,4 @@
-import type { KeyObject } from 'node:crypto';
-import { ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
+import { type ClusterKeys, ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
 import { codeOf, messageOf } from '../base/errors.ts';
 import type { KeyPair } from '../base/pem.ts';
 import {
@@ -24,9 +23,6 @@ export interface ConfiguredFiles {
   readonly vaultClient: KeyPair | undefined;
   readonly clusterKeys: ClusterKeys | undefined;
 }
-
-/** The first key encrypts, the others are only accepted. */
-export type ClusterKeys = readonly [KeyObject, ...KeyObject[]];
 
 const CREDENTIALS = [
   ['vault', 'tokenFile'],

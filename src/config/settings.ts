@@ -1,7 +1,8 @@
+import type { ClusterKeys } from '../base/cluster-keys.ts';
 import type { AuthorizationRule, WatchedNamespaces } from '../base/pattern.ts';
 import type { ClientCertificateFiles } from '../base/pem.ts';
 import type { OwnTokenSettings } from '../base/secret.ts';
-import type { ClusterKeys, ConfiguredFiles } from './files.ts';
+import type { ConfiguredFiles } from './files.ts';
 import { defaultMetricsPort } from './rules.ts';
 import type { ValidConfiguration } from './schema/configuration.ts';
 import type { BINDINGS, METADATA } from './schema/vault.ts';

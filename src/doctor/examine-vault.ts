@@ -26,8 +26,7 @@ export async function examineVault(parts: VaultParts): Promise<Vault> {
   }
   let token: Secret | undefined;
   const options = { ...connection, ca, address, namespace, token: () => token };
-  const client = createVaultClient(options, clock);
-  atEnd.defer(() => client.close());
+  const client = atEnd.adopt(createVaultClient(options, clock), (one) => one.close());
   const own = await examineOwnToken(client, parts);
   token = own.token;
   return { findings: [...findings, ...own.findings], client: token && client };

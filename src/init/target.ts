@@ -10,7 +10,7 @@ import {
 } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
-import { liveAgents } from '../vault/client/vault-agents.ts';
+import { vaultAgents } from '../vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
 import type { FindRoute } from '../vault/client/vault-route.ts';
 import { BadPushError, type Push } from '../wire/push.ts';
@@ -81,7 +81,7 @@ function connector({ settings, routes, readFile, clock, log }: TargetParts) {
   let noticed: string | undefined;
   return ({ address, ca, serverName, namespace }: VaultPlace): VaultClient => {
     const tls = () => ({ ca: ca(), clientCertificate: certificate() });
-    const agents = liveAgents(tls, { routes, serverName });
+    const agents = vaultAgents({ routes, serverName }, tls);
     const client = createVaultClient({ address, namespace, agents }, clock);
     const notice = routes(new URL(address))?.notice;
     if (notice !== undefined && noticed === undefined) log.info({}, notice);

@@ -4,7 +4,7 @@ import { type Fields, fields, text } from '../base/json.ts';
 import type { Random } from '../base/random.ts';
 import { MalformedJsonError } from './api/json-stream.ts';
 import type { KubeClient, KubeRequest } from './api/kube-client.ts';
-import { FinalKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
+import { type KubeError, withRbacHint } from './api/kube-error.ts';
 import { decimalVersion, followObjects } from './follow-objects.ts';
 import type { LeaseSight } from './leader-lease.ts';
 import { asKubeError, Retries, type RetryPolicy } from './retries.ts';
@@ -74,7 +74,7 @@ export function createLeaseApi<Lease extends LeaseId, Change>(
       try {
         return await ask({ name: 'get the Lease', path: one, signal });
       } catch (error) {
-        if (error instanceof FinalKubeError && error.kind === 'notFound') return undefined;
+        if (asKubeError(error).kind === 'notFound') return undefined;
         throw error;
       }
     },

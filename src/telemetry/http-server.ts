@@ -72,7 +72,7 @@ function send(request: IncomingMessage, response: ServerResponse, answer: TextAn
     // The request body is not read, so the connection cannot be reused.
     ...(isRead(request) ? {} : { connection: 'close' }),
   });
-  response.end(request.method === 'HEAD' ? undefined : text);
+  response.end(text);
 }
 
 /** Where a server listens, and the names of the settings for it. */

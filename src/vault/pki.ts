@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/errors.ts';
 import { type KeyPair, parseCertificates } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
-import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
+import { ask, type VaultClient } from './client/vault-client.ts';
 import { RetryableVaultError } from './client/vault-error.ts';
 
 export interface CertificateRequest {
@@ -23,12 +23,11 @@ export interface CertificateRequest {
 export async function issueCertificate(
   client: VaultClient,
   { mount, role, commonName, altNames, ipSans }: CertificateRequest,
-  options?: CallOptions,
 ): Promise<KeyPair> {
-  const name = `issue a certificate of ${mount}/issue/${role}`;
+  const name = `issue a certificate from ${mount}/issue/${role}`;
   const body = { common_name: commonName, alt_names: altNames.join(), ip_sans: ipSans.join() };
   const request = { name, method: 'POST', path: `${mount}/issue/${role}`, body } as const;
-  const data = (await ask(client, request, options)).object('data');
+  const data = (await ask(client, request)).object('data');
   const between = data.values['ca_chain'] === undefined ? [] : data.texts('ca_chain');
   return {
     chain: `${[data.text('certificate'), ...between].map((pem) => pem.trim()).join('\n')}\n`,
@@ -41,14 +40,10 @@ export async function issueCertificate(
  * Vault API: PKI, "Read issuer certificate", `<mount>/cert/ca`.
  * @throws VaultError: `malformed` if it is not a CA certificate
  */
-export async function readCaCertificate(
-  client: VaultClient,
-  mount: string,
-  options?: CallOptions,
-): Promise<string> {
+export async function readCaCertificate(client: VaultClient, mount: string): Promise<string> {
   const name = `read the CA certificate of ${mount}`;
   const request = { name, method: 'GET', path: `${mount}/cert/ca`, token: 'none' } as const;
-  const data = (await ask(client, request, options)).object('data');
+  const data = (await ask(client, request)).object('data');
   return requireCa(name, data.text('certificate'));
 }
 

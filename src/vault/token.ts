@@ -130,11 +130,10 @@ export type Capabilities = readonly string[];
 export async function readCapabilities(
   client: VaultClient,
   paths: readonly string[],
-  options?: CallOptions,
 ): Promise<Capabilities[]> {
   const name = 'look up what the token may do';
   const request = { name, method: 'POST', path: 'sys/capabilities-self', body: { paths } } as const;
-  const data = (await ask(client, request, options)).object('data');
+  const data = (await ask(client, request)).object('data');
   return paths.map((path) => data.texts(path));
 }
 

@@ -15,7 +15,7 @@ import {
   systemTrust,
   type VaultTrust,
 } from '../../vault/ca/vault-trust.ts';
-import { liveAgents } from '../../vault/client/vault-agents.ts';
+import { vaultAgents } from '../../vault/client/vault-agents.ts';
 import {
   createVaultClient,
   observed,
@@ -122,7 +122,7 @@ function connectionTo(parts: VaultAccessParts, open: DisposableStack) {
   const trust = trustFor(parts, () => ({ routes, clientCertificate: certificate() }));
   open.defer(() => trust.stop());
   const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
-  const agents = liveAgents(tls, { routes });
+  const agents = vaultAgents({ routes }, tls);
   open.defer(() => agents.destroy());
   return { trust, agents, certificate };
 }

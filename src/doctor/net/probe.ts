@@ -91,13 +91,14 @@ export async function tlsProbe(
   const giveUp = () => socket.destroy(new LateError(TLS_DEADLINE_MS));
   socket.once('close', clock.callAt(clock.now() + TLS_DEADLINE_MS, giveUp));
   let kind: 'no-connection' | 'no-tls' = 'no-connection';
-  try {
-    await once(socket, 'connect');
+  socket.once('connect', () => {
     kind = 'no-tls';
+  });
+  try {
     await once(socket, 'secureConnect');
     const certificate = seenCertificate(socket);
     if (certificate !== undefined) return { kind: 'connected', certificate };
-    return { kind, problem: 'other', detail: 'it shows no certificate' };
+    return { kind, problem: 'other', detail: 'it presented no certificate' };
   } catch (error) {
     return { kind, ...failedConnection(error) };
   } finally {

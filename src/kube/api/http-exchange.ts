@@ -3,6 +3,7 @@ import http, { type ClientRequest, type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
+import { closeIdle } from '../../base/connection-limit.ts';
 import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
 import type { KubeAccess } from './kubeconfig.ts';
 
@@ -47,13 +48,7 @@ export function httpExchange(clock: Clock): HttpExchange {
     return request(url, { method, headers, signal, agent, timeout, ...tls });
   };
   // If one connection failed, the idle ones may be dead too, and a request on them would hang.
-  const dropIdle = () => {
-    for (const agent of agents.values()) {
-      for (const sockets of Object.values(agent.freeSockets)) {
-        for (const socket of sockets ?? []) socket.destroy();
-      }
-    }
-  };
+  const dropIdle = () => agents.forEach(closeIdle);
   const send = (request: HttpRequest) =>
     new Promise<IncomingMessage>((resolve, reject) => {
       const outgoing = start(request);

@@ -57,7 +57,10 @@ export function createKubeClient(credentials: KubeCredentials, clock: Clock): Ku
     const sentAt = clock.now();
     const limit = open.add(request);
     try {
-      const access = await readAccess(credentials, request);
+      const access = await credentials.access().catch((cause: unknown) => {
+        const detail = `no credentials: ${failedConnection(cause).detail}`;
+        throw new FinalKubeError('unauthorized', request.name, detail, { cause });
+      });
       const answer = await exchange.send(httpRequest(access, request, limit.signal));
       if (answer.statusCode === 401) credentials.refused();
       if (Number(answer.statusCode) >= 300) throw await refusal(request, access, answer);
@@ -138,15 +141,6 @@ class OpenRequests {
   endSilentSince(time: number): void {
     const why = new Error('nothing heard since before another request to the API server failed');
     for (const { busyUntil, end } of this.#open) if (busyUntil < time) end.abort(why);
-  }
-}
-
-async function readAccess(credentials: KubeCredentials, request: KubeRequest) {
-  try {
-    return await credentials.access();
-  } catch (error) {
-    const detail = `no credentials: ${failedConnection(error).detail}`;
-    throw new FinalKubeError('unauthorized', request.name, detail, { cause: error });
   }
 }
 

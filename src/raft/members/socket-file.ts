@@ -2,6 +2,7 @@ import type { BigIntStats } from 'node:fs';
 import { link, lstat, mkdtemp, rename, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { codeOf } from '../../base/errors.ts';
 import { StorageError, storageError } from '../consensus/storage/storage-error.ts';
 
 /** Another process keeps its data in this directory. */
@@ -68,7 +69,7 @@ function isHeard(path: string): Promise<boolean> {
       resolve(true);
     });
     socket.once('error', (error) => {
-      const code = codeOf(error) ?? '';
+      const code = codeOf(error);
       if (code === BUSY || NO_LISTENER.includes(code)) resolve(code === BUSY);
       else reject(storageError(path, error));
     });
@@ -96,8 +97,4 @@ function isGone(error: unknown): undefined {
 /** Compares the time as well, because inode numbers are reused. */
 function isSame(one: BigIntStats, other: BigIntStats): boolean {
   return one.ino === other.ino && one.mtimeNs === other.mtimeNs;
-}
-
-function codeOf(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error ? String(error.code) : undefined;
 }

@@ -25,7 +25,7 @@ export function caBundle(texts: readonly string[]): CaBundle {
   const certificates = new Map<string, X509Certificate>();
   for (const pem of texts.flatMap(parseCertificates)) {
     const certificate = new X509Certificate(pem);
-    certificates.set(fingerprint(certificate), certificate);
+    certificates.set(certificate.fingerprint256.replaceAll(':', '').toLowerCase(), certificate);
   }
   const all = [...certificates.values()];
   return {
@@ -33,10 +33,6 @@ export function caBundle(texts: readonly string[]): CaBundle {
     fingerprints: [...certificates.keys()],
     allCas: all.every(({ ca }) => ca),
   };
-}
-
-function fingerprint({ fingerprint256 }: X509Certificate): string {
-  return fingerprint256.replaceAll(':', '').toLowerCase();
 }
 
 /** The PKI mounts that hold the CA certificates of Vault itself. */

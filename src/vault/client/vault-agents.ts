@@ -1,5 +1,6 @@
 import { type Agent, Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
+import { closeIdle } from '../../base/connection-limit.ts';
 import { PROXY_DEADLINE_MS, throughProxy, type WebProxy } from '../../base/proxy.ts';
 import type { FindRoute } from './vault-route.ts';
 import {
@@ -33,19 +34,53 @@ export interface AgentOptions extends VaultTls {
   readonly unverified?: boolean;
 }
 
-interface Pools extends VaultAgents {
-  closeIdle(): void;
-  isUnused(): boolean;
+/**
+ * Connections that follow the values of `tls` at the time they are made. When one changes, new
+ * requests use new connections, and requests under way finish on theirs.
+ * @throws NoCertificatesError, also from its methods, if `ca` holds no certificate
+ */
+export function vaultAgents(options: AgentOptions, tls = (): VaultTls => options): VaultAgents {
+  const { routes, serverName } = options;
+  const pools = new Map<string, Agent>();
+  let retired: Agent[] = [];
+  let used = tls();
+  let open = agentFactory({ ...options, ...used });
+
+  const followTls = () => {
+    const now = tls();
+    if (now.ca === used.ca && now.clientCertificate === used.clientCertificate) return;
+    open = agentFactory({ ...options, ...now });
+    used = now;
+    retired.push(...pools.values());
+    pools.clear();
+    retired.forEach(closeIdle);
+    retired = retired.filter(({ sockets }) => Object.keys(sockets).length > 0);
+  };
+  return {
+    requestOptions(url) {
+      followTls();
+      const proxy = routes?.(url)?.proxy;
+      const key = `${url.protocol}${proxy === undefined ? '' : ' through a proxy'}`;
+      const agent = pools.get(key) ?? open(url.protocol, proxy);
+      pools.set(key, agent);
+      return {
+        agent,
+        servername: serverNameOf(serverName ?? url.hostname),
+        ...(proxy === undefined ? {} : { timeout: PROXY_DEADLINE_MS }),
+      };
+    },
+    through: (url) => routes?.(url)?.proxy?.name,
+    destroy() {
+      for (const agent of [...pools.values(), ...retired]) agent.destroy();
+    },
+  };
 }
 
-/** @throws NoCertificatesError if `ca` holds no certificate */
-export function vaultAgents(options: AgentOptions): Pools {
-  const { ca, routes, serverName, unverified = false, maxSockets = DEFAULT_MAX_SOCKETS } = options;
+function agentFactory(options: AgentOptions) {
+  const { ca, serverName, unverified = false, maxSockets = DEFAULT_MAX_SOCKETS } = options;
   // One context for all connections: parsing the bundle for each would cost more than the handshake.
   let context = ca === undefined ? undefined : secureContextOf(options);
-  const pools = new Map<string, Agent>();
-
-  const open = (protocol: string, proxy: WebProxy | undefined): Agent => {
+  return (protocol: string, proxy: WebProxy | undefined): Agent => {
     if (proxy?.url.reveal().startsWith('https:')) loadRootsForProxy();
     const common = {
       keepAlive: true,
@@ -60,65 +95,5 @@ export function vaultAgents(options: AgentOptions): Pools {
     const verified = { ...common, secureContext: context, checkServerIdentity };
     if (!unverified) return new HttpsAgent(verified);
     return new HttpsAgent({ ...verified, rejectUnauthorized: false, maxCachedSessions: 0 });
-  };
-  return {
-    requestOptions(url) {
-      const proxy = routes?.(url)?.proxy;
-      const key = `${url.protocol}${proxy === undefined ? '' : ' through a proxy'}`;
-      const agent = pools.get(key) ?? open(url.protocol, proxy);
-      pools.set(key, agent);
-      return {
-        agent,
-        servername: serverNameOf(serverName ?? url.hostname),
-        ...(proxy === undefined ? {} : { timeout: PROXY_DEADLINE_MS }),
-      };
-    },
-    through: (url) => routes?.(url)?.proxy?.name,
-    closeIdle() {
-      for (const { freeSockets } of pools.values()) {
-        for (const socket of Object.values(freeSockets).flat()) socket?.destroy();
-      }
-    },
-    isUnused: () =>
-      [...pools.values()].every(
-        ({ sockets, freeSockets }) => Object.keys({ ...sockets, ...freeSockets }).length === 0,
-      ),
-    destroy() {
-      for (const agent of pools.values()) agent.destroy();
-    },
-  };
-}
-
-/**
- * Connections that follow the values of `tls` at the time they are made. When one changes, new
- * requests use new connections, and requests under way finish on theirs.
- * @throws NoCertificatesError, also from its methods, if `ca` holds no certificate
- */
-export function liveAgents(
-  tls: () => VaultTls,
-  options: Pick<AgentOptions, 'routes' | 'maxSockets' | 'serverName'> = {},
-): VaultAgents {
-  let used = tls();
-  let agents = vaultAgents({ ...options, ...used });
-  const retired = new Set<Pools>();
-
-  const current = () => {
-    const now = tls();
-    if (now.ca === used.ca && now.clientCertificate === used.clientCertificate) return agents;
-    const fresh = vaultAgents({ ...options, ...now });
-    // Idle connections close by themselves, so agents without any can go.
-    for (const one of retired) if (one.isUnused()) retired.delete(one);
-    retired.add(agents);
-    agents.closeIdle();
-    used = now;
-    agents = fresh;
-    return agents;
-  };
-  return {
-    requestOptions: (url) => current().requestOptions(url),
-    through: (url) => agents.through(url),
-    destroy() {
-      for (const one of [agents, ...retired]) one.destroy();
-    },
   };
 }

@@ -38,21 +38,14 @@ export async function gatherTokenFacts(
   const found = await lookupSelf(client, token, options);
   if (!requirements.role) return { token: found, role: { kind: 'not-asked' } };
   if (found.role === undefined) return { token: found, role: { kind: 'none' } };
-  return { token: found, role: await roleFacts(client, token, found.role, options) };
-}
-
-async function roleFacts(
-  client: VaultClient,
-  token: Secret,
-  name: string,
-  options?: CallOptions,
-): Promise<RoleFacts> {
+  const name = found.role;
   try {
-    return { kind: 'found', name, ...(await readTokenRole(client, name, token, options)) };
+    const role = await readTokenRole(client, name, token, options);
+    return { token: found, role: { kind: 'found', name, ...role } };
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
-    if (error.kind === 'missing') return { kind: 'missing', name };
-    return { kind: 'unreadable', name, detail: error.detail };
+    if (error.kind === 'missing') return { token: found, role: { kind: 'missing', name } };
+    return { token: found, role: { kind: 'unreadable', name, detail: error.detail } };
   }
 }
 

@@ -76,10 +76,8 @@ function aDirectory(): Disposable & {
         writeCa: true,
       };
       const target = { address: 'https://vault:8200', ca };
-      writeCredential(files, settings, credential, target, () => {
-        names += 1;
-        return `random-${names}`;
-      });
+      const randomName = () => `random-${++names}`;
+      writeCredential({ ...files, randomName }, settings, credential, target);
     },
     read: (name) => readFileSync(join(path, name), 'utf8'),
     list: () => readdirSync(path).sort(),

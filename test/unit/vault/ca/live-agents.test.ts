@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { Secret } from '../../../../src/base/secret.ts';
 import { reportingUntrusted } from '../../../../src/vault/ca/vault-trust.ts';
-import { liveAgents } from '../../../../src/vault/client/vault-agents.ts';
+import { vaultAgents } from '../../../../src/vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../../../../src/vault/client/vault-client.ts';
 import { isVaultError } from '../../../../src/vault/client/vault-error.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
@@ -24,7 +24,7 @@ const ASK = { name: 'ask', method: 'GET', path: 'sys/health' } as const;
 /** A client that always uses the current CAs in `trust.pem`. */
 function trusting(first: string, { origin }: AnsweringServer) {
   const trust = { pem: first };
-  const agents = liveAgents(() => ({ ca: trust.pem }), { maxSockets: 4 });
+  const agents = vaultAgents({ maxSockets: 4 }, () => ({ ca: trust.pem }));
   return { trust, agents, vault: createVaultClient({ address: origin, agents }, systemClock) };
 }
 
@@ -109,7 +109,7 @@ test('another client certificate is used from the next request on, over a new co
     key: new Secret(keyPem),
   }));
   let clientCertificate = refused;
-  const agents = liveAgents(() => ({ ca: old.caPem, clientCertificate }));
+  const agents = vaultAgents({}, () => ({ ca: old.caPem, clientCertificate }));
   const vault = createVaultClient({ address: server.origin, agents }, systemClock);
   await assert.rejects(vault.send(ASK), isVaultError);
   clientCertificate = accepted;
