@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { codeOf } from '../../src/base/errors.ts';
 import { command } from '../../test/support/network/own-network.ts';
 import { until } from '../../test/support/until.ts';
-import { codeOf } from '../../tools/servers/failure.ts';
 import type { ServerName } from '../../tools/servers/table.ts';
 import { makeCgroups, removeCgroups } from './cgroups.ts';
 import { holdProgram, releaseProgram } from './control.ts';
@@ -115,7 +115,7 @@ function contentOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    if (['ENOENT', 'ESRCH'].includes(codeOf(error) ?? '')) return '';
+    if (['ENOENT', 'ESRCH'].includes(codeOf(error))) return '';
     throw error;
   }
 }

@@ -11,9 +11,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { codeOf } from '../../src/base/errors.ts';
 import { dyingWithUs } from '../../test/support/real/process/dying-with-us.ts';
 import { until } from '../../test/support/until.ts';
-import { codeOf, Failure } from '../../tools/servers/failure.ts';
+import { Failure } from '../../tools/servers/failure.ts';
 import { files, logOf, stateFolder } from './layout.ts';
 
 /** The process that holds the cluster's namespaces. When it ends, everything in them ends. */
@@ -112,7 +113,7 @@ function startTimeOf(pid: number): string | undefined {
     const [state, ...fields] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     return state === 'Z' ? undefined : fields[18];
   } catch (error) {
-    if (['ENOENT', 'ESRCH'].includes(codeOf(error) ?? '')) return undefined;
+    if (['ENOENT', 'ESRCH'].includes(codeOf(error))) return undefined;
     throw error;
   }
 }
@@ -131,7 +132,7 @@ function linkAt(path: string): string | undefined {
     return readlinkSync(path);
   } catch (error) {
     // It has ended in the meantime, or has no first process yet.
-    if (['ENOENT', 'ESRCH', 'EACCES'].includes(codeOf(error) ?? '')) return undefined;
+    if (['ENOENT', 'ESRCH', 'EACCES'].includes(codeOf(error))) return undefined;
     throw error;
   }
 }

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
+import type { Environment } from '../../src/base/user-text.ts';
 import { atEnd } from './real/process/at-end.ts';
 import { dyingWithUs } from './real/process/dying-with-us.ts';
 
@@ -19,7 +20,7 @@ export interface Launch {
   readonly file: string;
   readonly args?: readonly string[];
   /** Its whole environment. */
-  readonly environment: Readonly<Record<string, string>>;
+  readonly environment: Environment;
   readonly cwd?: string;
   /** Arguments before the command, such as those that enter a machine of a network. */
   readonly enter?: readonly string[];

@@ -10,3 +10,10 @@ export function seededRandom(seed: number): Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   };
 }
+
+/** @param dice from 0 to 1 */
+export function pick<T>(items: readonly T[], dice: number): T {
+  const item = items[Math.floor(dice * items.length)];
+  if (item === undefined) throw new RangeError('nothing to pick from');
+  return item;
+}

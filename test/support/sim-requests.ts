@@ -1,3 +1,5 @@
+import type { Secret } from '../../src/base/secret.ts';
+import { encodeBody, type VaultRequest } from '../../src/vault/client/vault-client.ts';
 import type { SimRequest } from '../embedded/exchange.ts';
 
 /** A request to an embedded server, without a network. */
@@ -8,4 +10,13 @@ export function simRequest(
 ): SimRequest {
   const body = more.body === undefined ? '' : JSON.stringify(more.body);
   return { method, url, headers: more.headers ?? {}, body, peer: '127.0.0.1' };
+}
+
+export function vaultRequest(request: VaultRequest, token: Secret | undefined): SimRequest {
+  const { method, path, body, wrappingTtlSeconds: ttl } = request;
+  const headers = {
+    ...(token && { 'x-vault-token': token.reveal() }),
+    ...(ttl && { 'x-vault-wrap-ttl': `${ttl}s` }),
+  };
+  return { ...simRequest(method, `/v1/${path}`, { headers }), body: body ? encodeBody(body) : '' };
 }

@@ -1,9 +1,9 @@
 import { chmodSync, existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { codeOf } from '../../src/base/errors.ts';
 import supply from '../supply.json' with { type: 'json' };
 import { cacheFolder } from './cache.ts';
 import { requireSpace } from './disk-space.ts';
-import { codeOf } from './failure.ts';
 import { placeAtOnce } from './place.ts';
 import { run } from './run.ts';
 import { step } from './step.ts';

@@ -1,7 +1,8 @@
 import { globSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { codeOf } from '../../src/base/errors.ts';
 import { requireSpace } from './disk-space.ts';
-import { codeOf, Failure } from './failure.ts';
+import { Failure } from './failure.ts';
 import { placeAtOnce } from './place.ts';
 import { type Outcome, run } from './run.ts';
 import type { DebianSource, Server } from './server.ts';

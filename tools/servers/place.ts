@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { codeOf } from './failure.ts';
+import { codeOf } from '../../src/base/errors.ts';
 
 const prefix = '.half-made-';
 const abandonedAfterMs = 6 * 60 * 60 * 1000;
@@ -39,7 +39,7 @@ function renameUnlessThere(content: string, target: string): void {
   try {
     renameSync(content, target);
   } catch (error) {
-    const taken = ['ENOTEMPTY', 'EEXIST'].includes(codeOf(error) ?? '');
+    const taken = ['ENOTEMPTY', 'EEXIST'].includes(codeOf(error));
     if (!taken) throw error;
   }
 }

@@ -3,8 +3,9 @@ import { createReadStream } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { codeOf } from '../../src/base/errors.ts';
 import supply from '../supply.json' with { type: 'json' };
-import { codeOf, Failure } from './failure.ts';
+import { Failure } from './failure.ts';
 import { run } from './run.ts';
 
 /** A wheel in tools/supply.json. */

@@ -159,7 +159,7 @@ function urlOf(address: string, { path, query = '' }: VaultRequest): URL {
   return url;
 }
 
-function encodeBody(body: Readonly<Record<string, unknown>>): string {
+export function encodeBody(body: Readonly<Record<string, unknown>>): string {
   const revealed = Object.entries(body).map(([name, value]) => [
     name,
     value instanceof Secret ? value.reveal() : value,

@@ -3,12 +3,10 @@ import type { Logger } from '../../../src/base/logger.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { checkToken } from '../../../src/init/check-token.ts';
 import { deliver } from '../../../src/init/exchange.ts';
-import type { Files } from '../../../src/init/files.ts';
 import { Intake } from '../../../src/init/intake.ts';
-import type { Settings } from '../../../src/init/settings.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { parsePush } from '../../../src/wire/push.ts';
-import { aTarget } from '../../support/init/intake.ts';
+import { aTarget, filesInMemory, initSettings } from '../../support/init/parts.ts';
 import { ROLE_ID, type SimVault } from './sim-vault.ts';
 
 /** One start of an init container: the real admission and exchange, without the TLS server. */
@@ -25,6 +23,7 @@ export interface SimInitContainer {
 
 const SILENT: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const DIRECTORY = '/credentials';
+const SETTINGS = initSettings({ CREDENTIALS_PATH: DIRECTORY });
 
 interface Parts {
   readonly clock: Clock;
@@ -37,33 +36,11 @@ interface Parts {
 
 export function startInitContainer(parts: Parts): SimInitContainer {
   const { clock, random, vault, role, timeoutMs, onExit } = parts;
-  const files = new Map<string, string>();
-  const settings: Settings = {
-    roleId: ROLE_ID(role),
-    mode: 'token',
-    credentialsPath: DIRECTORY,
-    credentialsMode: 0o444,
-    tokenFile: undefined,
-    writeToken: true,
-    writeCa: true,
-    keepRenewing: false,
-    timeoutMs,
-    logLevel: 'error',
-    listenAddress: undefined,
-    listenPort: 50_000,
-    pins: undefined,
-    clientCertificate: undefined,
-  };
+  const { files, texts } = filesInMemory();
+  const settings = { ...SETTINGS, roleId: ROLE_ID(role) };
   let phase: 'starting' | 'listening' | 'over' = 'starting';
   const target = aTarget(vault.client(undefined));
-  const deliverParts = {
-    clock,
-    random,
-    settings,
-    files: filesIn(files),
-    log: SILENT,
-    written: () => {},
-  };
+  const deliverParts = { clock, random, settings, files, log: SILENT, written: () => {} };
   const intake = new Intake({
     until: clock.now() + timeoutMs,
     clock,
@@ -83,7 +60,7 @@ export function startInitContainer(parts: Parts): SimInitContainer {
     phase = 'listening';
   });
   const cancelTimeout = clock.callAt(clock.now() + timeoutMs, () => {
-    void intake.idle().then(() => exit(files.has(CREDENTIAL) ? 0 : 1));
+    void intake.idle().then(() => exit(texts.has(CREDENTIAL) ? 0 : 1));
   });
   void intake.ended.then(({ result }) =>
     // The answer is flushed first.
@@ -95,7 +72,7 @@ export function startInitContainer(parts: Parts): SimInitContainer {
       return phase === 'listening';
     },
     get credential() {
-      return files.get(CREDENTIAL);
+      return texts.get(CREDENTIAL);
     },
     kill() {
       phase = 'over';
@@ -106,19 +83,3 @@ export function startInitContainer(parts: Parts): SimInitContainer {
 }
 
 const CREDENTIAL = `${DIRECTORY}/vault-token`;
-
-function filesIn(files: Map<string, string>): Files {
-  return {
-    randomName: () => String(files.size),
-    requireWritable: () => {},
-    requireReplaceable() {},
-    isDirectory: () => false,
-    isSameDirectory: () => false,
-    create: (path, content) => void files.set(path, content),
-    rename(from, to) {
-      files.set(to, files.get(from) ?? '');
-      files.delete(from);
-    },
-    remove: (path) => void files.delete(path),
-  };
-}

@@ -7,6 +7,7 @@ import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts'
 import { askWhole, type WholeAnswer } from '../../embedded/in-memory.ts';
 import { vaultHandler } from '../../embedded/vault-server/handler.ts';
 import { createVaultServer, type VaultServer } from '../../embedded/vault-server/vault-server.ts';
+import { vaultRequest } from '../../support/sim-requests.ts';
 import { type SimProcess, toProcess } from '../sim-process.ts';
 
 /** An embedded Vault behind a simulated network. */
@@ -56,7 +57,7 @@ export function simVault(clock: Clock, random: Random): SimVault {
       later(() => {
         if (vault.isAway) return fail('ECONNREFUSED', false);
         requests += 1;
-        askWhole(handler, simRequest(request, token)).then(
+        askWhole(handler, vaultRequest(request, token)).then(
           (answer) =>
             later(() => {
               cancelDeadline();
@@ -106,21 +107,3 @@ const LISTING = {
 } as const;
 
 export const CONTROLLERS_TOKEN = new Secret(ROOT);
-
-function simRequest(request: VaultRequest, token: Secret | undefined) {
-  const { method, path, body, wrappingTtlSeconds } = request;
-  const revealed = Object.entries(body ?? {}).map(([name, value]) => [
-    name,
-    value instanceof Secret ? value.reveal() : value,
-  ]);
-  return {
-    method,
-    url: `/v1/${path}`,
-    headers: {
-      ...(token === undefined ? {} : { 'x-vault-token': token.reveal() }),
-      ...(wrappingTtlSeconds === undefined ? {} : { 'x-vault-wrap-ttl': `${wrappingTtlSeconds}s` }),
-    },
-    body: body === undefined ? '' : JSON.stringify(Object.fromEntries(revealed)),
-    peer: '10.0.0.1',
-  };
-}

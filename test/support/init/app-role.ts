@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { systemClock } from '../../../src/base/clock.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
@@ -50,34 +51,24 @@ export async function appRoleOn(vault: OpenBao, options: AppRoleOptions): Promis
     const { data } = await vault.request<RoleId>('GET', `${path}/role-id`, undefined, headers);
     roleIds.set(role, data.role_id);
   }
-  const client = createVaultClient(
-    {
-      address: vault.addr,
-      token: () => new Secret(vault.rootToken),
-      ...(vault.caPem === undefined ? {} : { ca: vault.caPem }),
-      ...(namespace === undefined ? {} : { namespace }),
-    },
-    systemClock,
-  );
+  const token = () => new Secret(vault.rootToken);
+  const place = { address: vault.addr, ca: vault.caPem, namespace };
+  const client = createVaultClient({ ...place, token }, systemClock);
   return {
-    roleId: (role) => roleIds.get(role) ?? fail(`there is no role ${role}`),
+    roleId: (role) => roleIds.get(role) ?? assert.fail(`there is no role ${role}`),
     async push(role, { wrappingTtlSeconds = 60, vaultAddr = vault.addr } = {}) {
-      const name = parseRoleName(role) ?? fail(`${role} is no role name`);
+      const name = parseRoleName(role) ?? assert.fail(`${role} is no role name`);
       const minted = await mintSecretId(client, { mount, role: name, wrappingTtlSeconds });
       return {
         token: minted.token,
         creationTime: minted.creationTime,
         ttl: minted.ttlSeconds,
         vaultAddr,
-        ...(vault.caPem === undefined ? {} : { vaultCas: vault.caPem }),
+        vaultCas: vault.caPem,
         role: name,
         appRoleMount: mount,
-        ...(namespace === undefined ? {} : { vaultNamespace: namespace }),
+        vaultNamespace: namespace,
       };
     },
   };
-}
-
-function fail(message: string): never {
-  throw new Error(message);
 }

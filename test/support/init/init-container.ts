@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { parseReply, type Reply } from '../../../src/wire/answer.ts';
 import { encodePush, type Push } from '../../../src/wire/push.ts';
 import { podAddresses } from '../installation/addresses.ts';
+import { type LogLine, linesOf } from '../installation/controller.ts';
 import { builtProgram } from '../installation/programs.ts';
 import { Program } from '../program.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
@@ -18,11 +19,6 @@ export interface InitOptions {
   /** The expected exit code if it never listens. */
   readonly args?: readonly string[];
 }
-
-export type LogLine = Readonly<Record<string, unknown>> & {
-  readonly level: string;
-  readonly msg: string;
-};
 
 /** The built init container in a process of its own. */
 export class InitContainer implements AsyncDisposable {
@@ -44,14 +40,11 @@ export class InitContainer implements AsyncDisposable {
     };
     this.host = wanted['LISTEN_ADDRESS'] ?? '127.0.0.1';
     this.port = Number(wanted['LISTEN_PORT'] ?? PORT);
-    const set = Object.entries(wanted).filter(
-      (pair): pair is [string, string] => pair[1] !== undefined,
-    );
     this.#program = new Program({
       name: 'kubernetes-vault-init',
       file: builtProgram('kubernetes-vault-init'),
       args,
-      environment: Object.fromEntries(set),
+      environment: wanted,
     });
   }
 
@@ -79,8 +72,7 @@ export class InitContainer implements AsyncDisposable {
 
   /** The lines that it has logged so far. */
   get log(): LogLine[] {
-    const lines = this.printed.split('\n').filter((line) => line.startsWith('{'));
-    return lines.map((line) => JSON.parse(line) as LogLine);
+    return linesOf(this.printed);
   }
 
   /** The exit code. */

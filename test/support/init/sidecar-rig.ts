@@ -1,13 +1,11 @@
 import { Secret } from '../../../src/base/secret.ts';
-import type { Files } from '../../../src/init/files.ts';
 import { createLog } from '../../../src/init/log.ts';
-import { readSettings } from '../../../src/init/settings.ts';
 import { createSidecar, type Sidecar, type SidecarEnd } from '../../../src/init/sidecar.ts';
-import type { Target } from '../../../src/init/target.ts';
 import type { ClientToken } from '../../../src/vault/login.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { type InMemoryVault, inMemoryVault } from '../vault/in-memory-vault.ts';
 import { type VirtualClock, virtualClock } from '../virtual-clock.ts';
+import { aTarget, filesInMemory, initSettings } from './parts.ts';
 
 const DIRECTORY = '/credentials';
 
@@ -61,7 +59,7 @@ export async function sidecarRig({
   const token = tokenOf(vault, { ttl: `${ttl}s`, explicit_max_ttl: `${maxTtl}s`, renewable });
   const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
   const sidecar = createSidecar({
-    settings: settings(),
+    settings: initSettings({ KEEP_RENEWING: 'true', CREDENTIALS_PATH: DIRECTORY }),
     files: disk.files,
     clock,
     random: seededRandom(3),
@@ -72,7 +70,7 @@ export async function sidecarRig({
   void sidecar.ended.then((it) => {
     end = it;
   });
-  const begin = () => sidecar.begin({ kind: 'token', token }, targetOn(vault), startedAt);
+  const begin = () => sidecar.begin({ kind: 'token', token }, aTarget(vault.client), startedAt);
   if (begun) begin();
   await clock.advanceAsync(0);
   const body = { token: token.token.reveal() };
@@ -102,18 +100,6 @@ export async function sidecarRig({
   };
 }
 
-function settings() {
-  const environment = {
-    VAULT_ROLE_ID: 'role-id',
-    KEEP_RENEWING: 'true',
-    CREDENTIALS_PATH: DIRECTORY,
-  };
-  const folders = { isDirectory: () => false, isSameDirectory: () => false };
-  const read = readSettings(environment, () => '', folders);
-  if (read.problems.length > 0) throw new Error(JSON.stringify(read.problems));
-  return read.settings;
-}
-
 function tokenOf({ asRoot }: InMemoryVault, but: object): ClientToken {
   const made = asRoot('POST', 'auth/token/create', { policies: ['default'], ...but });
   const { auth } = made as {
@@ -125,45 +111,5 @@ function tokenOf({ asRoot }: InMemoryVault, but: object): ClientToken {
     leaseDurationSeconds: auth.lease_duration,
     renewable: auth.renewable,
     uses: 0,
-  };
-}
-
-function targetOn({ client }: InMemoryVault): Target {
-  return {
-    vault: client,
-    address: 'https://vault',
-    ca: undefined,
-    namespace: undefined,
-    mount: 'approle',
-    role: undefined,
-    release() {},
-    lasting: () => client,
-  };
-}
-
-function filesInMemory() {
-  const texts = new Map<string, string>();
-  let isFull = false;
-  const files: Files = {
-    requireWritable() {},
-    requireReplaceable() {},
-    isDirectory: () => false,
-    isSameDirectory: () => false,
-    create(path, content) {
-      if (isFull) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
-      texts.set(path, content);
-    },
-    rename(from, to) {
-      texts.set(to, texts.get(from) ?? '');
-      texts.delete(from);
-    },
-    remove: (path) => void texts.delete(path),
-  };
-  return {
-    files,
-    texts,
-    fill: () => {
-      isFull = true;
-    },
   };
 }

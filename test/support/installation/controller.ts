@@ -99,7 +99,7 @@ export class Controller {
 }
 
 /** The last line may be incomplete. */
-function linesOf(printed: string): LogLine[] {
+export function linesOf(printed: string): LogLine[] {
   const lines = printed.slice(0, printed.lastIndexOf('\n') + 1).split('\n');
   return lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line) as LogLine);
 }

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { selfSignedCertificate } from '../../../src/init/self-signed-certificate.ts';
 import { type Push, parsePush } from '../../../src/wire/push.ts';
+import { IDENTITY } from '../servers/tls-peer.ts';
 import type { Image } from './image.ts';
 
 /** How a receiver handles a push. */
@@ -29,19 +29,13 @@ export interface Receiver {
   exit(code: number): void;
 }
 
-const identity = selfSignedCertificate({
-  addresses: ['127.0.0.1'],
-  now: Date.now(),
-  validForMs: 3_600_000,
-});
-
 /** How a receiver handles each push. An error in it fails the test. */
 export type Reaction = (received: PushReceived) => void | Promise<void>;
 
 export function receiver(react: Reaction): Receiver {
   const pushes: Push[] = [];
   const { promise: ended, resolve: exit } = Promise.withResolvers<number>();
-  const { key, certificate: cert } = identity;
+  const { key, certificate: cert } = IDENTITY;
   const take = async (request: IncomingMessage, response: ServerResponse) => {
     const push = parsePush(await text(request));
     const before = pushes.push(push) - 1;

@@ -1,3 +1,4 @@
+import { fieldsIn } from '../../../src/base/json.ts';
 import type { VaultCall } from './servers/vault-proxy.ts';
 
 /** The fields of Vault's requests and answers whose values are secrets. */
@@ -30,17 +31,9 @@ export function secretsIn(calls: readonly VaultCall[]): string[] {
   for (const { headers, body, answer } of calls) {
     const token = headers['x-vault-token'];
     if (token !== undefined) found.add(token);
-    for (const text of [body, answer]) collect(parsed(text), found);
+    for (const text of [body, answer]) collect(fieldsIn(text), found);
   }
   return [...found];
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function collect(value: unknown, found: Set<string>): void {

@@ -34,7 +34,6 @@ export interface PodDescription {
   readonly initContainer: string | undefined;
   readonly port: number | undefined;
   readonly serviceAccount: string;
-  readonly nodeName: string;
   readonly hostNetwork: boolean;
   readonly mirror: boolean;
   readonly sidecar: boolean;
@@ -45,7 +44,6 @@ export interface PodDescription {
   /** How often the init container has been started. */
   readonly starts: number;
   readonly lastExitCode: number | undefined;
-  readonly hasContainerId: boolean;
 }
 
 type ContainerState =
@@ -93,7 +91,7 @@ function spec(pod: PodDescription): Record<string, unknown> {
     restartPolicy: 'Always',
     serviceAccountName: pod.serviceAccount,
     serviceAccount: pod.serviceAccount,
-    nodeName: pod.nodeName,
+    nodeName: 'node-1',
     ...(pod.hostNetwork ? { hostNetwork: true } : {}),
   };
 }
@@ -132,7 +130,7 @@ function status(pod: PodDescription): Record<string, unknown> {
 
 function initStatus(pod: PodDescription, name: string): Record<string, unknown> {
   const { container } = pod;
-  const hasId = pod.starts > 0 && pod.hasContainerId;
+  const hasId = pod.starts > 0;
   const ended = container.kind === 'ended';
   return {
     name,

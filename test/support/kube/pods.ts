@@ -17,7 +17,6 @@ export interface PodBuilder {
   /** The spec has no init container at all, whatever the annotations say. */
   withoutInitContainer(): PodBuilder;
   withServiceAccount(name: string): PodBuilder;
-  onNode(name: string): PodBuilder;
   hostNetwork(): PodBuilder;
   /** Created by a kubelet from a static manifest. */
   mirror(): PodBuilder;
@@ -30,8 +29,6 @@ export interface PodBuilder {
   withoutIp(): PodBuilder;
   /** Running for the first time, or again if it has ended before; at `startedAt`, RFC 3339. */
   withInitRunning(startedAt?: string): PodBuilder;
-  /** Running without a container id yet, as some runtimes report at first. */
-  withoutContainerId(): PodBuilder;
   /** The running native sidecar's startup probe has succeeded. */
   sidecarStarted(): PodBuilder;
   /** Its kubelet was restarted, and has forgotten that the native sidecar has started (Kubernetes 1.34). */
@@ -62,7 +59,6 @@ const NOT_STARTED = {
   container: { kind: 'waiting' },
   starts: 0,
   lastExitCode: undefined,
-  hasContainerId: true,
 } as const satisfies Partial<PodDescription>;
 
 /** A new pod: phase Pending, no IP, no annotation. */
@@ -78,7 +74,6 @@ export function aPod({ name = 'pod', namespace = 'default', uid }: PodName = {})
     initContainer: undefined,
     port: undefined,
     serviceAccount: 'default',
-    nodeName: 'node-1',
     hostNetwork: false,
     mirror: false,
     sidecar: false,
@@ -111,7 +106,6 @@ function builder(pod: PodDescription): PodBuilder {
     labelled: (labels) => but({ labels: { ...pod.labels, ...labels } }),
     withoutInitContainer: () => but({ initContainer: undefined }),
     withServiceAccount: (serviceAccount) => but({ serviceAccount }),
-    onNode: (nodeName) => but({ nodeName }),
     hostNetwork: () => but({ hostNetwork: true }),
     mirror: () => but({ mirror: true }),
     nativeSidecar: () => but({ sidecar: true }),
@@ -137,13 +131,11 @@ function containerSteps(pod: PodDescription, but: (change: Partial<PodDescriptio
       started: false,
     },
     starts: pod.starts + 1,
-    hasContainerId: true,
   });
   const sidecarIs = (started: boolean): Partial<PodDescription> =>
     pod.container.kind === 'running' ? { container: { ...pod.container, started } } : {};
   return {
     withInitRunning: (startedAt?: string) => but(start(startedAt)),
-    withoutContainerId: () => but({ hasContainerId: false }),
     sidecarStarted: () => but(sidecarIs(true)),
     sidecarForgotten: () => but(sidecarIs(false)),
     withInitEnded: (exitCode: number, message?: string) =>

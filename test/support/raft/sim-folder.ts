@@ -1,4 +1,5 @@
 import type { Folder, OpenFile } from '../../../src/raft/consensus/storage/folder.ts';
+import { pick } from '../seeded-random.ts';
 
 /** A folder on a disk that loses everything without an fsync when the machine stops. */
 export interface SimFolder extends Folder {
@@ -131,8 +132,4 @@ function tornContent({ kept, current }: Inode, random: () => number): Buffer {
     content.set(from.subarray(at, Math.min(size, at + SECTOR)), at);
   }
   return content;
-}
-
-function pick(from: readonly number[], random: number): number {
-  return from[Math.floor(random * from.length)] ?? 0;
 }

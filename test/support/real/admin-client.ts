@@ -77,7 +77,7 @@ export class AdminClient {
 }
 
 /** Node sends the body of a DELETE without its length, which breaks the connection. */
-function typeAndLength(payload: string) {
+export function typeAndLength(payload: string): Record<string, string> {
   const length = String(Buffer.byteLength(payload));
   return { 'content-type': 'application/json', 'content-length': length };
 }

@@ -1,5 +1,6 @@
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { hostPort } from '../../../src/base/ip.ts';
 import { AdminClient } from './admin-client.ts';
 import { type Etcd, startEtcd } from './etcd.ts';
 import {
@@ -13,7 +14,6 @@ import { findBinary } from './process/binaries.ts';
 import { freePort, requireFree } from './process/free-port.ts';
 import type { ServerProcess } from './process/server-process.ts';
 import { ScratchFolder } from './scratch-folder.ts';
-import { urlHost } from './url-host.ts';
 
 /** The settings of a control plane. */
 export interface ControlPlaneOptions {
@@ -67,7 +67,7 @@ export class ControlPlane implements AsyncDisposable {
 
   constructor(setup: ApiServerSetup, credentials: ApiServerCredentials, etcd: Etcd) {
     const { caPem, caFile, adminToken } = credentials;
-    this.url = `https://${urlHost(setup.address)}:${setup.port}`;
+    this.url = `https://${hostPort(setup.address, setup.port)}`;
     this.address = setup.address;
     this.port = setup.port;
     this.caPem = caPem;
@@ -76,12 +76,6 @@ export class ControlPlane implements AsyncDisposable {
     this.#setup = setup;
     this.#etcd = etcd;
     this.#client = new AdminClient(this.url, { authorization: `Bearer ${adminToken}` }, caPem);
-  }
-
-  /** The ids of the running processes. */
-  get pids(): number[] {
-    const running = [this.#etcd.process, this.#apiServer].filter((one) => one && !one.hasEnded);
-    return running.map((one) => one?.pid ?? 0);
   }
 
   /** The file with all of kube-apiserver's output so far. */
@@ -94,7 +88,7 @@ export class ControlPlane implements AsyncDisposable {
     return auditFile(this.#setup.folder);
   }
 
-  /** Starts kube-apiserver again after `stopApiServer`: same port, same data, same credentials. */
+  /** Starts kube-apiserver again after `killApiServer`: same port, same data, same credentials. */
   async startApiServer(): Promise<void> {
     await requireFree(this.port, this.address);
     const started = spawnApiServer(this.#setup);
@@ -104,19 +98,12 @@ export class ControlPlane implements AsyncDisposable {
         await this.request('GET', '/readyz');
         await this.request('GET', '/api/v1/namespaces/kube-system');
         await this.request('GET', '/api/v1/namespaces/default');
-        return true;
       });
     } catch (error) {
       this.#setup.folder.keep();
-      await this.stopApiServer();
+      await this.killApiServer();
       throw error;
     }
-  }
-
-  /** Ends kube-apiserver normally, including open watches, which would delay its end. */
-  async stopApiServer(): Promise<void> {
-    await this.#apiServer?.stop(2_000);
-    this.#apiServer = undefined;
   }
 
   /** Kills kube-apiserver, like a crash. */

@@ -1,5 +1,5 @@
+import { hostPort } from '../../../src/base/ip.ts';
 import type { ScratchFolder } from './scratch-folder.ts';
-import { urlHost } from './url-host.ts';
 
 /** The name of the audit device's file. */
 export const AUDIT_FILE = 'audit.log';
@@ -21,21 +21,20 @@ export interface OpenBaoSetup {
 
 /** The text of the configuration file. The certificate and the data are in `folder`. */
 export function openBaoConfig(setup: OpenBaoSetup, folder: ScratchFolder): string {
-  const host = urlHost(setup.address);
-  const cluster = `${host}:${setup.clusterPort}`;
+  const cluster = hostPort(setup.address, setup.clusterPort);
   const tls = setup.tls
     ? { tls_cert_file: folder.file('tls.crt'), tls_key_file: folder.file('tls.key') }
     : { tls_disable: true };
   const strict = {
     ...tls,
-    address: `${host}:${setup.strictPort}`,
+    address: hostPort(setup.address, setup.strictPort),
     tls_client_ca_file: folder.file('ca.crt'),
     tls_require_and_verify_client_cert: true,
   };
   return JSON.stringify({
     storage: { [setup.storage]: setup.storage === 'raft' ? raft(folder) : {} },
     listener: [
-      { tcp: { address: `${host}:${setup.port}`, cluster_address: cluster, ...tls } },
+      { tcp: { address: hostPort(setup.address, setup.port), cluster_address: cluster, ...tls } },
       ...(setup.tls ? [{ tcp: strict }] : []),
     ],
     api_addr: setup.addr,

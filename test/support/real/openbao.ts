@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { hostPort } from '../../../src/base/ip.ts';
 import { AdminClient, RequestFailed } from './admin-client.ts';
 import {
   AUDIT_DEVICE,
@@ -13,7 +14,6 @@ import { freePort, requireFree } from './process/free-port.ts';
 import { ServerProcess } from './process/server-process.ts';
 import { ScratchFolder } from './scratch-folder.ts';
 import { createTestCa } from './test-ca.ts';
-import { urlHost } from './url-host.ts';
 
 /** The settings of an OpenBao. */
 export interface OpenBaoOptions {
@@ -68,7 +68,7 @@ export class OpenBao implements AsyncDisposable {
     this.caPem = caPem;
     this.caFile = folder.file('ca.crt');
     this.strict = {
-      addr: `https://${urlHost(setup.address)}:${setup.strictPort}`,
+      addr: `https://${hostPort(setup.address, setup.strictPort)}`,
       clientCert: folder.file('client.crt'),
       clientKey: folder.file('client.key'),
     };
@@ -83,7 +83,7 @@ export class OpenBao implements AsyncDisposable {
     const { address = '127.0.0.1', tls = false, audit = false } = options;
     const port = options.port ?? (await freePort(address));
     const folder = new ScratchFolder('openbao');
-    const addr = `${tls ? 'https' : 'http'}://${urlHost(address)}:${port}`;
+    const addr = `${tls ? 'https' : 'http'}://${hostPort(address, port)}`;
     const clusterPort = await freePort(address);
     const strictPort = await freePort(address);
     const setup = { address, port, clusterPort, strictPort, addr, storage, tls, audit };
@@ -121,7 +121,6 @@ export class OpenBao implements AsyncDisposable {
       let initialized = false;
       await started.ready(async () => {
         ({ initialized } = await this.#call<{ initialized: boolean }>('GET', 'sys/init'));
-        return true;
       });
       if (!initialized) this.#unsealKey = await this.#initialize();
       else await this.unseal();
@@ -229,10 +228,7 @@ export class OpenBao implements AsyncDisposable {
 
   async #unsealWith(key: string): Promise<void> {
     await this.#call('PUT', 'sys/unseal', { key });
-    await this.#process?.ready(async () => {
-      await this.#call('GET', 'sys/health');
-      return true;
-    });
+    await this.#process?.ready(() => this.#call('GET', 'sys/health'));
   }
 }
 

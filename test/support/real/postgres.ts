@@ -56,7 +56,7 @@ export async function startPostgres(address = '127.0.0.1'): Promise<Postgres> {
     cwd: folder.path,
     log: folder.file('log'),
   });
-  await server.ready(() => run('SELECT 1;').then(() => true));
+  await server.ready(() => run('SELECT 1;'));
   return {
     port,
     admin,

@@ -45,10 +45,7 @@ export async function startPrometheus(config: object): Promise<Prometheus> {
   const process = new ServerProcess({ name: 'prometheus', path, args, cwd: folder.path, log });
   const client = new AdminClient(`http://127.0.0.1:${port}`, {});
   try {
-    await process.ready(async () => {
-      await client.request('GET', '/-/ready');
-      return true;
-    });
+    await process.ready(() => client.request('GET', '/-/ready'));
   } catch (error) {
     folder.keep();
     await process.kill();

@@ -1,6 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { typeAndLength } from '../real/admin-client.ts';
 
 /** A server under test, and the common parts of all requests to it. */
 export interface Endpoint {
@@ -8,6 +9,7 @@ export interface Endpoint {
   readonly url: string;
   /** PEM of the CA of a https server. */
   readonly ca?: string | undefined;
+  readonly unverified?: boolean;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -92,23 +94,13 @@ function open(
   headers: Headers,
 ): Promise<IncomingMessage> {
   const payload = body === undefined || typeof body === 'string' ? body : JSON.stringify(body);
-  const type =
-    payload === undefined
-      ? {}
-      : {
-          'content-type': 'application/json',
-          'content-length': String(Buffer.byteLength(payload)),
-        };
+  const type = payload === undefined ? {} : typeAndLength(payload);
   const given = Object.entries({ ...type, ...endpoint.headers, ...headers });
   const sent = Object.fromEntries(given.filter(([, value]) => value !== undefined));
   const send = endpoint.url.startsWith('https:') ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
-    const options = {
-      method,
-      headers: sent,
-      agent: false,
-      ...(endpoint.ca ? { ca: endpoint.ca } : {}),
-    };
+    const tls = { ca: endpoint.ca, rejectUnauthorized: !endpoint.unverified };
+    const options = { method, headers: sent, agent: false, ...tls };
     const request = send(endpoint.url + path, options, resolve);
     request.once('error', reject);
     request.end(payload);

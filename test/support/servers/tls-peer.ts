@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   type AddressInfo,
   createServer as createTcpServer,
@@ -22,29 +23,29 @@ export type React = (socket: TLSSocket, request: string) => void;
 
 /** Uses TLS like an init container, and then does what the test says. */
 export function tlsPeer(react: React, host = '127.0.0.1'): Promise<Peer> {
-  const { key, certificate } = IDENTITY;
   const received: string[] = [];
-  const server = createTlsServer({ key, cert: certificate }, (socket) => {
+  const read = (socket: TLSSocket) => {
     const index = received.push('') - 1;
-    socket.on('error', () => {});
     socket.on('data', (bytes) => {
       received[index] += bytes.toString();
       if (isWhole(received[index] ?? '')) react(socket, received[index] ?? '');
     });
-  });
-  server.on('tlsClientError', () => {});
-  return listen(server, host, received);
+  };
+  return listen(tlsServer(read), host, received);
 }
 
 /** Uses TLS, and does this right after the handshake, before any request. */
 export function greetingPeer(greet: (socket: TLSSocket) => void): Promise<Peer> {
+  return listen(tlsServer(greet), '127.0.0.1', []);
+}
+
+function tlsServer(greet: (socket: TLSSocket) => void): Server {
   const { key, certificate } = IDENTITY;
   const server = createTlsServer({ key, cert: certificate }, (socket) => {
     socket.on('error', () => {});
     greet(socket);
   });
-  server.on('tlsClientError', () => {});
-  return listen(server, '127.0.0.1', []);
+  return server.on('tlsClientError', () => {});
 }
 
 /** Uses no TLS. */
@@ -67,13 +68,7 @@ export function reset(socket: TLSSocket): void {
 /** The TCP connections of all peers. */
 const UNDERLYING = new Set<Socket>();
 
-/** A port on loopback without a listener. */
-export async function freePort(): Promise<number> {
-  await using peer = await tcpPeer(() => {});
-  return peer.port;
-}
-
-const IDENTITY = selfSignedCertificate({
+export const IDENTITY = selfSignedCertificate({
   addresses: ['127.0.0.1', '::1'],
   now: Date.now(),
   validForMs: 3_600_000,
@@ -91,10 +86,7 @@ async function listen(server: Server, host: string, received: string[]): Promise
       UNDERLYING.delete(socket);
     });
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, host, resolve);
-  });
+  await once(server.listen(0, host), 'listening');
   return {
     port: (server.address() as AddressInfo).port,
     opened: () => opened,

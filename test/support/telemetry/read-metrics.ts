@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+
 /** A sample in the metrics, with its labels in the order of their names. */
 export interface Sample {
   readonly name: string;
@@ -30,13 +32,8 @@ export function sampleOf(
   name: string,
   labels: Readonly<Record<string, string>> = {},
 ): number | undefined {
-  const wanted = keyOf(labels);
   return readSamples(exposition).find(
-    (sample) => sample.name === `kubernetesvault_${name}` && keyOf(sample.labels) === wanted,
+    (sample) =>
+      sample.name === `kubernetesvault_${name}` && isDeepStrictEqual(sample.labels, labels),
   )?.value;
-}
-
-function keyOf(labels: Readonly<Record<string, string>>): string {
-  const entries = Object.entries(labels);
-  return JSON.stringify(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -6,13 +6,14 @@ import type {
   VaultRequest,
 } from '../../../src/vault/client/vault-client.ts';
 import { checkAnswer, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
-import type { Handler, SimRequest } from '../../embedded/exchange.ts';
+import type { Handler } from '../../embedded/exchange.ts';
 import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
 import { ask } from '../../embedded/in-memory.ts';
 import type { Fields } from '../../embedded/vault-server/call.ts';
 import { vaultHandler } from '../../embedded/vault-server/handler.ts';
 import { createVaultServer, type VaultServer } from '../../embedded/vault-server/vault-server.ts';
 import { seededRandom } from '../seeded-random.ts';
+import { vaultRequest } from '../sim-requests.ts';
 
 const ORIGIN = 'https://vault.test:8200';
 const ROOT = 'root-of-the-test';
@@ -58,16 +59,17 @@ export function inMemoryVault(clock: Clock): InMemoryVault {
 function send(
   handler: Handler,
   clock: Clock,
-  { name, method, path, body, token }: VaultRequest,
+  request: VaultRequest,
   { deadlineMs = DEADLINE_MS, signal }: CallOptions = {},
 ): Promise<string> {
+  const { name, token } = request;
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const unreachable = (words: string) =>
     reject(new RetryableVaultError('unreachable', name, words, { maybeDone: true }));
   const chunks: Buffer[] = [];
   let status = 0;
-  const sent = token instanceof Secret ? token.reveal() : undefined;
-  const hangUp = ask(handler, simRequest(method, path, JSON.stringify(body, revealed), sent), {
+  const sent = token instanceof Secret ? token : undefined;
+  const hangUp = ask(handler, vaultRequest(request, sent), {
     head: (answered) => {
       status = answered;
     },
@@ -88,14 +90,4 @@ function send(
   });
   signal?.addEventListener('abort', () => reject(signal.reason), { once: true });
   return promise.finally(cancel);
-}
-
-function revealed(this: Record<string, unknown>, name: string, value: unknown): unknown {
-  const original = this[name];
-  return original instanceof Secret ? original.reveal() : value;
-}
-
-function simRequest(method: string, path: string, body: string, token?: string): SimRequest {
-  const headers = token === undefined ? {} : { 'x-vault-token': token };
-  return { method, url: `/v1/${path}`, headers, body: body ?? '', peer: '127.0.0.1' };
 }

@@ -4,8 +4,9 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { checkCertificate, type SeenCertificate } from '../../../src/doctor/net/certificate.ts';
 import { checkClock, httpProbe, tlsProbe } from '../../../src/doctor/net/probe.ts';
 import { inShort } from '../../support/doctor/findings.ts';
+import { freePort } from '../../support/real/process/free-port.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
-import { freePort, tcpPeer, tlsPeer } from '../../support/servers/tls-peer.ts';
+import { tcpPeer, tlsPeer } from '../../support/servers/tls-peer.ts';
 import { until } from '../../support/until.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 

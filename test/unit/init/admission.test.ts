@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { LookUpOutcome } from '../../../src/init/check-token.ts';
 import type { Answer, Result } from '../../../src/wire/answer.ts';
-import { anIntake, aPush } from '../../support/init/intake.ts';
+import { anIntake, aPush } from '../../support/init/parts.ts';
 
 const BUDGET_MS = 20_000;
 const ACCEPTED: LookUpOutcome = { kind: 'accepted' };

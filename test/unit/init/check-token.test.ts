@@ -5,7 +5,7 @@ import { checkCreationPath, checkToken } from '../../../src/init/check-token.ts'
 import { createLog } from '../../../src/init/log.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { parseRoleName, type RoleName } from '../../../src/wire/role-name.ts';
-import { aTarget } from '../../support/init/intake.ts';
+import { aTarget } from '../../support/init/parts.ts';
 import { LOOKED_UP, WRAPPING_TOKEN } from '../../support/vault/vault-answers.ts';
 
 const WEB = parseRoleName('web') ?? assert.fail('a role name');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { IntakeParts } from '../../../src/init/intake.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { BadPushError } from '../../../src/wire/push.ts';
-import { anIntake, aPush, EXCHANGED } from '../../support/init/intake.ts';
+import { anIntake, aPush, EXCHANGED } from '../../support/init/parts.ts';
 import type { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** An answer, and its time. */

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { connect } from 'node:tls';
 import { createLog } from '../../../src/init/log.ts';
 import { createReceiver, type ReceiverParts } from '../../../src/init/receiver.ts';
-import { selfSignedCertificate } from '../../../src/init/self-signed-certificate.ts';
 import { type Answer, encodeAnswer } from '../../../src/wire/answer.ts';
 import { post } from '../../support/init/post.ts';
+import { IDENTITY } from '../../support/servers/tls-peer.ts';
 import { within } from '../../support/until.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -18,11 +18,7 @@ async function aReceiver(take: ReceiverParts['take'], unready?: ReceiverParts['u
   const clock = virtualClock();
   const lines: string[] = [];
   const log = createLog('warn', clock, (line) => lines.push(line));
-  const identity = selfSignedCertificate({
-    addresses: [HOST],
-    now: Date.now(),
-    validForMs: 60_000,
-  });
+  const identity = IDENTITY;
   const receiver = createReceiver({ identity, clock, log, take, unready });
   const { port } = await receiver.listen(HOST, 0);
   return { receiver, port, identity, clock, lines, [Symbol.dispose]: () => receiver.close() };

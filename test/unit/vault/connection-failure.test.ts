@@ -7,9 +7,10 @@ import {
   type VaultClientOptions,
 } from '../../../src/vault/client/vault-client.ts';
 import { isVaultError } from '../../../src/vault/client/vault-error.ts';
+import { freePort } from '../../support/real/process/free-port.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
-import { freePort, tcpPeer } from '../../support/servers/tls-peer.ts';
+import { tcpPeer } from '../../support/servers/tls-peer.ts';
 
 const [ca, other] = await Promise.all([createTestCa(), createTestCa('other')]);
 const identity = await ca.issue('vault', ['127.0.0.1']);

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '../../../src/base/errors.ts';
 import { buildahEnvironment } from '../../servers/buildah.ts';
 import { pathOfInstalled } from '../../servers/cache.ts';
-import { Failure, messageOf } from '../../servers/failure.ts';
+import { Failure } from '../../servers/failure.ts';
 import { obtained } from '../../servers/obtained.ts';
 import { run } from '../../servers/run.ts';
 import type { Platform } from '../platform.ts';

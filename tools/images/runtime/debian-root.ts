@@ -7,7 +7,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf, Failure } from '../../servers/failure.ts';
+import { codeOf } from '../../../src/base/errors.ts';
+import { Failure } from '../../servers/failure.ts';
 import { run } from '../../servers/run.ts';
 import { step } from '../../servers/step.ts';
 import type { Platform } from '../platform.ts';

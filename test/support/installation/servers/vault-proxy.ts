@@ -1,6 +1,6 @@
 import { systemClock } from '../../../../src/base/clock.ts';
 import { systemRandom } from '../../../../src/base/random.ts';
-import type { Handler, Responder, SimRequest } from '../../../embedded/exchange.ts';
+import type { Handler, SimRequest } from '../../../embedded/exchange.ts';
 import { type FaultPlan, faultPlan, withFaults } from '../../../embedded/faults.ts';
 import { type SimServer, serveHttp } from '../../../embedded/http-server.ts';
 import { forwardTo } from '../../servers/forward.ts';
@@ -38,9 +38,11 @@ export async function startVaultProxy(vaultUrl: string, ca?: string): Promise<Va
     const call: VaultCall = { method, url, headers, body, at: systemClock.now(), answer: '' };
     calls.push(call);
     const own = substitute?.(call);
-    const heard = listening(responder, (bytes) => {
+    const write = (bytes: Buffer) => {
       call.answer += bytes.toString('utf8');
-    });
+      responder.write(bytes);
+    };
+    const heard = { ...responder, write };
     if (own === undefined) return faulty(request, heard);
     heard.start(own.status, { 'content-type': 'application/json' });
     heard.write(Buffer.from(own.body));
@@ -66,17 +68,4 @@ export async function startVaultProxy(vaultUrl: string, ca?: string): Promise<Va
 function isAt(url: string, path: string | RegExp): boolean {
   const own = url.replace(/^\/v1\//, '');
   return typeof path === 'string' ? own === path : path.test(own);
-}
-
-function listening(responder: Responder, hear: (bytes: Buffer) => void): Responder {
-  return {
-    start: (status, headers) => responder.start(status, headers),
-    write(bytes) {
-      hear(bytes);
-      responder.write(bytes);
-    },
-    end: () => responder.end(),
-    reset: () => responder.reset(),
-    onGone: (gone) => responder.onGone(gone),
-  };
 }

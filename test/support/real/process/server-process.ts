@@ -53,12 +53,12 @@ export class ServerProcess {
   }
 
   /**
-   * Waits until `probe` returns true. Its errors mean "not yet".
+   * Waits until `probe` returns anything but false. Its errors, too, mean "not yet".
    * @throws Error with the server's last output if it ends before that, or takes too long
    */
-  async ready(probe: () => Promise<boolean>, withinMs = 60_000): Promise<void> {
+  async ready(probe: () => Promise<unknown>, withinMs = 60_000): Promise<void> {
     const { name } = this.#command;
-    const settled = async () => this.hasEnded || (await probe());
+    const settled = async () => this.hasEnded || (await probe()) !== false;
     try {
       await until(`${name} is ready`, settled, withinMs);
     } catch (cause) {

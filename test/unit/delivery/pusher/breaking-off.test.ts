@@ -11,7 +11,8 @@ import {
   SILENT,
   TOKEN,
 } from '../../../support/delivery/pushing.ts';
-import { freePort, tcpPeer, tlsPeer } from '../../../support/servers/tls-peer.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
+import { tcpPeer, tlsPeer } from '../../../support/servers/tls-peer.ts';
 import { until } from '../../../support/until.ts';
 
 test('S9 a push that is aborted while it connects was not sent', async () => {

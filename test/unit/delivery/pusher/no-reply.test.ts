@@ -8,8 +8,8 @@ import {
   respond,
   SILENT,
 } from '../../../support/delivery/pushing.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
 import {
-  freePort,
   greetingPeer,
   type Peer,
   reset,

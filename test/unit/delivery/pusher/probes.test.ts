@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { httpsPusher } from '../../../../src/delivery/pusher.ts';
 import { allClosed, SETTINGS } from '../../../support/delivery/pushing.ts';
-import { freePort, tcpPeer, tlsPeer } from '../../../support/servers/tls-peer.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
+import { tcpPeer, tlsPeer } from '../../../support/servers/tls-peer.ts';
 import { until } from '../../../support/until.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 

@@ -7,14 +7,13 @@ import {
   getCACertificates,
   setDefaultCACertificates,
 } from 'node:tls';
-import { systemClock } from '../../../../../src/base/clock.ts';
-import { selfSignedCertificate } from '../../../../../src/init/self-signed-certificate.ts';
 import { TransportError } from '../../../../../src/raft/consensus/transport/connection.ts';
 import {
   type Keyring,
   pskOf,
   pskStreams,
 } from '../../../../../src/raft/consensus/transport/psk-streams.ts';
+import { IDENTITY } from '../../../../support/servers/tls-peer.ts';
 import { until, within } from '../../../../support/until.ts';
 import {
   aClient,
@@ -123,11 +122,7 @@ test('a client without TLS or without a key fails in the handshake', async (t) =
 });
 
 test('a server with a certificate is refused', async (t) => {
-  const { certificate, key } = selfSignedCertificate({
-    addresses: ['127.0.0.1'],
-    now: systemClock.wallClock(),
-    validForMs: 60_000,
-  });
+  const { certificate, key } = IDENTITY;
   const trusted = getCACertificates('default');
   setDefaultCACertificates([...trusted, certificate]);
   t.after(() => setDefaultCACertificates(trusted));

@@ -10,7 +10,7 @@ import {
 import { encodeRequest } from '../../../../../src/raft/consensus/wire/requests.ts';
 import { encodeRefusal } from '../../../../../src/raft/consensus/wire/responses.ts';
 import { MsgpackWriter } from '../../../../../src/raft/msgpack/writer.ts';
-import { seededRandom } from '../../../../support/seeded-random.ts';
+import { pick, seededRandom } from '../../../../support/seeded-random.ts';
 import { golden, requests, responses, SENDER } from './samples.ts';
 
 const REQUESTS = Object.keys(requests).map(golden);
@@ -187,12 +187,6 @@ function damaged(bytes: Uint8Array, random: () => number): Uint8Array {
     else result = Buffer.concat([result.subarray(0, to), result.subarray(at)]);
   }
   return result;
-}
-
-function pick<T>(from: readonly T[], random: number): T {
-  const picked = from[Math.floor(random * from.length)];
-  if (picked === undefined) throw new RangeError('nothing to pick from');
-  return picked;
 }
 
 function pieces(bytes: Uint8Array, size: number): Uint8Array[] {

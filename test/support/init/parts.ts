@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { Secret } from '../../../src/base/secret.ts';
+import type { Environment } from '../../../src/base/user-text.ts';
+import type { Files } from '../../../src/init/files.ts';
 import { Intake, type IntakeParts } from '../../../src/init/intake.ts';
 import { createLog } from '../../../src/init/log.ts';
+import { readSettings, type Settings } from '../../../src/init/settings.ts';
 import type { Target } from '../../../src/init/target.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
@@ -45,4 +48,39 @@ export function anIntake(parts: Partial<IntakeParts> = {}) {
     ...parts,
   });
   return { intake, clock, released };
+}
+
+export function filesInMemory() {
+  const texts = new Map<string, string>();
+  let isFull = false;
+  const files: Files = {
+    randomName: () => String(texts.size),
+    requireWritable() {},
+    requireReplaceable() {},
+    isDirectory: () => false,
+    isSameDirectory: () => false,
+    create(path, content) {
+      if (isFull) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
+      texts.set(path, content);
+    },
+    rename(from, to) {
+      texts.set(to, texts.get(from) ?? '');
+      texts.delete(from);
+    },
+    remove: (path) => void texts.delete(path),
+  };
+  return {
+    files,
+    texts,
+    fill: () => {
+      isFull = true;
+    },
+  };
+}
+
+export function initSettings(environment: Environment): Settings {
+  const all = { VAULT_ROLE_ID: 'role-id', ...environment };
+  const { settings, problems } = readSettings(all, () => '', filesInMemory().files);
+  assert.deepEqual(problems, []);
+  return settings;
 }
