@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { Secret } from '../../../../src/base/secret.ts';
 import {
@@ -10,10 +11,10 @@ import { recordedLog } from '../../../support/telemetry/recorded-log.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const ca = await createTestCa();
-/** A clock whose wall clock has the current time, because the certificates are valid now. */
+/** A clock whose wall clock starts when the last certificate was made, however long ago that is. */
 function clockOfNow() {
   const clock = virtualClock();
-  const start = Date.now();
+  const start = new X509Certificate(ofAnHour.chain).validToDate.getTime() - 3_600_000;
   return { ...clock, wallClock: () => start + clock.now() };
 }
 
@@ -28,10 +29,10 @@ async function aCertificate(untilMs: number) {
 type Issued = Awaited<ReturnType<typeof aCertificate>>;
 type Issue = () => Promise<Issued>;
 
-const ofAnHour = await aCertificate(3_600_000);
 const another = await aCertificate(3_600_000);
 const expired = await aCertificate(-1_000);
 const ofASecond = await aCertificate(1_000);
+const ofAnHour = await aCertificate(3_600_000);
 
 /** Requests identities from `issue`, which returns these in turn, and then repeats the last one. */
 function rig(...issues: readonly Issue[]) {
