@@ -15,5 +15,7 @@ export function tokenText(random: Random, length = 24): string {
 }
 
 function draw(random: Random, alphabet: string, length: number): string {
-  return Array.from({ length }, () => alphabet[Math.floor(random() * alphabet.length)]).join('');
+  let text = '';
+  while (text.length < length) text += alphabet.charAt(random() * alphabet.length);
+  return text;
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { anyCharacter } from '../support/any-character.ts';
 import { InitContainer } from '../support/init/init-container.ts';
 import { goodPush, scriptedVault } from '../support/init/scripted-vault.ts';
 
@@ -17,7 +18,7 @@ function spoilt(good: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
   );
 }
 
-const text = fc.string({ unit: 'binary' });
+const text = fc.string({ unit: anyCharacter });
 
 const almostPush = fc.record(
   {
@@ -42,7 +43,7 @@ const bodies = fc.oneof(
   { weight: 6, arbitrary: almostPush.map((push) => JSON.stringify(push)) },
   { weight: 2, arbitrary: cutText },
   { weight: 1, arbitrary: fc.json({ maxDepth: 8 }) },
-  { weight: 1, arbitrary: fc.string({ unit: 'binary', maxLength: 2_000 }) },
+  { weight: 1, arbitrary: fc.string({ unit: anyCharacter, maxLength: 2_000 }) },
   { weight: 1, arbitrary: fc.nat(50_000).map((depth) => '['.repeat(depth)) },
 );
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { followPods } from '../../src/kube/follow-pods.ts';
 import { createApiServer } from '../embedded/api-server/api-server.ts';
 import { seededRandom } from '../support/seeded-random.ts';
-import { virtualClock } from '../support/virtual-clock.ts';
+import { microtasksDone, virtualClock } from '../support/virtual-clock.ts';
 import { podChurn } from './pod-churn.ts';
 import { podKnowledge } from './pod-knowledge.ts';
 import { anyClockError, startProcess } from './sim-process.ts';
@@ -15,7 +15,7 @@ const MINUTE = 60 * SECOND;
 /** A pod watch and an API server in memory, with a network that has faults. */
 function world(seed: number) {
   const random = seededRandom(seed);
-  const clock = virtualClock();
+  const clock = virtualClock(0, microtasksDone);
   const server = createApiServer(clock, random);
   const weather: Weather = { faults: 0, away: false };
   const churn = podChurn(server, random);

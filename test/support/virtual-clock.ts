@@ -25,7 +25,7 @@ interface Timer {
 }
 
 /** A clock that starts at `start` ms (of `now()`), and moves only when a test advances it. */
-export function virtualClock(start = 0): VirtualClock {
+export function virtualClock(start = 0, settled = promisesSettled): VirtualClock {
   let now = start;
   let wakesAtOnce = 0;
   let order = 0;
@@ -46,7 +46,9 @@ export function virtualClock(start = 0): VirtualClock {
     callAt(at, wake): Cancel {
       const timer = { at, order: order++, wake, isCancelled: false };
       timers.push(timer);
-      return () => void Object.assign(timer, { isCancelled: true });
+      return () => {
+        timer.isCancelled = true;
+      };
     },
     advance(ms) {
       const until = now + ms;
@@ -58,7 +60,7 @@ export function virtualClock(start = 0): VirtualClock {
       await promisesSettled();
       for (let due = takeNext(until); due; due = takeNext(until)) {
         due.wake();
-        await promisesSettled();
+        await settled();
       }
       now = until;
     },
@@ -74,4 +76,10 @@ function earliest(timers: TinyQueue<Timer>): Timer | undefined {
 /** Resolves when every promise that can settle without time or I/O has: microtasks run before an immediate. */
 function promisesSettled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
+}
+
+/** The same without a turn of the event loop, which is much faster. For code without streams or I/O. */
+export function microtasksDone(): Promise<void> {
+  // Within a microtask, as after `await`, the next tick follows all microtasks.
+  return new Promise((resolve) => process.nextTick(resolve));
 }

@@ -24,7 +24,7 @@ interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
 }
 
-/** What the API server makes of writes; every method throws an ApiError for what it refuses. */
+/** What the API server makes of writes. It keeps the objects it is given, and throws an ApiError for what it refuses. */
 export interface Writer {
   create(kind: Kind, namespace: string, input: ObjectInput): KubeObject;
   patch(
@@ -59,7 +59,7 @@ export function createWriter(tools: Tools): Writer {
       if (namespace && !store.find(KINDS.namespaces, '', namespace)) {
         createObject(tools, KINDS.namespaces, '', { metadata: { name: namespace } });
       }
-      return store.write(kind, structuredClone(object));
+      return store.write(kind, object);
     },
     remove(kind, namespace, name) {
       const object = store.find(kind, namespace, name);
@@ -121,13 +121,13 @@ function checkNamespace(namespace: string, input: ObjectInput): void {
 /** A new object with what the server adds to it. */
 function fresh(tools: Tools, kind: Kind, namespace: string, input: ObjectInput): KubeObject {
   checkNamespace(namespace, input);
-  const given = structuredClone(input.metadata ?? {});
+  const given = input.metadata ?? {};
   const name = plainText(given['name']);
   if (name === '') {
     throw invalid(kind, '', 'metadata.name', 'Required value: name or generateName is required');
   }
   return {
-    ...structuredClone(input),
+    ...input,
     apiVersion: apiVersionOf(kind),
     kind: kind.kind,
     metadata: {
@@ -155,13 +155,13 @@ function replace(
   }
   checkUnchanged(kind, old, input);
   if (kind === KINDS.leases) checkLease(old.metadata.name, input);
-  const metadata = { ...structuredClone(input.metadata ?? {}), ...unchangeable(old) };
+  const metadata = { ...input.metadata, ...unchangeable(old) };
   const identity = { apiVersion: old.apiVersion, kind: old.kind, metadata };
   const next: KubeObject =
     subresource === 'status'
-      ? { ...old, ...identity, status: structuredClone(input['status']) }
+      ? { ...old, ...identity, status: input['status'] }
       : {
-          ...structuredClone(input),
+          ...input,
           ...identity,
           ...(kind.status ? { status: old['status'] } : {}),
         };

@@ -14,7 +14,7 @@ import {
 } from '../../../src/vault/client/vault-error.ts';
 import type { Reply, Result } from '../../../src/wire/answer.ts';
 import type { RoleName } from '../../../src/wire/role-name.ts';
-import { virtualClock } from '../virtual-clock.ts';
+import { microtasksDone, virtualClock } from '../virtual-clock.ts';
 import { aPod, type PodBuilder } from './pods.ts';
 
 export const WEB = aPod();
@@ -52,7 +52,7 @@ interface RigOptions {
 
 /** A controller on virtual time. The test plays the watch, Vault and the pods; each move resolves when it is handled. */
 export class Rig {
-  readonly clock = virtualClock(1_000_000);
+  readonly clock = virtualClock(1_000_000, microtasksDone);
   readonly controller: DeliveryController;
   readonly reported: Report[] = [];
   /** The tokens that have left the controller. */

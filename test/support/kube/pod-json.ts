@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 
 /** A pod's JSON: the fields that a kubelet and an API server write. Types are loose where no test needs them. */
 export interface PodJson {
@@ -176,6 +176,6 @@ function terminated(pod: PodDescription, exitCode: number, start: number) {
 }
 
 function containerId(pod: PodDescription, start: number): string {
-  const id = createHash('sha256').update(`${pod.uid}/${pod.initContainer}/${start}`).digest('hex');
+  const id = hash('sha256', `${pod.uid}/${pod.initContainer}/${start}`);
   return `containerd://${id}`;
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
 import { type PodDescription, type PodJson, podJson } from './pod-json.ts';
 
@@ -161,7 +161,7 @@ function without(annotations: Readonly<Record<string, string>>, key: string) {
 
 /** The same pod always gets the same UID, so that two runs of a test print the same. */
 function uidOf(namespace: string, name: string, generation: number): string {
-  const hex = createHash('sha256').update(`${namespace}/${name}/${generation}`).digest('hex');
+  const hex = hash('sha256', `${namespace}/${name}/${generation}`);
   return [
     hex.slice(0, 8),
     hex.slice(8, 12),

@@ -24,6 +24,7 @@ const ALONE = {
 };
 
 const PLANT = new URL('plant.ts', import.meta.url).href;
+const UNTRACKED = new URL('../untracked-promises.ts', import.meta.url).href;
 
 /**
  * Runs the tests of a file with the fault planted, in a separate process. One of their assertions must fail:
@@ -61,7 +62,7 @@ function run(args: readonly string[], environment: Readonly<Record<string, strin
   const limit = `--max-old-space-size=${MOST_MEGABYTES}`;
   const env = { ...process.env, ...ALONE, ...environment };
   const options = { env, encoding: 'utf8', timeout: MOST_MS } as const;
-  return spawnSync(process.execPath, [limit, ...args], options);
+  return spawnSync(process.execPath, [limit, '--import', UNTRACKED, ...args], options);
 }
 
 /** Reads the fault that `assertShown` has passed on. */

@@ -4,7 +4,7 @@ import { TokenKeeper } from '../../../src/vault/own-token/keeper.ts';
 import { tokenSource } from '../../../src/vault/own-token/sources.ts';
 import type { TokenReport } from '../../../src/vault/own-token/status.ts';
 import { seededRandom } from '../seeded-random.ts';
-import { type VirtualClock, virtualClock } from '../virtual-clock.ts';
+import { microtasksDone, type VirtualClock, virtualClock } from '../virtual-clock.ts';
 import { type InMemoryVault, inMemoryVault } from './in-memory-vault.ts';
 
 const OWN = 'kubernetes-vault';
@@ -52,7 +52,7 @@ export interface RigOptions {
 }
 
 export function ownTokenRig(options: RigOptions): OwnTokenRig {
-  const clock = virtualClock(1_000_000);
+  const clock = virtualClock(1_000_000, microtasksDone);
   const vault = inMemoryVault(clock);
   const files = new Map<string, string>();
   const reports: TokenReport[] = [];

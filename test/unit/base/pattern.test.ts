@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { compileGlob } from '../../../src/base/pattern.ts';
+import { anyCharacter } from '../../support/any-character.ts';
 
 const GLOBS: readonly [glob: string, name: string, matches: boolean][] = [
   ['web', 'web', true],
@@ -32,13 +33,17 @@ for (const [glob, name, matches] of GLOBS) {
 
 test('S9 any text compiles and keeps its source; without * and ? it matches only itself', () => {
   fc.assert(
-    fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (glob, name) => {
-      const { source, matches } = compileGlob(glob);
-      assert.equal(source, glob);
-      if (!/[*?]/.test(glob)) {
-        assert.equal(matches.test(glob), true);
-        assert.equal(matches.test(name), name === glob);
-      }
-    }),
+    fc.property(
+      fc.string({ unit: anyCharacter }),
+      fc.string({ unit: anyCharacter }),
+      (glob, name) => {
+        const { source, matches } = compileGlob(glob);
+        assert.equal(source, glob);
+        if (!/[*?]/.test(glob)) {
+          assert.equal(matches.test(glob), true);
+          assert.equal(matches.test(name), name === glob);
+        }
+      },
+    ),
   );
 });

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { sanitize } from '../../../src/base/sanitize.ts';
 import { Secret } from '../../../src/base/secret.ts';
+import { anyCharacter } from '../../support/any-character.ts';
 
 const SECRET = new Secret('hvs.CAESI/secret+of=the test');
 
@@ -25,7 +26,7 @@ for (const [how, of] of FORMS) {
 
 test('S18 any text becomes one short line of whole characters', () => {
   const anyText = fc.oneof(
-    fc.string({ unit: 'binary', size: 'max', maxLength: 400 }),
+    fc.string({ unit: anyCharacter, size: 'max', maxLength: 400 }),
     fc.integer({ min: 150, max: 250 }).map((length) => `${'a'.repeat(length)}😀😀`),
   );
   fc.assert(

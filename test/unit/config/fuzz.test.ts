@@ -3,8 +3,12 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { formatProblems } from '../../../src/config/problem.ts';
 import { documentedKeys } from '../../../src/config/schema/key-docs.ts';
+import { anyCharacter } from '../../support/any-character.ts';
 import { SMALLEST_CONFIG } from '../../support/config/config-text.ts';
 import { load } from '../../support/config/load.ts';
+
+// The stacks of the many expected errors would take much of the time.
+Error.stackTraceLimit = 1;
 
 const RUNS = { numRuns: 2_000 };
 const SCRAPS = [
@@ -78,7 +82,7 @@ function check(text: string): void {
 }
 
 test('any text is read, or the error is explained', () => {
-  fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 200 }), check), RUNS);
+  fc.assert(fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), check), RUNS);
 });
 
 test('any mix of parts of configurations is read, or the error is explained', () => {

@@ -5,6 +5,7 @@ import { type AuthorizationRule, compileGlob } from '../../../src/base/pattern.t
 import { checkEligibility, type IneligibleReason } from '../../../src/delivery/eligibility.ts';
 import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
 import { ANNOTATION, decodePod, type PodFacts } from '../../../src/kube/pod-facts.ts';
+import { anyCharacter } from '../../support/any-character.ts';
 import { aPod, type PodBuilder } from '../../support/delivery/pods.ts';
 
 const OPTIONS = { authorization: undefined, allowLoopback: false };
@@ -97,7 +98,7 @@ test('S9 a role name in capitals is checked and minted for in lower case, as in 
 
 test('S16 any annotation text leads to a result with a readable detail', () => {
   const anyText = fc.oneof(
-    fc.string({ unit: 'binary', maxLength: 700 }),
+    fc.string({ unit: anyCharacter, maxLength: 700 }),
     fc.constantFrom('__proto__', 'constructor', '%s%n', '$&'),
   );
   const optional = fc.option(anyText, { nil: undefined });

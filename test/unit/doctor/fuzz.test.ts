@@ -11,12 +11,13 @@ import {
 import { examineLastEvent } from '../../../src/doctor/pods/last-event.ts';
 import { checkSteps, findPod } from '../../../src/doctor/pods/pod-steps.ts';
 import { podScope } from '../../../src/kube/pods-api.ts';
+import { anyCharacter } from '../../support/any-character.ts';
 import { aPod } from '../../support/delivery/pods.ts';
 import { answering } from '../../support/doctor/answering-client.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
-const anyText = fc.string({ unit: 'binary', maxLength: 300 });
+const anyText = fc.string({ unit: anyCharacter, maxLength: 300 });
 const anyJson = fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' });
 
 /** The output must be printable, and must not fill the screen. */

@@ -3,6 +3,9 @@ import { test } from 'node:test';
 import { FakeCluster, failing } from './fake-cluster.ts';
 import { ISSUED } from './fake-vault.ts';
 
+// The stacks of the many expected errors would take much of the time.
+Error.stackTraceLimit = 1;
+
 type Accident = 'interruption' | 'restart of Vault';
 
 /** The clusters that a run leaves behind, with the accident before each of its commands in turn. */

@@ -10,6 +10,7 @@ import {
   UnusableSecretError,
 } from '../../../src/secrets/formats.ts';
 import { parseSecrets } from '../../../src/secrets/grammar.ts';
+import { anyCharacter } from '../../support/any-character.ts';
 
 function render(line: string, data: SecretData): Record<string, string | Buffer> {
   const [file] = parseSecrets(line, '{{').files;
@@ -102,7 +103,7 @@ test('a shell and Node read the same values from an .env file as Vault has', () 
 
 test('a .yaml file contains the same values for a YAML parser', () => {
   const anything = fc.dictionary(
-    fc.string({ unit: 'binary' }),
+    fc.string({ unit: anyCharacter }),
     fc.jsonValue({ stringUnit: 'binary' }),
   );
   fc.assert(

@@ -13,6 +13,9 @@ import { MsgpackWriter } from '../../../../../src/raft/msgpack/writer.ts';
 import { pick, seededRandom } from '../../../../support/seeded-random.ts';
 import { golden, requests, responses, SENDER } from './samples.ts';
 
+// The stacks of the many expected errors would take much of the time.
+Error.stackTraceLimit = 1;
+
 const REQUESTS = Object.keys(requests).map(golden);
 const RESPONSES = Object.entries(responses).map(
   ([name, { kind }]) => [kind, golden(name)] as const,

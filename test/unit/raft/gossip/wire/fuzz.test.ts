@@ -20,6 +20,9 @@ import { GossipWireError } from '../../../../../src/raft/gossip/wire/wire-error.
 import { seededRandom } from '../../../../support/seeded-random.ts';
 import { KEY_ONE, recorded } from './recorded.ts';
 
+// The stacks of the many expected errors would take much of the time.
+Error.stackTraceLimit = 1;
+
 /** `FUZZ=1000000 SEED=7 tools/node --test test/unit/raft/gossip/wire/fuzz.test.ts` runs more packets, or others. */
 const PACKETS = Number(process.env['FUZZ'] ?? 20_000);
 const SEED = Number(process.env['SEED'] ?? 1);
