@@ -138,7 +138,8 @@ export class Intake {
     const { clock, random, until } = this.#parts;
     const { signal } = candidate.dismissal;
     if (this.#refusal !== undefined) return this.#dismiss(candidate, this.#refusal);
-    if (clock.now() >= until) return this.#dismiss(candidate, TOO_MANY_PUSHES);
+    const isLate = clock.now() >= Math.min(candidate.deadlineAt, until);
+    if (isLate) return this.#dismiss(candidate, TOO_MANY_PUSHES);
     this.#admit(candidate);
     for (;;) {
       await new Promise<void>((resolve) => {

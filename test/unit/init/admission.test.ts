@@ -189,6 +189,10 @@ for (const [when, prepare, result] of [
   });
 }
 
+test('S25 a push whose TTL is over when it arrives is not looked up', async () => {
+  assert.deepEqual(await anAdmission().push(1, 0), ['1: busy']);
+});
+
 test('S20 if there are more pushes than there can be controllers, the oldest waiting one is refused', async () => {
   const door = anAdmission();
   for (let id = 1; id <= 50; id += 1) await door.push(id);
