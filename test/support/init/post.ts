@@ -1,5 +1,4 @@
-import { hostPort } from '../../../src/base/ip.ts';
-import { call } from '../servers/http-client.ts';
+import { request } from 'node:https';
 
 export interface HttpReply {
   readonly status: number;
@@ -16,9 +15,27 @@ export interface Post {
 }
 
 /** One request to an init container, whose certificate cannot be verified. */
-export async function post(request: Post): Promise<HttpReply> {
-  const { host, port, body = '', path = '/', method = 'POST', headers = {} } = request;
-  const endpoint = { url: `https://${hostPort(host, port)}`, headers, unverified: true };
-  const { status, text } = await call(endpoint, method, path, body);
-  return { status, body: text };
+export function post({
+  host,
+  port,
+  body = '',
+  path = '/',
+  method = 'POST',
+  headers = { 'content-type': 'application/json' },
+}: Post): Promise<HttpReply> {
+  const { promise, resolve, reject } = Promise.withResolvers<HttpReply>();
+  const outgoing = request(
+    { host, port, path, method, headers, rejectUnauthorized: false },
+    (answer) => {
+      const chunks: Buffer[] = [];
+      answer.on('data', (chunk: Buffer) => chunks.push(chunk));
+      answer.on('error', reject);
+      answer.on('end', () => {
+        resolve({ status: answer.statusCode ?? 0, body: Buffer.concat(chunks).toString() });
+      });
+    },
+  );
+  outgoing.on('error', reject);
+  outgoing.end(body);
+  return promise;
 }

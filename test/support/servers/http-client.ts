@@ -9,7 +9,6 @@ export interface Endpoint {
   readonly url: string;
   /** PEM of the CA of a https server. */
   readonly ca?: string | undefined;
-  readonly unverified?: boolean;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -99,8 +98,7 @@ function open(
   const sent = Object.fromEntries(given.filter(([, value]) => value !== undefined));
   const send = endpoint.url.startsWith('https:') ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
-    const tls = { ca: endpoint.ca, rejectUnauthorized: !endpoint.unverified };
-    const options = { method, headers: sent, agent: false, ...tls };
+    const options = { method, headers: sent, agent: false, ca: endpoint.ca };
     const request = send(endpoint.url + path, options, resolve);
     request.once('error', reject);
     request.end(payload);
