@@ -68,7 +68,7 @@ for (const [what, { words, begin }] of Object.entries(OUTAGES)) {
     const [tries, seconds] = [mints() - afterAll, (performance.now() - since) / 1_000];
     assert.ok(tries <= 1 + 2 * seconds, `${tries} mints in ${seconds} s`);
     for (const { uid } of pods) {
-      assert.equal(controller.said({ uid, reason: 'vault-unavailable' }).length, 1);
+      assert.equal(controller.mostInOneTerm({ uid, reason: 'vault-unavailable' }), 1);
     }
     await repair();
     await servedAll(pods);

@@ -19,7 +19,7 @@ after(() => home[Symbol.asyncDispose]());
 
 function assertMintedOnce(pods: readonly Pod[]): void {
   for (const { uid, name } of pods) {
-    assert.equal(controller.said({ msg: /^minted/, uid }).length, 1, name);
+    assert.equal(controller.mostInOneTerm({ msg: /^minted/, uid }), 1, name);
   }
 }
 
@@ -54,7 +54,7 @@ for (const [what, trouble, next] of TROUBLES) {
     const proxy = home.servers.kubeProxy;
     const before = proxy.podRequests().length;
     const started = home.pods(5);
-    if (next !== undefined) proxy.faults.order({ fault: next, times: 1 });
+    if (next !== undefined) proxy.faults.order({ fault: next, url: /\/pods\b/, times: 1 });
     trouble(proxy);
     const pods = [...(await started), ...(await home.pods(5))];
     await Promise.all(pods.map((pod) => pod.served()));

@@ -46,6 +46,14 @@ export class Controller {
     return linesOf(this.printed).filter((line) => fits(line, wanted));
   }
 
+  /** The most such lines within one term. A starved leader loses its term, and starts over in the next. */
+  mostInOneTerm(wanted: Wanted): number {
+    const terms = this.printed.split(/^.*this controller became the leader.*\n/m);
+    return Math.max(
+      ...terms.map((log) => linesOf(log).filter((line) => fits(line, wanted)).length),
+    );
+  }
+
   /** How often it has logged a failed attempt, for this pod or for any. Busy machines have some. */
   toldInVain(pod?: string): number {
     const lines = this.said(pod === undefined ? {} : { pod });
