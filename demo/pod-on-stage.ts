@@ -1,4 +1,5 @@
-import { mkdirSync, readFileSync, statSync } from 'node:fs';
+import { encodeToken } from '../src/wire/termination.ts';
+import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ANNOTATION } from '../src/kube/pod-facts.ts';
 import { KUBELET_ENV_FILE } from '../src/secrets/kubelet-env.ts';
@@ -66,11 +67,11 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
     environment: { ...environment, ...own, TIMEOUT: '24h' },
   });
   let exitCode: number | undefined;
-  await node.runs(program);
+  const file = join(volume, 'vault-token');
+  await node.runs({ ended: program.ended, message: () => terminationMessage(file) });
   void node.ended.then((code) => {
     exitCode = code;
   });
-  const file = join(volume, 'vault-token');
   return {
     part,
     startedAt,
@@ -95,4 +96,11 @@ async function admit({ namespace, name, role }: Part, cluster: Cluster, folder: 
   const metadata = { namespace, name, annotations: annotationsOf(role) };
   const pod = { kind: 'Pod', metadata, spec: { containers: [{ name: 'app' }] } };
   return prepareInitContainer(await injected(policy, pod), folder);
+}
+
+/** Outside of a container, the program has no /dev/termination-log to write this to. */
+function terminationMessage(tokenFile: string): string | undefined {
+  if (!existsSync(tokenFile)) return undefined;
+  const { accessor, leaseDuration } = JSON.parse(readFileSync(tokenFile, 'utf8'));
+  return encodeToken({ accessor, ttlSeconds: leaseDuration });
 }

@@ -48,7 +48,8 @@ export function summary(report: string): string {
 
 These are medians, measured on ${machine('cores')} ${machine('processor')} cores that Kubernetes ${machine('kube-apiserver')}, OpenBao ${machine('OpenBao')} and the
 controllers all had to share. \`make bench\` writes this page along with [the full report](../bench/README.md), which has the
-methods, the spread between runs, and the targets met and missed.
+methods, the spread between runs, and the targets met and missed. The machine is shared, and its speed varies
+severalfold between runs, so only compare figures within a row.
 
 ## What a pod costs
 The same app gets the same secret as a file, on a real node. The agent is OpenBao’s fork of Vault Agent, including the one

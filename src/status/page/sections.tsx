@@ -67,7 +67,7 @@ export function Waiting({ status: { waiting, time } }: Props): VNode {
     <Section title="Waiting pods">
       <Groups all={{ ...waiting, groups: stuck }} when={when} />
       <details>
-        <summary>{say.counted(count, 'pod is', 'pods are')} starting normally</summary>
+        <summary>Starting normally: {say.counted(count, 'pod')}</summary>
         {starting.map((group) => (
           <Group key={group.id} group={group} when={when} />
         ))}
