@@ -37,8 +37,8 @@ async function getOwnNamespaces(kubectl: Kubectl, kind: Kind): Promise<readonly 
   const mark = `kubectl label namespace ${names(foreign, ' ')} ${MARK}=${kind}`;
   throw new Trouble(
     `not created by this program: namespace ${names(foreign)}`,
-    'use another cluster, such as a new one of kind or minikube',
-    `or, if \`down\` may remove all that is in there: ${mark}`,
+    'use another cluster, such as a new kind or minikube cluster',
+    `or, if \`down\` may remove everything in it: ${mark}`,
   );
 }
 

@@ -153,5 +153,5 @@ function* appsHaveTokens(vault: Vault): Iterable<Step> {
     },
     run: [command('rollout restart -n sample-app deployment/sample-app')],
   };
-  yield { ...wait('Wait for it again', 'each of its pods has a token that lives'), isRepair: true };
+  yield { ...wait('Wait for it again', 'each of its pods has a valid token'), isRepair: true };
 }

@@ -34,7 +34,8 @@ export function publicNames(): Set<string> {
     ),
     object: globSync(
       'deploy/{base,components,monitoring,quick-start,secured-external-ca}/**/*.yaml',
-      { cwd: ROOT },
+      // Its objects only serve kustomize, and never reach a cluster.
+      { cwd: ROOT, exclude: ['deploy/monitoring/alerts-patch'] },
     )
       .flatMap((file) => parseAllDocuments(read(file), { merge: true }))
       .flatMap((document) => namesIn(document.toJS())),
@@ -46,7 +47,7 @@ export function publicNames(): Set<string> {
 }
 
 function flags(): string[] {
-  return ['', 'doctor', 'doctor pod', 'members'].flatMap((command) => {
+  return ['', 'doctor', 'doctor pod', 'inject', 'members', 'status'].flatMap((command) => {
     const args = [...command.split(' ').filter(Boolean), '--help'];
     const inputs = { environment: {}, version: '', readFile: () => '' };
     const result = parseCommandLine(args, inputs);
