@@ -113,7 +113,11 @@ test('a name from Vault that is unsafe in a shell is not put into a command', ()
 /** Tokens that can be used, but will end. */
 const LIMITED: readonly [string, Partial<TokenFacts>, RegExp][] = [
   ['few uses', { token: ownToken({ usesLeft: 3 }) }, /only 3 more times/],
-  ['a max TTL of its own', { token: ownToken({ explicitMaxTtlSeconds: 90 }) }, /expires 90 s after/],
+  [
+    'a max TTL of its own',
+    { token: ownToken({ explicitMaxTtlSeconds: 90 }) },
+    /expires 90 s after/,
+  ],
   ['no period', { token: ownToken({ role: undefined }), role: NOT_ASKED }, /is not periodic/],
 ];
 
