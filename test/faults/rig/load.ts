@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import type { Stage } from './stage.ts';
 
-/** Both engines run at once, and on two slow cores, their full load would starve the API server. */
+/** On two slow cores, the full load would starve the API server. */
 export const IS_SMALL_MACHINE = availableParallelism() < 4;
 
 /** Pods a second. */
