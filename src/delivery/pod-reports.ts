@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import { type Delivery, type KnownPod, podRef } from './delivery.ts';
 import { isNormalAtStart } from './eligibility.ts';
-import type { Reason, Report, Subject } from './report.ts';
+import { type Reason, type Report, type Subject, topicOf } from './report.ts';
 
 /** About 5 s: on a busy node a container takes seconds until it listens. */
 const REFUSALS_BEFORE_REPORT = 9;
@@ -57,7 +57,7 @@ export class PodReports {
     if (reason.kind === 'not-listening' && delivery.refusals < REFUSALS_BEFORE_REPORT) return;
     // What holds back a queued pod is the queue's to say.
     if (delivery.step.kind !== 'queued') delivery.problem = reason;
-    const topic = reason.kind === 'answered' ? reason.result : reason.kind;
+    const topic = topicOf(reason);
     if (delivery.reported.has(topic)) return;
     delivery.reported.add(topic);
     this.#report({ kind: 'waiting', ...delivery.subject, reason });

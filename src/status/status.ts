@@ -106,3 +106,7 @@ export function timeText(wallClockMs: number): string {
 export function unreachable(pod: string, why: string): ControllerStatus {
   return { pod, unreachable: why, checks: [], credentials: [] };
 }
+
+export function deliveryKey({ namespace, name, seen }: Delivered): string {
+  return `${namespace}/${name} ${seen}`;
+}

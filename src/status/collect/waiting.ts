@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { isNormalAtStart } from '../../delivery/eligibility.ts';
-import type { Reason, WaitingPod } from '../../delivery/report.ts';
+import { type Reason, topicOf, type WaitingPod } from '../../delivery/report.ts';
 import {
   explainIneligible,
   explainInitFailure,
@@ -46,7 +46,7 @@ function causeOf(pod: WaitingPod, role: string): Cause {
   }
   if (pod.kind === 'waiting' && pod.problem !== undefined) {
     const { problem } = pod;
-    const reason = problem.kind === 'answered' ? problem.result : problem.kind;
+    const reason = topicOf(problem);
     if (reason === 'busy' || reason === 'done') return BEING_SERVED;
     const about = GENERAL.includes(problem.kind) ? '' : 'role' in problem ? role : app;
     return { reason, severity, about, ...explainReason(problem) };

@@ -7,6 +7,7 @@ import { getText } from '../get-text.ts';
 import type { ReadStatus } from '../server.ts';
 import {
   type Delivered,
+  deliveryKey,
   isOfLeader,
   MOST_DELIVERIES,
   type Status,
@@ -39,7 +40,7 @@ export function clusterStatus(find: () => Promise<readonly Source[]>, clock: Clo
     // A controller of an older version has no status port, but the leader can read its health checks.
     const checked = main.controllers.filter(({ unreachable }) => unreachable === null);
     const all = [...deliveries, ...answers.flatMap((one) => one.deliveries)];
-    deliveries = distinct(all, ({ namespace, name, seen }) => `${namespace}/${name} ${seen}`)
+    deliveries = distinct(all, deliveryKey)
       .sort(latestFirst(({ seen, exchangedMs }) => Date.parse(seen) + exchangedMs))
       .slice(0, MOST_DELIVERIES);
     const controllers = [...main.controllers, ...silent, ...checked, ...own];

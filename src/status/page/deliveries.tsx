@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { between, counted, number, percentile } from '../describe.ts';
-import type { Delivered } from '../status.ts';
+import { type Delivered, deliveryKey } from '../status.ts';
 import { type Props, Section, Table } from './sections.tsx';
 
 const STEPS = [
@@ -27,7 +27,7 @@ export function Deliveries({ status: { deliveries, time } }: Props): VNode {
             columns={['Pod', 'Role', 'Seen', 'Minted after', 'Pushed after', 'Exchanged after']}
           >
             {deliveries.slice(0, showsAll ? undefined : ROWS_AT_FIRST).map((one) => (
-              <tr key={keyOf(one)}>
+              <tr key={deliveryKey(one)}>
                 <td>
                   <code>{`${one.namespace}/${one.name}`}</code>
                 </td>
@@ -66,7 +66,7 @@ function Chart({ deliveries }: { deliveries: readonly Delivered[] }): VNode {
         aria-label="The time of each delivery, as in the table below"
       >
         {deliveries.toReversed().map((one, x) => (
-          <g key={keyOf(one)} transform={`translate(${x})`}>
+          <g key={deliveryKey(one)} transform={`translate(${x})`}>
             <title>{`${one.namespace}/${one.name}: ${ms(one.exchangedMs)}`}</title>
             {STEPS.toReversed().map(({ key }) => (
               <rect key={key} class={key} y={-one[key]} width={0.8} height={one[key]} />
@@ -84,10 +84,6 @@ function Chart({ deliveries }: { deliveries: readonly Delivered[] }): VNode {
       </figcaption>
     </figure>
   );
-}
-
-function keyOf({ namespace, name, seen }: Delivered): string {
-  return `${namespace}/${name} ${seen}`;
 }
 
 function ms(value: number): string {
