@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { atTheEnd, SMALLEST_CONFIG } from '../../support/config/config-text.ts';
+import { atTheEnd } from '../../support/config/config-text.ts';
 import { problemsOf, settingsOf } from '../../support/config/load.ts';
 
 function rule(lines: readonly string[]): string {
@@ -8,10 +8,6 @@ function rule(lines: readonly string[]): string {
 }
 
 const RULE = ['approles: [web]', 'namespaces: [shop]'];
-
-test('S9 without authorization there are no rules, and every pod can ask', () => {
-  assert.equal(settingsOf(SMALLEST_CONFIG).authorization, undefined);
-});
 
 test('S9 an empty list of rules stays an empty list', () => {
   assert.deepEqual(settingsOf(atTheEnd('authorization: {rules: []}')).authorization, []);
@@ -47,27 +43,6 @@ test('S9 a rule keeps its patterns as written and compiled, and omits fields tha
   ]);
 });
 
-const NAMESPACES: readonly [pattern: string, namespace: string, matches: boolean][] = [
-  ['prod', 'prod', true],
-  ['prod', 'nonprod-x', false],
-  ['prod*', 'prod-eu', true],
-  ['prod*', 'nonprod', false],
-  ['"~prod"', 'prod', true],
-  ['"~prod"', 'nonprod-x', false],
-  ['"~prod|test"', 'test', true],
-  ['"~prod|test"', 'prod-x', false],
-  ['"~prod|test"', 'x-test', false],
-  ['"~PROD"', 'prod', false],
-  ['"~team\\\\-a"', 'team-a', true],
-];
-
-for (const [pattern, namespace, matches] of NAMESPACES) {
-  test(`S9 the pattern ${pattern} ${matches ? 'matches' : 'does not match'} the namespace ${namespace}`, () => {
-    const rules = settingsOf(rule(['approles: ["*"]', `namespaces: [${pattern}]`])).authorization;
-    assert.equal(rules?.[0]?.namespaces[0]?.matches.test(namespace), matches);
-  });
-}
-
 test('S9 S16 a pattern for AppRoles is compared in lower case, as Vault stores their names', () => {
   const rules = settingsOf(rule(['approles: [My_Role-*]', 'namespaces: [shop]'])).authorization;
   const pattern = rules?.[0]?.approles[0];
@@ -93,180 +68,89 @@ const WRITE_REGEX = 'write `- "~team-(eu|us)"`';
 const REGEX = 'is not a supported regular expression';
 const ROLE_GLOB =
   'is not a glob over AppRole names (letters, digits, `_`, `.`, `-`, with `*` and `?`)';
+const WRITE_KEYS = 'write its keys below it, indented: rules';
 
-const BAD: readonly [what: string, text: string, problems: readonly string[]][] = [
+for (const [value, problem] of [
+  ['', `8:1 authorization: is empty; ${WRITE_KEYS}`],
+  ['null', `8:16 authorization: is empty; ${WRITE_KEYS}`],
+  ['""', `8:16 authorization: is empty; ${WRITE_KEYS}`],
+  ['[]', `8:16 authorization: is empty; ${WRITE_KEYS}`],
+  ['[{approles: [a]}]', `8:16 authorization: is a list, not a group of keys; ${WRITE_KEYS}`],
+  ['{}', `8:1 authorization.rules: is required; ${WRITE_RULES}`],
+  ['{rules: }', `8:17 authorization.rules: is empty; ${WRITE_RULES}`],
   [
-    'nothing behind authorization',
-    atTheEnd('authorization:'),
-    ['8:1 authorization: is empty; write its keys below it, indented: rules'],
+    '{rules: {approles: [a]}}',
+    `8:24 authorization.rules: is a mapping, not a list; ${WRITE_RULES}`,
+  ],
+]) {
+  test(`S9 refuses authorization: ${value}`, () => {
+    assert.deepEqual(problemsOf(atTheEnd(`authorization: ${value}`)), [problem]);
+  });
+}
+
+const NO_ROLES = `10:7 approles: is required; ${WRITE_ROLES}`;
+const NO_NAMESPACES = `10:7 namespaces: is required; ${WRITE_NAMESPACES}`;
+
+const withRoles = (value: string) => [`approles: ${value}`, 'namespaces: [shop]'];
+const withNamespaces = (value: string) => ['approles: [web]', `namespaces: ${value}`];
+
+/** The keys in the problems are those below `authorization.rules[0]`. */
+const BAD_RULES: readonly [lines: readonly string[], ...problems: string[]][] = [
+  [['{}'], NO_ROLES, NO_NAMESPACES],
+  [['~'], NO_ROLES, NO_NAMESPACES],
+  [['namespaces: [a]'], NO_ROLES],
+  [['approles: [a]'], NO_NAMESPACES],
+  [
+    ['approles: []', 'namespaces:', 'serviceAccounts: []'],
+    `10:17 approles: is empty; ${WRITE_ROLES}`,
+    `11:7 namespaces: is empty; ${WRITE_NAMESPACES}`,
+    `12:24 serviceAccounts: is empty; ${WRITE_ACCOUNTS}`,
+  ],
+  [[...RULE, 'serviceAccounts:'], `12:7 serviceAccounts: is empty; ${WRITE_ACCOUNTS}`],
+  [[...RULE, 'hostNetwork:'], '12:7 hostNetwork: is empty; write `hostNetwork: true`'],
+  [
+    [...RULE, 'hostNetwork: maybe'],
+    '12:20 hostNetwork: "maybe" is neither true nor false; write `hostNetwork: true`',
   ],
   [
-    'null',
-    atTheEnd('authorization: null'),
-    ['8:16 authorization: is empty; write its keys below it, indented: rules'],
+    [...RULE, 'serviceAcounts: [a]'],
+    '12:7 serviceAcounts: is not a known key; did you mean `serviceAccounts`?',
+  ],
+  [withRoles('web/x'), `10:17 approles: "web/x" ${ROLE_GLOB}; ${WRITE_ROLES}`],
+  [withRoles('[~]'), '10:18 approles[0]: is empty; write `- "web-*"`'],
+  [withRoles('["~web"]'), `10:18 approles[0]: "~web" ${ROLE_GLOB}; write \`- "web-*"\``],
+  [withRoles('["web-[ab]"]'), `10:18 approles[0]: "web-[ab]" ${ROLE_GLOB}; write \`- "web-*"\``],
+  [
+    withNamespaces('[Shop]'),
+    '11:20 namespaces[0]: "Shop" is not a glob over namespaces (lower-case letters, digits, `-`, with `*` and `?`); write `- "team-*"`',
   ],
   [
-    'an empty text',
-    atTheEnd('authorization: ""'),
-    ['8:16 authorization: is empty; write its keys below it, indented: rules'],
+    withNamespaces('["~"]'),
+    '11:20 namespaces[0]: has no regular expression after the ~; write `- "*"`',
+  ],
+  // It would break out of its anchors.
+  [
+    withNamespaces('["~a)|(b"]'),
+    `11:20 namespaces[0]: "~a)|(b" ${REGEX}: unmatched ')'; ${WRITE_REGEX}`,
   ],
   [
-    'an empty list',
-    atTheEnd('authorization: []'),
-    ['8:16 authorization: is empty; write its keys below it, indented: rules'],
+    withNamespaces('["~(?i)a"]'),
+    `11:20 namespaces[0]: "~(?i)a" ${REGEX}: names are compared case-sensitively here: remove (?i); ${WRITE_REGEX}`,
   ],
   [
-    'a list of rules without the key',
-    atTheEnd('authorization: [{approles: [a]}]'),
-    [
-      '8:16 authorization: is a list, not a group of keys; write its keys below it, indented: rules',
-    ],
+    withNamespaces('["~[[:alpha:]]"]'),
+    `11:20 namespaces[0]: "~[[:alpha:]]" ${REGEX}: POSIX classes such as [[:alpha:]] are not supported: write [a-z]; ${WRITE_REGEX}`,
   ],
   [
-    'no rules',
-    atTheEnd('authorization: {}'),
-    [`8:1 authorization.rules: is required; ${WRITE_RULES}`],
+    [...RULE, 'serviceAccounts: [Web]'],
+    '12:25 serviceAccounts[0]: "Web" is not a glob over service accounts (lower-case letters, digits, `-`, `.`, with `*` and `?`); write `- "web-*"`',
   ],
-  [
-    'rules that are null',
-    atTheEnd('authorization: {rules: }'),
-    [`8:17 authorization.rules: is empty; ${WRITE_RULES}`],
-  ],
-  [
-    'rules that are a group',
-    atTheEnd('authorization: {rules: {approles: [a]}}'),
-    [`8:24 authorization.rules: is a mapping, not a list; ${WRITE_RULES}`],
-  ],
-  [
-    'an empty rule',
-    rule(['{}']),
-    [
-      `10:7 authorization.rules[0].approles: is required; ${WRITE_ROLES}`,
-      `10:7 authorization.rules[0].namespaces: is required; ${WRITE_NAMESPACES}`,
-    ],
-  ],
-  [
-    'a rule that is null',
-    rule(['~']),
-    [
-      `10:7 authorization.rules[0].approles: is required; ${WRITE_ROLES}`,
-      `10:7 authorization.rules[0].namespaces: is required; ${WRITE_NAMESPACES}`,
-    ],
-  ],
-  [
-    'a rule without AppRoles',
-    rule(['namespaces: [a]']),
-    [`10:7 authorization.rules[0].approles: is required; ${WRITE_ROLES}`],
-  ],
-  [
-    'a rule without namespaces',
-    rule(['approles: [a]']),
-    [`10:7 authorization.rules[0].namespaces: is required; ${WRITE_NAMESPACES}`],
-  ],
-  [
-    'empty lists',
-    rule(['approles: []', 'namespaces:', 'serviceAccounts: []']),
-    [
-      `10:17 authorization.rules[0].approles: is empty; ${WRITE_ROLES}`,
-      `11:7 authorization.rules[0].namespaces: is empty; ${WRITE_NAMESPACES}`,
-      `12:24 authorization.rules[0].serviceAccounts: is empty; ${WRITE_ACCOUNTS}`,
-    ],
-  ],
-  [
-    'service accounts that are null',
-    rule([...RULE, 'serviceAccounts:']),
-    [`12:7 authorization.rules[0].serviceAccounts: is empty; ${WRITE_ACCOUNTS}`],
-  ],
-  [
-    'a host network that is null',
-    rule([...RULE, 'hostNetwork:']),
-    ['12:7 authorization.rules[0].hostNetwork: is empty; write `hostNetwork: true`'],
-  ],
-  [
-    'a host network that is neither',
-    rule([...RULE, 'hostNetwork: maybe']),
-    [
-      '12:20 authorization.rules[0].hostNetwork: "maybe" is neither true nor false; write `hostNetwork: true`',
-    ],
-  ],
-  [
-    'a typing error in a key',
-    rule([...RULE, 'serviceAcounts: [a]']),
-    [
-      '12:7 authorization.rules[0].serviceAcounts: is not a known key; did you mean `serviceAccounts`?',
-    ],
-  ],
-  [
-    'a bad glob that is no list',
-    rule(['approles: web/x', 'namespaces: [shop]']),
-    [`10:17 authorization.rules[0].approles: "web/x" ${ROLE_GLOB}; ${WRITE_ROLES}`],
-  ],
-  [
-    'an item that is null',
-    rule(['approles: [~]', 'namespaces: [shop]']),
-    ['10:18 authorization.rules[0].approles[0]: is empty; write `- "web-*"`'],
-  ],
-  [
-    'a regular expression over AppRoles',
-    rule(['approles: ["~web"]', 'namespaces: [shop]']),
-    [`10:18 authorization.rules[0].approles[0]: "~web" ${ROLE_GLOB}; write \`- "web-*"\``],
-  ],
-  [
-    'a glob of other shells',
-    rule(['approles: ["web-[ab]"]', 'namespaces: [shop]']),
-    [`10:18 authorization.rules[0].approles[0]: "web-[ab]" ${ROLE_GLOB}; write \`- "web-*"\``],
-  ],
-  [
-    'a namespace in capitals',
-    rule(['approles: [web]', 'namespaces: [Shop]']),
-    [
-      '11:20 authorization.rules[0].namespaces[0]: "Shop" is not a glob over namespaces (lower-case letters, digits, `-`, with `*` and `?`); write `- "team-*"`',
-    ],
-  ],
-  [
-    'a tilde alone',
-    rule(['approles: [web]', 'namespaces: ["~"]']),
-    [
-      '11:20 authorization.rules[0].namespaces[0]: has no regular expression after the ~; write `- "*"`',
-    ],
-  ],
-  [
-    'a pattern that would break out of its anchors',
-    rule(['approles: [web]', 'namespaces: ["~a)|(b"]']),
-    [
-      `11:20 authorization.rules[0].namespaces[0]: "~a)|(b" ${REGEX}: unmatched ')'; ${WRITE_REGEX}`,
-    ],
-  ],
-  [
-    '(?i)',
-    rule(['approles: [web]', 'namespaces: ["~(?i)a"]']),
-    [
-      `11:20 authorization.rules[0].namespaces[0]: "~(?i)a" ${REGEX}: names are compared case-sensitively here: remove (?i); ${WRITE_REGEX}`,
-    ],
-  ],
-  [
-    'a POSIX class',
-    rule(['approles: [web]', 'namespaces: ["~[[:alpha:]]"]']),
-    [
-      `11:20 authorization.rules[0].namespaces[0]: "~[[:alpha:]]" ${REGEX}: POSIX classes such as [[:alpha:]] are not supported: write [a-z]; ${WRITE_REGEX}`,
-    ],
-  ],
-  [
-    'an account in capitals',
-    rule([...RULE, 'serviceAccounts: [Web]']),
-    [
-      '12:25 authorization.rules[0].serviceAccounts[0]: "Web" is not a glob over service accounts (lower-case letters, digits, `-`, `.`, with `*` and `?`); write `- "web-*"`',
-    ],
-  ],
-  [
-    'what the environment left empty',
-    rule([...RULE, 'serviceAccounts: $EMPTY']),
-    [`12:24 authorization.rules[0].serviceAccounts: is empty; ${WRITE_ACCOUNTS}`],
-  ],
+  [[...RULE, 'serviceAccounts: $EMPTY'], `12:24 serviceAccounts: is empty; ${WRITE_ACCOUNTS}`],
 ];
 
-for (const [what, text, problems] of BAD) {
-  test(`S9 refuses ${what}`, () => {
-    assert.deepEqual(problemsOf(text, { VAULT_TOKEN: 't', EMPTY: '' }), problems);
+for (const [lines, ...problems] of BAD_RULES) {
+  test(`S9 refuses the rule ${lines.join(', ')}`, () => {
+    const expected = problems.map((problem) => problem.replace(' ', ' authorization.rules[0].'));
+    assert.deepEqual(problemsOf(rule(lines), { VAULT_TOKEN: 't', EMPTY: '' }), expected);
   });
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { formatProblems, type Problem } from '../../../src/config/problem.ts';
 import {
   atTheEnd,
   inKubernetes,
@@ -11,48 +12,48 @@ import { problemsOf } from '../../support/config/load.ts';
 
 const FINGERPRINT = '3f'.repeat(32);
 const ADDRESS = 'write `addr: https://vault.default:8200`';
-const TTL = 'write `wrappingTTL: 90s`';
+const NOT_URL = 'is not a URL that starts with https:// or http://';
 const NOT_DURATION =
   'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number';
 const NOT_PORT = 'is not a port, a whole number from 1 to 65535';
 const NOT_NAME = 'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)';
 const REGEX = 'is not a supported regular expression';
 
+for (const [value, wrong] of [
+  ['""', 'is empty'],
+  ['~', 'is empty'],
+  ['vault:8200', `"vault:8200" ${NOT_URL}`],
+  ['ftp://v', `"ftp://v" ${NOT_URL}`],
+  ['https:/vault.example', `"https:/vault.example" ${NOT_URL}`],
+  ['https://v:99999', '"https://v:99999" is not a single URL with a valid host and port'],
+  ['https://me:pw@v', 'holds a user name or password, which Vault does not support'],
+  ['https://v/?a=b', '"https://v/?a=b" holds a space, a query (?) or a fragment (#)'],
+  ['https://v/#a', '"https://v/#a" holds a space, a query (?) or a fragment (#)'],
+  ['[https://v]', 'is a list, not a single value'],
+  ['{https: //v}', 'is a mapping, not a single value'],
+] as const) {
+  test(`refuses the address ${value}`, () => {
+    assert.deepEqual(problemsOf(withKey('addr', value)), [`2:9 vault.addr: ${wrong}; ${ADDRESS}`]);
+  });
+}
+
+for (const value of ['a_b', '**shop**', 'x'.repeat(64)]) {
+  test(`refuses the namespace ${value}`, () => {
+    assert.deepEqual(problemsOf(withKey('watchNamespace', `"${value}"`)), [
+      `5:19 kubernetes.watchNamespace: "${value}" ${NOT_NAME}; write \`watchNamespace: default\``,
+    ]);
+  });
+}
+
+const TTL = 'write `wrappingTTL: 90s`';
+
 const BAD: readonly [text: string, problem: string][] = [
   [withKey('addr', ''), `1:1 vault.addr: is required; ${ADDRESS}`],
-  [withKey('addr', '""'), `2:9 vault.addr: is empty; ${ADDRESS}`],
-  [withKey('addr', '~'), `2:9 vault.addr: is empty; ${ADDRESS}`],
   [withKey('addr', '# none'), `2:3 vault.addr: is empty; ${ADDRESS}`],
-  [
-    withKey('addr', 'vault:8200'),
-    `2:9 vault.addr: "vault:8200" is not a URL that starts with https:// or http://; ${ADDRESS}`,
-  ],
-  [
-    withKey('addr', 'ftp://v'),
-    `2:9 vault.addr: "ftp://v" is not a URL that starts with https:// or http://; ${ADDRESS}`,
-  ],
-  [
-    withKey('addr', 'https://v:99999'),
-    `2:9 vault.addr: "https://v:99999" is not a single URL with a valid host and port; ${ADDRESS}`,
-  ],
   [
     withKey('addr', 'https://fd00::12:8200'),
     '2:9 vault.addr: "https://fd00::12:8200" has an IPv6 address without brackets; write `addr: https://[fd00::12]:8200`',
   ],
-  [
-    withKey('addr', 'https://me:pw@v'),
-    `2:9 vault.addr: holds a user name or password, which Vault does not support; ${ADDRESS}`,
-  ],
-  [
-    withKey('addr', 'https://v/?a=b'),
-    `2:9 vault.addr: "https://v/?a=b" holds a space, a query (?) or a fragment (#); ${ADDRESS}`,
-  ],
-  [
-    withKey('addr', 'https://v/#a'),
-    `2:9 vault.addr: "https://v/#a" holds a space, a query (?) or a fragment (#); ${ADDRESS}`,
-  ],
-  [withKey('addr', '[https://v]'), `2:9 vault.addr: is a list, not a single value; ${ADDRESS}`],
-  [withKey('addr', '{https: //v}'), `2:9 vault.addr: is a mapping, not a single value; ${ADDRESS}`],
   [
     withKey('token', ''),
     '1:1 vault.token: is required; write `token: $VAULT_TOKEN`, or `tokenFile`, or one of the keys of `auth`',
@@ -90,10 +91,6 @@ const BAD: readonly [text: string, problem: string][] = [
   [
     inVault('secretIdMetadata: {pod: true}'),
     '4:21 vault.secretIdMetadata: is a mapping, not a list; write `secretIdMetadata: [namespace, pod]`',
-  ],
-  [
-    withKey('addr', 'https:/vault.example'),
-    `2:9 vault.addr: "https:/vault.example" is not a URL that starts with https:// or http://; ${ADDRESS}`,
   ],
   [
     withKey('token', '\'{"client_token": "x"}\''),
@@ -136,20 +133,8 @@ const BAD: readonly [text: string, problem: string][] = [
     '4:1 kubernetes.watchNamespace: is required; write `watchNamespace: default`',
   ],
   [
-    withKey('watchNamespace', 'a_b'),
-    `5:19 kubernetes.watchNamespace: "a_b" ${NOT_NAME}; write \`watchNamespace: default\``,
-  ],
-  [
     withKey('watchNamespace', '^prod-'),
     '5:19 kubernetes.watchNamespace: "^prod-" needs a ~ before it if it is a regular expression; write `watchNamespace: ~^(staging|default)$`',
-  ],
-  [
-    withKey('watchNamespace', '"**shop**"'),
-    `5:19 kubernetes.watchNamespace: "**shop**" ${NOT_NAME}; write \`watchNamespace: default\``,
-  ],
-  [
-    withKey('watchNamespace', 'x'.repeat(64)),
-    `5:19 kubernetes.watchNamespace: "${'x'.repeat(64)}" ${NOT_NAME}; write \`watchNamespace: default\``,
   ],
   [
     withKey('watchNamespace', '"~"'),
@@ -248,4 +233,23 @@ test('the advice does not repeat an address from the environment', () => {
   assert.deepEqual(problemsOf(withKey('addr', '$ADDR'), environment), [
     `2:9 vault.addr: the value of $ADDR has an IPv6 address without brackets; ${ADDRESS}`,
   ]);
+});
+
+function aProblem(line: number, column: number, key: string): Problem {
+  return { at: { line, column }, key, wrong: 'is wrong', write: 'write it right' };
+}
+
+test('problems are printed one per line in the order of the file, with a count at the end', () => {
+  const problems = [aProblem(7, 3, 'vault.token'), aProblem(1, 1, ''), aProblem(7, 1, 'vault')];
+  assert.equal(
+    formatProblems('kv.yml', problems),
+    [
+      'kv.yml:1:1: is wrong; write it right',
+      'kv.yml:7:1: vault: is wrong; write it right',
+      'kv.yml:7:3: vault.token: is wrong; write it right',
+      'kv.yml: 3 problems; nothing was started',
+      '',
+    ].join('\n'),
+  );
+  assert.match(formatProblems('kv.yml', [aProblem(1, 1, 'a')]), /: 1 problem; nothing/);
 });

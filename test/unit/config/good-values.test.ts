@@ -52,208 +52,124 @@ test('the smallest configuration gets the defaults of everything else', () => {
   });
 });
 
-type Pick = (settings: ReturnType<typeof settingsOf>) => unknown;
+const vaultWith = (lines: string) => settingsOf(inVault(lines)).vault;
+const settingsWith = (lines: string) => settingsOf(atTheEnd(lines));
 
-const GOOD: readonly [what: string, text: string, pick: Pick, expected: unknown][] = [
-  ['an address', withKey('addr', 'http://v:1/x'), (s) => s.vault.address, 'http://v:1/x'],
-  ['an address in capitals', withKey('addr', 'HTTPS://V'), (s) => s.vault.url.href, 'https://v/'],
-  ['a token that is a number to YAML', withKey('token', '0123'), tokenIn, '0123'],
-  ['a token that is true to YAML', withKey('token', 'true'), tokenIn, 'true'],
-  ...['"true"', 'yes', 'On', '1'].map((written): (typeof GOOD)[number] => [
-    `a yes, written ${written}`,
-    inVault(`skipTokenRoleNameValidation: ${written}`),
-    (s) => s.vault.skipTokenRoleNameValidation,
-    true,
-  ]),
-  ['a Go duration', inVault('wrappingTTL: 1h2m3.5s'), (s) => s.vault.wrappingTtlSeconds, 3724],
-  ['a number of seconds', inVault('wrappingTTL: 90'), (s) => s.vault.wrappingTtlSeconds, 90],
-  ['a number in quotes', inVault('wrappingTTL: "90"'), (s) => s.vault.wrappingTtlSeconds, 90],
-  ['a second', inVault('wrappingTTL: 1000ms'), (s) => s.vault.wrappingTtlSeconds, 1],
-  [
-    'a yes',
-    inVault('skipTokenRoleNameValidation: true'),
-    (s) => s.vault.skipTokenRoleNameValidation,
-    true,
-  ],
-  ['a namespace of Vault', inVault('namespace: /team/a/'), (s) => s.vault.namespace, 'team/a'],
-  ['a mount', inVault('appRoleMount: team/approle/'), (s) => s.vault.appRoleMount, 'team/approle'],
-  [
-    'metadata',
-    inVault('secretIdMetadata: [pod, namespace]'),
-    (s) => s.vault.secretIdMetadata,
-    ['pod', 'namespace'],
-  ],
-  ['a binding', inVault('bindToPodIP: token'), (s) => s.vault.bindToPodIp, 'token'],
-  [
-    'off, which YAML 1.1 takes for false',
-    inVault('bindToPodIP: off'),
-    (s) => s.vault.bindToPodIp,
-    'off',
-  ],
-  [
-    'PKI mounts and fingerprints',
-    inVault(
-      `tls: {vaultCABackends: [root/, a/b], caSHA256: ["sha256 Fingerprint=${FINGERPRINT.toUpperCase()}", "${'3F:'.repeat(31)}3F"]}`,
-    ),
-    (s) => s.vault.ca,
-    { kind: 'mounts', mounts: ['root', 'a/b'], sha256: [FINGERPRINT, FINGERPRINT] },
-  ],
-  [
-    'PKI mounts as one text, which the original took too',
-    inVault('tls: {vaultCABackends: "root/, a/b"}'),
-    (s) => s.vault.ca,
-    { kind: 'mounts', mounts: ['root', 'a/b'], sha256: [] },
-  ],
-  [
-    'a namespace in capitals',
-    withKey('watchNamespace', 'Default'),
-    (s) => s.kubernetes.watch,
-    { kind: 'one', name: 'default' },
-  ],
-  [
-    'a pattern',
-    withKey('watchNamespace', '~^(a|b)$'),
-    (s) => s.kubernetes.watch,
-    { kind: 'matching', regex: /^(a|b)$/iu },
-  ],
-  ...(
-    [
-      ['[staging, default]', /^staging$|^default$/iu],
-      ['staging,default', /^staging$|^default$/iu],
-      ['"staging, ~^team-"', /^staging$|^team-/iu],
-      ['"*"', /^.*$/su],
-      ['team-*', /^team-.*$/su],
-    ] as const
-  ).map(([written, regex]): (typeof GOOD)[number] => [
-    `several namespaces: ${written}`,
-    withKey('watchNamespace', written),
-    (s) => s.kubernetes.watch,
-    { kind: 'matching', regex },
-  ]),
-  [
-    'a list of one namespace, which needs only a Role',
-    withKey('watchNamespace', '[shop, Shop]'),
-    (s) => s.kubernetes.watch,
-    { kind: 'one', name: 'shop' },
-  ],
-  [
-    'an address that was copied from a request',
-    withKey('addr', '"https://vault:8200/v1/ "'),
-    (s) => s.vault.address,
-    'https://vault:8200',
-  ],
-  ['a token with quotes of its own', withKey('token', `'"hvs.x"'`), tokenIn, 'hvs.x'],
-  [
-    'a mount as `vault auth list` shows it',
-    inVault('appRoleMount: auth/team/'),
-    (s) => s.vault.appRoleMount,
-    'team',
-  ],
-  [
-    'a single value where a list is possible',
-    inVault('secretIdMetadata: pod'),
-    (s) => s.vault.secretIdMetadata,
-    ['pod'],
-  ],
-  [
-    'a selector',
-    inKubernetes('podSelector: a=b,c in (d,e)'),
-    (s) => s.kubernetes.podSelector,
-    'a=b,c in (d,e)',
-  ],
-  ['an IPv6 address', atTheEnd('prometheus: {address: "::1"}'), (s) => s.prometheus.address, '::1'],
-  ['a port', atTheEnd('prometheus: {port: 9090}'), (s) => s.prometheus.port, 9090],
-  ['a port in quotes', atTheEnd('prometheus: {port: "9090"}'), (s) => s.prometheus.port, 9090],
-  ['no status page', atTheEnd('status: {port: 0}'), (s) => s.status.port, 0],
-  ['a health port', atTheEnd('health: {port: 8081}'), (s) => s.health.port, 8081],
-  ['a peer port', atTheEnd('peerPort: 45678'), (s) => s.peerPort, 45_678],
-  ['the lease election', atTheEnd('election: lease'), (s) => s.election, { kind: 'lease' }],
-  [
-    'the raft election, in the open',
-    atTheEnd('election: raft\ncluster: {insecure: true}'),
-    (s) => s.election,
-    {
-      kind: 'raft',
-      raftDir: '/var/lib/kubernetes-vault/',
-      keyFile: undefined,
-      gossipPort: 45_678,
-      raftPort: 45_679,
-    },
-  ],
-  [
-    'a certificate from Vault, and its port',
-    atTheEnd(
-      'prometheus: {tls: {vaultCertBackend: pki/, vaultCertRole: kv, vaultCABackends: [ca]}}',
-    ),
-    (s) => s.prometheus,
-    {
-      address: undefined,
-      port: 443,
-      certificate: { kind: 'vault', mount: 'pki', role: 'kv' },
-      clients: { kind: 'signed-by-mounts', mounts: ['ca'] },
-    },
-  ],
-  [
-    'optional keys with nothing behind them, as absent',
-    inVault(
-      'wrappingTTL:\nnamespace: ""\ntls:\n  caCert: ~\n  vaultCABackends: []\nsecretIdMetadata: null',
-    ),
-    ({ vault: { wrappingTtlSeconds, namespace, ca, secretIdMetadata } }) => [
-      wrappingTtlSeconds,
-      namespace,
-      ca,
-      secretIdMetadata,
-    ],
-    [60, undefined, { kind: 'system' }, []],
-  ],
-];
-
-for (const [what, text, pick, expected] of GOOD) {
-  test(`reads ${what}`, () => assert.deepEqual(pick(settingsOf(text)), expected));
-}
-
-test('settings that work but are risky cause a warning', () => {
-  const keys = (text: string) => {
-    const loaded = load(text);
-    return loaded.ok ? loaded.warnings.map(({ key, text }) => `${key} ${text.slice(0, 20)}`) : [];
-  };
-  const rule = 'authorization: {rules: [{approles: ["*"], namespaces: ["*"]}]}';
-  assert.deepEqual(keys(atTheEnd(rule)), []);
-  assert.deepEqual(keys(SMALLEST_CONFIG), ['authorization is not set: anyone w']);
-  assert.deepEqual(keys(atTheEnd('authorization: {rules: []}')), [
-    'authorization.rules is empty: every pod ',
-  ]);
-  assert.deepEqual(keys(withKey('addr', 'HTTP://v:8200').concat(rule)), [
-    'vault.addr is an http:// addres',
-  ]);
-  assert.deepEqual(keys(withKey('watchNamespace', 'all').concat(rule)), [
-    'kubernetes.watchNamespace means the namespace ',
-  ]);
+test('an address can have a path or capitals, or be copied from a request', () => {
+  const read = (addr: string) => settingsOf(withKey('addr', addr)).vault;
+  assert.equal(read('http://v:1/x').address, 'http://v:1/x');
+  assert.equal(read('HTTPS://V').url.href, 'https://v/');
+  assert.equal(read('"https://vault:8200/v1/ "').address, 'https://vault:8200');
 });
 
-test('a warning says that cluster keys have no effect with the Lease election', () => {
-  const warned = (lines: string) => {
-    const loaded = load(atTheEnd(`authorization: {rules: []}\n${lines}`));
-    return loaded.ok ? loaded.warnings.slice(1).map(({ key }) => key) : [];
-  };
-  assert.deepEqual(warned('raftDir: /x\ncluster: {insecure: true, gossipPort: 1, raftPort: }'), [
-    'cluster.insecure',
-    'cluster.gossipPort',
-  ]);
-  assert.deepEqual(warned('election: raft\nraftDir: /x\ncluster: {insecure: true}'), [
-    'cluster.insecure',
-  ]);
+test('a token is text, whatever YAML takes it for, and loses quotes of its own', () => {
+  const read = (token: string) => tokenIn(settingsOf(withKey('token', token)));
+  assert.equal(read('0123'), '0123');
+  assert.equal(read('true'), 'true');
+  assert.equal(read(`'"hvs.x"'`), 'hvs.x');
+});
+
+for (const written of ['true', '"true"', 'yes', 'On', '1']) {
+  test(`${written} turns a switch on`, () => {
+    const vault = vaultWith(`skipTokenRoleNameValidation: ${written}`);
+    assert.equal(vault.skipTokenRoleNameValidation, true);
+  });
+}
+
+test('a duration is written as in Go, or as a number of seconds', () => {
+  assert.equal(vaultWith('wrappingTTL: 1h2m3.5s').wrappingTtlSeconds, 3724);
+  assert.equal(vaultWith('wrappingTTL: 1000ms').wrappingTtlSeconds, 1);
+  assert.equal(vaultWith('wrappingTTL: 90').wrappingTtlSeconds, 90);
+  assert.equal(vaultWith('wrappingTTL: "90"').wrappingTtlSeconds, 90);
+});
+
+test('paths in Vault lose their outer slashes, and mounts their auth/', () => {
+  assert.equal(vaultWith('namespace: /team/a/').namespace, 'team/a');
+  assert.equal(vaultWith('appRoleMount: team/approle/').appRoleMount, 'team/approle');
+  assert.equal(vaultWith('appRoleMount: auth/team/').appRoleMount, 'team');
+});
+
+test('metadata is a list or a single value', () => {
+  const read = (value: string) => vaultWith(`secretIdMetadata: ${value}`).secretIdMetadata;
+  assert.deepEqual(read('[pod, namespace]'), ['pod', 'namespace']);
+  assert.deepEqual(read('pod'), ['pod']);
+});
+
+test('a binding can be off, which YAML 1.1 takes for false', () => {
+  assert.equal(vaultWith('bindToPodIP: token').bindToPodIp, 'token');
+  assert.equal(vaultWith('bindToPodIP: off').bindToPodIp, 'off');
+});
+
+test('PKI mounts are one text as in the original, or a list, and can have fingerprints', () => {
+  const mounts = { kind: 'mounts', mounts: ['root', 'a/b'], sha256: [] };
+  assert.deepEqual(vaultWith('tls: {vaultCABackends: "root/, a/b"}').ca, mounts);
+  const written = `"sha256 Fingerprint=${FINGERPRINT.toUpperCase()}", "${'3F:'.repeat(31)}3F"`;
+  const { ca } = vaultWith(`tls: {vaultCABackends: [root/, a/b], caSHA256: [${written}]}`);
+  assert.deepEqual(ca, { ...mounts, sha256: [FINGERPRINT, FINGERPRINT] });
+});
+
+for (const [written, watch] of [
+  ['Default', { kind: 'one', name: 'default' }],
+  // A list of one namespace needs only a Role.
+  ['[shop, Shop]', { kind: 'one', name: 'shop' }],
+  ['~^(a|b)$', { kind: 'matching', regex: /^(a|b)$/iu }],
+  ['[staging, default]', { kind: 'matching', regex: /^staging$|^default$/iu }],
+  ['staging,default', { kind: 'matching', regex: /^staging$|^default$/iu }],
+  ['"staging, ~^team-"', { kind: 'matching', regex: /^staging$|^team-/iu }],
+  ['"*"', { kind: 'matching', regex: /^.*$/su }],
+  ['team-*', { kind: 'matching', regex: /^team-.*$/su }],
+] as const) {
+  test(`reads the namespaces ${written}`, () => {
+    assert.deepEqual(settingsOf(withKey('watchNamespace', written)).kubernetes.watch, watch);
+  });
+}
+
+test('a selector is kept as it is written', () => {
+  const { kubernetes } = settingsOf(inKubernetes('podSelector: a=b,c in (d,e)'));
+  assert.equal(kubernetes.podSelector, 'a=b,c in (d,e)');
+});
+
+test('reads addresses and ports, and 0 for no status page', () => {
+  assert.equal(settingsWith('prometheus: {address: "::1"}').prometheus.address, '::1');
+  assert.equal(settingsWith('prometheus: {port: 9090}').prometheus.port, 9090);
+  assert.equal(settingsWith('prometheus: {port: "9090"}').prometheus.port, 9090);
+  assert.equal(settingsWith('status: {port: 0}').status.port, 0);
+  assert.equal(settingsWith('health: {port: 8081}').health.port, 8081);
+  assert.equal(settingsWith('peerPort: 45678').peerPort, 45_678);
+});
+
+test('a certificate from Vault moves the metrics to port 443', () => {
+  const tls = '{vaultCertBackend: pki/, vaultCertRole: kv, vaultCABackends: [ca]}';
+  assert.deepEqual(settingsWith(`prometheus: {tls: ${tls}}`).prometheus, {
+    address: undefined,
+    port: 443,
+    certificate: { kind: 'vault', mount: 'pki', role: 'kv' },
+    clients: { kind: 'signed-by-mounts', mounts: ['ca'] },
+  });
+});
+
+test('optional keys without a value count as absent', () => {
+  const tls = 'tls:\n  caCert: ~\n  vaultCABackends: []';
+  const vault = vaultWith(`wrappingTTL:\nnamespace: ""\n${tls}\nsecretIdMetadata: null`);
+  assert.deepEqual(vault, settingsOf(SMALLEST_CONFIG).vault);
+});
+
+test('reads both elections', () => {
+  assert.deepEqual(settingsWith('election: lease').election, { kind: 'lease' });
+  assert.deepEqual(settingsWith('election: raft\ncluster: {insecure: true}').election, {
+    kind: 'raft',
+    raftDir: '/var/lib/kubernetes-vault/',
+    keyFile: undefined,
+    gossipPort: 45_678,
+    raftPort: 45_679,
+  });
 });
 
 test('the Raft election reads its keys from a file, and encrypts with the first one', () => {
   const keys = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'));
-  const { election } = settingsOf(
-    atTheEnd(
-      'election: raft\nraftDir: /data\ncluster: {keyFile: /keys, gossipPort: 1, raftPort: 2}',
-    ),
-    CONFIG_ENVIRONMENT,
-    { '/keys': keys.join('\n') },
-  );
+  const cluster = 'cluster: {keyFile: /keys, gossipPort: 1, raftPort: 2}';
+  const text = atTheEnd(`election: raft\nraftDir: /data\n${cluster}`);
+  const { election } = settingsOf(text, CONFIG_ENVIRONMENT, { '/keys': keys.join('\n') });
   assert.ok(election.kind === 'raft');
   const { keyFile, ...rest } = election;
   assert.deepEqual(rest, { kind: 'raft', raftDir: '/data', gossipPort: 1, raftPort: 2 });
@@ -287,3 +203,49 @@ for (const [line, expected] of TOKENS) {
     assert.deepEqual(settingsOf(text, {}, { '/token': 'x' }).vault.ownToken, expected);
   });
 }
+
+/** Without rules, every configuration would get a warning. */
+const RULES = 'authorization: {rules: [{approles: ["*"], namespaces: ["*"]}]}';
+
+function warnings(config: string, variables = {}, rules = RULES): string[] {
+  const loaded = load(config + rules, { ...CONFIG_ENVIRONMENT, ...variables });
+  assert.ok(loaded.ok);
+  return loaded.warnings.map(({ key, text }) => `${key} ${text}`);
+}
+
+test('settings that work but are risky cause one warning each', () => {
+  assert.deepEqual(warnings(SMALLEST_CONFIG), []);
+  for (const [config, rules, warning] of [
+    [SMALLEST_CONFIG, '', /^authorization is not set: anyone w.*$/],
+    [SMALLEST_CONFIG, 'authorization: {rules: []}', /^authorization.rules is empty: every pod .*$/],
+    [withKey('addr', 'HTTP://v:8200'), RULES, /^vault.addr is an http:\/\/ address.*$/],
+    [withKey('watchNamespace', 'all'), RULES, /^kubernetes.watchNamespace means the namespace .*$/],
+    [
+      atTheEnd('election: raft\nraftDir: /x\ncluster: {insecure: true}'),
+      RULES,
+      /^cluster.insecure .*$/,
+    ],
+  ] as const) {
+    assert.match(warnings(config, {}, rules).join('\n'), warning);
+  }
+});
+
+test('a warning says that cluster keys have no effect with the Lease election', () => {
+  const config = atTheEnd('raftDir: /x\ncluster: {insecure: true, gossipPort: 1, raftPort: }');
+  assert.match(warnings(config).join('\n'), /^cluster.insecure .*\ncluster.gossipPort .*$/);
+});
+
+test('a variable of Vault’s own client gets a warning that says what to use', () => {
+  const variables = { VAULT_CACERT_BYTES: 'x', VAULT_TLS_SERVER_NAME: 'vault', VAULT_CAPATH: '' };
+  assert.deepEqual(warnings(inVault('# $VAULT_CACERT_BYTES'), variables), [
+    'VAULT_CACERT_BYTES has no effect on the controller: mount the certificates as a file, and name it in vault.tls.caCert',
+    "VAULT_TLS_SERVER_NAME has no effect on the controller: use a host in vault.addr that Vault's certificate names",
+  ]);
+});
+
+test('there is no warning if the configuration names the variable, or sets its key', () => {
+  const variables = { VAULT_NAMESPACE: 'vault' };
+  assert.equal(warnings(inVault(''), variables).length, 1);
+  assert.deepEqual(warnings(withKey('serviceNamespace', '$VAULT_NAMESPACE'), variables), []);
+  assert.deepEqual(warnings(inVault('namespace: team'), variables), []);
+});

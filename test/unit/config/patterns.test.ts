@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileGoRegex, compileWholeGoRegex } from '../../../src/config/go-regex.ts';
+import { inKubernetes } from '../../support/config/config-text.ts';
+import { problemsOf } from '../../support/config/load.ts';
 
 const MATCHES: readonly [source: string, name: string, matches: boolean][] = [
   ['prod', 'nonprod-x', true],
@@ -62,12 +64,62 @@ test('S9 a regular expression matches only whole names, and is case-sensitive', 
   assert.equal(matches('a|b', 'b'), true);
   assert.equal(matches('a|b', 'ab'), false);
   assert.equal(matches('a|b', 'bx'), false);
+  assert.equal(matches('team\\-a', 'team-a'), true);
   assert.equal(matches('Prod', 'prod'), false);
   assert.equal(matches('^prod$', 'prod'), true);
   assert.equal(matches('prod', 'prod\n'), false);
 });
 
-test('S9 a regular expression that could escape its anchors is refused', () => {
-  assert.equal(typeof compileWholeGoRegex('a)|(b'), 'string');
-  assert.equal(typeof compileWholeGoRegex('(?i)a'), 'string');
-});
+function isTaken(selector: string): boolean {
+  return problemsOf(inKubernetes(`podSelector: ${JSON.stringify(selector)}`)).length === 0;
+}
+
+const GOOD_SELECTORS = [
+  'app=web',
+  'app==web',
+  'app!=web',
+  'app = web , tier != test',
+  'app=',
+  'app',
+  '!app',
+  '! app',
+  'example.com/app=web',
+  'a.b-c.example/My_App.x=V_1.x',
+  'env in (a, b)',
+  'env in (a,b),tier notin (x)',
+  'env in ()',
+  'env notin (a,)',
+  'replicas>3',
+  'replicas < 5',
+  'x'.repeat(63),
+  `${'x'.repeat(253)}/a`,
+];
+const BAD_SELECTORS = [
+  ',',
+  'app=web,',
+  'app web',
+  'app=a b',
+  'app=-a',
+  'app=>b',
+  '-app=web',
+  'app in a, b',
+  'app in (a, b',
+  'app in a, b)',
+  'app IN (a)',
+  'app=web;tier=x',
+  'app~web',
+  'Example.com/app=web',
+  '/app=web',
+  'a/b/c=d',
+  'replicas>many',
+  'x'.repeat(64),
+  `app=${'x'.repeat(64)}`,
+  `${'x'.repeat(254)}/a`,
+];
+
+for (const selector of GOOD_SELECTORS) {
+  test(`takes the selector ${selector.slice(0, 70)}`, () => assert.ok(isTaken(selector)));
+}
+for (const selector of BAD_SELECTORS) {
+  test(`refuses the selector ${selector.slice(0, 70)}`, () => assert.ok(!isTaken(selector)));
+}
