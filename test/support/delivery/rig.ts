@@ -258,6 +258,10 @@ export class Rig {
     return kinds.flatMap((kind) => this.open(kind, pod).map(() => kind));
   }
 
+  abortedPushes(): Call<'push'>[] {
+    return this.asked('push').filter(({ signal }) => signal.aborted);
+  }
+
   /** The accessors of the secret_ids that Vault was asked to destroy. */
   destroyed(): (string | undefined)[] {
     return this.asked('destroy').map(({ token }) => token.accessor);

@@ -81,8 +81,5 @@ test('S9 the same role name in another case is not a change', async () => {
   const rig = await minted({ authorization });
   await rig.connects(WEB);
   await rig.sees(WEB.asking('Web'));
-  assert.deepEqual(
-    rig.asked('push').filter(({ signal }) => signal.aborted),
-    [],
-  );
+  assert.deepEqual(rig.abortedPushes(), []);
 });

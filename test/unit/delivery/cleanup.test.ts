@@ -158,10 +158,7 @@ test('S11 a push in flight continues when the init container succeeds', async ()
   await rig.sees(WEB.ended(0));
   assert.equal(rig.reports('delivered').length, 1);
   await rig.resets(WEB);
-  assert.deepEqual(
-    rig.asked('push').filter(({ signal }) => signal.aborted),
-    [],
-  );
+  assert.deepEqual(rig.abortedPushes(), []);
   assert.equal(await rig.until('destroy'), undefined);
   assert.equal(rig.reports('push-failed').length, 0);
 });

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Secret } from '../../../src/base/secret.ts';
 import {
   type CredentialOptions,
   vaultCredentialSource,
@@ -8,36 +7,29 @@ import {
 import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
 import { parseRoleName } from '../../../src/wire/role-name.ts';
+import { aPod } from '../../support/delivery/pods.ts';
+import { TOKEN } from '../../support/delivery/pushing.ts';
+import { LOOKED_UP } from '../../support/vault/vault-answers.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const WEB = parseRoleName('web') ?? assert.fail();
-const POD = {
-  uid: 'uid-1',
-  namespace: 'shop',
-  name: 'web-1',
-  serviceAccount: 'default',
-  ips: ['10.0.0.1', 'fd00::1'],
-};
+const POD = aPod().at('10.0.0.1', 'fd00::1').facts();
+const CIDRS = ['10.0.0.1/32', 'fd00::1/128'];
 const OPTIONS: CredentialOptions = {
   appRoleMount: 'team/approle',
   wrappingTtlSeconds: 60,
   metadata: [],
   bindToPodIp: 'off',
 };
-const TOKEN = {
-  secret: new Secret('hvs.of-the-test'),
-  role: WEB,
-  accessor: 'acc-1',
-  creationTime: '2026-01-01T00:00:00Z',
-  ttlMs: 60_000,
-  askedAt: 0,
-};
+
 const GONE = new FinalVaultError(
   'rejected',
   'look up',
   'wrapping token is not valid or does not exist',
 );
-const FOUND = { data: { creation_path: 'auth/approle/role/web/secret-id', creation_ttl: 60 } };
+const DENIED = new FinalVaultError('denied', 'mint', 'permission denied');
+const AWAY = new RetryableVaultError('unreachable', 'look up', 'ECONNREFUSED');
+const SEALED = new RetryableVaultError('unavailable', 'look up', 'Vault is sealed');
 
 /** A source whose Vault gives these answers in turn, and then repeats the last one. */
 function sourceWith(answers: readonly (object | Error)[], change: Partial<CredentialOptions> = {}) {
@@ -52,11 +44,9 @@ function sourceWith(answers: readonly (object | Error)[], change: Partial<Creden
     },
     close: () => {},
   };
-  return {
-    clock,
-    requests,
-    source: vaultCredentialSource(client, { ...OPTIONS, ...change }, clock),
-  };
+  const source = vaultCredentialSource(client, { ...OPTIONS, ...change }, clock);
+  const paths = () => requests.map(({ path }) => path);
+  return { clock, requests, paths, source };
 }
 
 const MINTED = {
@@ -72,19 +62,15 @@ const MINTED = {
 
 test('S11 a mint returns the token, the accessor of its secret_id, and the time of the request', async () => {
   const { source, requests } = sourceWith([MINTED]);
-  const token = await source.mint(WEB, POD);
-  assert.equal(token.secret.reveal(), 'hvs.minted');
-  assert.deepEqual(
-    { ...token, secret: undefined },
-    {
-      secret: undefined,
-      role: 'web',
-      accessor: 'of-the-secret-id',
-      creationTime: MINTED.wrap_info.creation_time,
-      ttlMs: 45_000,
-      askedAt: 1_000,
-    },
-  );
+  const { secret, ...token } = await source.mint(WEB, POD);
+  assert.equal(secret.reveal(), 'hvs.minted');
+  assert.deepEqual(token, {
+    role: 'web',
+    accessor: 'of-the-secret-id',
+    creationTime: MINTED.wrap_info.creation_time,
+    ttlMs: 45_000,
+    askedAt: 1_000,
+  });
   assert.equal(requests[0]?.path, 'auth/team/approle/role/web/secret-id');
   assert.equal(requests[0]?.wrappingTtlSeconds, 60);
   assert.deepEqual(requests[0]?.body, {});
@@ -100,14 +86,8 @@ test('S18 the pod is named in Vault’s audit log only as configured', async () 
 
 const BINDINGS: readonly [bindToPodIp: CredentialOptions['bindToPodIp'], body: object][] = [
   ['off', {}],
-  ['secret-id', { cidr_list: ['10.0.0.1/32', 'fd00::1/128'] }],
-  [
-    'token',
-    {
-      cidr_list: ['10.0.0.1/32', 'fd00::1/128'],
-      token_bound_cidrs: ['10.0.0.1/32', 'fd00::1/128'],
-    },
-  ],
+  ['secret-id', { cidr_list: CIDRS }],
+  ['token', { cidr_list: CIDRS, token_bound_cidrs: CIDRS }],
 ];
 
 for (const [bindToPodIp, body] of BINDINGS) {
@@ -130,7 +110,7 @@ const lists = (requests: readonly VaultRequest[]) =>
 test('S6 for a role that is bound to IPv4 ranges, a dual-stack pod is bound to its IPv4 address', async () => {
   const { source, requests } = sourceWith([NOT_WITHIN, MINTED], { bindToPodIp: 'secret-id' });
   await source.mint(WEB, POD);
-  assert.deepEqual(lists(requests), [['10.0.0.1/32', 'fd00::1/128'], ['10.0.0.1/32']]);
+  assert.deepEqual(lists(requests), [CIDRS, ['10.0.0.1/32']]);
 });
 
 test('S6 a pod whose addresses are all outside of the ranges of its role is refused, as Vault says', async () => {
@@ -141,28 +121,21 @@ test('S6 a pod whose addresses are all outside of the ranges of its role is refu
   assert.equal(requests.length, 4, 'one address is asked for once');
 });
 
-const DENIED = new FinalVaultError('denied', 'mint', 'HTTP 403: permission denied');
 const path = (role: string, end = '') => `auth/team/approle/role/${role}/secret-id${end}`;
 const mayDo = (...capabilities: string[]) => ({ data: { [path('web')]: capabilities } });
 
 test('S14 the role is named as in the annotation, since old roles have case-sensitive names', async () => {
-  const { source, requests } = sourceWith([MINTED, {}]);
+  const { source, paths } = sourceWith([MINTED, {}]);
   const token = await source.mint(WEB, { ...POD, approle: 'Web' });
   await source.destroy(token);
   assert.equal(token.role, 'web');
-  assert.deepEqual(
-    requests.map((request) => request.path),
-    [path('Web'), path('Web', '-accessor/destroy')],
-  );
+  assert.deepEqual(paths(), [path('Web'), path('Web', '-accessor/destroy')]);
 });
 
 test('S14 a policy can allow only the role’s name in lower case', async () => {
-  const { source, requests } = sourceWith([DENIED, MINTED, {}]);
+  const { source, paths } = sourceWith([DENIED, MINTED, {}]);
   await source.destroy(await source.mint(WEB, { ...POD, approle: 'Web' }));
-  assert.deepEqual(
-    requests.map((request) => request.path),
-    [path('Web'), path('web'), path('web', '-accessor/destroy')],
-  );
+  assert.deepEqual(paths(), [path('Web'), path('web'), path('web', '-accessor/destroy')]);
 });
 
 test('S14 a mint that is denied though the policy allows the path names the wrapping TTL', async () => {
@@ -192,40 +165,25 @@ test('S11 a secret_id is destroyed by its accessor, if there is one', async () =
   assert.equal(requests.length, 0);
   await source.destroy(TOKEN);
   assert.equal(requests[0]?.path, 'auth/team/approle/role/web/secret-id-accessor/destroy');
-  assert.deepEqual(requests[0]?.body, { secret_id_accessor: 'acc-1' });
+  assert.deepEqual(requests[0]?.body, { secret_id_accessor: TOKEN.accessor });
 });
 
-const LOOKS: readonly [
-  what: string,
-  answers: readonly (object | Error)[],
-  gone: boolean,
-  asked: number,
-][] = [
-  ['is found', [FOUND], false, 1],
-  ['is gone twice', [GONE, GONE], true, 2],
-  ['was not known to a standby at first', [GONE, FOUND], false, 2],
-  ['cannot be asked about', [new RetryableVaultError('unreachable', 'look up', 'x')], false, 1],
-  [
-    'is gone, and then cannot be asked about',
-    [GONE, new RetryableVaultError('unavailable', 'x', 'y')],
-    false,
-    2,
-  ],
-  [
-    'may not be asked about',
-    [new FinalVaultError('denied', 'look up', 'permission denied')],
-    false,
-    1,
-  ],
+const LOOKS: readonly [what: string, answers: readonly object[], gone: boolean][] = [
+  ['is found', [LOOKED_UP], false],
+  ['is gone twice', [GONE, GONE], true],
+  ['was not known to a standby at first', [GONE, LOOKED_UP], false],
+  ['cannot be asked about', [AWAY], false],
+  ['is gone, and then cannot be asked about', [GONE, SEALED], false],
+  ['may not be asked about', [DENIED], false],
 ];
 
-for (const [what, answers, gone, asked] of LOOKS) {
+for (const [what, answers, gone] of LOOKS) {
   test(`S23 a token that ${what} ${gone ? 'counts' : 'does not count'} as gone`, async () => {
     const { source, requests, clock } = sourceWith(answers);
     const looked = source.isGone(TOKEN);
     await clock.advanceAsync(10_000);
     assert.equal(await looked, gone);
-    assert.equal(requests.length, asked);
+    assert.equal(requests.length, answers.length);
     assert.ok(
       requests.every(({ token }) => token === 'none'),
       'the token goes in the body alone',
@@ -235,15 +193,13 @@ for (const [what, answers, gone, asked] of LOOKS) {
 
 test('S14 a lookup of the own token tells an invalid token from an unavailable Vault', async () => {
   const own = { data: { policies: ['default'], renewable: true, ttl: 60, creation_ttl: 60 } };
-  const denied = new FinalVaultError('denied', 'look up', 'permission denied');
-  const away = new RetryableVaultError('unreachable', 'look up', 'ECONNREFUSED');
   assert.deepEqual(await sourceWith([own]).source.lookUpSelf(), undefined);
-  assert.deepEqual(await sourceWith([denied]).source.lookUpSelf(), {
+  assert.deepEqual(await sourceWith([DENIED]).source.lookUpSelf(), {
     kind: 'vault-unavailable',
     problem: 'token-invalid',
     detail: 'permission denied',
   });
-  assert.deepEqual(await sourceWith([away]).source.lookUpSelf(), {
+  assert.deepEqual(await sourceWith([AWAY]).source.lookUpSelf(), {
     kind: 'vault-unavailable',
     problem: 'unreachable',
     detail: 'ECONNREFUSED',

@@ -86,8 +86,7 @@ const INELIGIBLE: readonly [reason: IneligibleReason, what: string, pod: PodBuil
 for (const [reason, what, pod] of INELIGIBLE) {
   test(`a pod that ${what} is not eligible: ${reason}`.replace(/^(.*?)(S\d+) /, '$2 $1'), () => {
     const eligibility = checkEligibility(pod.facts(), OPTIONS);
-    assert.equal(eligibility.kind, 'ineligible');
-    assert.equal(eligibility.kind === 'ineligible' && eligibility.reason, reason);
+    assert.partialDeepStrictEqual(eligibility, { kind: 'ineligible', reason });
   });
 }
 
@@ -120,12 +119,7 @@ test('S16 any annotation text leads to a result with a readable detail', () => {
   );
 });
 
-interface Asked {
-  readonly role?: string;
-  readonly namespace?: string;
-  readonly serviceAccount?: string;
-  readonly hostNetwork?: boolean;
-}
+type Asked = Partial<PodFacts> & { readonly role?: string };
 
 function applicant({ role = 'web', ...others }: Asked): PodFacts {
   return { ...POD.asking(role).facts(), ...others };
@@ -146,28 +140,18 @@ interface Rule {
   readonly hostNetwork?: boolean;
 }
 
-function rule({
-  approles,
-  namespaces,
-  serviceAccounts,
-  hostNetwork = false,
-}: Rule): AuthorizationRule {
+function rule({ approles, namespaces, serviceAccounts, hostNetwork }: Rule): AuthorizationRule {
   return {
     approles: approles.map(compileGlob),
     namespaces: namespaces.map(compileGlob),
-    hostNetwork,
-    ...(serviceAccounts === undefined ? {} : { serviceAccounts: serviceAccounts.map(compileGlob) }),
+    hostNetwork: hostNetwork ?? false,
+    ...(serviceAccounts && { serviceAccounts: serviceAccounts.map(compileGlob) }),
   };
 }
 
 const SHOP: Rule = { approles: ['web', 'db-*'], namespaces: ['shop', 'shop-*'] };
 
-const CASES: readonly [
-  what: string,
-  rules: readonly Rule[] | undefined,
-  asked: Asked,
-  allowed: boolean,
-][] = [
+const CASES: readonly [what: string, readonly Rule[] | undefined, Asked, allowed: boolean][] = [
   ['no authorization at all allows everything', undefined, { role: 'root', namespace: 'x' }, true],
   ['no authorization allows the host network too', undefined, { hostNetwork: true }, true],
   ['an empty list of rules refuses everything', [], {}, false],

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { FairQueue, type Ticket } from '../../../src/delivery/fair-queue.ts';
-
-const allNamespaces = () => true;
 
 function queueOf(...places: readonly string[]): FairQueue {
   const queue = new FairQueue();
@@ -17,10 +16,8 @@ function ticket(place: string): Ticket {
   return { namespace, role, uid };
 }
 
-function drain(
-  queue: FairQueue,
-  mayServe = allNamespaces as (namespace: string) => boolean,
-): string[] {
+function drain(queue: FairQueue): string[] {
+  const mayServe = () => true;
   const taken: string[] = [];
   for (let next = queue.take(mayServe); next !== undefined; next = queue.take(mayServe)) {
     taken.push(`${next.namespace}/${next.role}/${next.uid}`);
@@ -59,137 +56,99 @@ test('S12 a pod is in the queue only once, however often it is added', () => {
   assert.deepEqual(drain(queueOf('a/web/1', 'a/web/1')), ['a/web/1']);
 });
 
-/** The rule in its simplest form: a list of namespaces, each a list of roles, each a list of pods. */
+/** The rule in its simplest form: a list of pods, and a list of namespaces with the roles that have a turn. */
 class NaiveQueue {
-  namespaces: { name: string; roles: { name: string; uids: string[] }[] }[] = [];
-  parked = new Set<string>();
   waiting: Ticket[] = [];
+  #turns: { readonly namespace: string; roles: string[] }[] = [];
+  readonly #parked = new Set<string>();
 
-  add(one: Ticket): void {
-    if (this.waiting.some((other) => same(one, other))) return;
-    this.waiting.push(one);
-    if (!this.parked.has(one.role)) this.#giveTurn(one.namespace, one.role);
+  add(pod: Ticket): void {
+    if (!this.waiting.some((other) => isDeepStrictEqual(pod, other))) this.waiting.push(pod);
+    this.#giveTurn(pod);
   }
 
-  #giveTurn(namespace: string, role: string): void {
-    let found = this.namespaces.find(({ name }) => name === namespace);
-    if (found === undefined) {
-      found = { name: namespace, roles: [] };
-      this.namespaces.push(found);
-    }
-    if (!found.roles.some(({ name }) => name === role)) found.roles.push({ name: role, uids: [] });
-  }
-
-  remove(one: Ticket): void {
-    this.waiting = this.waiting.filter((other) => !same(one, other));
+  remove(pod: Ticket): void {
+    this.waiting = this.waiting.filter((other) => !isDeepStrictEqual(pod, other));
     this.#dropEmptyTurns();
   }
 
-  #dropEmptyTurns(): void {
-    for (const namespace of this.namespaces) {
-      namespace.roles = namespace.roles.filter(
-        ({ name }) =>
-          !this.parked.has(name) &&
-          this.waiting.some((one) => one.namespace === namespace.name && one.role === name),
-      );
-    }
-    this.namespaces = this.namespaces.filter(({ roles }) => roles.length > 0);
-  }
-
   take(mayServe: (namespace: string) => boolean): Ticket | undefined {
-    const namespace = this.namespaces.find(({ name }) => mayServe(name));
-    const role = namespace?.roles[0];
-    if (namespace === undefined || role === undefined) return undefined;
-    const next = this.waiting.find(
-      (one) => one.namespace === namespace.name && one.role === role.name,
-    );
-    namespace.roles = [...namespace.roles.slice(1), role];
-    this.namespaces = [...this.namespaces.filter((other) => other !== namespace), namespace];
-    if (next !== undefined) this.remove(next);
-    return next;
+    const turn = this.#turns.find(({ namespace }) => mayServe(namespace));
+    if (turn === undefined) return undefined;
+    const [role = '', ...others] = turn.roles;
+    const pod = this.#next(turn.namespace, role) ?? assert.fail();
+    turn.roles = [...others, role];
+    this.#turns = [...this.#turns.filter((other) => other !== turn), turn];
+    this.remove(pod);
+    return pod;
   }
 
   park(role: string): void {
-    this.parked.add(role);
+    this.#parked.add(role);
     this.#dropEmptyTurns();
   }
 
   unpark(role: string): void {
-    if (!this.parked.delete(role)) return;
-    for (const one of this.waiting) if (one.role === role) this.#giveTurn(one.namespace, role);
+    this.#parked.delete(role);
+    for (const pod of this.waitingFor(role)) this.#giveTurn(pod);
+  }
+
+  waitingFor(role: string): Ticket[] {
+    return this.waiting.filter((pod) => pod.role === role);
+  }
+
+  drain(role: string): Ticket[] {
+    const pods = this.waitingFor(role);
+    for (const pod of pods) this.remove(pod);
+    return pods;
+  }
+
+  #next(namespace: string, role: string): Ticket | undefined {
+    if (this.#parked.has(role)) return undefined;
+    return this.waitingFor(role).find((pod) => pod.namespace === namespace);
+  }
+
+  #giveTurn({ namespace, role }: Ticket): void {
+    if (this.#parked.has(role)) return;
+    const turn = this.#turns.find((one) => one.namespace === namespace);
+    if (turn === undefined) this.#turns.push({ namespace, roles: [role] });
+    else if (!turn.roles.includes(role)) turn.roles.push(role);
+  }
+
+  #dropEmptyTurns(): void {
+    for (const turn of this.#turns) {
+      turn.roles = turn.roles.filter((role) => this.#next(turn.namespace, role));
+    }
+    this.#turns = this.#turns.filter(({ roles }) => roles.length > 0);
   }
 }
 
-function same(a: Ticket, b: Ticket): boolean {
-  return a.namespace === b.namespace && a.role === b.role && a.uid === b.uid;
-}
+type Move = (queue: FairQueue | NaiveQueue, pod: Ticket) => unknown;
 
-type Command =
-  | { kind: 'add' | 'remove'; ticket: Ticket }
-  | { kind: 'take'; barred: string }
-  | { kind: 'park' | 'unpark' | 'drain'; role: string };
-
-const NAMES = { namespace: ['a', 'b', 'c'], role: ['r', 's', 't'] };
-const anyTicket = fc
-  .tuple(
-    fc.constantFrom(...NAMES.namespace),
-    fc.constantFrom(...NAMES.role),
-    fc.constantFrom('1', '2', '3', '4'),
-  )
-  .map(([namespace, role, uid]) => ({ namespace, role, uid }));
-const anyCommand: fc.Arbitrary<Command> = fc.oneof(
-  { weight: 4, arbitrary: fc.record({ kind: fc.constant('add' as const), ticket: anyTicket }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant('remove' as const), ticket: anyTicket }) },
-  {
-    weight: 3,
-    arbitrary: fc.record({
-      kind: fc.constant('take' as const),
-      barred: fc.constantFrom('none', ...NAMES.namespace),
-    }),
-  },
-  {
-    weight: 2,
-    arbitrary: fc.record({
-      kind: fc.constantFrom('park' as const, 'unpark' as const, 'drain' as const),
-      role: fc.constantFrom(...NAMES.role),
-    }),
-  },
-);
+const MOVES: readonly [weight: number, Move][] = [
+  [12, (queue, pod) => queue.add(pod)],
+  [3, (queue, pod) => queue.remove(pod)],
+  [2, (queue) => queue.take(() => true)],
+  [7, (queue, pod) => queue.take((namespace) => namespace !== pod.namespace)],
+  [2, (queue, { role }) => queue.park(role)],
+  [2, (queue, { role }) => queue.unpark(role)],
+  [2, (queue, { role }) => new Set(queue.drain(role))],
+];
 
 test('S17 the queue behaves like a simple list of lists', () => {
+  const anyMove = fc.constantFrom(
+    ...MOVES.flatMap(([weight, move]) => Array<Move>(weight).fill(move)),
+  );
+  const anyPod = fc.stringMatching(/^[abc]\/[rst]\/[1-4]$/).map(ticket);
   fc.assert(
-    fc.property(fc.array(anyCommand, { maxLength: 60 }), (commands) => {
+    fc.property(fc.array(fc.tuple(anyMove, anyPod), { maxLength: 60 }), (moves) => {
       const [queue, naive] = [new FairQueue(), new NaiveQueue()];
-      for (const command of commands) run(queue, naive, command);
-      for (const role of NAMES.role) {
-        const waiting = naive.waiting.filter((one) => one.role === role).map(({ uid }) => uid);
-        assert.deepEqual([...queue.waitingFor(role)].map(({ uid }) => uid).sort(), waiting.sort());
-        assert.equal(queue.has(role), waiting.length > 0);
+      for (const [move, pod] of moves) assert.deepEqual(move(queue, pod), move(naive, pod));
+      for (const role of 'rst') {
+        assert.deepEqual(new Set(queue.waitingFor(role)), new Set(naive.waitingFor(role)));
+        assert.equal(queue.has(role), naive.waitingFor(role).length > 0);
       }
     }),
     { numRuns: 500 },
   );
 });
-
-function run(queue: FairQueue, naive: NaiveQueue, command: Command): void {
-  switch (command.kind) {
-    case 'add':
-    case 'remove':
-      queue[command.kind](command.ticket);
-      return naive[command.kind](command.ticket);
-    case 'park':
-    case 'unpark':
-      queue[command.kind](command.role);
-      return naive[command.kind](command.role);
-    case 'take': {
-      const mayServe = (namespace: string) => namespace !== command.barred;
-      return assert.deepEqual(queue.take(mayServe), naive.take(mayServe));
-    }
-    case 'drain': {
-      const expected = naive.waiting.filter(({ role }) => role === command.role);
-      const byPlace = (one: Ticket) => `${one.namespace}/${one.uid}`;
-      assert.deepEqual(queue.drain(command.role).map(byPlace).sort(), expected.map(byPlace).sort());
-      for (const one of expected) naive.remove(one);
-    }
-  }
-}

@@ -1,22 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Result } from '../../../src/wire/answer.ts';
 import { answered, leading, minted, type Rig, WEB } from '../../support/delivery/rig.ts';
 
 function alarms(rig: Rig): string[] {
   return rig.reports('interception').map(({ certainty }) => certainty);
 }
 
-const UNUSED: readonly Result[] = [
-  'bad-push',
-  'pin-mismatch',
-  'busy',
-  'done',
-  'token-gone',
-  'vault-unreachable',
-];
+/** Answers of an init container that cannot have used the token. */
+const UNUSED = ['bad-push', 'pin-mismatch', 'busy', 'done', 'token-gone'] as const;
 
-for (const result of UNUSED) {
+for (const result of [...UNUSED, 'vault-unreachable'] as const) {
   test(`S23 after ${result} a token that is gone before its time is a suspected interception`, async () => {
     const rig = await answered(result);
     await rig.ends('isGone', true);
@@ -32,7 +25,7 @@ for (const result of UNUSED) {
 }
 
 test('S23 an answer that cannot have used the token is not believed if it says so', async () => {
-  for (const result of ['bad-push', 'busy', 'done', 'token-gone', 'pin-mismatch'] as const) {
+  for (const result of UNUSED) {
     const rig = await answered(result, { tokenUsed: true });
     await rig.ends('isGone', true);
     assert.deepEqual(alarms(rig), ['suspected'], result);

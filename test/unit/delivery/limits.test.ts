@@ -37,25 +37,20 @@ test('S17 the limit is never exceeded, and released slots can be acquired again'
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.array(anyMove), (limit, moves) => {
       const semaphore = new FairSemaphore(limit);
-      const held = new Map(namespaces.map((namespace) => [namespace, 0]));
+      const held: string[] = [];
       for (const [isTake, namespace] of moves) {
-        const own = held.get(namespace) ?? 0;
         if (isTake && semaphore.canAcquire(namespace)) {
           semaphore.acquire(namespace);
-          held.set(namespace, own + 1);
+          held.push(namespace);
         }
-        if (!isTake && own > 0) {
+        if (!isTake && held.includes(namespace)) {
           semaphore.release(namespace);
-          held.set(namespace, own - 1);
+          held.splice(held.indexOf(namespace), 1);
         }
-        assert.equal(
-          semaphore.held,
-          [...held.values()].reduce((sum, each) => sum + each, 0),
-        );
+        assert.equal(semaphore.held, held.length);
         assert.ok(semaphore.held <= limit);
       }
-      for (const [namespace, own] of held)
-        for (let n = own; n > 0; n -= 1) semaphore.release(namespace);
+      for (const namespace of held) semaphore.release(namespace);
       assert.equal(semaphore.held, 0);
     }),
   );

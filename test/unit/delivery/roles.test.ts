@@ -46,14 +46,17 @@ test('S14 a missing role is tried again with backoff; role, pod and Vault’s wo
   assert.equal(await rig.until('mint'), 750, 'after a success, the pauses are short again');
 });
 
-test('S14 a role that is created later is served within its backoff', async () => {
-  const rig = await leading([TYPO]);
-  for (let n = 0; n < 200; n += 1) {
-    await rig.mintFails(TYPO, 'missing');
-    await rig.advance(30_000);
-  }
-  await rig.exchanges(TYPO);
-});
+for (const kind of ['missing', 'denied'] as const) {
+  test(`S14 a role that has been ${kind} for long is served within its backoff once Vault accepts it`, async () => {
+    const rig = await leading([WEB]);
+    for (let n = 0; n < 200; n += 1) {
+      await rig.mintFails(WEB, kind);
+      if (kind === 'denied') await rig.ends('lookUpSelf', undefined);
+      await rig.advance(30_000);
+    }
+    await rig.exchanges(WEB);
+  });
+}
 
 test('S14 a missing role costs one mint for all its pods, and delays no other role', async () => {
   const typos = manyPods(100, (n) => TYPO.named(`typo-${n}`));
@@ -119,16 +122,6 @@ test("S14 after a 403, one lookup of the controller's token decides for all refu
   assert.ok(rig.reports('role-problem').every(({ problem }) => problem.kind === 'role-denied'));
 });
 
-test('S14 a role that is denied for long is served soon after the policy allows it', async () => {
-  const rig = await leading([WEB]);
-  for (let n = 0; n < 100; n += 1) {
-    await rig.mintFails(WEB, 'denied');
-    await rig.ends('lookUpSelf', undefined);
-    await rig.advance(30_000);
-  }
-  await rig.exchanges(WEB);
-});
-
 test("S30 if the controller's token is invalid, all mints pause until there is a new one", async () => {
   const other = aPod().named('other').inNamespace('bank').asking('money').at('10.0.0.3');
   const rig = await answered('exchanged');
@@ -141,13 +134,8 @@ test("S30 if the controller's token is invalid, all mints pause until there is a
   const [paused] = rig.reports('vault-paused');
   assert.equal(paused?.problem.problem, 'token-invalid');
   assert.equal(paused?.namespace, undefined);
-  assert.deepEqual(
-    rig
-      .reports('waiting')
-      .map(({ pod }) => pod.name)
-      .sort(),
-    ['other', 'web-2'],
-  );
+  const waiting = rig.reports('waiting').map(({ pod }) => pod.name);
+  assert.deepEqual(waiting.sort(), ['other', 'web-2']);
   await rig.advance(400);
   assert.deepEqual(rig.underway(), ['mint']);
   const first = rig.first('mint').pod.uid === next.uid ? next : other;

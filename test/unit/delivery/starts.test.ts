@@ -140,10 +140,7 @@ for (const started of [WEB.asSidecar(true), WEB.afterKubeletRestart(true)]) {
     const rig = await leading([WEB.asSidecar(false)]);
     await rig.mints(WEB);
     await rig.sees(started);
-    assert.deepEqual(
-      [rig.asked('push').filter(({ signal }) => signal.aborted), rig.reports('delivered')],
-      [[], []],
-    );
+    assert.deepEqual([rig.abortedPushes(), rig.reports('delivered')], [[], []]);
     await rig.answers(started, 'exchanged');
     assert.equal(rig.reports('delivered').length, 1);
     assert.deepEqual(rig.remembered(), []);
@@ -223,4 +220,41 @@ test('S3 a served pod leaves no state behind', async () => {
   assert.deepEqual(rig.remembered(), []);
   await rig.advance(60_000);
   assert.equal(rig.clock.nextWake(), undefined);
+});
+
+const FAILED = WEB.ended(1).saying('secret-denied', 'the policy needs …');
+
+test('a failure that the init container explains is reported once for each start, with its words', async () => {
+  const rig = await leading([WEB, FAILED, FAILED, FAILED.waiting(), FAILED]);
+  const [report, ...others] = rig.reports('init-failed');
+  assert.equal(others.length, 0);
+  assert.deepEqual(
+    [report?.reason, report?.detail, report?.isReported],
+    ['secret-denied', 'the policy needs …', false],
+  );
+  assert.deepEqual(rig.reports('not-finished'), []);
+  await rig.sees(WEB.restarted().ended(1).saying('secret-denied', 'the policy needs …'));
+  assert.equal(rig.reports('init-failed').length, 2);
+});
+
+test('a failure that ended before the pod showed as running is reported, too', async () => {
+  const rig = await leading([WEB.ended(2).saying('bad-settings', 'line 3')]);
+  assert.equal(rig.reports('init-failed').length, 1);
+});
+
+test('what an answer to the push has said already is marked as told', async () => {
+  const rig = await answered('write-failed', { tokenUsed: true });
+  await rig.sees(FAILED);
+  assert.deepEqual(
+    rig.reports('init-failed').map(({ isReported }) => isReported),
+    [true],
+  );
+});
+
+test('only the leader reports failures, and a new leader those that still keep pods waiting', async () => {
+  const rig = new Rig();
+  await rig.sees(FAILED);
+  assert.deepEqual(rig.reports('init-failed'), []);
+  await rig.leads();
+  assert.equal(rig.reports('init-failed').length, 1);
 });

@@ -1,63 +1,83 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeAnswer, type Result, STATUS_OF } from '../../../../src/wire/answer.ts';
-import { answering, EXCHANGED, pushTo, respond } from '../../../support/delivery/pushing.ts';
+import { encodeAnswer, type Reply, type Result, STATUS_OF } from '../../../../src/wire/answer.ts';
+import {
+  answering,
+  EXCHANGED,
+  push,
+  pushTo,
+  respond,
+  SETTINGS,
+  TOKEN,
+} from '../../../support/delivery/pushing.ts';
 import { reset, tlsPeer } from '../../../support/servers/tls-peer.ts';
+
+test('S10 the push has all fields of the protocol', async () => {
+  await using peer = await tlsPeer(answering(respond('200 OK')));
+  await pushTo(peer);
+  const [head = '', body = ''] = (peer.received[0] ?? '').split('\r\n\r\n');
+  assert.match(head, /^POST \/ HTTP\/1\.1\r\n/);
+  assert.match(head, /^content-type: application\/json$/im);
+  assert.match(head, new RegExp(`^host: 127\\.0\\.0\\.1:${peer.port}$`, 'im'));
+  assert.deepEqual(JSON.parse(body), {
+    token: TOKEN.secret.reveal(),
+    creationTime: TOKEN.creationTime,
+    ttl: 60,
+    vaultAddr: SETTINGS.vaultAddr,
+    vaultCAs: Buffer.from(SETTINGS.vaultCas).toString('base64'),
+    role: 'web',
+    appRoleMount: 'approle',
+    vaultNamespace: 'team/a',
+  });
+});
+
+test('S29 an IPv6 address is pushed to as well', async () => {
+  await using peer = await tlsPeer(answering(respond('200 OK')), '::1');
+  assert.deepEqual(await push(peer, { ip: '::1' }).outcome, {
+    kind: 'replied',
+    reply: { kind: 'taken' },
+  });
+  assert.match(peer.received[0] ?? '', new RegExp(`^host: \\[::1\\]:${peer.port}$`, 'im'));
+});
+
+async function assertReply(response: string, reply: Reply): Promise<void> {
+  await using peer = await tlsPeer(answering(response));
+  assert.deepEqual(await pushTo(peer), { kind: 'replied', reply });
+  assert.equal(peer.opened(), 1);
+}
 
 for (const [result, status] of Object.entries(STATUS_OF) as [Result, number][]) {
   test(`S21 the answer ${result} is understood`, async () => {
     const answer = { result, reason: 'why', tokenUsed: true };
-    await using peer = await tlsPeer(answering(respond(`${status} X`, encodeAnswer(answer))));
-    assert.deepEqual(await pushTo(peer), {
-      kind: 'replied',
-      reply: { kind: 'answered', ...answer },
-    });
+    const response = respond(`${status} X`, encodeAnswer(answer));
+    await assertReply(response, { kind: 'answered', ...answer });
   });
 }
 
-const REPLIES: readonly [what: string, response: string, reply: object][] = [
-  ['a 200 without a body, as of the original', respond('200 OK'), { kind: 'taken' }],
-  ['a 204', 'HTTP/1.1 204 No Content\r\n\r\n', { kind: 'taken' }],
-  ['a 200 with anything in it', respond('200 OK', 'OK!'), { kind: 'taken' }],
-  ['a 500', respond('500 No'), { kind: 'foreign', status: 500, text: '' }],
-  [
-    'a 500 that says exchanged',
-    respond('500 No', EXCHANGED),
-    { kind: 'foreign', status: 500, text: EXCHANGED },
-  ],
-  [
-    'a 200 that says busy',
-    respond('200 OK', '{"result":"busy"}'),
-    { kind: 'foreign', status: 200, text: '{"result":"busy"}' },
-  ],
-  [
-    'an unknown result',
-    respond('418 Tea', '{"result":"tea"}'),
-    { kind: 'foreign', status: 418, text: '{"result":"tea"}' },
-  ],
-  [
-    'a result that every object has',
-    respond('500 No', '{"result":"toString"}'),
-    { kind: 'foreign', status: 500, text: '{"result":"toString"}' },
-  ],
-  [
-    'a redirect',
-    respond('307 Go', '', 'location: https://127.0.0.1:1/\r\n'),
-    { kind: 'foreign', status: 307, text: '' },
-  ],
-  ['a 100 before the 200', `HTTP/1.1 100 Continue\r\n\r\n${respond('200 OK')}`, { kind: 'taken' }],
-  [
-    'early hints before the 200',
-    `HTTP/1.1 103 Early Hints\r\nlink: x\r\n\r\n${respond('200 OK')}`,
-    { kind: 'taken' },
-  ],
+const OK = respond('200 OK');
+
+for (const [what, response] of [
+  ['a 200 without a body, as of the original', OK],
+  ['a 204', 'HTTP/1.1 204 No Content\r\n\r\n'],
+  ['a 200 with anything in it', respond('200 OK', 'OK!')],
+  ['a 100 before the 200', `HTTP/1.1 100 Continue\r\n\r\n${OK}`],
+  ['early hints before the 200', `HTTP/1.1 103 Early Hints\r\nlink: x\r\n\r\n${OK}`],
+] as const) {
+  test(`S10 a push counts as taken after ${what}`, () => assertReply(response, { kind: 'taken' }));
+}
+
+const FOREIGN: readonly [what: string, status: number, text: string, headers?: string][] = [
+  ['a 500', 500, ''],
+  ['a 500 that says exchanged', 500, EXCHANGED],
+  ['a 200 that says busy', 200, '{"result":"busy"}'],
+  ['an unknown result', 418, '{"result":"tea"}'],
+  ['a result that every object has', 500, '{"result":"toString"}'],
+  ['a redirect', 307, '', 'location: https://127.0.0.1:1/\r\n'],
 ];
 
-for (const [what, response, reply] of REPLIES) {
-  test(`S10 the reply to a push: ${what}`, async () => {
-    await using peer = await tlsPeer(answering(response));
-    assert.deepEqual(await pushTo(peer), { kind: 'replied', reply });
-    assert.equal(peer.opened(), 1);
+for (const [what, status, text, headers] of FOREIGN) {
+  test(`S10 ${what} is a foreign reply`, async () => {
+    await assertReply(respond(`${status} X`, text, headers), { kind: 'foreign', status, text });
   });
 }
 
@@ -75,4 +95,53 @@ test('S10 a complete reply counts even if the connection is reset at once', asyn
   });
   const outcome = await pushTo(peer);
   assert.equal(outcome.kind === 'replied' && outcome.reply.kind, 'answered');
+});
+
+test('S18 at most 4 KiB of an answer are read', async () => {
+  for (const status of ['200 OK', '500 No']) {
+    let written = 0;
+    await using peer = await tlsPeer((socket) => {
+      socket.write(`HTTP/1.1 ${status}\r\ncontent-length: 1000000000\r\n\r\n`);
+      const more = () => {
+        while (!socket.destroyed && socket.write('x'.repeat(65_536))) written += 65_536;
+      };
+      socket.on('drain', more);
+      more();
+    });
+    const outcome = await pushTo(peer);
+    assert.equal(outcome.kind, 'replied');
+    if (outcome.kind === 'replied' && outcome.reply.kind === 'foreign') {
+      assert.ok(outcome.reply.text.length <= 200);
+    }
+    assert.ok(written < 100_000_000, `${written} bytes were taken`);
+  }
+});
+
+const ECHOES: readonly [how: string, echo: (secret: string) => string][] = [
+  ['as it is', (secret) => `bad token ${secret}`],
+  ['in JSON', (secret) => JSON.stringify({ error: { token: secret } })],
+  ['in base64', (secret) => Buffer.from(secret).toString('base64')],
+  ['URL-encoded', (secret) => encodeURIComponent(secret)],
+  ['many times', (secret) => `${secret} `.repeat(100)],
+  ['at the very end of what is read', (secret) => `${'x'.repeat(4_096 - 10)}${secret}`],
+];
+
+for (const [how, echo] of ECHOES) {
+  test(`S18 a receiver that repeats the token ${how} gets none of it into the outcome`, async () => {
+    const secret = TOKEN.secret.reveal();
+    const text = echo(secret);
+    const reason = { result: 'bad-push', reason: text, tokenUsed: false } as const;
+    for (const response of [respond('500 No', text), respond('400 No', encodeAnswer(reason))]) {
+      await using peer = await tlsPeer(answering(response));
+      const printed = JSON.stringify(await pushTo(peer));
+      for (const part of ['CAESI', 'wrapping-token', btoa(secret).slice(3, 20)]) {
+        assert.ok(!printed.includes(part), printed);
+      }
+    }
+  });
+}
+
+test('S18 control characters in an answer are escaped', async () => {
+  const response = respond('500 No', 'a\nb\u001b[31mc\u202e');
+  await assertReply(response, { kind: 'foreign', status: 500, text: 'a\\x0ab\\x1b[31mc\\u{202e}' });
 });

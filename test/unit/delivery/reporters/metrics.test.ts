@@ -10,9 +10,6 @@ import { leading, type Rig } from '../../../support/delivery/rig.ts';
 import { readSamples, sampleOf } from '../../../support/telemetry/read-metrics.ts';
 import { VIRTUAL_EPOCH as EPOCH } from '../../../support/virtual-clock.ts';
 
-/** When the pods' containers started. */
-const STARTED_AT = EPOCH - 400;
-
 type Labels = Readonly<Record<string, string>>;
 
 /** A leader with its metrics. Its wall clock starts at EPOCH. */
@@ -98,13 +95,14 @@ test('a push that could not connect does not count, unless its token expires: th
   assert.equal(await value(PUSH_FAILURES, { approle }), 1);
 });
 
+function webStartedAt(startedAt: number) {
+  const { container, ...facts } = web.facts();
+  return { kind: 'pod', facts: { ...facts, container: { ...container, startedAt } } } as const;
+}
+
 test('the time of a delivery and its parts are measured from the start of the container', async () => {
   const { rig, value, metrics } = await measured();
-  const facts = web.facts();
-  const { container } = facts;
-  assert.ok(container.kind === 'running');
-  const started = { ...facts, container: { ...container, startedAt: STARTED_AT } };
-  await rig.watchSays({ kind: 'pod', facts: started });
+  await rig.watchSays(webStartedAt(EPOCH - 400));
   await rig.advance(20);
   await rig.mints(web);
   await rig.advance(30);
@@ -129,10 +127,7 @@ test('the time of a delivery and its parts are measured from the start of the co
 
 test('a node whose clock is ahead causes no negative durations', async () => {
   const { rig, value } = await measured();
-  const facts = web.facts();
-  assert.ok(facts.container.kind === 'running');
-  const container = { ...facts.container, startedAt: EPOCH + 3_600_000 };
-  await rig.watchSays({ kind: 'pod', facts: { ...facts, container } });
+  await rig.watchSays(webStartedAt(EPOCH + 3_600_000));
   await rig.exchanges(web);
   await rig.sees(web.ended(0));
   assert.equal(await value('delivery_step_duration_seconds_sum', { step: 'seen' }), 0);
