@@ -11,39 +11,68 @@ import type { EndReason } from '../../../src/wire/termination.ts';
  * `aPod().named('web-1').inNamespace('a').asking('web')`. By default, its init container runs for the first
  * time.
  */
-export interface PodBuilder {
+export class PodBuilder {
   readonly uid: string;
-  named(name: string): PodBuilder;
-  inNamespace(namespace: string): PodBuilder;
-  asking(role: string | undefined): PodBuilder;
-  at(...ips: string[]): PodBuilder;
-  /** The annotation that names the port; `declared` are the init container's containerPorts. */
-  onPort(annotation: string, declared?: readonly number[]): PodBuilder;
-  withServiceAccount(name: string): PodBuilder;
-  onHostNetwork(): PodBuilder;
-  mirrored(): PodBuilder;
-  deleting(): PodBuilder;
-  inPhase(phase: string): PodBuilder;
-  naming(initContainer: string | undefined): PodBuilder;
+  readonly #pod: Description;
+
+  constructor(pod: Description) {
+    this.uid = uidOf(pod);
+    this.#pod = pod;
+  }
+
+  named = (name: string) => this.#but({ name });
+  inNamespace = (namespace: string) => this.#but({ namespace });
+  asking = (approle: string | undefined) => this.#but({ approle });
+  at = (...ips: string[]) => this.#but({ ips });
+  /** The annotation that names the port, and the init container's containerPorts. */
+  onPort = (initPort: string, ports = [Number(initPort)]) => this.#but({ initPort, ports });
+  onHostNetwork = () => this.#but({ hostNetwork: true });
+  mirrored = () => this.#but({ mirror: true });
+  deleting = () => this.#but({ deleting: true });
+  inPhase = (phase: string) => this.#but({ phase });
+  naming = (initContainer: string | undefined) => this.#but({ initContainer });
   /** The spec has no init container of the annotated name. */
-  withoutContainer(): PodBuilder;
+  withoutContainer = () => this.#but({ container: 'absent' });
   /** Not running yet, or between two starts. */
-  waiting(): PodBuilder;
-  running(): PodBuilder;
+  waiting = () => this.#but({ container: 'waiting' });
   /** Running, but its status has no container id yet. */
-  runningWithoutId(): PodBuilder;
-  ended(exitCode?: number): PodBuilder;
+  runningWithoutId = () => this.#but({ container: 'running without id' });
+  ended = (exitCode = 0) => this.#but({ container: 'ended', exitCode });
+
   /** The last start has explained its failure. */
-  saying(reason: EndReason, message: string): PodBuilder;
+  saying(reason: EndReason, message: string): PodBuilder {
+    const pod = this.#pod;
+    const last = pod.container === 'ended' ? pod.starts : pod.starts - 1;
+    return this.#but({ failure: { containerId: containerId(pod, last), reason, message } });
+  }
+
   /** Running again, after the start before ended with `exitCode`. */
-  restarted(exitCode?: number): PodBuilder;
+  restarted = (exitCode = 1) =>
+    this.#but({ container: 'running', exitCode, starts: this.#pod.starts + 1 });
   /** Running as a native sidecar that has or has not reported that it is started. */
-  asSidecar(started: boolean): PodBuilder;
+  asSidecar = (sidecarStarted: boolean) =>
+    this.#but({ container: 'running', sidecarStarted, isStartDoubtful: false });
   /** Like `asSidecar`, but the kubelet was restarted, and can be wrong. */
-  afterKubeletRestart(started: boolean): PodBuilder;
+  afterKubeletRestart = (sidecarStarted: boolean) =>
+    this.#but({ container: 'running', sidecarStarted, isStartDoubtful: true });
   /** Deleted and created again: the same name, another UID. */
-  recreated(): PodBuilder;
-  facts(): PodFacts;
+  recreated = () =>
+    this.#but({
+      container: 'running',
+      generation: this.#pod.generation + 1,
+      starts: 1,
+      deleting: false,
+    });
+
+  facts(): PodFacts {
+    const { generation: _g, ports: _p, starts: _s, exitCode: _e, ...described } = this.#pod;
+    const { sidecarStarted: _d, isStartDoubtful: _i, ...rest } = described;
+    return { ...rest, uid: this.uid, container: container(this.#pod) };
+  }
+
+  #but(change: Partial<Description>): PodBuilder {
+    return new PodBuilder({ ...this.#pod, ...change });
+  }
 }
 
 interface Description extends Omit<PodFacts, 'uid' | 'container'> {
@@ -58,7 +87,7 @@ interface Description extends Omit<PodFacts, 'uid' | 'container'> {
 }
 
 export function aPod(): PodBuilder {
-  return builder({
+  return new PodBuilder({
     name: 'web-1',
     namespace: 'shop',
     generation: 0,
@@ -85,47 +114,6 @@ export function manyPods(count: number, make: (index: number) => PodBuilder) {
   return Array.from({ length: count }, (_, index) =>
     make(index).at(`10.${1 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`),
   );
-}
-
-function builder(pod: Description): PodBuilder {
-  const but = (change: Partial<Description>) => builder({ ...pod, ...change });
-  return {
-    uid: uidOf(pod),
-    named: (name) => but({ name }),
-    inNamespace: (namespace) => but({ namespace }),
-    asking: (approle) => but({ approle }),
-    at: (...ips) => but({ ips }),
-    onPort: (initPort, ports = [Number(initPort)]) => but({ initPort, ports }),
-    withServiceAccount: (serviceAccount) => but({ serviceAccount }),
-    onHostNetwork: () => but({ hostNetwork: true }),
-    mirrored: () => but({ mirror: true }),
-    deleting: () => but({ deleting: true }),
-    inPhase: (phase) => but({ phase }),
-    naming: (initContainer) => but({ initContainer }),
-    withoutContainer: () => but({ container: 'absent' }),
-    waiting: () => but({ container: 'waiting' }),
-    running: () => but({ container: 'running' }),
-    runningWithoutId: () => but({ container: 'running without id' }),
-    saying(reason, message) {
-      const last = pod.container === 'ended' ? pod.starts : pod.starts - 1;
-      return but({ failure: { containerId: containerId(pod, last), reason, message } });
-    },
-    ended: (exitCode = 0) => but({ container: 'ended', exitCode }),
-    restarted: (exitCode = 1) => but({ container: 'running', exitCode, starts: pod.starts + 1 }),
-    asSidecar: (sidecarStarted) =>
-      but({ container: 'running', sidecarStarted, isStartDoubtful: false }),
-    afterKubeletRestart: (sidecarStarted) =>
-      but({ container: 'running', sidecarStarted, isStartDoubtful: true }),
-    recreated: () =>
-      but({ generation: pod.generation + 1, starts: 1, container: 'running', deleting: false }),
-    facts: () => facts(pod),
-  };
-}
-
-function facts(pod: Description): PodFacts {
-  const { generation: _g, ports: _p, starts: _s, exitCode: _e, ...described } = pod;
-  const { sidecarStarted: _d, isStartDoubtful: _i, ...rest } = described;
-  return { ...rest, uid: uidOf(pod), container: container(pod) };
 }
 
 function container(pod: Description): InitContainerFacts {

@@ -26,16 +26,13 @@ export interface PodDescription {
   readonly name: string;
   readonly namespace: string;
   readonly uid: string;
-  /** How often a pod of this name has been recreated. */
-  readonly generation: number;
   readonly resourceVersion: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
-  readonly initContainer: string | undefined;
-  readonly port: number | undefined;
+  readonly initContainer?: string | undefined;
+  readonly port?: number;
   readonly serviceAccount: string;
   readonly hostNetwork: boolean;
-  readonly mirror: boolean;
   readonly sidecar: boolean;
   readonly phase: 'Pending' | 'Running' | 'Succeeded';
   readonly ips: readonly string[];
@@ -43,7 +40,7 @@ export interface PodDescription {
   readonly container: ContainerState;
   /** How often the init container has been started. */
   readonly starts: number;
-  readonly lastExitCode: number | undefined;
+  readonly lastExitCode?: number;
 }
 
 type ContainerState =
@@ -67,10 +64,7 @@ export function podJson(pod: PodDescription): PodJson {
       creationTimestamp: CREATED,
       ...(pod.deleting ? { deletionTimestamp: ENDED, deletionGracePeriodSeconds: 30 } : {}),
       labels: { ...pod.labels },
-      annotations: {
-        ...pod.annotations,
-        ...(pod.mirror ? { 'kubernetes.io/config.mirror': `mirror-${pod.name}` } : {}),
-      },
+      annotations: { ...pod.annotations },
     },
     spec: spec(pod),
     status: status(pod),

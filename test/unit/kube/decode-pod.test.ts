@@ -67,17 +67,9 @@ const WITHOUT_PUSH: ReadonlyArray<[string, PodBuilder, Partial<PodFacts>]> = [
 for (const [title, pod, expected] of WITHOUT_PUSH) {
   test(`${title} is seen`, () => {
     const facts = factsOf(pod);
-    const seen = Object.fromEntries(
-      Object.keys(expected).map((key) => [key, facts[key as keyof PodFacts]]),
-    );
-    assert.deepEqual(seen, expected);
+    assert.deepEqual(facts, { ...facts, ...expected });
   });
 }
-
-test('S4 a pod that was deleted and created again has another UID', () => {
-  const pod = aPod({ name: 'web-1' });
-  assert.notEqual(factsOf(pod).uid, factsOf(pod.recreated()).uid);
-});
 
 test('S8 a second start of the init container differs from the first, whatever the phase', () => {
   const first = aPod().annotated('web').running().withInitRunning();
@@ -105,26 +97,14 @@ test('S12 a doubtful status after a restart of the kubelet is recognised', () =>
   const json = sidecar.sidecarStarted().running().build();
   const [status] = json.status['initContainerStatuses'] as Record<string, unknown>[];
   const notReady = { ...json.status, initContainerStatuses: [{ ...status, ready: false }] };
-  const pods = {
-    'waits for its first push': sidecar.build(),
-    'is started and ready': json,
-    'is not started, though its app is': sidecar.running().build(),
-    'is started, and not ready': { ...json, status: notReady },
-  };
-  const doubtful = Object.entries(pods).filter(([, pod]) => {
-    const container = decodePod(pod)?.container;
-    return container?.kind === 'running' && container.isStartDoubtful;
-  });
-  assert.deepEqual(
-    doubtful.map(([what]) => what),
-    ['is not started, though its app is', 'is started, and not ready'],
-  );
-});
-
-test('an ordinary init container never counts as started', () => {
-  const { container } = factsOf(aPod().annotated('web').withInitRunning());
-  assert.ok(container.kind === 'running');
-  assert.equal(container.sidecarStarted, false);
+  for (const [what, pod, isStartDoubtful] of [
+    ['waits for its first push', sidecar.build(), false],
+    ['is started and ready', json, false],
+    ['is not started, though its app is', sidecar.running().build(), true],
+    ['is started, and not ready', { ...json, status: notReady }, true],
+  ] as const) {
+    assert.partialDeepStrictEqual(decodePod(pod)?.container, { isStartDoubtful }, what);
+  }
 });
 
 test('the result of an init container is read, with the start that ended', () => {

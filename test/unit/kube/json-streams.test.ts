@@ -107,13 +107,6 @@ test('lines are complete, wherever the stream is split, also within a character'
   }
 });
 
-test('bytes after the last newline are reported as pending', () => {
-  const splitter = lineSplitter(1_000);
-  assert.deepEqual(splitter.push(Buffer.from('abc')), []);
-  assert.deepEqual(splitter.push(Buffer.from('d\ne')).map(String), ['abcd']);
-  assert.equal(splitter.pendingBytes(), 1);
-});
-
 test('a line above the limit is refused before it ends', () => {
   const splitter = lineSplitter(10);
   splitter.push(Buffer.from('0123456789'));

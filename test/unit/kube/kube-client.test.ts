@@ -16,16 +16,13 @@ import { virtualClock } from '../../support/virtual-clock.ts';
 const TOKEN = 'a-bearer-token-of-the-test';
 const REQUEST: KubeRequest = { name: 'try the test', path: '/api/test', deadlineMs: 30_000 };
 
-function access(origin: string, tls: KubeAccess['tls'] = {}): KubeAccess {
-  return { server: new URL(origin), tls, token: new Secret(TOKEN), headers: {} };
+function access(origin: string): KubeAccess {
+  return { server: new URL(origin), tls: {}, token: new Secret(TOKEN), headers: {} };
 }
 
-function always(given: KubeAccess): KubeCredentials {
-  return { access: () => Promise.resolve(given), refused: () => {} };
-}
-
-function client(origin: string, tls?: KubeAccess['tls']) {
-  return createKubeClient(always(access(origin, tls)), systemClock);
+function client(origin: string, more: Partial<KubeAccess> = {}, clock = systemClock) {
+  const given = { ...access(origin), ...more };
+  return createKubeClient({ access: async () => given, refused: () => {} }, clock);
 }
 
 async function errorOf(promise: Promise<unknown>): Promise<KubeError> {
@@ -45,10 +42,7 @@ async function errorFor(reaction: Reaction): Promise<KubeError> {
 
 test('a request has the program’s name, its credentials and its path', async () => {
   await using server = await answeringServer(() => json({ ok: true }));
-  const kube = createKubeClient(
-    always({ ...access(`${server.origin}/k8s/c1/`), headers: { 'Impersonate-User': 'ann' } }),
-    systemClock,
-  );
+  const kube = client(`${server.origin}/k8s/c1/`, { headers: { 'Impersonate-User': 'ann' } });
   const body = { contentType: 'application/merge-patch+json', value: { a: 1 } };
   const query = { labelSelector: 'a=b,c!=d' };
   assert.deepEqual(await kube.json({ ...REQUEST, method: 'PATCH', query, body }), { ok: true });
@@ -75,7 +69,7 @@ test('a request with any method can have a body, which does not disturb the next
 
 test('consecutive requests share one connection', async () => {
   await using server = await answeringServer(() => json({}), { https: true });
-  const kube = client(server.origin, { ca: server.ca });
+  const kube = client(server.origin, { tls: { ca: server.ca } });
   for (let sent = 0; sent < 20; sent++) await kube.json(REQUEST);
   assert.equal(server.connections(), 1);
   kube.close();
@@ -156,7 +150,7 @@ test('credentials that cannot be read say why', async () => {
 test('a server whose certificate is of another CA gets no request', async () => {
   await using server = await answeringServer(() => json({}), { https: true });
   await using other = await answeringServer(() => json({}), { https: true });
-  const error = await errorOf(client(server.origin, { ca: other.ca }).json(REQUEST));
+  const error = await errorOf(client(server.origin, { tls: { ca: other.ca } }).json(REQUEST));
   assert.equal(error.kind, 'unreachable');
   assert.equal(server.requests.length, 0);
 });
@@ -179,14 +173,13 @@ test('S2 an answer that is truncated at any byte is an error, never a value', as
   }
 });
 
-/** A TCP server that handles a connection as the test says, and reports new ones. */
-async function rawServer(react: (socket: Socket) => void) {
+/** A TCP server that answers with these bytes, and leaves its connections open. */
+async function rawServer(answer = '') {
   const sockets: Socket[] = [];
   const peer = await tcpPeer((socket) => {
-    sockets.push(socket);
-    react(socket);
+    sockets.push(socket.once('data', () => socket.write(answer)));
   });
-  return { ...peer, sockets };
+  return { ...peer, sockets, origin: `http://127.0.0.1:${peer.port}` };
 }
 
 const SILENCES: ReadonlyArray<[string, string]> = [
@@ -197,10 +190,9 @@ const SILENCES: ReadonlyArray<[string, string]> = [
 
 for (const [title, said] of SILENCES) {
   test(`a request to a server that ${title} ends at its deadline`, async () => {
-    await using server = await rawServer((socket) => socket.once('data', () => socket.write(said)));
+    await using server = await rawServer(said);
     const clock = virtualClock();
-    const origin = `http://127.0.0.1:${server.port}`;
-    const failure = errorOf(createKubeClient(always(access(origin)), clock).json(REQUEST));
+    const failure = errorOf(client(server.origin, {}, clock).json(REQUEST));
     await until('the request has come', () => (server.sockets[0]?.bytesRead ?? 0) > 0);
     clock.advance(30_000);
     const error = await failure;
@@ -212,10 +204,10 @@ for (const [title, said] of SILENCES) {
 }
 
 test('a TLS handshake that does not end is aborted after 10 s, though the request has no deadline', async () => {
-  await using server = await rawServer(() => {});
+  await using server = await rawServer();
   const clock = virtualClock();
   const origin = `https://127.0.0.1:${server.port}`;
-  const kube = createKubeClient(always(access(origin)), clock);
+  const kube = client(origin, {}, clock);
   const failure = errorOf(kube.json({ ...REQUEST, deadlineMs: undefined }));
   await until('it has connected', () => server.sockets.length > 0);
   clock.advance(10_000);
@@ -223,10 +215,10 @@ test('a TLS handshake that does not end is aborted after 10 s, though the reques
 });
 
 test('a request ends at its deadline while a proxy does not answer', async () => {
-  await using silent = await rawServer(() => {});
+  await using silent = await rawServer();
   const clock = virtualClock();
   const proxy = parseProxy('proxy-url', `127.0.0.1:${silent.port}`);
-  const kube = createKubeClient(always({ ...access('https://kube.test'), proxy }), clock);
+  const kube = client('https://kube.test', { proxy }, clock);
   const failure = errorOf(kube.json(REQUEST));
   await until('it has connected', () => silent.sockets.length > 0);
   clock.advance(30_000);
@@ -234,14 +226,13 @@ test('a request ends at its deadline while a proxy does not answer', async () =>
   assert.equal(silent.open(), 1, 'it has not waited for Node to give up on the proxy');
 });
 
+const ONE = '3\r\none\r\n';
+const ACCEPTED = `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${ONE}`;
+
 test('a stream is passed on in pieces, and has no deadline', async () => {
-  await using server = await rawServer((socket) =>
-    socket.once('data', () => {
-      socket.write('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\none\r\n');
-    }),
-  );
+  await using server = await rawServer(ACCEPTED);
   const clock = virtualClock();
-  const kube = createKubeClient(always(access(`http://127.0.0.1:${server.port}`)), clock);
+  const kube = client(server.origin, {}, clock);
   const pieces = kube.stream({ ...REQUEST, deadlineMs: undefined });
   assert.equal(String((await pieces.next()).value), 'one');
   assert.equal(clock.nextWake(), undefined);
@@ -251,9 +242,6 @@ test('a stream is passed on in pieces, and has no deadline', async () => {
   const error = await errorOf(pieces.next());
   assert.equal(error.kind, 'unreachable');
 });
-
-const ONE = '3\r\none\r\n';
-const ACCEPTED = `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${ONE}`;
 
 for (const isSilent of [true, false]) {
   const title = isSilent
@@ -266,7 +254,7 @@ for (const isSilent of [true, false]) {
       if (path === '/watch') socket.write(ACCEPTED);
     });
     const clock = virtualClock();
-    const kube = createKubeClient(always(access(server.origin)), clock);
+    const kube = client(server.origin, {}, clock);
     const events = kube.stream({ ...REQUEST, path: '/watch', deadlineMs: undefined });
     await events.next();
     clock.advance(1_000);
@@ -290,7 +278,7 @@ test('a request without an answer ends a list that got none within 5 s, and not 
   const sockets: Socket[] = [];
   await using server = await answeringServer(() => (socket) => void sockets.push(socket));
   const clock = virtualClock();
-  const kube = createKubeClient(always(access(server.origin)), clock);
+  const kube = client(server.origin, {}, clock);
   const list = errorOf(kube.json({ ...REQUEST, deadlineMs: 60_000 }));
   let isOver = false;
   void list.then(() => {
@@ -309,9 +297,9 @@ test('a request without an answer ends a list that got none within 5 s, and not 
 });
 
 test('a caller that aborts gets its own reason, and the connection is closed', async () => {
-  await using server = await rawServer(() => {});
+  await using server = await rawServer();
   const abort = new AbortController();
-  const kube = client(`http://127.0.0.1:${server.port}`);
+  const kube = client(server.origin);
   const outcome = assert.rejects(kube.json({ ...REQUEST, signal: abort.signal }), /enough/);
   await until('it has connected', () => server.sockets.length > 0);
   abort.abort(new Error('enough'));
@@ -320,11 +308,7 @@ test('a caller that aborts gets its own reason, and the connection is closed', a
 });
 
 test('a reader that stops closes the stream’s connection', async () => {
-  await using server = await rawServer((socket) =>
-    socket.once('data', () => {
-      socket.write('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\none\r\n');
-    }),
-  );
-  for await (const _ of client(`http://127.0.0.1:${server.port}`).stream(REQUEST)) break;
+  await using server = await rawServer(ACCEPTED);
+  for await (const _ of client(server.origin).stream(REQUEST)) break;
   await until('the connection is closed', () => server.sockets[0]?.destroyed);
 });
