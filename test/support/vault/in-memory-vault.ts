@@ -7,11 +7,11 @@ import type {
 } from '../../../src/vault/client/vault-client.ts';
 import { checkAnswer, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
 import type { Handler } from '../../embedded/exchange.ts';
-import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
+import { faultPlan, withFaults } from '../../embedded/faults.ts';
 import { ask } from '../../embedded/in-memory.ts';
 import type { Fields } from '../../embedded/vault-server/call.ts';
 import { vaultHandler } from '../../embedded/vault-server/handler.ts';
-import { createVaultServer, type VaultServer } from '../../embedded/vault-server/vault-server.ts';
+import { createVaultServer } from '../../embedded/vault-server/vault-server.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { vaultRequest } from '../sim-requests.ts';
 
@@ -19,18 +19,10 @@ const ORIGIN = 'https://vault.test:8200';
 const ROOT = 'root-of-the-test';
 const DEADLINE_MS = 10_000;
 
-/** The embedded Vault without a network, on virtual time. */
-export interface InMemoryVault {
-  readonly client: VaultClient;
-  readonly faults: FaultPlan;
-  readonly server: VaultServer;
-  /** The requests through `client`, with their times. */
-  readonly requests: readonly { readonly at: number; readonly path: string }[];
-  /** A request with the root token and without faults. Returns the answer's body. */
-  asRoot(method: 'GET' | 'POST', path: string, body?: object): Fields;
-}
+export type InMemoryVault = ReturnType<typeof inMemoryVault>;
 
-export function inMemoryVault(clock: Clock): InMemoryVault {
+/** The embedded Vault without a network, on virtual time. */
+export function inMemoryVault(clock: Clock) {
   const random = seededRandom(1);
   const server = createVaultServer(clock, random, ROOT);
   const faults = faultPlan(random);
@@ -43,16 +35,23 @@ export function inMemoryVault(clock: Clock): InMemoryVault {
     },
     close: () => {},
   };
+  const asRoot = (method: 'GET' | 'POST', path: string, body: object = {}): Fields => {
+    const reply = server.call({ method, path, token: ROOT, body: { ...body } });
+    if (reply.status > 299) throw new Error(`${method} ${path}: ${JSON.stringify(reply)}`);
+    return typeof reply.body === 'object' ? reply.body : {};
+  };
   return {
     client,
     faults,
     server,
+    /** The requests through `client`, with their times. */
     requests,
-    asRoot(method, path, body = {}) {
-      const reply = server.call({ method, path, token: ROOT, body: { ...body } });
-      if (reply.status > 299) throw new Error(`${method} ${path}: ${JSON.stringify(reply)}`);
-      return typeof reply.body === 'object' ? reply.body : {};
-    },
+    askedAt: (path: string) => requests.filter((one) => one.path === path).map(({ at }) => at),
+    /** A request with the root token and without faults. Returns the answer's body. */
+    asRoot,
+    accepts: (token: string) =>
+      server.call({ method: 'GET', path: 'auth/token/lookup-self', token }).status === 200,
+    revoke: (token: string) => void asRoot('POST', 'auth/token/revoke', { token }),
   };
 }
 

@@ -17,44 +17,26 @@ const PATHS = {
   'log-in': 'auth/approle/login',
 } as const;
 
-/** A keeper, the embedded Vault and files, all on virtual time. */
-export interface OwnTokenRig {
-  readonly clock: VirtualClock;
-  readonly vault: InMemoryVault;
-  readonly reports: TokenReport[];
-  readonly keeper: TokenKeeper;
-  /** The result of `ready`, once it is settled. */
-  readonly start: { outcome: 'ready' | Error | undefined };
-  /** Whether Vault accepts the keeper's token now. */
-  isGood(): boolean;
-  /** The times of the keeper's requests to Vault. */
-  askedAt(what: keyof typeof PATHS): number[];
-  /** Creates a valid token for the controller, with the changes in `but`. */
-  newToken(but?: object): string;
-  revoke(token: string): void;
-  writeToken(token: string | undefined): void;
-  writeSecretId(secretId: string | undefined): void;
-  newSecretId(): string;
-  passes(ms: number): Promise<void>;
-}
+export type OwnTokenRig = ReturnType<typeof ownTokenRig>;
 
-export interface RigOptions {
+interface RigOptions {
   readonly source: 'fixed' | 'file' | 'approle';
   readonly skipRoleCheck?: boolean;
   /** The period of created tokens, or the TTL of those from a login. */
   readonly seconds?: number;
   /** Replaces the new token. */
-  readonly firstToken?: (rig: Pick<OwnTokenRig, 'newToken' | 'vault'>) => string;
+  readonly firstToken?: (vault: InMemoryVault) => string;
   /** Replaces the secret_id in its file. */
   readonly firstSecretId?: string;
   /** Runs before the keeper starts. */
   readonly before?: (vault: InMemoryVault, clock: VirtualClock) => void;
 }
 
-export function ownTokenRig(options: RigOptions): OwnTokenRig {
+/** A keeper, the embedded Vault and files, all on virtual time. */
+export function ownTokenRig(options: RigOptions) {
   const clock = virtualClock(1_000_000, microtasksDone);
   const vault = inMemoryVault(clock);
-  const files = new Map<string, string>();
+  const files = new Map<string, string | undefined>();
   const reports: TokenReport[] = [];
   const { seconds = 20 } = options;
   setUp(vault, seconds);
@@ -63,13 +45,9 @@ export function ownTokenRig(options: RigOptions): OwnTokenRig {
     const made = vault.asRoot('POST', `auth/approle/role/${OWN}/secret-id`);
     return (made as { data: { secret_id: string } }).data.secret_id;
   };
-  const write = (path: string, text: string | undefined) => {
-    if (text === undefined) files.delete(path);
-    else files.set(path, text);
-  };
-  const first = (options.firstToken ?? ((rig) => rig.newToken()))({ newToken, vault });
-  write(TOKEN_FILE, `${first}\n`);
-  write(SECRET_ID_FILE, options.firstSecretId ?? newSecretId());
+  const first = options.firstToken?.(vault) ?? newToken();
+  files.set(TOKEN_FILE, `${first}\n`);
+  files.set(SECRET_ID_FILE, options.firstSecretId ?? newSecretId());
   options.before?.(vault, clock);
   const read = async (path: string) =>
     files.get(path) ?? assert.fail(`ENOENT: no such file, open '${path}'`);
@@ -93,30 +71,29 @@ export function ownTokenRig(options: RigOptions): OwnTokenRig {
     random: seededRandom(7),
     report: (report) => void reports.push(report),
   });
-  const start: OwnTokenRig['start'] = { outcome: undefined };
+  const start: { outcome?: 'ready' | Error } = {};
   void keeper.ready.then(
-    () => {
-      start.outcome = 'ready';
-    },
-    (error: Error) => {
-      start.outcome = error;
-    },
+    () => Object.assign(start, { outcome: 'ready' }),
+    (outcome: Error) => Object.assign(start, { outcome }),
   );
+  const token = () => keeper.token()?.reveal() ?? '';
   return {
     clock,
     vault,
     reports,
     keeper,
+    /** The result of `ready`, once it is settled. */
     start,
-    isGood: () => isGood(vault, keeper.token()),
-    askedAt: (what) =>
-      vault.requests.filter(({ path }) => path === PATHS[what]).map(({ at }) => at),
+    isGood: () => vault.accepts(token()),
+    askedAt: (what: keyof typeof PATHS) => vault.askedAt(PATHS[what]),
+    /** Creates a valid token for the controller, with the changes in `but`. */
     newToken,
-    revoke: (token) => void vault.asRoot('POST', 'auth/token/revoke', { token }),
-    writeToken: (token) => write(TOKEN_FILE, token),
-    writeSecretId: (secretId) => write(SECRET_ID_FILE, secretId),
+    /** Revokes the keeper's token. */
+    revoke: () => vault.revoke(token()),
+    writeToken: (text: string | undefined) => files.set(TOKEN_FILE, text),
+    writeSecretId: (text: string | undefined) => files.set(SECRET_ID_FILE, text),
     newSecretId,
-    passes: (ms) => clock.advanceAsync(ms),
+    passes: (ms: number) => clock.advanceAsync(ms),
   };
 }
 
@@ -133,11 +110,6 @@ function setUp({ asRoot }: InMemoryVault, seconds: number): void {
 export function tokenOf({ asRoot }: InMemoryVault, path: string, but: object): string {
   const made = asRoot('POST', path, { policies: [OWN], ...but });
   return (made as { auth: { client_token: string } }).auth.client_token;
-}
-
-function isGood({ server }: InMemoryVault, token: Secret | undefined): boolean {
-  const path = PATHS['look-up'];
-  return server.call({ method: 'GET', path, token: token?.reveal() }).status === 200;
 }
 
 /** The reports, in order. */

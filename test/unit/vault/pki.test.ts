@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemClock } from '../../../src/base/clock.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
-import { isVaultError } from '../../../src/vault/client/vault-error.ts';
 import { issueCertificate, readCaCertificate } from '../../../src/vault/pki.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
-import { answeringServer, json, type Reaction } from '../../support/servers/answering-server.ts';
+import { json } from '../../support/servers/answering-server.ts';
+import { against } from '../../support/vault/against.ts';
+import { OWN_TOKEN } from '../../support/vault/vault-answers.ts';
 
 const ca = await createTestCa();
 const leaf = await ca.issue('x', ['127.0.0.1']);
@@ -18,40 +16,24 @@ const REQUEST = {
   ipSans: ['10.0.0.1', 'fd00::1'],
 };
 
-async function aVault(reaction: Reaction) {
-  const server = await answeringServer(() => reaction);
-  const token = () => new Secret('the-token');
-  const client = createVaultClient({ address: server.origin, token }, systemClock);
-  return {
-    client,
-    requests: server.requests,
-    async [Symbol.asyncDispose]() {
-      client.close();
-      await server[Symbol.asyncDispose]();
-    },
-  };
-}
-
 test('a certificate is requested with its names, and has its intermediate CAs', async () => {
   const data = { certificate: `${leaf.certPem}\n`, ca_chain: [ca.caPem], private_key: 'the key' };
-  await using vault = await aVault(json({ data }));
-  const issued = await issueCertificate(vault.client, REQUEST);
+  const { result: issued, ...request } = await against(json({ data }), issueCertificate, REQUEST);
   assert.equal(issued.chain, `${leaf.certPem}\n${ca.caPem}\n`);
   assert.equal(issued.key.reveal(), 'the key');
-  const [request] = vault.requests;
-  assert.equal(request?.path, '/v1/a/pki/issue/own');
-  assert.deepEqual(JSON.parse(request?.body ?? ''), {
+  assert.equal(request.path, '/v1/a/pki/issue/own');
+  assert.deepEqual(request.body, {
     common_name: 'kubernetes-vault',
     alt_names: 'pod-1',
     ip_sans: '10.0.0.1,fd00::1',
   });
-  assert.equal(request?.headers['x-vault-token'], 'the-token');
+  assert.equal(request.token, OWN_TOKEN.reveal());
 });
 
 test('a certificate directly below its root CA comes alone', async () => {
   const data = { certificate: leaf.certPem, private_key: 'the key' };
-  await using vault = await aVault(json({ data }));
-  assert.equal((await issueCertificate(vault.client, REQUEST)).chain, `${leaf.certPem}\n`);
+  const { result } = await against(json({ data }), issueCertificate, REQUEST);
+  assert.equal(result.chain, `${leaf.certPem}\n`);
 });
 
 const BAD_CERTIFICATES: readonly [body: unknown, wrong: string][] = [
@@ -66,20 +48,19 @@ const BAD_CERTIFICATES: readonly [body: unknown, wrong: string][] = [
 ];
 for (const [body, wrong] of BAD_CERTIFICATES) {
   test(`S31 a certificate of which ${wrong} is an explained error`, async () => {
-    await using vault = await aVault(json(body));
-    await assert.rejects(issueCertificate(vault.client, REQUEST), (error) => {
-      assert.ok(isVaultError(error) && error.kind === 'malformed');
-      assert.equal(error.message, `issue a certificate from a/pki/issue/own: ${wrong}`);
-      return true;
+    await assert.rejects(against(json(body), issueCertificate, REQUEST), {
+      kind: 'malformed',
+      message: `issue a certificate from a/pki/issue/own: ${wrong}`,
     });
   });
 }
 
+const readCa = (certificate: unknown) =>
+  against(json({ data: { certificate } }), readCaCertificate, 'clients-ca');
+
 test('the CA of a mount is read without a token', async () => {
-  await using vault = await aVault(json({ data: { certificate: `${ca.caPem}\n` } }));
-  assert.equal(await readCaCertificate(vault.client, 'clients-ca'), ca.caPem);
-  assert.equal(vault.requests[0]?.path, '/v1/clients-ca/cert/ca');
-  assert.equal(vault.requests[0]?.headers['x-vault-token'], undefined);
+  const { result, path, token } = await readCa(`${ca.caPem}\n`);
+  assert.deepEqual([result, path, token], [ca.caPem, '/v1/clients-ca/cert/ca', undefined]);
 });
 
 const BAD_AUTHORITIES: readonly [certificate: unknown, wrong: string][] = [
@@ -91,8 +72,7 @@ const BAD_AUTHORITIES: readonly [certificate: unknown, wrong: string][] = [
 ];
 for (const [certificate, wrong] of BAD_AUTHORITIES) {
   test(`S31 a CA of which ${wrong} is an explained error`, async () => {
-    await using vault = await aVault(json({ data: { certificate } }));
-    await assert.rejects(readCaCertificate(vault.client, 'clients-ca'), {
+    await assert.rejects(readCa(certificate), {
       message: `read the CA certificate of clients-ca: ${wrong}`,
     });
   });

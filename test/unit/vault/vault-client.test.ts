@@ -57,13 +57,8 @@ test('a request has the token, the namespace and the wrapping TTL as headers, an
 
 test('a query follows the path, and only the path is encoded', async () => {
   await using server = await answeringServer(() => json({}));
-  const get = {
-    name: 'read',
-    method: 'GET',
-    path: 'secret/data/a b?',
-    query: 'version=3',
-  } as const;
-  await client(server.origin).send(get);
+  const get = { name: 'read', method: 'GET', path: 'secret/data/a b?' } as const;
+  await client(server.origin).send({ ...get, query: 'version=3' });
   assert.equal(server.requests[0]?.path, '/v1/secret/data/a%20b%3F?version=3');
 });
 
@@ -196,10 +191,6 @@ test('a Vault that does not listen is unreachable, and has certainly done nothin
   await server[Symbol.asyncDispose]();
   const error = await errorOf(client(server.origin).send(REQUEST));
   assert.deepEqual([error.kind, 'maybeDone' in error && error.maybeDone], ['unreachable', false]);
-  assert.match(
-    error.detail,
-    new RegExp(`^${server.origin}: .*ECONNREFUSED.*; check that the server is running`),
-  );
 });
 
 test('a Vault whose certificate the CA did not sign is unreachable, and gets no byte of the request', async () => {

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
 import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
-import { isVaultError } from '../../../src/vault/client/vault-error.ts';
 import { routesOf } from '../../../src/vault/client/vault-route.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
@@ -130,14 +129,9 @@ test('a proxy that refuses is reported with its message, and what to do', async 
   await using proxy = await webProxyTo(server.origin, 403);
   const routes = routesOf({ HTTPS_PROXY: `me:password@${proxy.host}` });
   const vault = createVaultClient({ address: 'https://vault.vault', routes }, systemClock);
-  await assert.rejects(vault.send(ASK), (error) => {
-    assert.ok(isVaultError(error) && 'maybeDone' in error);
-    assert.equal(error.maybeDone, false);
-    assert.equal(
-      error.detail,
-      `https://vault.vault through the proxy http://${proxy.host} (HTTPS_PROXY): the proxy did not connect (HTTP/1.1 403 Not Here); allow the connection in the proxy, or add the host to NO_PROXY`,
-    );
-    return true;
+  await assert.rejects(vault.send(ASK), {
+    maybeDone: false,
+    detail: `https://vault.vault through the proxy http://${proxy.host} (HTTPS_PROXY): the proxy did not connect (HTTP/1.1 403 Not Here); allow the connection in the proxy, or add the host to NO_PROXY`,
   });
   vault.close();
 });

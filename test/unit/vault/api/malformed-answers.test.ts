@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { createVaultClient, type VaultClient } from '../../../../src/vault/client/vault-client.ts';
-import { isVaultError } from '../../../../src/vault/client/vault-error.ts';
 import { loginAppRole, loginKubernetes } from '../../../../src/vault/login.ts';
 import {
   lookupWrappingToken,
@@ -85,12 +84,8 @@ for (const [name, good, call] of CALLS) {
     const vault = createVaultClient({ address: server.origin }, systemClock);
     for (const bad of spoiled(name, good)) {
       body = bad.body;
-      await assert.rejects(call(vault), (error: unknown) => {
-        assert.ok(isVaultError(error));
-        assert.equal(error.kind, 'malformed');
-        assert.ok(error.message.startsWith(`${name}: ${bad.field} is `), error.message);
-        return true;
-      });
+      const message = new RegExp(`^${name}: ${bad.field} is `);
+      await assert.rejects(call(vault), { kind: 'malformed', message });
     }
   });
 
@@ -104,13 +99,9 @@ for (const [name, good, call] of CALLS) {
     { status: 200, body: JSON.stringify(good).slice(0, -1) },
   ]) {
     test(`S31 ${name}: ${JSON.stringify(answer)} is malformed, and not repeated`, async () => {
-      await assert.rejects(against(answer, call), (error: unknown) => {
-        assert.ok(isVaultError(error));
-        assert.equal(error.kind, 'malformed');
-        assert.ok(error.message.startsWith(`${name}: `));
-        assert.doesNotMatch(error.message, /hvs|doctype/);
-        return true;
-      });
+      const made = against(answer, call);
+      await assert.rejects(made, { kind: 'malformed', request: name });
+      assert.doesNotMatch(await made.then(String, String), /hvs|doctype/);
     });
   }
 }

@@ -32,13 +32,9 @@ function placeAt({ origin }: AnsweringServer, mounts = ['pki']) {
 
 async function refusal(react: (request: RecordedRequest) => Reaction): Promise<CaFetchError> {
   await using server = await vault(react);
-  return await fetchCaBundle(placeAt(server), systemClock).then(
-    () => assert.fail('it was accepted'),
-    (error: unknown) => {
-      assert.ok(error instanceof CaFetchError, String(error));
-      return error;
-    },
-  );
+  const error = await fetchCaBundle(placeAt(server), systemClock).catch((error: unknown) => error);
+  assert.ok(error instanceof CaFetchError, String(error));
+  return error;
 }
 
 test('S32 CAs that verify Vault itself are accepted from all mounts, each once', async () => {

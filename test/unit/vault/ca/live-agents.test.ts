@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Agent } from 'node:https';
+import type { Socket } from 'node:net';
 import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { Secret } from '../../../../src/base/secret.ts';
@@ -42,43 +43,33 @@ test('S32 another CA is trusted from the next request on, over a new connection'
   vault.close();
 });
 
+/** Leaves the answer to a request for `slow` to the test. */
+async function slowServer() {
+  const { promise: asked, resolve } = Promise.withResolvers<Socket>();
+  const react = ({ path }: { path: string }) => (path === '/v1/slow' ? resolve : json({}));
+  return { ...(await answeringServer(react, { https: oldIdentity })), asked };
+}
+
 test('S32 requests under way are not dropped when the CAs change', async () => {
-  const asked = Promise.withResolvers<void>();
-  const answer = Promise.withResolvers<void>();
-  await using server = await answeringServer(
-    ({ path }) => {
-      if (path !== '/v1/slow') return json({});
-      asked.resolve();
-      return (socket) => {
-        void answer.promise.then(() =>
-          socket.end('HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\nslow'),
-        );
-      };
-    },
-    { https: oldIdentity },
-  );
+  await using server = await slowServer();
   const { trust, agents, vault } = trusting(old.caPem, server);
   const slow = vault.send({ ...ASK, path: 'slow' });
-  await asked.promise;
+  const socket = await server.asked;
   server.show(freshIdentity);
   trust.pem = fresh.caPem;
   await Promise.all([vault.send(ASK), vault.send(ASK)]);
   trust.pem = `${fresh.caPem}${old.caPem}`;
   await vault.send(ASK);
-  answer.resolve();
+  socket.end('HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\nslow');
   assert.equal(await slow, 'slow');
   agents.destroy();
 });
 
 test('closing also ends connections from before the CAs changed', async () => {
-  const asked = Promise.withResolvers<void>();
-  await using server = await answeringServer(
-    ({ path }) => (path === '/v1/slow' ? () => asked.resolve() : json({})),
-    { https: oldIdentity },
-  );
+  await using server = await slowServer();
   const { trust, vault } = trusting(old.caPem, server);
   const slow = assert.rejects(vault.send({ ...ASK, path: 'slow' }), isVaultError);
-  await asked.promise;
+  await server.asked;
   trust.pem = `${old.caPem}${fresh.caPem}`;
   await vault.send(ASK);
   vault.close();

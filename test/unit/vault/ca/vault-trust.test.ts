@@ -47,15 +47,9 @@ function trustingFile() {
   const clock = virtualClock();
   const file: { content: string | undefined } = { content: one.caPem };
   const { logger, reports } = namingLog(LINES);
-  const read = async () => {
-    if (file.content === undefined) throw new Error('ENOENT: no such file');
-    return file.content;
-  };
-  const trust = fileTrust(
-    { path: '/ca.crt', first: ONE.pem },
-    { read, clock, random: () => 0.5 },
-    logger,
-  );
+  const read = async () => file.content ?? assert.fail('ENOENT: no such file');
+  const reading = { read, clock, random: () => 0.5 };
+  const trust = fileTrust({ path: '/ca.crt', first: ONE.pem }, reading, logger);
   return { clock, file, reports, trust };
 }
 
@@ -97,13 +91,7 @@ test('S32 if a certificate is not accepted, the file is read at once', async () 
 
 type Delivery = CaBundle | CaFetchError;
 
-function trustingMounts({
-  sha256 = [],
-  first = ONE,
-}: {
-  sha256?: string[];
-  first?: Delivery;
-} = {}) {
+function trustingMounts(first: Delivery = ONE, sha256: readonly string[] = []) {
   const clock = virtualClock();
   const mounts = { fetched: first, looked: first };
   const asked: string[] = [];
@@ -128,7 +116,7 @@ function trustingMounts({
 
 test('S32 certificates from mounts are pinned, and their fingerprints reported', async () => {
   for (const sha256 of [[], [...TWO.fingerprints, ...ONE.fingerprints]]) {
-    const { clock, reports, trust } = trustingMounts({ sha256 });
+    const { clock, reports, trust } = trustingMounts(ONE, sha256);
     assert.deepEqual([trust.pem(), trust.missing()], [undefined, 'not fetched yet']);
     await clock.advanceAsync(0);
     await trust.ready;
@@ -143,7 +131,7 @@ test('S32 certificates from mounts are pinned, and their fingerprints reported',
 
 test('S32 while Vault is unavailable, the mounts are retried with backoff', async () => {
   const away = new CaFetchError('pki/ca/pem: connection refused', true);
-  const { clock, mounts, asked, kinds, trust } = trustingMounts({ first: away });
+  const { clock, mounts, asked, kinds, trust } = trustingMounts(away);
   await clock.advanceAsync(30_000);
   assert.deepEqual([trust.missing(), kinds()], [away.message, ['unreadable']]);
   assert.ok(asked.length >= 6 && asked.length <= 14, `${asked.length}`);
@@ -155,14 +143,14 @@ test('S32 while Vault is unavailable, the mounts are retried with backoff', asyn
 
 test('S32 a final refusal ends the start', async () => {
   const bad = new CaFetchError('pki returns a certificate that is not a CA certificate', false);
-  const { clock, asked, trust } = trustingMounts({ first: bad });
+  const { clock, asked, trust } = trustingMounts(bad);
   await clock.advanceAsync(60_000);
   await assert.rejects(trust.ready, bad);
   assert.deepEqual([asked.length, trust.pem()], [1, undefined]);
 });
 
 test('S32 a certificate that is not among the fingerprints ends the start, and is reported', async () => {
-  const { clock, trust } = trustingMounts({ sha256: [...TWO.fingerprints] });
+  const { clock, trust } = trustingMounts(ONE, TWO.fingerprints);
   await clock.advanceAsync(0);
   await assert.rejects(trust.ready, new RegExp(`${ONE.fingerprints[0]}.*not listed`));
   assert.equal(trust.pem(), undefined);

@@ -38,7 +38,7 @@ for (const source of ['file', 'approle'] as const) {
         for (const one of moves) {
           if (one.move === 'trouble') faults.order(one);
           if (one.move === 'peace') faults.clear();
-          if (one.move === 'revoke') rig.revoke(rig.keeper.token()?.reveal() ?? '');
+          if (one.move === 'revoke') rig.revoke();
           if (one.move === 'new') {
             rig.writeToken(rig.newToken());
             rig.writeSecretId(rig.newSecretId());

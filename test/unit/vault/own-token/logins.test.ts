@@ -48,7 +48,7 @@ test('S30 the token of a login need not be renewable', async () => {
 test('S30 if the token of a login is revoked, another login follows at once', async () => {
   const rig = ownTokenRig({ source: 'approle', seconds: 3_600 });
   await rig.passes(5_000);
-  rig.revoke(rig.keeper.token()?.reveal() ?? '');
+  rig.revoke();
   rig.keeper.recheck();
   await rig.passes(0);
   assert.deepEqual([statusOf(rig), rig.isGood(), count(rig, 'lost')], ['valid', true, 1]);
@@ -143,7 +143,7 @@ test('S14 a used secret_id is not tried for new policies again and again', async
 test('S30 a login for new policies becomes the one that is needed if the token is lost meanwhile', async () => {
   const rig = ownTokenRig({ source: 'approle', seconds: 3_600 });
   await rig.passes(2_000);
-  rig.revoke(rig.keeper.token()?.reveal() ?? '');
+  rig.revoke();
   rig.keeper.denied();
   await rig.passes(0);
   assert.deepEqual([statusOf(rig), rig.isGood()], ['valid', true]);

@@ -1,65 +1,48 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvalidTokenError } from '../../../../src/vault/own-token/rules.ts';
+import type { InMemoryVault } from '../../../support/vault/in-memory-vault.ts';
 import {
   answering,
   kinds,
-  type OwnTokenRig,
   ownTokenRig,
   statusOf,
   tokenOf,
 } from '../../../support/vault/own-token-rig.ts';
 
 test('S30 at the start, while Vault is unavailable, it waits with backoff, and is ready once Vault is back', async () => {
-  let back = () => {};
-  const rig = ownTokenRig({
-    source: 'fixed',
-    before: ({ faults }) => {
-      back = faults.order({ fault: { kind: 'drop' } });
-    },
-  });
+  const before = ({ faults }: InMemoryVault) => faults.order({ fault: { kind: 'drop' } });
+  const rig = ownTokenRig({ source: 'fixed', before });
   await rig.passes(15_000);
   assert.deepEqual([statusOf(rig), rig.start.outcome], ['waiting', undefined]);
   assert.match(rig.keeper.status().reason, /^not checked yet: .*the connection was lost/);
   const asked = rig.askedAt('look-up').length;
   assert.ok(asked >= 4 && asked <= 10, `${asked}`);
   assert.deepEqual(kinds(rig), ['not-obtained'], 'it is reported once');
-  back();
+  rig.vault.faults.clear();
   await rig.passes(5_000);
   assert.deepEqual([statusOf(rig), rig.start.outcome], ['valid', 'ready']);
 });
 
-for (const [what, firstToken, rules] of [
-  ['a root token', ({ vault }) => vault.server.rootToken, 4],
-  [
-    'a token that no role made',
-    ({ vault }) => tokenOf(vault, 'auth/token/create', { period: '1h' }),
-    1,
-  ],
-  [
-    'a token that is not renewable and that no role made',
-    ({ vault }) => tokenOf(vault, 'auth/token/create', { ttl: '1h', renewable: false }),
-    2,
-  ],
-  [
-    'a token that may not read its role',
-    ({ newToken, vault }) => {
-      const policy = 'path "nothing" { capabilities = ["read"] }';
-      vault.asRoot('POST', 'sys/policies/acl/kubernetes-vault', { policy });
-      return newToken();
-    },
-    1,
-  ],
-] satisfies [string, (rig: Pick<OwnTokenRig, 'newToken' | 'vault'>) => string, number][]) {
-  test(`S30 at the start, ${what} ends the start, with every broken rule`, async () => {
-    let token = '';
-    const rig = ownTokenRig({
-      source: 'fixed',
-      firstToken(about) {
-        token = firstToken(about);
-        return token;
-      },
-    });
+const withoutRole = (but: object) => (vault: InMemoryVault) =>
+  tokenOf(vault, 'auth/token/create', but);
+
+function withoutRights(vault: InMemoryVault): string {
+  const policy = 'path "nothing" { capabilities = ["read"] }';
+  vault.asRoot('POST', 'sys/policies/acl/kubernetes-vault', { policy });
+  return tokenOf(vault, 'auth/token/create/kubernetes-vault', {});
+}
+
+for (const [what, create, rules] of [
+  ['a root token', (vault: InMemoryVault) => vault.server.rootToken, 4],
+  ['a token that no role made', withoutRole({ period: '1h' }), 1],
+  ['such a token that is not renewable', withoutRole({ ttl: '1h', renewable: false }), 2],
+  ['a token that may not read its role', withoutRights, 1],
+] as const) {
+  test(`S30 at the start, ${what} ends the start, with every broken rule`, async (t) => {
+    const firstToken = t.mock.fn(create);
+    const rig = ownTokenRig({ source: 'fixed', firstToken });
+    const token = firstToken.mock.calls[0]?.result ?? assert.fail();
     await rig.passes(0);
     const { outcome } = rig.start;
     assert.ok(outcome instanceof InvalidTokenError);
@@ -72,8 +55,7 @@ for (const [what, firstToken, rules] of [
 }
 
 test('S30 a periodic token without a token role is accepted if the configuration allows it', async () => {
-  const firstToken = ({ vault }: Pick<OwnTokenRig, 'vault'>) =>
-    tokenOf(vault, 'auth/token/create', { period: '20s' });
+  const firstToken = withoutRole({ period: '20s' });
   const rig = ownTokenRig({ source: 'fixed', skipRoleCheck: true, firstToken });
   await rig.passes(60_000);
   assert.deepEqual([rig.start.outcome, statusOf(rig), rig.isGood()], ['ready', 'valid', true]);
@@ -103,12 +85,8 @@ test('S30 at the start, a lookup that Vault refuses for another reason does not 
 });
 
 test('S30 at the start, a performance standby that does not know the token yet does not end the start', async () => {
-  const body = JSON.stringify({ errors: ['required index state not present'] });
-  const fault = { kind: 'answer', status: 412, body } as const;
-  const rig = ownTokenRig({
-    source: 'fixed',
-    before: ({ faults }) => faults.order({ url: /lookup-self$/, times: 3, fault }),
-  });
+  const body = { errors: ['required index state not present'] };
+  const rig = ownTokenRig({ source: 'fixed', before: answering(/lookup-self$/, 412, body, 3) });
   await rig.passes(0);
   assert.deepEqual([rig.start.outcome, statusOf(rig)], [undefined, 'waiting']);
   await rig.passes(15_000);

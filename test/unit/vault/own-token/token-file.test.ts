@@ -1,12 +1,36 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readCredential } from '../../../../src/vault/own-token/sources.ts';
 import { answering, count, ownTokenRig, statusOf } from '../../../support/vault/own-token-rig.ts';
+
+const TOKEN = 'hvs.CAESIJlWmQ3xvUPCbA0YyJ7sExample';
+
+test('a credential in a file is read without the line end of an editor', async () => {
+  const credential = await readCredential('/token', () => Promise.resolve(`${TOKEN}\n`));
+  assert.equal(credential.reveal(), TOKEN);
+});
+
+for (const [content, problem] of [
+  ['\n', 'is empty'],
+  [`"${TOKEN}"\n`, 'holds quotes: write the value without them'],
+  [`{"clientToken": "${TOKEN}"}`, 'holds JSON: write only the value itself'],
+  ['/var/run/token', 'holds the path of a file, not its content'],
+  [`VAULT_TOKEN=${TOKEN}\n`, 'includes a variable name: write only the value'],
+  [Buffer.from(TOKEN).toString('base64'), 'holds a token in base64: decode it once more'],
+  [`Key    Value\ntoken  ${TOKEN}`, 'holds more than one word of printable ASCII'],
+] as const) {
+  test(`a file that ${problem.replace(/:.*/, '')} is refused, and the error does not quote it`, async () => {
+    await assert.rejects(
+      readCredential('/token', () => Promise.resolve(content)),
+      { name: 'UnreadableCredentialError', message: `the file /token ${problem}` },
+    );
+  });
+}
 
 test('S30 a token file is read again when Vault refuses the token in it, and when it changes', async () => {
   const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
   await rig.passes(1_500);
-  const first = rig.keeper.token();
-  rig.revoke(first?.reveal() ?? '');
+  rig.revoke();
   rig.writeToken(rig.newToken());
   rig.keeper.recheck();
   await rig.passes(0);
@@ -22,7 +46,7 @@ test('S30 a token file is read again when Vault refuses the token in it, and whe
 test('S30 a revoked token in a file is replaced by a new one in the file, without a restart', async () => {
   const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
   await rig.passes(5_000);
-  rig.revoke(rig.keeper.token()?.reveal() ?? '');
+  rig.revoke();
   rig.keeper.recheck();
   await rig.passes(60_000);
   assert.equal(statusOf(rig), 'invalid');
@@ -34,7 +58,7 @@ test('S30 a revoked token in a file is replaced by a new one in the file, withou
 test('S30 a file is read at once when the renewal shows that the token is gone', async () => {
   const rig = ownTokenRig({ source: 'file', seconds: 21 });
   await rig.passes(10_400);
-  rig.revoke(rig.keeper.token()?.reveal() ?? '');
+  rig.revoke();
   rig.writeToken(rig.newToken());
   await rig.passes(100);
   assert.deepEqual([statusOf(rig), rig.isGood(), count(rig, 'lost')], ['valid', true, 1]);
@@ -63,7 +87,7 @@ test('S18 no report contains a token', async () => {
   const bad = rig.newToken({ ttl: '1h' });
   rig.writeToken(bad);
   await rig.passes(5_000);
-  rig.revoke(bad);
+  rig.vault.revoke(bad);
   rig.writeToken(`${bad} and more`);
   await rig.passes(60_000);
   const said = JSON.stringify([rig.reports, rig.keeper.status()]);
@@ -89,7 +113,7 @@ test('S30 a late answer about a replaced token is ignored', async () => {
   const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
   await rig.passes(2_000);
   rig.vault.faults.order({ fault: { kind: 'delay', ms: 5_000 }, times: 1 });
-  rig.revoke(rig.keeper.token()?.reveal() ?? '');
+  rig.revoke();
   rig.keeper.recheck();
   await rig.passes(0);
   rig.writeToken(rig.newToken());

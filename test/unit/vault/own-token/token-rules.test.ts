@@ -1,8 +1,35 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TokenFacts, TokenRequirements } from '../../../../src/vault/own-token/rules.ts';
-import { brokenRules, limitsOf } from '../../../../src/vault/own-token/rules.ts';
-import { ownToken, roleFound } from '../../../support/vault/own-token.ts';
+import {
+  brokenRules,
+  limitsOf,
+  type RoleFacts,
+  type TokenFacts,
+  type TokenRequirements,
+} from '../../../../src/vault/own-token/rules.ts';
+import type { OwnToken } from '../../../../src/vault/token.ts';
+
+/** Vault's answer about a new token of one hour from the token role `own`. */
+function ownToken(but: Partial<OwnToken> = {}): OwnToken {
+  return {
+    policies: ['default', 'kubernetes-vault'],
+    renewable: true,
+    ttlSeconds: 3_600,
+    creationTtlSeconds: 3_600,
+    periodSeconds: 0,
+    explicitMaxTtlSeconds: 0,
+    usesLeft: 0,
+    role: 'own',
+    ...but,
+  };
+}
+
+type Found = Extract<RoleFacts, { kind: 'found' }>;
+
+function roleFound(but: Partial<Found> = {}): Found {
+  const right = { renewable: true, periodSeconds: 3_600, explicitMaxTtlSeconds: 0 };
+  return { kind: 'found', name: 'own', ...right, ...but };
+}
 
 const STRICT: TokenRequirements = { renewable: true, role: true };
 const ANY_ROLE: TokenRequirements = { renewable: true, role: false };
@@ -16,26 +43,13 @@ test('S30 a renewable token of a renewable, periodic token role breaks no rule',
   assert.deepEqual(limitsOf(RIGHT, STRICT), []);
 });
 
+const NEW_TOKEN = /^vault token create -role=own$/;
+
 /** A fault of a token, its description, and the command that corrects it. */
 const BROKEN: readonly [string, Partial<TokenFacts>, RegExp, RegExp][] = [
-  [
-    'a root token',
-    { token: ownToken({ policies: ['root'] }) },
-    /^is a root token/,
-    /^vault token create -role=own$/,
-  ],
-  [
-    'no TTL',
-    { token: ownToken({ ttlSeconds: 0 }) },
-    /^has no TTL/,
-    /^vault token create -role=own$/,
-  ],
-  [
-    'not renewable',
-    { token: ownToken({ renewable: false }) },
-    /^is not renewable$/,
-    /^vault token create -role=own$/,
-  ],
+  ['a root token', { token: ownToken({ policies: ['root'] }) }, /^is a root token/, NEW_TOKEN],
+  ['no TTL', { token: ownToken({ ttlSeconds: 0 }) }, /^has no TTL/, NEW_TOKEN],
+  ['not renewable', { token: ownToken({ renewable: false }) }, /^is not renewable$/, NEW_TOKEN],
   [
     'no role',
     { role: { kind: 'none' } },

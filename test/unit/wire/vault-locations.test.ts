@@ -1,7 +1,11 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: a shell's notation
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readVaultAddress } from '../../../src/wire/vault-address.ts';
+import {
+  parseAuthMount,
+  parseMountPath,
+  readVaultAddress,
+} from '../../../src/wire/vault-address.ts';
 
 for (const [written, text] of [
   ['https://vault.example:8200', 'https://vault.example:8200'],
@@ -44,5 +48,44 @@ for (const [written, wrong] of [
     assert.ok('wrong' in address);
     assert.match(address.wrong, wrong);
     assert.doesNotMatch(address.wrong, /secret/);
+  });
+}
+
+for (const [text, mount] of [
+  ['approle', 'approle'],
+  ['/approle/', 'approle'],
+  ['/v1/pki', 'pki'],
+  ['v1/pki', 'v1/pki'],
+  ['team-a/approle', 'team-a/approle'],
+  ['k8s.prod_1', 'k8s.prod_1'],
+] as const) {
+  test(`the mount path ${JSON.stringify(text)} is ${mount}`, () => {
+    assert.equal(parseMountPath(text), mount);
+  });
+}
+
+for (const text of [
+  '',
+  '/',
+  '..',
+  '../sys',
+  'a/../b',
+  'a//b',
+  './a',
+  'a b',
+  'a?b',
+  'a#b',
+  'a%2fb',
+  'ä',
+  'a\n',
+]) {
+  test(`S23 ${JSON.stringify(text)} is not a mount path`, () => {
+    assert.equal(parseMountPath(text), undefined);
+  });
+}
+
+for (const text of ['approle', 'auth/approle/', '/v1/auth/approle', 'v1/auth/approle']) {
+  test(`the auth method at ${text} is mounted at approle`, () => {
+    assert.equal(parseAuthMount(text), 'approle');
   });
 }
