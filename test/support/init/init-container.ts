@@ -16,7 +16,6 @@ const PORT = 50_000;
 export interface InitOptions {
   /** Variables besides VAULT_ROLE_ID, CREDENTIALS_PATH and LISTEN_ADDRESS. Undefined omits one of these. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
-  /** The expected exit code if it never listens. */
   readonly args?: readonly string[];
 }
 

@@ -1,4 +1,5 @@
 import { request } from 'node:https';
+import { text } from 'node:stream/consumers';
 
 export interface HttpReply {
   readonly status: number;
@@ -24,17 +25,10 @@ export function post({
   headers = { 'content-type': 'application/json' },
 }: Post): Promise<HttpReply> {
   const { promise, resolve, reject } = Promise.withResolvers<HttpReply>();
-  const outgoing = request(
-    { host, port, path, method, headers, rejectUnauthorized: false },
-    (answer) => {
-      const chunks: Buffer[] = [];
-      answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-      answer.on('error', reject);
-      answer.on('end', () => {
-        resolve({ status: answer.statusCode ?? 0, body: Buffer.concat(chunks).toString() });
-      });
-    },
-  );
+  const options = { host, port, path, method, headers, rejectUnauthorized: false };
+  const outgoing = request(options, (answer) => {
+    text(answer).then((body) => resolve({ status: answer.statusCode ?? 0, body }), reject);
+  });
   outgoing.on('error', reject);
   outgoing.end(body);
   return promise;

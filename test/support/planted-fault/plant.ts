@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { afterEach } from 'node:test';
 import { inspect } from 'node:util';
-import { faultOf } from './planted-fault.ts';
+import type { PlantedFault } from './planted-fault.ts';
 
 /** Loaded before a test. Plants the fault of the environment in the code that is loaded later. */
-const { file, from, to } = faultOf(process.env['PLANTED_FAULT']);
+const { file, from, to }: PlantedFault = JSON.parse(process.env['PLANTED_FAULT'] ?? '');
 
 registerHooks({
   load(url, context, nextLoad) {

@@ -64,11 +64,3 @@ function run(args: readonly string[], environment: Readonly<Record<string, strin
   const options = { env, encoding: 'utf8', timeout: MOST_MS } as const;
   return spawnSync(process.execPath, [limit, '--import', UNTRACKED, ...args], options);
 }
-
-/** Reads the fault that `assertShown` has passed on. */
-export function faultOf(text: string | undefined): PlantedFault {
-  const fault: unknown = JSON.parse(text ?? 'null');
-  assert.ok(fault !== null && typeof fault === 'object');
-  assert.ok('file' in fault && 'from' in fault && 'to' in fault);
-  return { file: String(fault.file), from: String(fault.from), to: String(fault.to) };
-}

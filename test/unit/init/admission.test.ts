@@ -10,6 +10,7 @@ const ACCEPTED: LookUpOutcome = { kind: 'accepted' };
 const GONE: LookUpOutcome = { kind: 'gone' };
 const failed = (reason: string): LookUpOutcome => ({ kind: 'failed', reason });
 const answerOf = (result: Result): Answer => ({ result, reason: 'because', tokenUsed: false });
+const REFUSED: LookUpOutcome = { kind: 'refused', answer: answerOf('pin-mismatch') };
 
 /** An intake whose lookups and exchanges the test ends. Every input returns what follows from it, as short texts. */
 function anAdmission() {
@@ -64,12 +65,13 @@ function anAdmission() {
   };
 }
 
-test('S22 a push is looked up, then exchanged, then answered', async () => {
+test('S22 a push is looked up, exchanged and answered, and the next one gets done', async () => {
   const door = anAdmission();
   assert.deepEqual(await door.push(1), ['look-up 1']);
   assert.deepEqual(await door.lookedUp(1, ACCEPTED), ['exchange 1']);
   assert.deepEqual(await door.exchanged(1, answerOf('exchanged')), ['1: exchanged']);
   assert.equal(door.wake(), undefined);
+  assert.deepEqual(await door.push(2), ['2: done']);
 });
 
 test('S22 of two simultaneous pushes, the first accepted one is exchanged, and the other gets busy', async () => {
@@ -80,20 +82,9 @@ test('S22 of two simultaneous pushes, the first accepted one is exchanged, and t
   assert.deepEqual(await door.push(3), ['3: busy']);
 });
 
-test('S22 a push after a success gets done', async () => {
-  const door = anAdmission();
-  await door.push(1);
-  await door.lookedUp(1, ACCEPTED);
-  await door.exchanged(1, answerOf('exchanged'));
-  assert.deepEqual(await door.push(2), ['2: done']);
-});
+const FAILURES = ['login-refused', 'vault-unreachable', 'token-gone', 'write-failed'] as const;
 
-for (const result of [
-  'login-refused',
-  'vault-unreachable',
-  'token-gone',
-  'write-failed',
-] as const) {
+for (const result of FAILURES) {
   test(`S21 after an exchange that ended in ${result} it waits for another push`, async () => {
     const door = anAdmission();
     await door.push(1);
@@ -107,8 +98,7 @@ test('S22 up to four tokens are looked up at once, and the fifth waits for a slo
   const door = anAdmission();
   for (const id of [1, 2, 3, 4]) assert.deepEqual(await door.push(id), [`look-up ${id}`]);
   assert.deepEqual(await door.push(5), []);
-  const refused: LookUpOutcome = { kind: 'refused', answer: answerOf('pin-mismatch') };
-  assert.deepEqual(await door.lookedUp(3, refused), ['3: pin-mismatch', 'look-up 5']);
+  assert.deepEqual(await door.lookedUp(3, REFUSED), ['3: pin-mismatch', 'look-up 5']);
 });
 
 test('S22 invalid pushes with hanging lookups make room for a waiting push, the oldest first', async () => {
@@ -220,10 +210,7 @@ const moves = fc.array(
     fc.record({
       kind: fc.constant('result' as const),
       pick: fc.nat(),
-      outcome: fc.constantFrom(ACCEPTED, GONE, failed('x'), {
-        kind: 'refused' as const,
-        answer: answerOf('pin-mismatch'),
-      }),
+      outcome: fc.constantFrom(ACCEPTED, GONE, failed('x'), REFUSED),
     }),
     fc.record({
       kind: fc.constant('end' as const),

@@ -5,8 +5,8 @@ import { checkCreationPath, checkToken } from '../../../src/init/check-token.ts'
 import { createLog } from '../../../src/init/log.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { parseRoleName, type RoleName } from '../../../src/wire/role-name.ts';
-import { aTarget } from '../../support/init/parts.ts';
-import { LOOKED_UP, WRAPPING_TOKEN } from '../../support/vault/vault-answers.ts';
+import { aPush, aTarget } from '../../support/init/parts.ts';
+import { LOOKED_UP } from '../../support/vault/vault-answers.ts';
 
 const WEB = parseRoleName('web') ?? assert.fail('a role name');
 
@@ -73,9 +73,7 @@ async function checked(pushed: string, pinned: string | undefined) {
   };
   const target = { ...aTarget(vault), namespace: pinned };
   const log = createLog('warn', systemClock, (line) => lines.push(line));
-  const vaultAddr = 'https://vault';
-  const push = { token: WRAPPING_TOKEN, creationTime: '', ttl: 60, vaultAddr };
-  const outcome = await checkToken({ ...push, vaultNamespace: pushed }, target, log, {});
+  const outcome = await checkToken({ ...aPush(), vaultNamespace: pushed }, target, log, {});
   return { outcome, paths, lines };
 }
 

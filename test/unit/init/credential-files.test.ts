@@ -4,7 +4,6 @@ import {
   chmodSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -16,13 +15,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Secret } from '../../../src/base/secret.ts';
-import type { Credential } from '../../../src/init/credential-files.ts';
 import {
+  type Credential,
   CredentialFileError,
   requireDirectories,
   writeCredential,
 } from '../../../src/init/credential-files.ts';
 import { type Files, nodeFiles } from '../../../src/init/files.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 const TOKEN: Credential = {
   kind: 'token',
@@ -46,6 +46,14 @@ const WRAPPED: Credential = {
 };
 const PEM = '-----BEGIN CERTIFICATE-----\nx\n-----END CERTIFICATE-----\n';
 
+const SETTINGS = {
+  mode: 'token',
+  roleId: 'role-id',
+  credentialsMode: 0o444,
+  writeToken: true,
+  writeCa: true,
+} as const;
+
 interface Options {
   readonly credential?: Credential;
   readonly ca?: string;
@@ -54,34 +62,21 @@ interface Options {
   readonly files?: Files;
 }
 
-/** An empty credentials directory, which is removed after the test. */
-function aDirectory(): Disposable & {
-  readonly path: string;
-  write(options?: Options): void;
-  read(name: string): string;
-  list(): string[];
-} {
-  const path = mkdtempSync(join(tmpdir(), 'credentials-'));
+/** An empty credentials directory. */
+function aDirectory() {
+  const { path } = new ScratchFolder('credentials');
   let names = 0;
   return {
     path,
-    write({ credential = TOKEN, ca, tokenFile, mode = 0o444, files = nodeFiles } = {}) {
-      const settings = {
-        mode: credential.kind,
-        roleId: 'role-id',
-        credentialsPath: path,
-        credentialsMode: mode,
-        tokenFile,
-        writeToken: true,
-        writeCa: true,
-      };
+    write({ credential = TOKEN, ca, tokenFile, mode = 0o444, files = nodeFiles }: Options = {}) {
+      const where = { credentialsPath: path, credentialsMode: mode, tokenFile };
+      const settings = { ...SETTINGS, ...where, mode: credential.kind };
       const target = { address: 'https://vault:8200', ca };
       const randomName = () => `random-${++names}`;
       writeCredential({ ...files, randomName }, settings, credential, target);
     },
-    read: (name) => readFileSync(join(path, name), 'utf8'),
+    read: (name: string) => readFileSync(join(path, name), 'utf8'),
     list: () => readdirSync(path).sort(),
-    [Symbol.dispose]: () => rmSync(path, { recursive: true }),
   };
 }
 
@@ -103,7 +98,7 @@ for (const [credential, name, content] of [
   ],
 ] as const) {
   test(`S27 ${name} is the original's JSON, in its order, and no other file remains`, () => {
-    using directory = aDirectory();
+    const directory = aDirectory();
     directory.write({ credential });
     assert.deepEqual(directory.list(), [name]);
     assert.equal(directory.read(name), content);
@@ -112,7 +107,7 @@ for (const [credential, name, content] of [
 }
 
 test('S27 ca.crt is the bundle that verified Vault, and an earlier one is removed if there was none', () => {
-  using directory = aDirectory();
+  const directory = aDirectory();
   directory.write({ ca: PEM });
   assert.deepEqual(directory.list(), ['ca.crt', 'vault-token']);
   assert.equal(directory.read('ca.crt'), PEM);
@@ -121,7 +116,7 @@ test('S27 ca.crt is the bundle that verified Vault, and an earlier one is remove
 });
 
 test('S27 TOKEN_FILE gets only the token, with the same mode', () => {
-  using directory = aDirectory();
+  const directory = aDirectory();
   const tokenFile = join(directory.path, 'bare');
   directory.write({ tokenFile, mode: 0o400 });
   assert.equal(readFileSync(tokenFile, 'utf8'), 'hvs.client');
@@ -132,8 +127,8 @@ test('S27 TOKEN_FILE gets only the token, with the same mode', () => {
 });
 
 test('S27 earlier files, even read-only ones and links, are replaced, not followed', () => {
-  using directory = aDirectory();
-  using elsewhere = aDirectory();
+  const directory = aDirectory();
+  const elsewhere = aDirectory();
   const victim = join(elsewhere.path, 'victim');
   writeFileSync(victim, 'untouched');
   symlinkSync(victim, join(directory.path, 'ca.crt'));
@@ -145,27 +140,25 @@ test('S27 earlier files, even read-only ones and links, are replaced, not follow
   assert.equal(readFileSync(victim, 'utf8'), 'untouched');
 });
 
-/** The real files, except that the `failing`-th call fails, and a record of all calls. */
-function failingFiles(failing: number, code: string): Files & { readonly calls: string[] } {
-  const calls: string[] = [];
-  const passing = <A extends unknown[]>(name: string, act: (...args: A) => void) => {
+/** The real files, except that the `failing`-th call fails. */
+function failingFiles(failing: number, code: string): Files {
+  let calls = 0;
+  const passing = <A extends unknown[]>(act: (...args: A) => void) => {
     return (...args: A) => {
-      calls.push(name);
-      if (calls.length === failing) throw Object.assign(new Error(code), { code });
+      if (++calls === failing) throw Object.assign(new Error(code), { code });
       act(...args);
     };
   };
   return {
-    calls,
     ...nodeFiles,
-    create: passing('create', nodeFiles.create),
-    rename: passing('rename', nodeFiles.rename),
-    remove: passing('remove', nodeFiles.remove),
+    create: passing(nodeFiles.create),
+    rename: passing(nodeFiles.rename),
+    remove: passing(nodeFiles.remove),
   };
 }
 
 test('S27 every file is complete before the first gets its name: ca.crt first, the credential last', () => {
-  using directory = aDirectory();
+  const directory = aDirectory();
   const names: string[] = [];
   const files: Files = {
     ...nodeFiles,
@@ -185,7 +178,7 @@ test('S27 every file is complete before the first gets its name: ca.crt first, t
 test('S27 if any step fails, there is an old credential or none, but never a part of one', () => {
   for (const before of ['none', 'old']) {
     for (let failing = 1; failing <= 6; failing += 1) {
-      using directory = aDirectory();
+      const directory = aDirectory();
       if (before === 'old') writeFileSync(join(directory.path, 'vault-token'), 'old');
       const files = failingFiles(failing, 'ENOSPC');
       const tokenFile = join(directory.path, 'bare');
@@ -202,7 +195,7 @@ test('S27 an existing file or link with a temporary name is not written to', () 
     (path: string) => writeFileSync(path, ''),
     (path: string) => symlinkSync('/dev/null', path),
   ]) {
-    using directory = aDirectory();
+    const directory = aDirectory();
     const path = join(directory.path, '.random-1');
     make(path);
     assert.throws(() => directory.write(), CredentialFileError);
@@ -217,15 +210,10 @@ for (const [code, words] of [
   ['EIO', /: EIO \(EIO\)$/],
 ] as const) {
   test(`S27 ${code} is explained, without the content`, () => {
-    using directory = aDirectory();
-    assert.throws(
-      () => directory.write({ files: failingFiles(1, code) }),
-      (error: Error) => {
-        assert.match(error.message, words);
-        assert.doesNotMatch(error.message, /hvs/);
-        return true;
-      },
-    );
+    const directory = aDirectory();
+    const write = () => directory.write({ files: failingFiles(1, code) });
+    assert.throws(write, words);
+    assert.throws(write, (error: Error) => !error.message.includes('hvs'));
   });
 }
 
@@ -235,7 +223,7 @@ const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0;
 test('S27 a TOKEN_FILE that is a mounted file is refused before the first push', {
   skip: canMount ? false : 'needs user namespaces (unshare)',
 }, () => {
-  using directory = aDirectory();
+  const directory = aDirectory();
   const tokenFile = join(directory.path, 'bare');
   writeFileSync(tokenFile, '');
   const source = (name: string) => new URL(`../../../src/init/${name}.ts`, import.meta.url).href;
@@ -253,16 +241,8 @@ test('S27 a TOKEN_FILE that is a mounted file is refused before the first push',
   assert.match(stderr, /bare \(TOKEN_FILE\): it is mounted as a single file \(subPath\)/);
 });
 
-const SETTINGS = {
-  mode: 'token',
-  roleId: '',
-  credentialsMode: 0o444,
-  writeToken: true,
-  writeCa: true,
-} as const;
-
 test('S27 a missing directory is a clear error before the first push', () => {
-  using directory = aDirectory();
+  const directory = aDirectory();
   const missing = join(directory.path, 'missing');
   const file = join(directory.path, 'file');
   writeFileSync(file, '');
@@ -284,7 +264,7 @@ test('S27 a missing directory is a clear error before the first push', () => {
 
 test('S27 a directory with the name of a file to write is a clear error before the first push', () => {
   for (const name of ['ca.crt', 'vault-token']) {
-    using directory = aDirectory();
+    const directory = aDirectory();
     const { path: credentialsPath } = directory;
     const check = () =>
       requireDirectories(nodeFiles, { ...SETTINGS, credentialsPath, tokenFile: undefined });

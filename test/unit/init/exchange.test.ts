@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pause } from '../../../src/base/clock.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { ExchangeError, exchange } from '../../../src/init/exchange.ts';
-import type { Job } from '../../../src/init/intake.ts';
 import { createLog } from '../../../src/init/log.ts';
 import type { Mode } from '../../../src/init/settings.ts';
 import type {
@@ -12,6 +12,7 @@ import type {
 } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
+import { aPush, aTarget } from '../../support/init/parts.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const WRAPPING_TOKEN = new Secret('hvs.wrapping-token');
@@ -31,18 +32,14 @@ function aVault(script: Readonly<Record<string, readonly Reaction[]>>) {
   const calls: { path: string; at: number; deadlineMs: number | undefined }[] = [];
   const clock = virtualClock();
   const vault: VaultClient = {
-    async send({ name, path }: VaultRequest, { deadlineMs }: CallOptions = {}) {
+    async send({ path }: VaultRequest, { deadlineMs }: CallOptions = {}) {
       const before = calls.filter((call) => call.path === path).length;
       calls.push({ path, at: clock.now(), deadlineMs });
       const reactions = script[path] ?? assert.fail(`no request to ${path} is expected`);
       const reaction = reactions[Math.min(before, reactions.length - 1)] ?? HANGS;
       if (reaction === HANGS) {
-        await new Promise<void>((resolve) =>
-          clock.callAt(clock.now() + (deadlineMs ?? 0), resolve),
-        );
-        throw new RetryableVaultError('unreachable', name, 'timed out waiting for an answer', {
-          maybeDone: true,
-        });
+        await pause(clock, deadlineMs ?? 0);
+        throw away(true);
       }
       if (reaction instanceof Error) throw reaction;
       return reaction;
@@ -63,25 +60,8 @@ async function exchanged(
   { mode = 'token', budgetMs = BUDGET_MS }: { mode?: Mode; budgetMs?: number } = {},
 ): Promise<Outcome> {
   const { vault, clock, calls } = aVault(script);
-  const job: Job = {
-    push: {
-      token: WRAPPING_TOKEN,
-      creationTime: '',
-      ttl: 60,
-      vaultAddr: 'https://vault',
-    },
-    target: {
-      vault,
-      address: 'https://vault',
-      ca: undefined,
-      namespace: undefined,
-      mount: 'team/approle',
-      role: undefined,
-      release() {},
-      lasting: () => vault,
-    },
-    deadlineAt: budgetMs,
-  };
+  const push = { ...aPush(), token: WRAPPING_TOKEN };
+  const job = { push, target: { ...aTarget(vault), mount: 'team/approle' }, deadlineAt: budgetMs };
   let outcome: Outcome | undefined;
   const log = createLog('error', clock, () => {});
   const parts = { clock, random: () => 0, log, settings: { mode, roleId: 'role-id' } };
@@ -114,13 +94,12 @@ test('S26 an unwrap and a login produce a client token', async () => {
     calls.map(({ path }) => path),
     [UNWRAP, LOGIN],
   );
-  assert.equal((credential as { kind: string }).kind, 'token');
+  assert.partialDeepStrictEqual(credential, { kind: 'token' });
 });
 
 test('RETRIEVE_TOKEN=false stops after the unwrap', async () => {
   const { credential } = await exchanged({ [UNWRAP]: [UNWRAPPED] }, { mode: 'secret-id' });
-  const { kind, accessor } = credential as { kind: string; accessor: string };
-  assert.deepEqual([kind, accessor], ['secret-id', 'acc-1']);
+  assert.partialDeepStrictEqual(credential, { kind: 'secret-id', accessor: 'acc-1' });
 });
 
 test('UNWRAP_SECRET=false sends no request to Vault', async () => {

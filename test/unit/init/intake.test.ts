@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import type { IntakeParts } from '../../../src/init/intake.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { BadPushError } from '../../../src/wire/push.ts';
@@ -75,19 +75,11 @@ test('S20 a push without a usable Vault is refused, and leaves nothing behind', 
 });
 
 test('S20 an internal error in a lookup or exchange is answered, and another push can come', async () => {
-  const faults = [new TypeError('lookup'), new TypeError('exchange')];
-  const { intake, clock } = anIntake({
-    async lookUp() {
-      const fault = faults.length === 2 ? faults.shift() : undefined;
-      if (fault !== undefined) throw fault;
-      return { kind: 'accepted' };
-    },
-    async exchange() {
-      const fault = faults.shift();
-      if (fault !== undefined) throw fault;
-      return EXCHANGED;
-    },
-  });
+  const lookUp = mock.fn<IntakeParts['lookUp']>(async () => ({ kind: 'accepted' }));
+  const exchange = mock.fn(async () => EXCHANGED);
+  lookUp.mock.mockImplementationOnce(() => Promise.reject(new TypeError('lookup')));
+  exchange.mock.mockImplementationOnce(() => Promise.reject(new TypeError('exchange')));
+  const { intake, clock } = anIntake({ lookUp, exchange });
   const answer = timed(clock, intake.submit(aPush()));
   await clock.advanceAsync(1_000);
   assert.equal(answer.result, 'vault-unreachable');

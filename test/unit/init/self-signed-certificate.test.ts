@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-
 import fc from 'fast-check';
 import {
   type SelfSigned,
   selfSignedCertificate,
 } from '../../../src/init/self-signed-certificate.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { x509 } from '../../support/x509.ts';
 
 const NOW = Date.parse('2026-03-01T12:00:00.500Z');
@@ -24,9 +22,7 @@ function certificateFor(addresses: string[], now = NOW, validForMs = FIVE_MINUTE
 const OPENSSL = 'openssl';
 
 function openssl(input: string, ...args: string[]): string {
-  const { status, stdout, stderr } = spawnSync(OPENSSL, args, { input, encoding: 'utf8' });
-  assert.equal(status, 0, stderr);
-  return stdout;
+  return execFileSync(OPENSSL, args, { input, encoding: 'utf8' });
 }
 
 test('an independent X.509 library accepts the certificate, which is signed by its own key', async () => {
@@ -55,25 +51,18 @@ test('an independent X.509 library accepts the certificate, which is signed by i
 });
 
 test('openssl reads it, verifies its signature, and accepts it as a TLS server for its addresses', () => {
-  const now = Date.now();
-  const { certificate } = selfSignedCertificate({
-    addresses: ['10.1.2.3', 'fd00::17'],
-    now,
-    validForMs: FIVE_MINUTES,
-  });
+  const { certificate } = certificateFor(['10.1.2.3', 'fd00::17'], Date.now());
   const text = openssl(certificate, 'x509', '-noout', '-text', '-certopt', 'no_pubkey,no_sigdump');
   assert.match(text, /Version: 3 \(0x2\)/);
   assert.match(text, /Signature Algorithm: ecdsa-with-SHA256/);
   assert.match(text, /IP Address:10\.1\.2\.3, IP Address:FD00:0:0:0:0:0:0:17/);
 
-  const directory = mkdtempSync(join(tmpdir(), 'certificate-'));
-  const file = join(directory, 'tls.crt');
+  const file = new ScratchFolder('certificate').file('tls.crt');
   writeFileSync(file, certificate);
   for (const address of ['10.1.2.3', 'fd00::17']) {
     const purpose = ['-purpose', 'sslserver', '-verify_ip', address];
     openssl('', 'verify', '-check_ss_sig', '-x509_strict', '-CAfile', file, ...purpose, file);
   }
-  rmSync(directory, { recursive: true });
 });
 
 test('S29 it contains any IPv4 and IPv6 address, and its own key', () => {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Environment } from '../../../src/base/user-text.ts';
 import { selfSignedCertificate } from '../../../src/init/self-signed-certificate.ts';
 import { readSettings, type Settings } from '../../../src/init/settings.ts';
+import { USAGE } from '../../../src/init/usage.ts';
 
 const SHORT = { addresses: [], now: 0, validForMs: 1 };
 const [CA, OWN] = [selfSignedCertificate(SHORT).certificate, selfSignedCertificate(SHORT)];
@@ -60,31 +61,10 @@ test('with only a role_id, everything else is as in the original', () => {
 });
 
 test('an empty variable counts as unset', () => {
-  const names = ['CREDENTIALS_PATH', 'CREDENTIALS_MODE', 'TOKEN_FILE', 'RETRIEVE_TOKEN', 'TIMEOUT'];
-  const more = [
-    'KEEP_RENEWING',
-    'UNWRAP_SECRET',
-    'LOG_LEVEL',
-    'LISTEN_ADDRESS',
-    'LISTEN_PORT',
-    'VAULT_ADDR',
-  ];
-  const pins = ['VAULT_CACERT', 'VAULT_NAMESPACE', 'VAULT_APPROLE', 'VAULT_APPROLE_MOUNT'];
-  const empty = Object.fromEntries([...names, ...more, ...pins].map((name) => [name, '']));
-  assert.deepEqual(good(empty), good({}));
+  const names = USAGE.match(/(?<=^ {2})[A-Z_]+(?= {2})/gm) ?? assert.fail();
+  const empty = Object.fromEntries(names.map((name) => [name, '']));
+  assert.deepEqual(good({ ...empty, VAULT_ROLE_ID: 'role-id' }), good({}));
 });
-
-for (const [environment, mode] of [
-  [{ RETRIEVE_TOKEN: 'true', UNWRAP_SECRET: 'true' }, 'token'],
-  [{ RETRIEVE_TOKEN: 'anything' }, 'token'],
-  [{ RETRIEVE_TOKEN: 'false' }, 'secret-id'],
-  [{ RETRIEVE_TOKEN: 'False', UNWRAP_SECRET: 'TRUE' }, 'secret-id'],
-  [{ RETRIEVE_TOKEN: 'FALSE', UNWRAP_SECRET: 'fAlse' }, 'wrapped-secret-id'],
-] as const) {
-  test(`${JSON.stringify(environment)} means the mode ${mode}`, () => {
-    assert.equal(good(environment).settings.mode, mode);
-  });
-}
 
 for (const [name, advice] of [
   ['VAULT_CA_CERT', 'write VAULT_CACERT'],
@@ -130,36 +110,11 @@ test('a switch that is neither true nor false causes a warning', () => {
   assert.match(warnings.join(), /RETRIEVE_TOKEN is neither .* write false to switch it off/);
 });
 
-for (const [text, ms] of [
-  ['1h2m3.5s', 3_723_500],
-  ['90s', 90_000],
-  ['1ms', 1],
-  ['2562047h', 2_562_047 * 3_600_000],
-] as const) {
-  test(`S28 a TIMEOUT of ${text} is ${ms} ms`, () => {
-    assert.equal(good({ TIMEOUT: text }).settings.timeoutMs, ms);
-  });
-}
-
 for (const text of ['5', '0', '0s', '-1m', 'five minutes', '5 m', '1d', '2562048h', '1e3s', 'm']) {
   test(`S28 a TIMEOUT of ${JSON.stringify(text)} is refused`, () => {
     assert.deepEqual(problems({ TIMEOUT: text }), [
       'TIMEOUT is not a positive duration, such as 5m or 1m30s',
     ]);
-  });
-}
-
-for (const [text, mode] of [
-  ['0444', 0o444],
-  ['0400', 0o400],
-  ['640', 0o640],
-  ['0o640', 0o640],
-  ['416', 0o640],
-  ['292', 0o444],
-  ['0664', 0o664],
-] as const) {
-  test(`CREDENTIALS_MODE ${text} is accepted`, () => {
-    assert.equal(good({ CREDENTIALS_MODE: text }).settings.credentialsMode, mode);
   });
 }
 
@@ -204,25 +159,23 @@ for (const [environment, problem] of [
   [{ ...PINNED, VAULT_NAMESPACE: 'a b' }, /^VAULT_NAMESPACE is not a name/],
   [{ ...PINNED, VAULT_APPROLE: 'a/b' }, /^VAULT_APPROLE is not the name of a role/],
   [{ ...PINNED, VAULT_APPROLE_MOUNT: '../sys' }, /^VAULT_APPROLE_MOUNT is not the path/],
+  [{ VAULT_ADDR: 'https://$(HOST_IP):8200' }, /^VAULT_ADDR holds \$\(HOST_IP\), .*define/],
+  [{ VAULT_ROLE_ID: '$(ROLE_ID)' }, /^VAULT_ROLE_ID holds \$\(ROLE_ID\)/],
+  [{ CREDENTIALS_PATH: '/secrets/$(POD_NAME)' }, /^CREDENTIALS_PATH holds \$\(POD_NAME\)/],
+  [{ VAULT_ROLE_ID: '{"role_id": "1-2-3"}' }, /^VAULT_ROLE_ID holds JSON: write only/],
+  [{ VAULT_ROLE_ID: 'Key  Value\nrole_id  1-2-3' }, /^VAULT_ROLE_ID holds several lines/],
+  [{ ...PINNED, VAULT_CACERT: CA }, /^VAULT_CACERT holds the content of a file: mount/],
+  [{ ...PINNED, VAULT_CACERT: CA.replaceAll('\n', ' ') }, /^VAULT_CACERT holds the content/],
+  [{ TOKEN_FILE: '/run/secrets/boostport.com/ca.crt' }, /^TOKEN_FILE names the file of the CA/],
+  [{ KEEP_RENEWING: 'yess' }, /^KEEP_RENEWING is neither true nor false: use one of the two$/],
+  [{ KEEP_RENEWING: 'true', RETRIEVE_TOKEN: 'false' }, /^KEEP_RENEWING is true, but no token/],
 ] satisfies [Environment, RegExp][]) {
-  test(`S28 ${JSON.stringify(environment)} is refused, and the error names the variable`, () => {
+  test(`S28 ${JSON.stringify(environment)} is refused, and the error names only that variable`, () => {
     const found = problems(environment);
     assert.equal(found.length, 1);
     assert.match(found[0] ?? '', problem);
   });
 }
-
-test('KEEP_RENEWING can be on or off, and works only for tokens', () => {
-  assert.equal(good({ KEEP_RENEWING: 'True' }).settings.keepRenewing, true);
-  assert.equal(good({ KEEP_RENEWING: 'false' }).settings.keepRenewing, false);
-  assert.deepEqual(problems({ KEEP_RENEWING: 'yess' }), [
-    'KEEP_RENEWING is neither true nor false: use one of the two',
-  ]);
-  assert.match(
-    problems({ KEEP_RENEWING: 'true', RETRIEVE_TOKEN: 'false' }).join(),
-    /^KEEP_RENEWING is true, but no token is retrieved/,
-  );
-});
 
 test('S28 all problems are reported at once', () => {
   const bad = {
@@ -287,8 +240,26 @@ test('S24 missing pins and a pinned http address cause a warning, https does not
   assert.deepEqual(good(PINNED).warnings, []);
 });
 
-/** Variables as written by people, Compose files, and editors of Secrets. */
 const WRITTEN: readonly [Environment, Partial<Settings>][] = [
+  [{ RETRIEVE_TOKEN: 'true', UNWRAP_SECRET: 'true' }, { mode: 'token' }],
+  [{ RETRIEVE_TOKEN: 'anything' }, { mode: 'token' }],
+  [{ RETRIEVE_TOKEN: 'false' }, { mode: 'secret-id' }],
+  [{ RETRIEVE_TOKEN: 'False', UNWRAP_SECRET: 'TRUE' }, { mode: 'secret-id' }],
+  [{ RETRIEVE_TOKEN: 'FALSE', UNWRAP_SECRET: 'fAlse' }, { mode: 'wrapped-secret-id' }],
+  [{ KEEP_RENEWING: 'True' }, { keepRenewing: true }],
+  [{ KEEP_RENEWING: 'false' }, { keepRenewing: false }],
+  [{ TIMEOUT: '1h2m3.5s' }, { timeoutMs: 3_723_500 }],
+  [{ TIMEOUT: '90s' }, { timeoutMs: 90_000 }],
+  [{ TIMEOUT: '1ms' }, { timeoutMs: 1 }],
+  [{ TIMEOUT: '2562047h' }, { timeoutMs: 2_562_047 * 3_600_000 }],
+  [{ CREDENTIALS_MODE: '0444' }, { credentialsMode: 0o444 }],
+  [{ CREDENTIALS_MODE: '0400' }, { credentialsMode: 0o400 }],
+  [{ CREDENTIALS_MODE: '640' }, { credentialsMode: 0o640 }],
+  [{ CREDENTIALS_MODE: '0o640' }, { credentialsMode: 0o640 }],
+  [{ CREDENTIALS_MODE: '416' }, { credentialsMode: 0o640 }],
+  [{ CREDENTIALS_MODE: '292' }, { credentialsMode: 0o444 }],
+  [{ CREDENTIALS_MODE: '0664' }, { credentialsMode: 0o664 }],
+  // As written by people, Compose files, and editors of Secrets.
   [{ VAULT_ROLE_ID: ' 1-2-3\r\n' }, { roleId: '1-2-3' }],
   [{ VAULT_ROLE_ID: '\u{feff}"1-2-3"' }, { roleId: '1-2-3' }],
   [{ CREDENTIALS_PATH: "'/secrets'\n" }, { credentialsPath: '/secrets' }],
@@ -304,11 +275,8 @@ const WRITTEN: readonly [Environment, Partial<Settings>][] = [
 ];
 
 for (const [environment, expected] of WRITTEN) {
-  test(`${JSON.stringify(environment)} is corrected`, () => {
-    const { settings } = good(environment);
-    for (const [name, value] of Object.entries(expected)) {
-      assert.equal(settings[name as keyof Settings], value);
-    }
+  test(`${JSON.stringify(environment)} means ${JSON.stringify(expected)}`, () => {
+    assert.partialDeepStrictEqual(good(environment).settings, expected);
   });
 }
 
@@ -325,23 +293,6 @@ for (const [environment, expected] of PINS) {
   test(`S24 the pin ${JSON.stringify(environment)} is corrected`, () => {
     const { pins } = good({ ...PINNED, ...environment }).settings;
     assert.deepEqual({ ...pins, ...expected }, pins);
-  });
-}
-
-for (const [environment, problem] of [
-  [{ VAULT_ADDR: 'https://$(HOST_IP):8200' }, /^VAULT_ADDR holds \$\(HOST_IP\), .*define/],
-  [{ VAULT_ROLE_ID: '$(ROLE_ID)' }, /^VAULT_ROLE_ID holds \$\(ROLE_ID\)/],
-  [{ CREDENTIALS_PATH: '/secrets/$(POD_NAME)' }, /^CREDENTIALS_PATH holds \$\(POD_NAME\)/],
-  [{ VAULT_ROLE_ID: '{"role_id": "1-2-3"}' }, /^VAULT_ROLE_ID holds JSON: write only/],
-  [{ VAULT_ROLE_ID: 'Key  Value\nrole_id  1-2-3' }, /^VAULT_ROLE_ID holds several lines/],
-  [{ ...PINNED, VAULT_CACERT: CA }, /^VAULT_CACERT holds the content of a file: mount/],
-  [{ ...PINNED, VAULT_CACERT: CA.replaceAll('\n', ' ') }, /^VAULT_CACERT holds the content/],
-  [{ TOKEN_FILE: '/run/secrets/boostport.com/ca.crt' }, /^TOKEN_FILE names the file of the CA/],
-] satisfies [Environment, RegExp][]) {
-  test(`S28 ${JSON.stringify(environment)} is refused, and the error names no other variable`, () => {
-    const found = problems({ ...environment });
-    assert.equal(found.length, 1, found.join());
-    assert.match(found[0] ?? '', problem);
   });
 }
 

@@ -1,10 +1,90 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type SidecarRig, sidecarRig } from '../../support/init/sidecar-rig.ts';
+import { Secret } from '../../../src/base/secret.ts';
+import { createLog } from '../../../src/init/log.ts';
+import { createSidecar, type SidecarEnd } from '../../../src/init/sidecar.ts';
+import type { ClientToken } from '../../../src/vault/login.ts';
+import { aTarget, filesInMemory, initSettings } from '../../support/init/parts.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
+import { type InMemoryVault, inMemoryVault } from '../../support/vault/in-memory-vault.ts';
+import { virtualClock } from '../../support/virtual-clock.ts';
 
-function saidAt(level: string, { log }: SidecarRig): string[] {
-  return log.filter((line) => line.level === level).map(({ msg }) => msg);
+const DIRECTORY = '/credentials';
+
+interface Options {
+  /** The TTL of the app's token in seconds. Renewals grant it again. */
+  readonly ttl: number;
+  /** The max TTL in seconds. */
+  readonly maxTtl?: number;
+  readonly renewable?: boolean;
+  /** Whether the app has its token already. The default is true. */
+  readonly begun?: boolean;
 }
+
+/** The sidecar of an app that has its token, with the embedded Vault and its files, on virtual time. */
+async function sidecarRig({ ttl, maxTtl = 0, renewable = true, begun = true }: Options) {
+  const clock = virtualClock(1_000_000);
+  const startedAt = clock.now();
+  const vault = inMemoryVault(clock);
+  const lines: { level: string; msg: string }[] = [];
+  const log = createLog('debug', clock, (line) => void lines.push(JSON.parse(line)));
+  const disk = filesInMemory();
+  const token = tokenOf(vault, { ttl: `${ttl}s`, explicit_max_ttl: `${maxTtl}s`, renewable });
+  const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
+  const sidecar = createSidecar({
+    settings: initSettings({ KEEP_RENEWING: 'true', CREDENTIALS_PATH: DIRECTORY }),
+    files: disk.files,
+    clock,
+    random: seededRandom(3),
+    log,
+    takeStop: () => stopped,
+  });
+  let end: SidecarEnd | undefined;
+  void sidecar.ended.then((it) => {
+    end = it;
+  });
+  const begin = () => sidecar.begin({ kind: 'token', token }, aTarget(vault.client), startedAt);
+  if (begun) begin();
+  await clock.advanceAsync(0);
+  return {
+    vault,
+    sidecar,
+    /** The credential is written. */
+    begin,
+    saidAt: (level: string) => lines.filter((line) => line.level === level).map(({ msg }) => msg),
+    /** Its result, once it has ended. */
+    end: () => end,
+    isGood: () => vault.accepts(token.token.reveal()),
+    revoke: () => vault.revoke(token.token.reveal()),
+    /** SIGTERM. */
+    stop,
+    /** `vault-token`, as last written after the credential. Undefined if it was not. */
+    rewritten(): { readonly leaseDuration: number } | undefined {
+      const text = disk.texts.get(`${DIRECTORY}/vault-token`);
+      return text === undefined ? undefined : JSON.parse(text);
+    },
+    fillDisk: disk.fill,
+    /** When Vault got requests for renewals: ms since the login. */
+    renewals: () => vault.askedAt('auth/token/renew-self').map((at) => at - startedAt),
+    passes: (ms: number) => clock.advanceAsync(ms),
+  };
+}
+
+function tokenOf({ asRoot }: InMemoryVault, but: object): ClientToken {
+  const made = asRoot('POST', 'auth/token/create', { policies: ['default'], ...but });
+  const { auth } = made as {
+    auth: { client_token: string; lease_duration: number; renewable: boolean };
+  };
+  return {
+    token: new Secret(auth.client_token),
+    accessor: 'accessor',
+    leaseDurationSeconds: auth.lease_duration,
+    renewable: auth.renewable,
+    uses: 0,
+  };
+}
+
+const UNAVAILABLE = { kind: 'answer', status: 503, body: '' } as const;
 
 test('a token is renewed at half its TTL for as long as the pod lives', async () => {
   const rig = await sidecarRig({ ttl: 20 });
@@ -39,7 +119,7 @@ test('with a token near its max TTL, the container exits while the token is vali
   assert.equal(rig.end(), undefined);
   await rig.passes(1);
   assert.deepEqual([rig.end(), rig.isGood()], ['spent', true]);
-  assert.deepEqual(saidAt('warn', rig), [
+  assert.deepEqual(rig.saidAt('warn'), [
     'the token cannot be renewed: exiting to get a new one on restart',
   ]);
 });
@@ -57,15 +137,12 @@ test('with a revoked token, the container exits at the next renewal, and the log
   rig.revoke();
   await rig.passes(10_000);
   assert.equal(rig.end(), 'spent');
-  assert.match(saidAt('error', rig).join(), /no longer accepts the token/);
+  assert.match(rig.saidAt('error').join(), /no longer accepts the token/);
 });
 
 test('while Vault is unavailable the token is kept, and renewed when Vault is back', async () => {
   const rig = await sidecarRig({ ttl: 100 });
-  const back = rig.vault.faults.order({
-    url: /renew/,
-    fault: { kind: 'answer', status: 503, body: '' },
-  });
+  const back = rig.vault.faults.order({ url: /renew/, fault: UNAVAILABLE });
   await rig.passes(95_000);
   assert.deepEqual([rig.end(), await rig.sidecar.unready()], [undefined, undefined]);
   assert.equal(rig.sidecar.expiry().tokenMs, 5_000);
@@ -77,10 +154,7 @@ test('while Vault is unavailable the token is kept, and renewed when Vault is ba
 
 test('while Vault is unavailable for an hour, the pod stays in service, and gets another token afterwards', async () => {
   const rig = await sidecarRig({ ttl: 100 });
-  const back = rig.vault.faults.order({
-    url: /./,
-    fault: { kind: 'answer', status: 503, body: '' },
-  });
+  const back = rig.vault.faults.order({ url: /./, fault: UNAVAILABLE });
   await rig.passes(3_600_000);
   assert.deepEqual([rig.end(), await rig.sidecar.unready()], [undefined, undefined]);
   back();
@@ -99,12 +173,12 @@ test('when the pod ends, its token is revoked, and nothing is renewed afterwards
 
 test('when the pod ends, it waits for Vault for 5 s at most, and the log says that the token stays valid', async () => {
   const rig = await sidecarRig({ ttl: 60 });
-  rig.vault.faults.order({ url: /revoke/, fault: { kind: 'answer', status: 503, body: '' } });
+  rig.vault.faults.order({ url: /revoke/, fault: UNAVAILABLE });
   rig.stop();
   await rig.passes(5_000);
   assert.deepEqual([rig.end(), rig.isGood()], ['not-revoked', true]);
   assert.match(
-    saidAt('warn', rig).join(),
+    rig.saidAt('warn').join(),
     /could not revoke the token: it stays valid until its TTL/,
   );
 });
@@ -113,7 +187,7 @@ test('if the file cannot be written again, its token stays valid', async () => {
   const rig = await sidecarRig({ ttl: 20, maxTtl: 36 });
   rig.fillDisk();
   await rig.passes(20_001);
-  assert.match(saidAt('warn', rig).join(), /could not write the new TTL of the token to its file/);
+  assert.match(rig.saidAt('warn').join(), /could not write the new TTL of the token to its file/);
   assert.deepEqual([rig.end(), rig.isGood()], [undefined, true]);
 });
 

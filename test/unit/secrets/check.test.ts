@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { checkSecrets } from '../../../src/secrets/check.ts';
+import { kubeletEnvFile } from '../../../src/secrets/kubelet-env.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
-async function problems(environment: Readonly<Record<string, string>>): Promise<string> {
+function problems(environment: Readonly<Record<string, string>>): string {
   const { text, isGood } = checkSecrets({ VAULT_SECRETS: 'a = b/data/c', ...environment });
   assert.equal(isGood, false, text);
   return text;
 }
 
-test('the check prints the files, and each line of the policy once', async () => {
+test('the check prints the files, and each line of the policy once', () => {
   const secrets = `db.json = database/creds/shop
     url = {{with secret "database/creds/shop"}}{{.Data.username}}{{end}}
     tls.key = pki/issue/web#private_key common_name=a.test`;
@@ -37,9 +38,9 @@ test('the check keeps variables that only Kubernetes can replace', () => {
   assert.match(text, /path "secret\/data\/<POD_NAMESPACE>\/shop" /);
 });
 
-test('the check reports all problems at once', async () => {
+test('the check reports all problems at once', () => {
   assert.equal(
-    await problems({
+    problems({
       VAULT_SECRETS: 'a\nb = {{if}}',
       SECRETS_REFRESH: 'x',
       RETRIEVE_TOKEN: 'false',
@@ -50,44 +51,68 @@ RETRIEVE_TOKEN is false, but reading secrets requires a token
 SECRETS_REFRESH is not a positive duration, such as 5m or 1m30s
 `,
   );
-  assert.match(await problems({ VAULT_SECRETS: '# nothing' }), /names no file/);
-  assert.match(await problems({ KEEP_RENEWING: 'false', SECRETS_REFRESH: '1m' }), /read only once/);
-  assert.match(
-    await problems({ CREDENTIALS_PATH: '/x', TOKEN_FILE: '/x/a' }),
-    /TOKEN_FILE is also/,
-  );
+  assert.match(problems({ VAULT_SECRETS: '# nothing' }), /names no file/);
+  assert.match(problems({ KEEP_RENEWING: 'false', SECRETS_REFRESH: '1m' }), /read only once/);
+  assert.match(problems({ CREDENTIALS_PATH: '/x', TOKEN_FILE: '/x/a' }), /TOKEN_FILE is also/);
 });
 
-test('NOTIFY_URL can only be an address in the pod itself', async () => {
+test('NOTIFY_URL can only be an address in the pod itself', () => {
   for (const url of ['http://other/x', 'http://169.254.169.254/', 'x']) {
-    assert.match(await problems({ NOTIFY_URL: url }), /^NOTIFY_URL is not an address in this pod/);
+    assert.match(problems({ NOTIFY_URL: url }), /^NOTIFY_URL is not an address in this pod/);
   }
-  assert.match(await problems({ NOTIFY_URL: 'https://localhost/x' }), /only http, not https/);
+  assert.match(problems({ NOTIFY_URL: 'https://localhost/x' }), /only http, not https/);
   for (const url of ['http://localhost:8080/x', 'http://127.0.0.1/', 'http://[::1]:1/']) {
     const environment = { VAULT_SECRETS: 'a = b/data/c', NOTIFY_URL: url };
     assert.equal(checkSecrets(environment).isGood, true);
   }
 });
 
-test('each file of a folder is a template, and the delimiters can be chosen', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'templates-'));
-  try {
-    assert.match(await problems({ TEMPLATES_PATH: folder }), /names an empty folder/);
-    mkdirSync(join(folder, '..data'));
-    writeFileSync(join(folder, 'app.conf'), 'x = [[with secret "kv/data/app"]][[.Data.x]][[end]]');
-    const environment = { TEMPLATES_PATH: folder, TEMPLATE_DELIMITERS: '[[ ]]' };
-    const { text } = checkSecrets(environment);
-    assert.match(text, /^ {2}app\.conf {2}kv\/data\/app$/m);
-    const clash = { ...environment, VAULT_SECRETS: 'app.conf = a/b' };
-    assert.match(await problems(clash), /TEMPLATES_PATH app.conf is written by VAULT_SECRETS, too/);
-    assert.match(
-      await problems({ ...environment, TEMPLATE_DELIMITERS: '[[' }),
-      /is not two strings/,
-    );
-    writeFileSync(join(folder, 'app.conf'), 'a = é', 'latin1');
-    assert.match(await problems(environment), /app.conf: line 1, column 5: this is not UTF-8/);
-  } finally {
-    rmSync(folder, { recursive: true });
+test('each file of a folder is a template, and the delimiters can be chosen', () => {
+  const folder = new ScratchFolder('templates').path;
+  assert.match(problems({ TEMPLATES_PATH: folder }), /names an empty folder/);
+  mkdirSync(join(folder, '..data'));
+  writeFileSync(join(folder, 'app.conf'), 'x = [[with secret "kv/data/app"]][[.Data.x]][[end]]');
+  const environment = { TEMPLATES_PATH: folder, TEMPLATE_DELIMITERS: '[[ ]]' };
+  const { text } = checkSecrets(environment);
+  assert.match(text, /^ {2}app\.conf {2}kv\/data\/app$/m);
+  const clash = { ...environment, VAULT_SECRETS: 'app.conf = a/b' };
+  assert.match(problems(clash), /TEMPLATES_PATH app.conf is written by VAULT_SECRETS, too/);
+  assert.match(problems({ ...environment, TEMPLATE_DELIMITERS: '[[' }), /is not two strings/);
+  writeFileSync(join(folder, 'app.conf'), 'a = é', 'latin1');
+  assert.match(problems(environment), /app.conf: line 1, column 5: this is not UTF-8/);
+  rmSync(folder, { recursive: true });
+  assert.match(problems({ TEMPLATES_PATH: folder }), /cannot be read: ENOENT/);
+});
+
+test('a line of vault-env that would give no variable is refused, without its text', () => {
+  const folder = new ScratchFolder('annotations');
+  mkdirSync(folder.file('pod.boostport.com'));
+  for (const [lines, problem] of [
+    ['A = a/b#c\n"B" = a/b#hunter2', /^the annotation vault-env line 2: write NAME = PATH#FIELD/],
+    ['A = a/b#c\n\u00a0B = a/b#hunter2', /line 2: write NAME/],
+    ['A: hunter2', /line 1: write NAME/],
+    ['A = hunter2', /line 1: /],
+    ['A = a/b', /names no field for A/],
+    ['A = a/b#c\nA = a/b#d', /line 2: .* another line writes A/],
+    ['A = a/b#c B = a/b#d', /write \| instead of >/],
+    ['A = a/$(NAMESPACE)#c', /\$\(NAMESPACE\), which is unknown: use .*POD_NAMESPACE/],
+    ['A = {{ nothing }}', /^the template for A: /],
+  ] as const) {
+    writeFileSync(folder.file('pod.boostport.com/vault-env'), lines);
+    const { text } = checkSecrets({ ANNOTATIONS_PATH: folder.path });
+    assert.match(text, problem);
+    assert.doesNotMatch(text, /hunter2/);
   }
-  assert.match(await problems({ TEMPLATES_PATH: folder }), /cannot be read: ENOENT/);
+});
+
+test('values that the kubelet would misread are refused', () => {
+  for (const [content, problem] of [
+    ["x'\nPATH='/tmp", /a single quote/],
+    ['a\r\nb', /Windows line endings/],
+    ['a\0', /binary data/],
+    [Buffer.from([0xff]), /binary data/],
+    ['é'.repeat(32 * 1024), /more than 63 KiB/],
+  ] as const) {
+    assert.throws(() => kubeletEnvFile([{ path: 'A', mode: undefined, content }]), problem);
+  }
 });

@@ -2,51 +2,38 @@ import assert from 'node:assert/strict';
 import {
   chmodSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   readlinkSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { CredentialFileError } from '../../../src/init/credential-files.ts';
 import { createLog } from '../../../src/init/log.ts';
 import { removeLeftovers, replaceFiles } from '../../../src/secrets/file-set.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const SILENT = createLog('warn', virtualClock(0), assert.fail);
 
-interface Volume extends Disposable {
-  readonly root: string;
-  write(files: Readonly<Record<string, string>>): ReturnType<typeof replaceFiles>;
-  /** The names that an app sees. */
-  names(): string[];
-  read(name: string): string;
-}
-
-function aVolume(): Volume {
-  const root = mkdtempSync(join(tmpdir(), 'file-set-'));
+function aVolume() {
+  const root = new ScratchFolder('file-set').path;
+  const file = ([path, content]: [string, string]) => ({ path, content, mode: undefined });
   return {
     root,
-    write: (files) =>
-      replaceFiles(
-        root,
-        Object.entries(files).map(([path, content]) => ({ path, content, mode: undefined })),
-        0o444,
-      ),
+    write: (files: Readonly<Record<string, string>>) =>
+      replaceFiles(root, Object.entries(files).map(file), 0o444),
+    /** The names that an app sees. */
     names: () => readdirSync(root).filter((name) => !name.startsWith('..')),
-    read: (name) => readFileSync(join(root, name), 'utf8'),
-    [Symbol.dispose]: () => rmSync(root, { recursive: true }),
+    read: (name: string) => readFileSync(join(root, name), 'utf8'),
   };
 }
 
 test('a set of files appears, with folders, whatever the umask is', () => {
-  using volume = aVolume();
+  const volume = aVolume();
   const umask = process.umask(0o077);
   try {
     assert.deepEqual(volume.write({ a: '1', 'db/user': 'u' }), { previous: undefined });
@@ -60,7 +47,7 @@ test('a set of files appears, with folders, whatever the umask is', () => {
 });
 
 test('another set replaces it through one link, and removes missing files', () => {
-  using volume = aVolume();
+  const volume = aVolume();
   volume.write({ a: '1', b: '1' });
   const first = readlinkSync(join(volume.root, '..data'));
   assert.deepEqual(volume.write({ a: '2', c: '2' }), { previous: first });
@@ -73,8 +60,8 @@ test('another set replaces it through one link, and removes missing files', () =
 });
 
 test('a link from an app does not change what is read or removed', () => {
-  using volume = aVolume();
-  using other = aVolume();
+  const volume = aVolume();
+  const other = aVolume();
   other.write({ a: '1' });
   symlinkSync(other.root, join(volume.root, '..data'));
   assert.deepEqual(volume.write({ a: '1' }), { previous: undefined });
@@ -83,7 +70,7 @@ test('a link from an app does not change what is read or removed', () => {
 });
 
 test('nothing changes if all bytes are the same', () => {
-  using volume = aVolume();
+  const volume = aVolume();
   volume.write({ a: '1', 'db/user': 'u' });
   assert.equal(volume.write({ 'db/user': 'u', a: '1' }), undefined);
   assert.notEqual(volume.write({ a: '1' }), undefined);
@@ -91,7 +78,7 @@ test('nothing changes if all bytes are the same', () => {
 });
 
 test('a set that cannot be written keeps the old one, and leaves nothing behind', () => {
-  using volume = aVolume();
+  const volume = aVolume();
   volume.write({ a: '1' });
   const before = readdirSync(volume.root);
   assert.throws(() => volume.write({ a: '2', 'a/b': '2' }), CredentialFileError);
@@ -100,7 +87,7 @@ test('a set that cannot be written keeps the old one, and leaves nothing behind'
 });
 
 test('a file is replaced by the new one, but not a folder with files in it', () => {
-  using volume = aVolume();
+  const volume = aVolume();
   writeFileSync(join(volume.root, 'a'), 'old');
   volume.write({ a: '1' });
   assert.equal(volume.read('a'), '1');
@@ -111,7 +98,7 @@ test('a file is replaced by the new one, but not a folder with files in it', () 
 // Only root can act as two users.
 if (process.geteuid?.() === 0) {
   test('files of another user are named with their owner, and stop the pod only if they cannot be replaced', () => {
-    using volume = aVolume();
+    const volume = aVolume();
     const lines: string[] = [];
     const asUser = (id: number, act: () => unknown) => {
       process.seteuid?.(id);

@@ -104,7 +104,7 @@ test('a shell and Node read the same values from an .env file as Vault has', () 
 test('a .yaml file contains the same values for a YAML parser', () => {
   const anything = fc.dictionary(
     fc.string({ unit: anyCharacter }),
-    fc.jsonValue({ stringUnit: 'binary' }),
+    fc.jsonValue({ stringUnit: anyCharacter }),
   );
   fc.assert(
     fc.property(anything, (data) => {

@@ -12,86 +12,58 @@ function only(line: string): SecretFile {
   return file;
 }
 
-const SECRET = {
+const reading = (path: string, query = '') => ({ path, query, args: undefined });
+const WEB = { path: 'pki/issue/web', query: '', args: { common_name: 'a.test' } };
+
+/** The source of `a = secret/data/shop`. */
+const PLAIN = {
   kind: 'secret',
+  request: reading('secret/data/shop'),
   field: undefined,
   only: undefined,
   base64: false,
   optional: false,
-} as const;
-const shop = (path: string, query = '') => ({ path, query, args: undefined });
-const WEB = { path: 'pki/issue/web', query: '', args: { common_name: 'a.test' } };
-
-/** Each line, and its parsed form. */
-const LINES: Readonly<Record<string, SecretFile>> = {
-  'db.json = database/creds/shop': {
-    path: 'db.json',
-    mode: undefined,
-    source: { ...SECRET, request: shop('database/creds/shop') },
-  },
-  'api-key = secret/data/shop/api#key': {
-    path: 'api-key',
-    mode: undefined,
-    source: { ...SECRET, request: shop('secret/data/shop/api'), field: 'key' },
-  },
-  'slashes = /secret/shop/': {
-    path: 'slashes',
-    mode: undefined,
-    source: { ...SECRET, request: shop('secret/shop') },
-  },
-  'port = secret/data/shop/app#/db/ports/0': {
-    path: 'port',
-    mode: undefined,
-    source: { ...SECRET, request: shop('secret/data/shop/app'), field: '/db/ports/0' },
-  },
-  'old = secret/data/shop/api?version=3#key': {
-    path: 'old',
-    mode: undefined,
-    source: { ...SECRET, request: shop('secret/data/shop/api', 'version=3'), field: 'key' },
-  },
-  'db/ = database/creds/shop': {
-    path: 'db/',
-    mode: undefined,
-    source: { ...SECRET, request: shop('database/creds/shop') },
-  },
-  'tls.crt = pki/issue/web#certificate common_name=a.test': {
-    path: 'tls.crt',
-    mode: undefined,
-    source: { ...SECRET, request: WEB, field: 'certificate' },
-  },
-  'tls.key [0400] = pki/issue/web#private_key  common_name=a.test': {
-    path: 'tls.key',
-    mode: 0o400,
-    source: { ...SECRET, request: WEB, field: 'private_key' },
-  },
-  'store.p12 [base64] = secret/data/shop/tls#p12': {
-    path: 'store.p12',
-    mode: undefined,
-    source: { ...SECRET, request: shop('secret/data/shop/tls'), field: 'p12', base64: true },
-  },
-  'beta.json[optional]=secret/data/shop/beta': {
-    path: 'beta.json',
-    mode: undefined,
-    source: { ...SECRET, request: shop('secret/data/shop/beta'), optional: true },
-  },
-  'app.env [640 only=A,B] = secret/data/shop/app': {
-    path: 'app.env',
-    mode: 0o640,
-    source: { ...SECRET, request: shop('secret/data/shop/app'), only: ['A', 'B'] },
-  },
-  'url = {{with secret "database/creds/shop"}}db://{{.Data.username}}{{end}}': {
-    path: 'url',
-    mode: undefined,
-    source: {
-      kind: 'template',
-      text: '{{with secret "database/creds/shop"}}db://{{.Data.username}}{{end}}',
-    },
-  },
 };
 
-for (const [line, file] of Object.entries(LINES)) {
-  test(`reads ${line}`, () => assert.deepEqual(only(line), file));
+/** Each line, with its file, how its source differs from the plain one, and its mode. */
+const LINES: readonly [line: string, path: string, source: object, mode?: number][] = [
+  ['db.json = database/creds/shop', 'db.json', { request: reading('database/creds/shop') }],
+  ['api-key = secret/data/shop#key', 'api-key', { field: 'key' }],
+  ['slashes = /secret/shop/', 'slashes', { request: reading('secret/shop') }],
+  ['port = secret/data/shop#/db/ports/0', 'port', { field: '/db/ports/0' }],
+  [
+    'old = secret/data/shop?version=3#key',
+    'old',
+    { request: reading('secret/data/shop', 'version=3'), field: 'key' },
+  ],
+  ['db/ = secret/data/shop', 'db/', {}],
+  [
+    'tls.crt = pki/issue/web#certificate common_name=a.test',
+    'tls.crt',
+    { request: WEB, field: 'certificate' },
+  ],
+  [
+    'tls.key [0400] = pki/issue/web#private_key  common_name=a.test',
+    'tls.key',
+    { request: WEB, field: 'private_key' },
+    0o400,
+  ],
+  ['store.p12 [base64] = secret/data/shop#p12', 'store.p12', { field: 'p12', base64: true }],
+  ['beta.json[optional]=secret/data/shop', 'beta.json', { optional: true }],
+  ['app.env [640 only=A,B] = secret/data/shop', 'app.env', { only: ['A', 'B'] }, 0o640],
+];
+
+for (const [line, path, source, mode] of LINES) {
+  test(`reads ${line}`, () => {
+    assert.deepEqual(only(line), { path, mode, source: { ...PLAIN, ...source } });
+  });
 }
+
+test('reads a template', () => {
+  const text = '{{with secret "database/creds/shop"}}db://{{.Data.username}}{{end}}';
+  const source = { kind: 'template', text };
+  assert.deepEqual(only(`url = ${text}`), { path: 'url', mode: undefined, source });
+});
 
 test('lines for a certificate and its key share one request', () => {
   const requests = ['a = pki/issue/web#a x=1 y=2', 'b = pki/issue/web#b y=2 x=1'].map((line) => {
@@ -189,22 +161,8 @@ test('refuses more than 100 lines', () => {
 });
 
 test('any line has a result, and no file is outside of its folder', () => {
-  const part = fc.constantFrom(
-    'a',
-    '..',
-    '.',
-    '/',
-    ' ',
-    '=',
-    '[',
-    ']',
-    'x/y',
-    '#',
-    '?',
-    '0400',
-    '\t',
-  );
-  const line = fc.array(part, { maxLength: 12 }).map((parts) => parts.join(''));
+  const unit = fc.constantFrom(...'a./ =[]#?\t'.split(''), '..', 'x/y', '0400');
+  const line = fc.string({ unit, maxLength: 12 });
   fc.assert(
     fc.property(line, (text) => {
       const { files, problems } = parseSecrets(text, '{{');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { createLog } from '../../../src/init/log.ts';
 import { Restarts } from '../../../src/secrets/restarts.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -9,9 +9,8 @@ import { virtualClock } from '../../support/virtual-clock.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-function rig(t: TestContext, chance = 0.5) {
+function rig(chance = 0.5) {
   const folder = new ScratchFolder('restarts');
-  t.after(() => folder.remove());
   const clock = virtualClock();
   const parts = { clock, random: () => chance, log: createLog('error', clock, () => {}) };
   const app = { name: 'app', threshold: 3, probe: undefined };
@@ -29,12 +28,12 @@ function rig(t: TestContext, chance = 0.5) {
   };
 }
 
-test('a change fails as many probes as a restart takes, at a random time within a minute', async (t) => {
+test('a change fails as many probes as a restart takes, at a random time within a minute', async () => {
   for (const [chance, failures] of [
     [0, [0, 10, 20]],
     [0.99, [60, 70, 80]],
   ] as const) {
-    const { sidecar, failuresUntil } = rig(t, chance);
+    const { sidecar, failuresUntil } = rig(chance);
     const restarts = sidecar();
     restarts.schedule(NEVER);
     restarts.schedule(NEVER);
@@ -42,13 +41,13 @@ test('a change fails as many probes as a restart takes, at a random time within 
   }
 });
 
-test('the next restart waits for 10 minutes, unless the old secret ends before', async (t) => {
+test('the next restart waits for 10 minutes, unless the old secret ends before', async () => {
   for (const [oldEndAt, first] of [
     [NEVER, 680],
     [400_000, 310],
     [90_000, 100],
   ] as const) {
-    const { sidecar, failuresUntil } = rig(t);
+    const { sidecar, failuresUntil } = rig();
     const restarts = sidecar();
     restarts.schedule(NEVER);
     assert.deepEqual(await failuresUntil(restarts, 100), [30, 40, 50]);
@@ -58,8 +57,8 @@ test('the next restart waits for 10 minutes, unless the old secret ends before',
   }
 });
 
-test('a restarted sidecar restarts the app only if that was due, or if the secrets differ now', async (t) => {
-  const { sidecar, failuresUntil } = rig(t);
+test('a restarted sidecar restarts the app only if that was due, or if the secrets differ now', async () => {
+  const { sidecar, failuresUntil } = rig();
   sidecar().schedule(NEVER);
   for (const [changed, second, failures] of [
     [false, 100, 3],

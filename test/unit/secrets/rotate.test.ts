@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Secret } from '../../../src/base/secret.ts';
-import { nodeFiles } from '../../../src/init/files.ts';
 import { createLog } from '../../../src/init/log.ts';
-import type { SecretFiles } from '../../../src/init/secret-files.ts';
-import { readSettings } from '../../../src/init/settings.ts';
 import { openSecretFiles } from '../../../src/secrets/secret-files.ts';
 import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+import { initSettings } from '../../support/init/parts.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { answeringServer } from '../../support/servers/answering-server.ts';
 import { until } from '../../support/until.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
@@ -23,9 +21,12 @@ async function aRig(
   answer: (request: VaultRequest, nth: number, wallClock: number) => Answer,
   environment: Readonly<Record<string, string>> = {},
 ) {
-  const root = mkdtempSync(join(tmpdir(), 'rotate-'));
+  const root = new ScratchFolder('rotate').path;
   const clock = virtualClock(1_000_000);
   const requests: { path: string; at: number }[] = [];
+  /** The times of the requests for a path, in seconds. */
+  const asked = (path: string) =>
+    requests.filter((one) => one.path === path).map(({ at }) => Math.round(at / 1_000));
   const deadlines = new Map<string, number | undefined>();
   const lines: string[] = [];
   const vault: VaultClient = {
@@ -34,11 +35,7 @@ async function aRig(
       if (path.startsWith('sys/internal/ui/mounts/')) return '{"data":{"type":"pki"}}';
       deadlines.set(path, options?.deadlineMs);
       requests.push({ path, at: clock.now() - 1_000_000 });
-      const given = answer(
-        request,
-        requests.filter((one) => one.path === path).length,
-        clock.wallClock(),
-      );
+      const given = answer(request, asked(path).length, clock.wallClock());
       if (given === 'away') throw new RetryableVaultError('unreachable', name, 'no answer');
       if (typeof given === 'string') throw new FinalVaultError(given, name, 'HTTP 4xx');
       if ('date' in given) options?.onDate?.(new Date(Number(given.date)).toUTCString());
@@ -47,23 +44,19 @@ async function aRig(
     close() {},
   };
   const all = {
-    VAULT_ROLE_ID: 'x',
     CREDENTIALS_PATH: root,
     KEEP_RENEWING: 'true',
     VAULT_SECRETS: secrets,
     ...environment,
   };
-  const read = readSettings(all, () => '', nodeFiles);
-  assert.deepEqual(read.problems, []);
-  const opened = openSecretFiles({
+  const files = openSecretFiles({
     environment: all,
-    settings: read.settings,
+    settings: initSettings(all),
     clock,
     random: () => 0.5,
     log: createLog('info', clock, (line) => void lines.push(line)),
   });
-  assert.ok('deliver' in opened, JSON.stringify(opened));
-  const files: SecretFiles = opened;
+  assert.ok('deliver' in files, JSON.stringify(files));
   const token = new Secret('hvs.test');
   const login = { token, accessor: 'a', leaseDurationSeconds: 60, renewable: true, uses: 0 };
   await files.deliver({ vault, login, role: 'shop' }, clock.now() + 300_000);
@@ -80,14 +73,9 @@ async function aRig(
     said: (text: string) => lines.filter((line) => line.includes(text)).length,
     doubts: () => doubts,
     file: (name: string) => readFileSync(join(root, name), 'utf8'),
-    /** The times of the requests for a path, in seconds. */
-    asked: (path: string) =>
-      requests.filter((one) => one.path === path).map(({ at }) => Math.round(at / 1_000)),
+    asked,
     passes: (seconds: number) => clock.advanceAsync(seconds * 1_000),
-    [Symbol.dispose]() {
-      stop.abort();
-      rmSync(root, { recursive: true });
-    },
+    [Symbol.dispose]: () => stop.abort(),
   };
 }
 
@@ -108,13 +96,8 @@ test('a lease is renewed at half its TTL, and replaced as soon as Vault shortens
   assert.deepEqual([rig.asked(RENEW), rig.asked(CREDS)], [[50, 100], [0]]);
   assert.equal(rig.file('db/username'), 'u1');
   await rig.passes(1);
-  assert.deepEqual(
-    [rig.asked(RENEW), rig.asked(CREDS)],
-    [
-      [50, 100, 150],
-      [0, 150],
-    ],
-  );
+  assert.deepEqual(rig.asked(RENEW), [50, 100, 150]);
+  assert.deepEqual(rig.asked(CREDS), [0, 150]);
   assert.equal(rig.file('db/username'), 'u2');
   await rig.passes(50);
   assert.deepEqual(rig.asked(RENEW), [50, 100, 150, 200]);

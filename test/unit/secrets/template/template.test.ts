@@ -7,8 +7,23 @@ import {
   parseTemplate,
   type ReadSecret,
   renderTemplate,
-  TemplateError,
 } from '../../../../src/secrets/template/template.ts';
+import { CASES, inData, SECRETS } from '../../../support/secrets/template-cases.ts';
+
+const answers = new Map<string, object>([
+  ['secret/data/app', { data: { data: SECRETS['secret/data/app'], metadata: {} } }],
+  ['kv/app', { data: SECRETS['kv/app'] }],
+]);
+
+for (const [construct, cases] of Object.entries(CASES)) {
+  test(`${construct} is rendered as by Vault Agent`, async () => {
+    for (const [source, expected] of cases) {
+      const template = parseTemplate(inData(source));
+      const text = await renderTemplate(template, async ({ path }) => ({ ...answers.get(path) }));
+      assert.equal(text.toString(), expected, source);
+    }
+  });
+}
 
 const read: ReadSecret = async ({ path }) => {
   if (path === 'kv/app') return { lease_duration: 60, data: { user: 'ada', port: 5432, a: null } };
@@ -86,11 +101,7 @@ const MISTAKES: Readonly<Record<string, string>> = {
 
 test('a mistake is reported with its line and column, and what to write instead', async () => {
   for (const [source, message] of Object.entries(MISTAKES)) {
-    await assert.rejects(
-      async () => render(source),
-      (error) => error instanceof TemplateError && error.message === message,
-      source,
-    );
+    await assert.rejects(render(source), { name: 'TemplateError', message }, source);
   }
 });
 
