@@ -18,7 +18,7 @@ import { inShort } from '../../support/doctor/findings.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const anyText = fc.string({ unit: anyCharacter, maxLength: 300 });
-const anyJson = fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' });
+const anyJson = fc.jsonValue({ maxDepth: 4, stringUnit: anyCharacter });
 
 /** The output must be printable, and must not fill the screen. */
 function isFit(finding: Finding): void {
@@ -42,18 +42,9 @@ function anyWith(...names: string[]): fc.Arbitrary<unknown> {
 }
 
 test('S18 any answer of the API server to reviews and lists becomes readable', async () => {
-  const answers = anyWith(
-    'status',
-    'userInfo',
-    'username',
-    'allowed',
-    'evaluationError',
-    'items',
-    'reason',
-    'message',
-    'lastTimestamp',
-    'count',
-  );
+  const ofReviews = ['status', 'userInfo', 'username', 'allowed', 'evaluationError'];
+  const ofEvents = ['items', 'reason', 'message', 'lastTimestamp', 'count'];
+  const answers = anyWith(...ofReviews, ...ofEvents);
   const own = { serviceNamespace: 'kv', service: 'kv' };
   const [right = assert.fail()] = rightsOfController({ kind: 'one', name: 'shop' }, own);
   await fc.assert(
@@ -87,6 +78,7 @@ test('S18 any Lease leads to a readable report about the leader', async () => {
 });
 
 test('S18 any pod leads to a readable report about its steps', async () => {
+  const ofContainers = ['name', 'state', 'waiting', 'running', 'reason', 'message'];
   const anyPod = fc.record({
     metadata: fc.record({
       uid: fc.constant('u'),
@@ -102,17 +94,7 @@ test('S18 any pod leads to a readable report about its steps', async () => {
       ),
     }),
     spec: anyWith('initContainers', 'name', 'ports'),
-    status: anyWith(
-      'initContainerStatuses',
-      'name',
-      'state',
-      'waiting',
-      'running',
-      'reason',
-      'message',
-      'podIP',
-      'podIPs',
-    ),
+    status: anyWith('initContainerStatuses', ...ofContainers, 'podIP', 'podIPs'),
   });
   const options = { authorization: [], allowLoopback: false };
   await fc.assert(

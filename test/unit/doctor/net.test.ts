@@ -102,20 +102,17 @@ test('our init container is recognised by its self-signed certificate for its ad
 
 test('no listener, no answer, a reset and another protocol are distinguished', async () => {
   const nothing = await tlsProbe(local(await freePort()), systemClock);
-  assert.deepEqual(
-    [nothing.kind, 'problem' in nothing && nothing.problem],
-    ['no-connection', 'refused'],
-  );
+  assert.partialDeepStrictEqual(nothing, { kind: 'no-connection', problem: 'refused' });
 
   await using resetting = await tcpPeer((socket) =>
     socket.once('data', () => socket.resetAndDestroy()),
   );
   const broken = await tlsProbe(local(resetting.port), systemClock);
-  assert.deepEqual([broken.kind, 'problem' in broken && broken.problem], ['no-tls', 'reset']);
+  assert.partialDeepStrictEqual(broken, { kind: 'no-tls', problem: 'reset' });
 
   await using plain = await tcpPeer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
   const foreign = await tlsProbe(local(plain.port), systemClock);
-  assert.deepEqual([foreign.kind, 'problem' in foreign && foreign.problem], ['no-tls', 'not-tls']);
+  assert.partialDeepStrictEqual(foreign, { kind: 'no-tls', problem: 'not-tls' });
 
   await using silent = await tcpPeer(() => {});
   const clock = virtualClock();

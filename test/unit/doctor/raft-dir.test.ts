@@ -1,30 +1,24 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { examineRaftDir } from '../../../src/doctor/raft-dir.ts';
 import { inShort } from '../../support/doctor/findings.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
-async function aFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'raft-dir-'));
-  t.after(() => rm(folder, { recursive: true }));
-  return folder;
-}
+const folder = new ScratchFolder('raft-dir').path;
 
 async function found(raftDir: string, inPod = true): Promise<string> {
   return inShort(await examineRaftDir(raftDir, inPod));
 }
 
-test('a directory for Raft is valid if it can be written or created', async (t) => {
-  const folder = await aFolder(t);
+test('a directory for Raft is valid if it can be written or created', async () => {
   for (const path of [folder, join(folder, 'not', 'there yet')]) {
     assert.equal(await found(path), `ok raft.dir: ${path} is writable`);
   }
 });
 
-test('if it cannot be created, the finding is a failure that says why, and what to do', async (t) => {
-  const folder = await aFolder(t);
+test('if it cannot be created, the finding is a failure that says why, and what to do', async () => {
   const file = join(folder, 'file');
   await writeFile(file, '');
   const finding = await found(join(file, 'raft'));
@@ -35,7 +29,6 @@ test('if it cannot be created, the finding is a failure that says why, and what 
   );
 });
 
-test('it is checked only in a pod', async (t) => {
-  const folder = await aFolder(t);
+test('it is checked only in a pod', async () => {
   assert.equal(await found(folder, false), 'skipped raft.dir: it can only be checked in the pod');
 });

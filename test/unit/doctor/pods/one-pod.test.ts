@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SeenCertificate } from '../../../../src/doctor/net/certificate.ts';
+import type { TlsProbe } from '../../../../src/doctor/net/probe.ts';
 import { examineLastEvent } from '../../../../src/doctor/pods/last-event.ts';
+import { checkMounts, containersWithSubPath } from '../../../../src/doctor/pods/mounts.ts';
 import { findPod } from '../../../../src/doctor/pods/pod-steps.ts';
+import { checkPort } from '../../../../src/doctor/pods/port.ts';
 import { FinalKubeError } from '../../../../src/kube/api/kube-error.ts';
 import { decodePod } from '../../../../src/kube/pod-facts.ts';
 import { answering } from '../../../support/doctor/answering-client.ts';
@@ -47,3 +51,86 @@ for (const [answer, says] of [
     assert.match(inShort(await examineLastEvent(answering(answer), pod, 4 * 60_000)), says);
   });
 }
+
+function shown(change: Partial<SeenCertificate>): TlsProbe {
+  const certificate = { untrusted: 'x', notBefore: 0, notAfter: 1, names: 'DNS:mesh' };
+  return {
+    kind: 'connected',
+    certificate: { ...certificate, selfSigned: true, isFor: () => true, ...change },
+  };
+}
+
+type Failed = Exclude<TlsProbe, { kind: 'connected' }>;
+
+function failing(kind: Failed['kind'], problem: Failed['problem']): TlsProbe {
+  return { kind, problem, detail: 'w' };
+}
+
+const PORTS: readonly [TlsProbe, says: RegExp][] = [
+  [shown({}), /^ok pod\.port: kubernetes-vault-init answers at 10\.0\.0\.1:50000$/],
+  [
+    shown({ selfSigned: false }),
+    /^failed .* something else uses TLS at .* issued by a CA, for DNS:mesh/,
+  ],
+  [shown({ isFor: () => false }), /^failed .* something else uses TLS at .* self-signed/],
+  [failing('no-connection', 'refused'), /^failed .* refuses connections \(w\) → check its log/],
+  [
+    failing('no-connection', 'timeout'),
+    /^failed .* does not answer at all \(w\) → check network policies/,
+  ],
+  [
+    failing('no-tls', 'reset'),
+    /^failed .* accepts connections, but closes them \(w\) → check service meshes/,
+  ],
+  [
+    failing('no-tls', 'not-tls'),
+    /^failed .* the TLS handshake fails .* → point the annotations at/,
+  ],
+  [failing('no-tls', 'timeout'), /^failed .* the TLS handshake fails/],
+];
+
+for (const [probe, says] of PORTS) {
+  test(`S13 the check of the port says ${says.source}`, () => {
+    assert.match(inShort(checkPort({ ip: '10.0.0.1', port: 50_000, probe }, true)), says);
+  });
+}
+
+test('from a laptop, an unreachable port is no failure', () => {
+  const probe = failing('no-connection', 'timeout');
+  const told = inShort(checkPort({ ip: 'fd00::1', port: 50_000, probe }, false));
+  assert.match(
+    told,
+    /^warning pod\.port: from here, \[fd00::1\]:50000 does not answer.* → if the controller cannot/,
+  );
+});
+
+function pod(restartPolicy: string | undefined, mount: object) {
+  const volumeMounts = [{ name: 'credentials' }, { name: 'ca', readOnly: true }];
+  const init = { name: 'vault', restartPolicy, volumeMounts };
+  return { spec: { initContainers: [init], containers: [{ name: 'web', volumeMounts: [mount] }] } };
+}
+
+test('a container that mounts a file of the sidecar by subPath is named, with the remedy', () => {
+  const found = containersWithSubPath(
+    pod('Always', { name: 'credentials', subPath: 'db.json' }),
+    'vault',
+  );
+  assert.deepEqual(found, ['web']);
+  assert.match(
+    checkMounts(found).map(inShort).join(),
+    /^warning pod\.mounts: web: .*never sees a renewed file → mount the whole volume/,
+  );
+});
+
+test('whole volumes, other volumes, and ordinary init containers cause no finding', () => {
+  const part = { name: 'credentials', subPath: 'db.json' };
+  for (const json of [
+    pod('Always', { name: 'credentials' }),
+    pod('Always', { name: 'ca', subPath: 'ca.crt' }),
+    pod(undefined, part),
+    {},
+  ]) {
+    assert.deepEqual(containersWithSubPath(json, 'vault'), []);
+  }
+  assert.deepEqual(checkMounts([]), []);
+});
