@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { Server } from 'node:net';
 import { test } from 'node:test';
 import { type Check, type CheckState, startHealthServer } from '../../../src/telemetry/health.ts';
+import { ListenError, listen } from '../../../src/telemetry/http-server.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 import { scrape } from '../../support/telemetry/scrape.ts';
@@ -53,3 +55,32 @@ test('a port in use is an error that names the key', async () => {
     message: `port ${server.endpoint.port} of 127.0.0.1 is in use: set health.port to a free port`,
   });
 });
+
+const KEYS = { portKey: 'prometheus.port', addressKey: 'prometheus.address' };
+
+const FAILURES: readonly [code: string, address: string | undefined, message: string][] = [
+  ['EADDRINUSE', undefined, 'port 80 is in use: set prometheus.port to a free port'],
+  [
+    'EACCES',
+    undefined,
+    'this process may not listen on port 80: set prometheus.port to 1024 or higher, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0',
+  ],
+  [
+    'EADDRNOTAVAIL',
+    '10.0.0.9',
+    '10.0.0.9 is not an address of this machine: correct prometheus.address',
+  ],
+  ['EMFILE', '10.0.0.9', 'cannot listen on port 80 of 10.0.0.9 (prometheus.port): listen EMFILE'],
+];
+for (const [code, address, message] of FAILURES) {
+  test(`${code} is an error that says: ${message}`, async (t) => {
+    const server = new Server();
+    const error = Object.assign(new Error(`listen ${code}`), { code });
+    t.mock.method(server, 'listen', () => {
+      process.nextTick(() => server.emit('error', error));
+      return server;
+    });
+    const listening = listen(server, { port: 80, address, ...KEYS });
+    await assert.rejects(listening, { constructor: ListenError, message });
+  });
+}

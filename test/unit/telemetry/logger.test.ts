@@ -1,53 +1,52 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import type { Clock } from '../../../src/base/clock.ts';
 import type { LogLevel } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
+import { createLog } from '../../../src/init/log.ts';
 import { createLogger } from '../../../src/telemetry/logger.ts';
+import { virtualClock } from '../../support/virtual-clock.ts';
 
-/** A logger at 2026-01-02T03:04:05.006Z and the lines it wrote. */
-function aLogger(level: LogLevel = 'debug') {
-  const lines: string[] = [];
-  const clock = {
-    now: () => 0,
-    wallClock: () => Date.UTC(2026, 0, 2, 3, 4, 5, 6),
-    callAt: () => () => {},
-  };
-  const logger = createLogger({ level, clock, sink: { write: (line) => lines.push(line) } });
-  return { logger, lines, read: (index = 0): unknown => JSON.parse(lines[index] ?? '') };
+function controllersLog(level: LogLevel, clock: Clock, write: (line: string) => void) {
+  return createLogger({ level, clock, sink: { write } });
 }
 
-test('a line is one JSON object with the level as a word, an RFC 3339 time, the fields and the message', () => {
-  const { logger, lines, read } = aLogger();
-  logger.info({ pod: 'shop/web-1', attempt: 2 }, 'pushed');
-  assert.equal(lines.length, 1);
-  assert.match(lines[0] ?? '', /^[^\n]*\n$/);
-  assert.deepEqual(read(), {
-    level: 'info',
-    time: '2026-01-02T03:04:05.006Z',
-    pod: 'shop/web-1',
-    attempt: 2,
-    msg: 'pushed',
-  });
-});
+/** A logger at 2026-01-02T03:04:05.006Z and the lines it wrote. */
+function aLogger(level: LogLevel = 'debug', create = controllersLog) {
+  const lines: string[] = [];
+  const clock = { ...virtualClock(), wallClock: () => Date.UTC(2026, 0, 2, 3, 4, 5, 6) };
+  const logger = create(level, clock, (line) => lines.push(line));
+  return { logger, lines, read: (): unknown => JSON.parse(lines[0] ?? '') };
+}
 
-const WRITTEN_AT: Record<LogLevel, readonly LogLevel[]> = {
-  debug: ['debug', 'info', 'warn', 'error'],
-  info: ['info', 'warn', 'error'],
-  warn: ['warn', 'error'],
-  error: ['error'],
-};
-for (const [level, written] of Object.entries(WRITTEN_AT)) {
-  test(`level ${level} writes ${written.join(', ')}`, () => {
-    const { logger, lines } = aLogger(level as LogLevel);
-    logger.debug({}, 'x');
-    logger.info({}, 'x');
-    logger.warn({}, 'x');
-    logger.error({}, 'x');
-    assert.deepEqual(
-      lines.map((line) => JSON.parse(line).level),
-      written,
-    );
+const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
+
+for (const [program, create] of [
+  ['controller', controllersLog],
+  ['init container', createLog],
+] as const) {
+  test(`a line of the ${program} is one JSON object with level, RFC 3339 time, fields and message`, () => {
+    const { logger, lines, read } = aLogger('debug', create);
+    logger.info({ pod: 'shop/web-1', attempt: 2, token: new Secret('hvs.secret') }, 'pushed');
+    assert.match(lines.join(), /^[^\n]*\n$/);
+    assert.deepEqual(read(), {
+      level: 'info',
+      time: '2026-01-02T03:04:05.006Z',
+      pod: 'shop/web-1',
+      attempt: 2,
+      token: '[secret]',
+      msg: 'pushed',
+    });
+  });
+
+  test(`the ${program} writes the lines of its level and above`, () => {
+    for (const [at, level] of LEVELS.entries()) {
+      const { logger, lines } = aLogger(level, create);
+      for (const own of LEVELS) logger[own]({}, 'x');
+      const written = lines.map((line) => JSON.parse(line).level);
+      assert.deepEqual(written, LEVELS.slice(at));
+    }
   });
 }
 

@@ -3,7 +3,6 @@ import { Agent } from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { Secret } from '../../../../src/base/secret.ts';
-import { ListenError } from '../../../../src/telemetry/http-server.ts';
 import { startMetricsServer } from '../../../../src/telemetry/metrics/metrics-server.ts';
 import { parseServerIdentity } from '../../../../src/telemetry/tls/certificates.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
@@ -23,35 +22,20 @@ async function anIdentity() {
 
 const METRICS = { expose: async () => 'some_total 1\n' };
 
-async function aServer({
-  tls,
-  expose = METRICS.expose,
-}: {
-  tls?: { checksClients: boolean };
-  expose?: () => Promise<string>;
-} = {}) {
+async function aServer(tls?: { checksClients: boolean }, expose = METRICS.expose) {
   const port = await freePort();
   const keys = { portKey: 'prometheus.port', addressKey: 'prometheus.address' };
   const { logger, lines, written } = recordedLog();
   const endpoint = { port, address: '127.0.0.1', ...keys };
   const server = await startMetricsServer({ endpoint, tls }, { expose }, logger);
-  const url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
-  const context = server.context ?? undefined;
-  return {
-    server,
-    context,
-    lines,
-    written,
-    url,
-    endpoint,
-    logger,
-    [Symbol.dispose]: () => server.close(),
-  };
+  const url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}/metrics`;
+  const { context } = server;
+  return { context, lines, written, url, endpoint, logger, [Symbol.dispose]: () => server.close() };
 }
 
 /** A server that requires client certificates of the CA `clients`. */
 async function aStrictServer() {
-  const server = await aServer({ tls: { checksClients: true } });
+  const server = await aServer({ checksClients: true });
   server.context?.trustClientCas(clients.caPem);
   server.context?.setIdentity(await anIdentity());
   return server;
@@ -65,16 +49,16 @@ async function withCertificate(from: typeof clients, untilMs?: number): Promise<
 
 test('GET and HEAD of /metrics are answered, and nothing else', async () => {
   using server = await aServer();
-  const got = await scrape(`${server.url}/metrics`);
+  const got = await scrape(server.url);
   assert.deepEqual([got.status, got.text], [200, 'some_total 1\n']);
   assert.equal(got.headers['content-type'], 'text/plain; version=0.0.4; charset=utf-8');
-  const head = await scrape(`${server.url}/metrics?x=y`, {}, { method: 'HEAD' });
+  const head = await scrape(`${server.url}?x=y`, {}, { method: 'HEAD' });
   assert.deepEqual([head.status, head.text], [200, '']);
   assert.equal(head.headers['content-length'], '13');
-  const post = await scrape(`${server.url}/metrics`, {}, { method: 'POST' });
+  const post = await scrape(server.url, {}, { method: 'POST' });
   assert.deepEqual([post.status, post.headers['allow']], [405, 'GET, HEAD']);
   for (const path of ['/', '/metricsx', '/constructor', '/__proto__']) {
-    assert.equal((await scrape(`${server.url}${path}`)).status, 404, path);
+    assert.equal((await scrape(new URL(path, server.url).href)).status, 404, path);
   }
 });
 
@@ -84,23 +68,11 @@ test('a failed scrape is a 500 and a log line, and the next one works', async ()
     if (broken) throw new Error('a fault');
     return 'fine 1\n';
   };
-  using server = await aServer({ expose });
-  assert.equal((await scrape(`${server.url}/metrics`)).status, 500);
+  using server = await aServer(undefined, expose);
+  assert.equal((await scrape(server.url)).status, 500);
   assert.deepEqual(server.lines, ['error: cannot collect the metrics']);
   broken = false;
-  assert.equal((await scrape(`${server.url}/metrics`)).text, 'fine 1\n');
-});
-
-test('a port in use is an error that names the key to change', async () => {
-  using server = await aServer();
-  const { endpoint, logger } = server;
-  await assert.rejects(
-    startMetricsServer({ endpoint, tls: undefined }, METRICS, logger),
-    (error) =>
-      error instanceof ListenError &&
-      error.message ===
-        `port ${endpoint.port} of 127.0.0.1 is in use: set prometheus.port to a free port`,
-  );
+  assert.equal((await scrape(server.url)).text, 'fine 1\n');
 });
 
 test('an address of another machine is an error that names its key', async () => {
@@ -112,15 +84,14 @@ test('an address of another machine is an error that names its key', async () =>
 });
 
 test('S33 the next client gets the new certificate, and open connections continue', async () => {
-  using server = await aServer({ tls: { checksClients: false } });
+  using server = await aServer({ checksClients: false });
   const [one, two] = [await anIdentity(), await anIdentity()];
   server.context?.setIdentity(one);
   const agent = new Agent({ keepAlive: true, maxSockets: 1, ca: ca.caPem });
-  const url = `${server.url}/metrics`;
-  const before = await scrape(url, { agent });
+  const before = await scrape(server.url, { agent });
   server.context?.setIdentity(two);
-  const kept = await scrape(url, { agent });
-  const after = await scrape(url, { ca: ca.caPem });
+  const kept = await scrape(server.url, { agent });
+  const after = await scrape(server.url, { ca: ca.caPem });
   agent.destroy();
   assert.deepEqual([kept.status, kept.resumed], [200, 'connection']);
   assert.notEqual(after.serialNumber, before.serialNumber);
@@ -128,29 +99,21 @@ test('S33 the next client gets the new certificate, and open connections continu
 });
 
 test('S33 if OpenSSL rejects a certificate, the old one stays in use until a valid one comes', async () => {
-  using server = await aServer({ tls: { checksClients: true } });
+  using server = await aServer({ checksClients: true });
   server.context?.setIdentity(await anIdentity());
   const unfit = { ...(await anIdentity()), key: (await anIdentity()).key };
   server.context?.trustClientCas(clients.caPem);
   assert.throws(() => server.context?.setIdentity(unfit), /key values mismatch/);
-  const url = `${server.url}/metrics`;
-  assert.equal((await scrape(url, await withCertificate(clients))).status, 200);
+  assert.equal((await scrape(server.url, await withCertificate(clients))).status, 200);
   server.context?.trustClientCas(strangers.caPem);
-  assert.equal((await scrape(url, await withCertificate(strangers))).status, 200);
+  assert.equal((await scrape(server.url, await withCertificate(strangers))).status, 200);
 });
 
 test('S33 before the first certificate handshakes fail, and the server lives', async () => {
-  using server = await aServer({ tls: { checksClients: false } });
-  const url = `${server.url}/metrics`;
-  await assert.rejects(scrape(url, { ca: ca.caPem }));
+  using server = await aServer({ checksClients: false });
+  await assert.rejects(scrape(server.url, { ca: ca.caPem }));
   server.context?.setIdentity(await anIdentity());
-  assert.equal((await scrape(url, { ca: ca.caPem })).status, 200);
-});
-
-test('S34 a client with a certificate of the right CA gets the metrics', async () => {
-  using server = await aStrictServer();
-  const answer = await scrape(`${server.url}/metrics`, await withCertificate(clients));
-  assert.equal(answer.status, 200);
+  assert.equal((await scrape(server.url, { ca: ca.caPem })).status, 200);
 });
 
 const REFUSED: readonly [what: string, client: () => Promise<Scraper>, reason: string][] = [
@@ -163,36 +126,33 @@ for (const [what, client, reason] of REFUSED) {
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     test(`S34 with ${what} a client gets no answer over ${maxVersion}, and the log says why, once`, async () => {
       using server = await aStrictServer();
-      const url = `${server.url}/metrics`;
       const scraper = await client();
       for (let attempt = 0; attempt < 3; attempt++) {
-        await assert.rejects(scrape(url, scraper, { maxVersion }));
+        await assert.rejects(scrape(server.url, scraper, { maxVersion }));
       }
       const line = await until('it is logged', () => server.written[0]);
       assert.equal(JSON.parse(line).reason, reason);
-      assert.equal((await scrape(url, await withCertificate(clients))).status, 200);
+      assert.equal((await scrape(server.url, await withCertificate(clients))).status, 200);
       assert.equal(server.lines.length, 1);
     });
   }
 }
 
 test('S34 before the client CAs are known, every client is refused', async () => {
-  using server = await aServer({ tls: { checksClients: true } });
+  using server = await aServer({ checksClients: true });
   server.context?.setIdentity(await anIdentity());
-  const url = `${server.url}/metrics`;
-  await assert.rejects(scrape(url, await withCertificate(clients)));
+  await assert.rejects(scrape(server.url, await withCertificate(clients)));
   server.context?.trustClientCas(clients.caPem);
-  assert.equal((await scrape(url, await withCertificate(clients))).status, 200);
+  assert.equal((await scrape(server.url, await withCertificate(clients))).status, 200);
 });
 
 test('S34 new client CAs replace the old ones', async () => {
   using server = await aStrictServer();
-  const url = `${server.url}/metrics`;
   const old = await withCertificate(clients);
-  assert.equal((await scrape(url, old)).status, 200);
+  assert.equal((await scrape(server.url, old)).status, 200);
   server.context?.trustClientCas(strangers.caPem);
-  await assert.rejects(scrape(url, old));
-  assert.equal((await scrape(url, await withCertificate(strangers))).status, 200);
+  await assert.rejects(scrape(server.url, old));
+  assert.equal((await scrape(server.url, await withCertificate(strangers))).status, 200);
 });
 
 test('S34 no session is resumed: each connection shows its certificate', async () => {
@@ -204,7 +164,7 @@ test('S34 no session is resumed: each connection shows its certificate', async (
   });
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     for (let attempt = 0; attempt < 3; attempt++) {
-      const { resumed } = await scrape(`${server.url}/metrics`, { agent }, { maxVersion });
+      const { resumed } = await scrape(server.url, { agent }, { maxVersion });
       assert.equal(resumed, 'no');
     }
   }
@@ -220,6 +180,6 @@ test('invalid TLS or HTTP does not affect other clients', async () => {
     socket.write(bytes);
     sockets.push(socket);
   }
-  assert.equal((await scrape(`${server.url}/metrics`, await withCertificate(clients))).status, 200);
+  assert.equal((await scrape(server.url, await withCertificate(clients))).status, 200);
   for (const socket of sockets) socket.destroy();
 });

@@ -1,12 +1,20 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import fc from 'fast-check';
+import { readText } from '../../../src/base/follow-file.ts';
+import { sanitize } from '../../../src/base/sanitize.ts';
+import { Secret } from '../../../src/base/secret.ts';
 import {
   cleanText,
   credentialProblem,
   decodeText,
   parseBoolean,
+  readTextSync,
   unexpandedVariable,
 } from '../../../src/base/user-text.ts';
+import { anyCharacter } from '../../support/any-character.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 const TEXT = 'key: "välue"\nnext: 1\n';
 const utf16 = Buffer.from(TEXT, 'utf16le');
@@ -22,6 +30,12 @@ for (const [encoding, bytes] of [
 ] as const) {
   test(`a file in ${encoding} is read`, () => assert.equal(decodeText(bytes), TEXT));
 }
+
+test('files on disk are decoded, too', async () => {
+  const path = new ScratchFolder('text').file('token');
+  writeFileSync(path, '\uFEFFhvs.x\r\n', 'utf16le');
+  assert.deepEqual([await readText(path), readTextSync(path)], ['hvs.x\n', 'hvs.x\n']);
+});
 
 test('an empty file and half a character are no error', () => {
   assert.equal(decodeText(Buffer.alloc(0)), '');
@@ -73,3 +87,41 @@ for (const [text, problem] of [
     assert.match(credentialProblem(text) ?? 'none', problem ?? /^none$/);
   });
 }
+
+const SECRET = new Secret('hvs.CAESI/secret+of=the test');
+
+const FORMS: readonly [how: string, of: (plain: string) => string][] = [
+  ['as it is', (plain) => plain],
+  ['in JSON', (plain) => JSON.stringify({ token: plain })],
+  ['in base64', (plain) => Buffer.from(plain).toString('base64')],
+  ['in base64url', (plain) => Buffer.from(plain).toString('base64url')],
+  ['URL-encoded', (plain) => encodeURIComponent(plain)],
+  ['in hex', (plain) => Buffer.from(plain).toString('hex')],
+];
+
+for (const [how, of] of FORMS) {
+  test(`S18 a secret ${how} is replaced`, () => {
+    const text = sanitize(`before ${of(SECRET.reveal())} after`, [SECRET]);
+    assert.match(text, /^before .*\[secret\].* after$/);
+    assert.ok(!text.includes(of(SECRET.reveal()).slice(4, 12)));
+  });
+}
+
+test('S18 any text becomes one short line of whole characters', () => {
+  const anyText = fc.oneof(
+    fc.string({ unit: anyCharacter, size: 'max', maxLength: 400 }),
+    fc.integer({ min: 150, max: 250 }).map((length) => `${'a'.repeat(length)}😀😀`),
+  );
+  fc.assert(
+    fc.property(anyText, (text) => {
+      const clean = sanitize(text, [SECRET]);
+      assert.ok(clean.length <= 200);
+      assert.doesNotMatch(clean, /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/u);
+    }),
+    { numRuns: 1_000 },
+  );
+});
+
+test('S18 a short harmless text stays unchanged', () => {
+  assert.equal(sanitize('HTTP 404: no such role "größe"'), 'HTTP 404: no such role "größe"');
+});
