@@ -1,0 +1,234 @@
+import assert from 'node:assert/strict';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parse, parseDocument } from 'yaml';
+import { version } from '../../../src/base/version.ts';
+import { keyPath } from '../../../src/config/problem.ts';
+import { documentedKeys } from '../../../src/config/schema/key-docs.ts';
+import { USAGE } from '../../../src/init/usage.ts';
+import {
+  readScenarios,
+  scenarioIds,
+  testsById,
+  withTests,
+} from '../../../tools/docs/scenario-table.ts';
+import { ELLIPSIS, eventTexts } from '../../support/docs/event-texts.ts';
+import { anchorsOf, deadLink, linksOf } from '../../support/docs/links.ts';
+import { blocksIn, linesIn, sectionOf } from '../../support/docs/markdown.ts';
+import { sources, spokenText } from '../../support/docs/source-text.ts';
+import { alertExpressions } from '../../support/telemetry/monitoring-files.ts';
+
+const ROOT = new URL('../../../', import.meta.url);
+const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
+
+const readme = read('README.md');
+const guides = globSync('docs/guide/*.md', { cwd: ROOT }).toSorted();
+
+function found(text: string, pattern: RegExp): string[] {
+  return [...text.matchAll(pattern)].map(([, one = '']) => one);
+}
+
+/** A failure lists all items for which it does not hold. */
+function assertEach<Item>(items: readonly Item[], holds: (item: Item) => boolean): void {
+  const others = items.filter((item) => !holds(item));
+  assert.deepEqual(others, []);
+}
+
+test('the README links to every guide', () => {
+  assert.ok(guides.length > 8);
+  const links = linksOf(readme).map((link) => link.split('#', 1)[0]);
+  assertEach(guides, (guide) => links.includes(guide));
+});
+
+test('the README and the guides name images of this version', () => {
+  const tags = ['README.md', ...guides].flatMap((page) =>
+    found(read(page), /\bimage: \S*kubernetes-vault[\w-]*:(\S+)/g),
+  );
+  assert.ok(tags.length > 1);
+  assert.deepEqual([...new Set(tags)], [version()]);
+});
+
+test('the make targets in the README and the guides exist', () => {
+  const makefile = read('Makefile');
+  const named = ['README.md', ...guides].flatMap((page) =>
+    found(read(page), /(?:^|`)make ([a-z][a-z-]*)/gm),
+  );
+  const targets = found(makefile, /^([a-z][a-z-]*):/gm);
+  assert.ok(named.includes('demo') && named.includes('test'));
+  assertEach(named, (target) => targets.includes(target));
+});
+
+const FILE_IN_COMMAND =
+  /(?:-[kf] |\bnode |\bcat |\binstall \S+ )((?:deploy|quick-start)\/[\w./-]+)/g;
+
+test('the files in the commands of the README and the guides exist', () => {
+  const files = ['README.md', ...guides].flatMap((page) =>
+    blocksIn(read(page), 'sh').flatMap((block) => found(block, FILE_IN_COMMAND)),
+  );
+  assert.ok(files.length > 3);
+  assertEach(files, (path) => existsSync(new URL(path, ROOT)));
+});
+
+test('the Events in the README exist', () => {
+  const shown = linesIn(readme, 'text').map((line) =>
+    line.replace(/^(\w+) +(\w+) +\S+ +kubernetes-vault +/, '$1 $2 '),
+  );
+  const patterns = eventTexts().map(asPattern);
+  assert.equal(shown.length, 2);
+  assertEach(shown, (event) => patterns.some((pattern) => pattern.test(event)));
+});
+
+/** Other names, words and durations are as good. */
+function asPattern(event: string): RegExp {
+  const escaped = event.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const open = escaped.replaceAll(ELLIPSIS, '.+').replaceAll('"web"', '"\\w+"');
+  return new RegExp(`^${open.replace(/\b61ms\b/, '[\\d.]+m?s')}$`, 'u');
+}
+
+const KEY = /`((?:vault|kubernetes|authorization|prometheus|health|cluster)\.[\w.]+)`/g;
+
+test('the keys in the README and the guides exist in the configuration or the chart', () => {
+  const keys = documentedKeys().map(({ path }) => keyPath(path));
+  const values = parseDocument(read('deploy/helm/kubernetes-vault/values.yaml'));
+  const checks = sectionOf(read('docs/guide/doctor.md'), 'The checks');
+  const isKnown = (key: string) =>
+    keys.some((known) => `${known}.`.replace('[', '.').startsWith(`${key}.`)) ||
+    values.hasIn(key.split('.')) ||
+    checks.includes(`\`${key}\``);
+  // That page also names keys of the Go program.
+  const pages = ['README.md', ...guides].filter((page) => !page.endsWith('/migrating.md'));
+  const named = pages.flatMap((page) => found(read(page), KEY).map((key) => ({ page, key })));
+  assert.ok(named.length > 30);
+  assertEach(named, ({ key }) => isKnown(key));
+});
+
+test('the guide to Raft has the component’s path of the key file', () => {
+  const settings = blocksIn(read('docs/guide/raft.md'), 'yaml').map((it) => parse(it));
+  const { spec } = parse(read('deploy/components/raft/controller.yaml')).spec.template;
+  const [{ mountPath }] = spec.containers[0].volumeMounts;
+  const [{ secret }] = spec.volumes;
+  assert.deepEqual(
+    settings.map(({ cluster }) => cluster.keyFile),
+    [`${mountPath}/${secret.items[0].path}`],
+  );
+});
+
+test('the guide to the init container lists all of its variables, and no others', () => {
+  const page = read('docs/guide/init-container.md');
+  const [, rest = ''] = page.split('\n## What it reads\n');
+  const [section = ''] = rest.split('\n## ');
+  const rows = found(section, /^\| `([A-Z_]+)` \|/gm);
+  const variables = found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm);
+  assert.ok(variables.includes('VAULT_ROLE_ID'));
+  assert.deepEqual(rows.toSorted(), variables.toSorted());
+});
+
+test('the files and folders in CONTRIBUTING exist', () => {
+  const pattern = /(?:`|tools\/node )((?:src|test|tools|docs|e2e)\/[\w./-]+)/g;
+  const paths = found(read('CONTRIBUTING.md'), pattern);
+  assert.ok(paths.length > 20, paths.join(' '));
+  assertEach(paths, (path) => existsSync(new URL(path, ROOT)));
+});
+
+const NOT_OURS = ['node_modules', 'dist', '.git'];
+
+const pages = globSync('**/*.md', { cwd: ROOT, exclude: (name) => NOT_OURS.includes(name) });
+
+test('every relative link leads to an existing file and heading', () => {
+  assert.ok(pages.length > 15, pages.join(' '));
+  assert.ok(pages.includes('README.md'));
+  const dead = pages.flatMap((page) => {
+    const url = new URL(page, ROOT);
+    return linksOf(readFileSync(url, 'utf8')).flatMap((link) => {
+      const why = deadLink(url, link);
+      return why === undefined ? [] : [`${page}: ${why}`];
+    });
+  });
+  assert.deepEqual(dead, []);
+});
+
+test('a link to a missing file or heading is found', () => {
+  const readme = new URL('README.md', ROOT);
+  assert.match(deadLink(readme, 'docs/nowhere.md') ?? '', /no such file/);
+  assert.match(deadLink(readme, 'docs/guide/doctor.md#nowhere') ?? '', /no such heading/);
+  assert.equal(deadLink(readme, 'docs/guide/doctor.md#one-pod'), undefined);
+  assert.deepEqual(linksOf('[a](b.md#c) [d](https://e) `[f](g)`\n```\n[h](i)\n```\n'), ['b.md#c']);
+  assert.deepEqual(anchorsOf("# `vault.tls`\n## The app's token\n## The app's token\n"), [
+    'vaulttls',
+    'the-apps-token',
+    'the-apps-token-1',
+  ]);
+});
+
+const troubleshooting = read('docs/guide/troubleshooting.md');
+const messages = sectionOf(troubleshooting, 'Messages');
+const doctor = read('docs/guide/doctor.md');
+
+/** The messages that the pages explain: code in the first column of a table, and output. */
+const quotes = [
+  ...found(messages, /^\| (`.*?`) \|/gm).flatMap((cell) => found(cell, /`([^`]+)`/g)),
+  ...linesIn(troubleshooting, 'text'),
+];
+
+/** The readiness checks are made where their types are imported. */
+const checks = [...sources('src/**/*.ts').values()]
+  .filter((source) => /\bCheck\b.* from '.*\/telemetry\/health\.ts'/.test(source))
+  .flatMap((source) => found(source, /\bname: '([\w-]+)'/g));
+
+const FINDING = /'(config|pods|(?:kubernetes|raft|vault|pods?)\.[a-z-]+)'/g;
+const findings = found([...sources('src/doctor/**/*.ts').values()].join(), FINDING);
+
+test('the page explains every readiness check', () => {
+  assert.deepEqual(checks.toSorted(), ['config', 'election', 'pods', 'vault-token']);
+  const section = sectionOf(troubleshooting, 'A controller is not ready');
+  assertEach(checks, (name) => section.includes(`]${name} `));
+});
+
+test('the guide of the doctor explains every check', () => {
+  for (const known of ['config', 'kubernetes.rights', 'vault.role', 'pods.waiting', 'pod.port']) {
+    assert.ok(findings.includes(known), known);
+  }
+  const table = sectionOf(doctor, 'The checks');
+  assertEach(findings, (name) => table.includes(`\`${name}\``));
+});
+
+test('the page explains every alert', () => {
+  const alerts = alertExpressions().map(({ name }) => name);
+  const table = sectionOf(troubleshooting, 'Alerts');
+  assertEach(alerts, (name) => table.includes(`\`${name}\``));
+});
+
+/** The parts of a quote that are the same in each case, in lower case. */
+function fixedParts(quote: string): string[] {
+  const parts = quote.replace(/^\[[+-]\]\S+ /, '').split(new RegExp(`${ELLIPSIS}|: `, 'u'));
+  return parts.map((part) => part.replace(/^\W+|\W+$/g, '').toLowerCase());
+}
+
+test('the pages quote only messages that exist in the source', () => {
+  const spoken = spokenText();
+  assert.ok(quotes.length > 20);
+  const gone = quotes.flatMap((quote) =>
+    fixedParts(quote)
+      .filter((part) => !spoken.includes(part))
+      .map((part) => `${quote}\n   no source says: ${part}`),
+  );
+  assert.deepEqual(gone, []);
+});
+
+const scenarios = readScenarios();
+
+test('every scenario has a test whose title starts with its id', () => {
+  const tests = testsById();
+  const unproven = scenarioIds(scenarios).filter((id) => !tests.has(id));
+  assert.deepEqual(unproven, []);
+});
+
+test('every id in a title is in the table', () => {
+  const known = new Set(scenarioIds(scenarios));
+  const unknown = [...testsById()].filter(([id]) => !known.has(id));
+  assert.deepEqual(unknown, []);
+});
+
+test('the table lists the current tests', () => {
+  assert.ok(withTests(scenarios) === scenarios, 'run `tools/node tools/docs/scenarios.ts`');
+});
