@@ -10,7 +10,7 @@ export interface Part {
   readonly entersAfterMs: number;
 }
 
-/** An annotation that somebody got wrong: Vault has no such role. */
+/** An annotation that someone got wrong: Vault has no such role. */
 export const MISSPELT_ROLE = 'paymnets';
 
 const TEAMS = [

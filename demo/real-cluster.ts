@@ -1,6 +1,7 @@
 import { startServers } from '../test/support/installation/servers/servers.ts';
 import { ScratchFolder } from '../test/support/real/scratch-folder.ts';
 import { type Cluster, controllerEnvironment } from './cluster.ts';
+import { startControlPlane } from '../test/support/real/control-plane.ts';
 
 /** OpenBao, and kube-apiserver with etcd, in processes of their own. */
 export async function realCluster(
@@ -9,7 +10,7 @@ export async function realCluster(
 ): Promise<Cluster> {
   const folder = new ScratchFolder('demo-cluster');
   const options = { roles, podNamespaces: namespaces, tls: true, persistent: false };
-  const servers = await startServers(options);
+  const servers = await startServers({ ...options, plane: startControlPlane() });
   const { plane, vault, home } = servers;
   const serviceAccountDir = folder.file('service-account');
   await plane.writeServiceAccountDir(home.namespace, home.serviceAccount, serviceAccountDir);
