@@ -109,19 +109,13 @@ export function withFaults(
 
 /** Swallows the answer, and breaks the connection as soon as there is one. */
 function losing(responder: Responder): Responder {
-  return {
-    start: () => responder.reset(),
-    write: () => {},
-    end: () => {},
-    reset: () => responder.reset(),
-    onGone: (gone) => responder.onGone(gone),
-  };
+  return { ...responder, start: () => responder.reset(), write: () => {}, end: () => {} };
 }
 
 function cutting(responder: Responder, atByte: number): Responder {
   let left = atByte;
   return {
-    start: (status, headers) => responder.start(status, headers),
+    ...responder,
     write(bytes) {
       if (left < 0) return;
       responder.write(bytes.subarray(0, left));
@@ -131,7 +125,5 @@ function cutting(responder: Responder, atByte: number): Responder {
     end() {
       if (left >= 0) responder.end();
     },
-    reset: () => responder.reset(),
-    onGone: (gone) => responder.onGone(gone),
   };
 }

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
 import type { Handler, Responder } from './exchange.ts';
 
 export interface HttpOptions {
@@ -35,7 +36,8 @@ export async function serveHttp(handler: Handler, options: HttpOptions = {}): Pr
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
-  await listen(server, host, options.port ?? 0);
+  const listen = async (at: number) => void (await once(server.listen(at, host), 'listening'));
+  await listen(options.port ?? 0);
   const { port } = server.address() as AddressInfo;
   const cutConnections = () => {
     for (const socket of sockets) socket.destroy();
@@ -52,16 +54,10 @@ export async function serveHttp(handler: Handler, options: HttpOptions = {}): Pr
     url: `${options.tls ? 'https' : 'http'}://${host}:${port}`,
     port,
     cutConnections,
-    start: () => listen(server, host, port),
+    start: () => listen(port),
     stop,
     [Symbol.asyncDispose]: stop,
   };
-}
-
-async function listen(server: Server, host: string, port: number): Promise<void> {
-  const listening = once(server, 'listening');
-  server.listen(port, host);
-  await listening;
 }
 
 async function serveOne(
@@ -69,24 +65,12 @@ async function serveOne(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const chunks: Buffer[] = [];
-  try {
-    for await (const chunk of request) chunks.push(chunk);
-  } catch {
-    return; // the client went away while it spoke
-  }
+  const body = await text(request).catch(() => undefined);
+  if (body === undefined) return; // the client went away while it spoke
   const headers: Record<string, string | undefined> = {};
   for (const [name, value] of Object.entries(request.headers)) headers[name] = String(value);
-  handler(
-    {
-      method: request.method ?? 'GET',
-      url: request.url ?? '/',
-      headers,
-      body: Buffer.concat(chunks).toString('utf8'),
-      peer: request.socket.remoteAddress ?? '',
-    },
-    responderOf(response),
-  );
+  const { method = 'GET', url = '/', socket } = request;
+  handler({ method, url, headers, body, peer: socket.remoteAddress ?? '' }, responderOf(response));
 }
 
 function responderOf(response: ServerResponse): Responder {

@@ -34,16 +34,10 @@ export function refusal(
   if (user === undefined) return unauthorized();
   const { kind, namespace, name, subresource } = path;
   const resource = subresource === undefined ? kind.plural : `${kind.plural}/${subresource}`;
-  if (
-    token !== undefined &&
-    access.allows({
-      ...{ user, verb, group: kind.group, resource, namespace },
-      // A list or a watch of one object by its name is a request about that object.
-      name: name ?? /^metadata\.name==?([^,]+)$/.exec(fieldSelector)?.[1],
-    })
-  ) {
-    return undefined;
-  }
+  // A list or a watch of one object by its name is a request about that object.
+  const object = name ?? /^metadata\.name==?([^,]+)$/.exec(fieldSelector)?.[1];
+  const wish = { user, verb, group: kind.group, resource, namespace, name: object };
+  if (token !== undefined && access.allows(wish)) return undefined;
   const scope = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
   return forbidden(
     kind,

@@ -1,61 +1,71 @@
-import type { Cancel, Clock } from '../../../src/base/clock.ts';
+import type { Clock } from '../../../src/base/clock.ts';
 import type { Random } from '../../../src/base/random.ts';
-import { notFound } from './api-error.ts';
 import { KINDS, type Kind } from './kinds.ts';
-import { type ListQuery, list, type ObjectList } from './list.ts';
-import type { KubeObject } from './object.ts';
-import { createStore } from './store.ts';
-import { createWatches, type WatchEnd, type Watcher, type WatchQuery } from './watch.ts';
-import { createWriter, type Target, type Writer } from './write.ts';
+import { type ListQuery, list } from './list.ts';
+import type { KubeObject, ObjectInput } from './object.ts';
+import { Store } from './store.ts';
+import { type WatchEnd, type Watcher, type Watches, type WatchQuery, watch } from './watch.ts';
+import {
+  create,
+  type DeleteOptions,
+  deleteObject,
+  existing,
+  type PatchType,
+  patchObject,
+  type Subresource,
+  type Target,
+} from './write.ts';
+
+export type ApiServer = ReturnType<typeof createApiServer>;
 
 /**
  * A Kubernetes API server in memory, as far as a controller of pods needs one. All methods answer at
  * once; what the API would refuse is thrown as an ApiError with the real server's Status.
  */
-export interface ApiServer extends Writer {
-  get(target: Target): KubeObject;
-  list(kind: Kind, query?: ListQuery): ObjectList;
-  /** Events come within the call that causes them; gives back what ends the watch. */
-  watch(kind: Kind, query: WatchQuery, watcher: Watcher): Cancel;
-  /** From now on, what began before this moment gets 410: older watches, and lists in the middle of their pages. */
-  expireHistory(): void;
-  /** Ends all running watches. */
-  endWatches(how: WatchEnd): void;
-  /** A backup of etcd. After it is restored, versions are used a second time. */
-  backUp(): { restore(): void };
-  watchCount(): number;
-  /** The version of the latest change to anything. */
-  version(): number;
-}
-
-export function createApiServer(clock: Clock, random: Random): ApiServer {
-  const store = createStore();
-  const watches = createWatches(store, clock, random);
-  const writer = createWriter({ store, clock, random });
-  for (const name of ['default', 'kube-system']) {
-    writer.create(KINDS.namespaces, '', { metadata: { name } });
-  }
+export function createApiServer(clock: Clock, random: Random) {
+  const store = new Store();
+  const watches: Watches = new Set();
+  const tools = { store, watches, clock, random };
+  const addNamespace = (name: string) =>
+    create(tools, KINDS.namespaces, '', { metadata: { name } });
+  const endWatches = (how: WatchEnd) => {
+    for (const end of [...watches]) end(how);
+  };
+  for (const name of ['default', 'kube-system']) addNamespace(name);
   return {
-    ...writer,
-    get({ kind, namespace, name }) {
-      const object = store.find(kind, namespace, name);
-      if (!object) throw notFound(kind, name);
-      return object;
+    get: (target: Target) => existing(store, target),
+    list: (kind: Kind, query: ListQuery = {}) => list(store, kind, query),
+    watch: (kind: Kind, query: WatchQuery, watcher: Watcher) => watch(tools, kind, query, watcher),
+    create: (kind: Kind, namespace: string, input: ObjectInput) =>
+      create(tools, kind, namespace, input),
+    patch: (target: Target, patch: unknown, type: PatchType, subresource?: Subresource) =>
+      patchObject(store, target, patch, type, subresource),
+    delete: (target: Target, options: DeleteOptions = {}) => deleteObject(tools, target, options),
+    /** Not the API's: stores the object exactly as given, status and UID too, whatever was there. */
+    put(kind: Kind, object: KubeObject): KubeObject {
+      const { namespace } = object.metadata;
+      if (namespace && !store.find(KINDS.namespaces, '', namespace)) addNamespace(namespace);
+      return store.write(kind, object);
     },
-    list: (kind, query = {}) => list(store, kind, query),
-    watch: (kind, query, watcher) => watches.watch(kind, query, watcher),
+    /** Not the API's: the object is gone, at once, if it was there. */
+    remove(kind: Kind, namespace: string, name: string): void {
+      const object = store.find(kind, namespace, name);
+      if (object) store.remove(kind, object);
+    },
+    /** From now on, what began before this moment gets 410: older watches, and lists in the middle of their pages. */
     expireHistory: () => store.forgetHistory(),
-    endWatches: (how) => watches.endAll(how),
+    endWatches,
+    /** A backup of etcd. After it is restored, versions are used a second time. */
     backUp() {
       const restoreStore = store.backUp();
-      return {
-        restore() {
-          restoreStore();
-          watches.endAll('broken');
-        },
+      const restore = () => {
+        restoreStore();
+        endWatches('broken');
       };
+      return { restore };
     },
-    watchCount: () => watches.count(),
-    version: () => store.version(),
+    watchCount: () => watches.size,
+    /** The version of the latest change to anything. */
+    version: () => store.version,
   };
 }

@@ -1,5 +1,5 @@
+import { isObject } from '../../../src/base/json.ts';
 import { type Handler, type Responder, type SimRequest, send, sendJson } from '../exchange.ts';
-import { isRecord } from '../json.ts';
 import { type Access, refusal } from './access.ts';
 import { ApiError, badRequest, methodNotAllowed, unsupportedMediaType } from './api-error.ts';
 import type { ApiServer } from './api-server.ts';
@@ -136,7 +136,7 @@ function parseBody({ request }: Call): unknown {
 
 function objectIn(call: Call): ObjectInput {
   const body = parseBody(call);
-  if (!isRecord(body)) throw badRequest('the object provided is unrecognized');
+  if (!isObject(body)) throw badRequest('the object provided is unrecognized');
   return body;
 }
 

@@ -44,12 +44,7 @@ export const KINDS = {
     ],
     returnsDeleted: true,
   },
-  endpoints: {
-    ...usual,
-    group: '',
-    plural: 'endpoints',
-    kind: 'Endpoints',
-  },
+  endpoints: { ...usual, group: '', plural: 'endpoints', kind: 'Endpoints' },
   events: {
     ...usual,
     group: '',
@@ -64,12 +59,7 @@ export const KINDS = {
       'type',
     ],
   },
-  leases: {
-    ...usual,
-    group: 'coordination.k8s.io',
-    plural: 'leases',
-    kind: 'Lease',
-  },
+  leases: { ...usual, group: 'coordination.k8s.io', plural: 'leases', kind: 'Lease' },
   endpointslices: {
     ...usual,
     group: 'discovery.k8s.io',

@@ -1,4 +1,4 @@
-import { isRecord } from '../json.ts';
+import { fields, isObject } from '../../../src/base/json.ts';
 import { invalid } from './api-error.ts';
 import { KINDS } from './kinds.ts';
 import type { ObjectInput } from './object.ts';
@@ -9,7 +9,7 @@ const TIMES = ['renewTime', 'acquireTime'];
 
 /** What keeps a Lease from being read at all, if anything does. */
 export function unreadableLease({ spec }: ObjectInput): string | undefined {
-  if (!isRecord(spec)) return undefined;
+  if (!isObject(spec)) return undefined;
   const wrong = TIMES.map((field) => spec[field] ?? undefined).find(
     (time) => time !== undefined && !(typeof time === 'string' && MICRO_TIME.test(time)),
   );
@@ -19,7 +19,7 @@ export function unreadableLease({ spec }: ObjectInput): string | undefined {
 
 /** @throws ApiError 422, as pkg/apis/coordination/validation has it */
 export function checkLease(name: string, { spec }: ObjectInput): void {
-  const { leaseDurationSeconds, leaseTransitions } = isRecord(spec) ? spec : {};
+  const { leaseDurationSeconds, leaseTransitions } = fields(spec);
   const refuse = (field: string, value: unknown, problem: string) => {
     const words = `Invalid value: ${JSON.stringify(value)}: ${problem}`;
     return invalid(KINDS.leases, name, `spec.${field}`, words);

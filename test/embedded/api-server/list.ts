@@ -14,17 +14,6 @@ export interface ListQuery extends Selectors {
   readonly resourceVersionMatch?: string;
 }
 
-export interface ObjectList {
-  readonly kind: string;
-  readonly apiVersion: string;
-  readonly metadata: {
-    readonly resourceVersion: string;
-    readonly continue?: string;
-    readonly remainingItemCount?: number;
-  };
-  readonly items: readonly ListedObject[];
-}
-
 interface Page {
   readonly version: number;
   /** All of the kind, at that version. */
@@ -37,7 +26,7 @@ interface Page {
  * One page of a list; all pages of it show the same moment, until the history is forgotten.
  * @throws ApiError 400, 410 or 504 for what cannot be listed so
  */
-export function list(store: Store, kind: Kind, query: ListQuery): ObjectList {
+export function list(store: Store, kind: Kind, query: ListQuery) {
   const matches = matcherOf(kind, query.namespace ?? '', query);
   const page = query.continue ? continued(store, kind, query) : first(store, kind, query);
   const rest = page.objects.filter((object) => keyOf(object) >= page.start && matches(object));
@@ -60,9 +49,9 @@ export function list(store: Store, kind: Kind, query: ListQuery): ObjectList {
 
 function first(store: Store, kind: Kind, query: ListQuery): Page {
   const asked = versionIn(query.resourceVersion);
-  if (asked > store.version()) throw versionTooLarge(asked, store.version());
+  if (asked > store.version) throw versionTooLarge(asked, store.version);
   const exact = query.resourceVersionMatch === 'Exact';
-  const version = exact ? asked : store.version();
+  const version = exact ? asked : store.version;
   const objects = store.allAt(kind, version);
   if (!objects) throw expired('The resourceVersion for the provided list is too old.');
   return { version, objects, start: '' };
@@ -74,7 +63,7 @@ function continued(store: Store, kind: Kind, query: ListQuery): Page {
   }
   const { rv, start } = decodeContinue(query.continue ?? '');
   // The token that comes with a 410 goes on with what there is now.
-  const version = rv === -1 ? store.version() : rv;
+  const version = rv === -1 ? store.version : rv;
   const objects = store.allAt(kind, version);
   if (!objects) throw expired(CONTINUE_EXPIRED, { continue: encodeContinue(-1, start) });
   return { version, objects, start };
@@ -105,6 +94,6 @@ function decodeContinue(token: string): { rv: number; start: string } {
 }
 
 /** Items of a list carry neither kind nor apiVersion. */
-function withoutKind({ apiVersion: _version, kind: _kind, ...item }: KubeObject) {
+function withoutKind({ apiVersion: _version, kind: _kind, ...item }: KubeObject): ListedObject {
   return item;
 }

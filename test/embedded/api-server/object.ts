@@ -1,4 +1,5 @@
-import { isRecord, plainText } from '../json.ts';
+import { isObject } from '../../../src/base/json.ts';
+import { plainText } from '../json.ts';
 
 /** An object as lists have it: the list says what kind its items are. */
 export interface ListedObject {
@@ -39,6 +40,6 @@ export function keyOf({ metadata }: Pick<KubeObject, 'metadata'>): string {
 /** The value at a dotted path, as field selectors see it: a string, empty where there is none. */
 export function fieldText(object: KubeObject, path: string): string {
   let value: unknown = object;
-  for (const part of path.split('.')) value = isRecord(value) ? value[part] : undefined;
+  for (const part of path.split('.')) value = isObject(value) ? value[part] : undefined;
   return plainText(value);
 }

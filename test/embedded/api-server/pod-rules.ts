@@ -1,9 +1,9 @@
-import { isRecord } from '../json.ts';
+import { fields } from '../../../src/base/json.ts';
 import type { KubeObject } from './object.ts';
 
 /** A pod as the API server keeps a new one: what its author says of its status is ignored. */
 export function newPod(pod: KubeObject): KubeObject {
-  const spec = isRecord(pod['spec']) ? pod['spec'] : {};
+  const spec = fields(pod['spec']);
   return {
     ...pod,
     spec: { restartPolicy: 'Always', terminationGracePeriodSeconds: 30, ...spec },
@@ -16,8 +16,8 @@ export function newPod(pod: KubeObject): KubeObject {
  * none if no node has it, or if it has ended already.
  */
 export function graceSeconds(pod: KubeObject, asked: number | undefined): number {
-  const spec = isRecord(pod['spec']) ? pod['spec'] : {};
-  const status = isRecord(pod['status']) ? pod['status'] : {};
+  const spec = fields(pod['spec']);
+  const status = fields(pod['status']);
   const ended = status['phase'] === 'Succeeded' || status['phase'] === 'Failed';
   if (!spec['nodeName'] || ended) return 0;
   return asked ?? Number(spec['terminationGracePeriodSeconds'] ?? 30);

@@ -14,19 +14,9 @@ export interface ResourcePath {
 
 const PATH =
   /^\/(?:api|apis\/(?<group>[^/]+))\/(?<version>[^/]+)(?:\/namespaces\/(?<namespace>[^/]+))?\/(?<plural>[^/]+)(?:\/(?<name>[^/]+)(?:\/(?<sub>[^/]+))?)?$/;
-const NAMESPACE = /^\/api\/v1\/namespaces\/(?<name>[^/]+)$/;
 
 /** @throws ApiError 404 for what is not served */
 export function parsePath(path: string): ResourcePath {
-  const one = NAMESPACE.exec(path)?.groups;
-  if (one) {
-    return {
-      kind: KINDS.namespaces,
-      namespace: '',
-      name: decode(one['name']),
-      subresource: undefined,
-    };
-  }
   const parts = PATH.exec(path)?.groups;
   const kind = Object.values<Kind>(KINDS).find(
     ({ group, version, plural }) =>

@@ -1,78 +1,95 @@
-import type { Cancel } from '../../../src/base/clock.ts';
-import { type Change, createHistory } from './history.ts';
 import type { Kind } from './kinds.ts';
 import { type KubeObject, keyOf } from './object.ts';
 
-/** Objects of all kinds under one resourceVersion, and the history of their changes. */
-export interface Store {
-  /** The version of the latest change. */
-  version(): number;
-  find(kind: Kind, namespace: string, name: string): KubeObject | undefined;
-  /** All objects of a kind, in the order of namespace and name. */
-  all(kind: Kind): KubeObject[];
-  /** As `all` was at an earlier version, or undefined when the history no longer reaches back to it. */
-  allAt(kind: Kind, version: number): KubeObject[] | undefined;
-  /** Stores the object at the next version, which it then carries. */
-  write(kind: Kind, object: KubeObject): KubeObject;
-  remove(kind: Kind, object: KubeObject): KubeObject;
-  /** The changes after `version`, or undefined when the history no longer reaches back to it. */
-  changesSince(version: number): readonly Change[] | undefined;
-  /** Forgets the history up to now, as a compaction does. */
-  forgetHistory(): void;
-  /** Returns the function that restores the present objects and version, without a history. */
-  backUp(): () => void;
-  /** Every listener sees every change, in order, even when one of them makes the next. */
-  onChange(listener: (change: Change) => void): Cancel;
+export interface Change {
+  readonly isDeleted: boolean;
+  readonly version: number;
+  readonly kind: Kind;
+  /** As it is after the change; a deleted one as it was, at the version of its deletion. */
+  readonly object: KubeObject;
+  readonly previous: KubeObject | undefined;
 }
 
-export function createStore(): Store {
-  let kinds = new Map<Kind, Map<string, KubeObject>>();
-  const history = createHistory();
-  let version = 0;
+/** The history is bounded, as a real watch cache is. */
+const LONGEST = 20_000;
 
-  const objectsOf = (kind: Kind) => {
-    const objects = kinds.get(kind) ?? new Map<string, KubeObject>();
-    kinds.set(kind, objects);
+/** Objects of all kinds under one resourceVersion, and the history of their changes. */
+export class Store {
+  /** The version of the latest change. */
+  version = 0;
+  /** Every listener sees every change, in order, even when one of them makes the next. */
+  readonly listeners = new Set<(change: Change) => void>();
+  #kinds = new Map<Kind, Map<string, KubeObject>>();
+  /** The latest changes, one for each version. */
+  #history: Change[] = [];
+  readonly #untold: Change[] = [];
+
+  find(kind: Kind, namespace: string, name: string): KubeObject | undefined {
+    return this.#objectsOf(kind).get(`${namespace}/${name}`);
+  }
+
+  /** All objects of a kind, by namespace and name. Undefined if the history no longer reaches that version. */
+  allAt(kind: Kind, version: number): KubeObject[] | undefined {
+    const since = this.changesSince(version);
+    return since && inOrder(undo(this.#objectsOf(kind), kind, since));
+  }
+
+  /** Stores the object at the next version, which it then carries. */
+  write(kind: Kind, object: KubeObject): KubeObject {
+    return this.#change(kind, object, false);
+  }
+
+  remove(kind: Kind, object: KubeObject): KubeObject {
+    return this.#change(kind, object, true);
+  }
+
+  /** The changes after `version`, or undefined when the history no longer reaches back to it. */
+  changesSince(version: number): readonly Change[] | undefined {
+    const oldest = this.version - this.#history.length;
+    return version < oldest ? undefined : this.#history.slice(version - oldest);
+  }
+
+  /** Forgets the history up to now, as a compaction does. */
+  forgetHistory(): void {
+    this.#history = [];
+  }
+
+  /** Returns the function that restores the present objects and version, without a history. */
+  backUp(): () => void {
+    const saved = { version: this.version, kinds: copyOf(this.#kinds) };
+    return () => {
+      this.version = saved.version;
+      this.#kinds = copyOf(saved.kinds);
+      this.forgetHistory();
+    };
+  }
+
+  #objectsOf(kind: Kind): Map<string, KubeObject> {
+    const objects = this.#kinds.get(kind) ?? new Map<string, KubeObject>();
+    this.#kinds.set(kind, objects);
     return objects;
-  };
-  const atNextVersion = (object: KubeObject): KubeObject => {
-    version += 1;
-    return { ...object, metadata: { ...object.metadata, resourceVersion: String(version) } };
-  };
-  return {
-    version: () => version,
-    find: (kind, namespace, name) => objectsOf(kind).get(`${namespace}/${name}`),
-    all: (kind) => inOrder(objectsOf(kind)),
-    allAt(kind, past) {
-      const since = history.since(past);
-      return since && inOrder(undo(objectsOf(kind), kind, since));
-    },
-    write(kind, given) {
-      const key = keyOf(given);
-      const previous = objectsOf(kind).get(key);
-      const object = atNextVersion(given);
-      objectsOf(kind).set(key, object);
-      const type = previous === undefined ? 'ADDED' : 'MODIFIED';
-      history.record({ type, version, kind, object, previous });
-      return object;
-    },
-    remove(kind, previous) {
-      objectsOf(kind).delete(keyOf(previous));
-      const object = atNextVersion(previous);
-      history.record({ type: 'DELETED', version, kind, object, previous });
-      return object;
-    },
-    changesSince: (version) => history.since(version),
-    forgetHistory: () => history.forget(version),
-    backUp() {
-      const saved = { version, kinds: copyOf(kinds) };
-      return () => {
-        [version, kinds] = [saved.version, copyOf(saved.kinds)];
-        history.forget(version);
-      };
-    },
-    onChange: (listener) => history.onChange(listener),
-  };
+  }
+
+  #change(kind: Kind, given: KubeObject, isDeleted: boolean): KubeObject {
+    const version = ++this.version;
+    const object = { ...given, metadata: { ...given.metadata, resourceVersion: String(version) } };
+    const objects = this.#objectsOf(kind);
+    const change = { isDeleted, version, kind, object, previous: objects.get(keyOf(object)) };
+    if (isDeleted) objects.delete(keyOf(object));
+    else objects.set(keyOf(object), object);
+    if (this.#history.push(change) > 2 * LONGEST) this.#history.splice(0, LONGEST);
+    // A change that a listener makes waits for its turn.
+    if (this.#untold.push(change) === 1) this.#tell();
+    return object;
+  }
+
+  #tell(): void {
+    try {
+      for (const change of this.#untold) for (const hear of [...this.listeners]) hear(change);
+    } finally {
+      this.#untold.length = 0;
+    }
+  }
 }
 
 function copyOf(kinds: ReadonlyMap<Kind, Map<string, KubeObject>>) {

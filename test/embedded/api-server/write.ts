@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../src/base/clock.ts';
+import { isObject } from '../../../src/base/json.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { uuid } from '../identifiers.ts';
-import { isRecord, plainText } from '../json.ts';
+import { plainText } from '../json.ts';
 import { alreadyExists, badRequest, conflict, invalid, notFound } from './api-error.ts';
 import { apiVersionOf, KINDS, type Kind } from './kinds.ts';
 import { checkLease, unreadableLease } from './lease-rules.ts';
@@ -10,6 +11,7 @@ import type { KubeObject, ObjectInput } from './object.ts';
 import { mergePatch, strategicMergePatch } from './patch.ts';
 import { graceSeconds, newPod } from './pod-rules.ts';
 import type { Store } from './store.ts';
+import type { Watches } from './watch.ts';
 
 /** Where an object is, or will be. `namespace` is empty for objects of the cluster. */
 export interface Target {
@@ -18,57 +20,26 @@ export interface Target {
   readonly name: string;
 }
 
+export type PatchType = 'merge' | 'strategic';
 export type Subresource = 'status' | undefined;
 
-interface DeleteOptions {
+export interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
 }
 
-/** What the API server makes of writes. It keeps the objects it is given, and throws an ApiError for what it refuses. */
-export interface Writer {
-  create(kind: Kind, namespace: string, input: ObjectInput): KubeObject;
-  patch(
-    target: Target,
-    patch: unknown,
-    type: 'merge' | 'strategic',
-    subresource?: Subresource,
-  ): KubeObject;
-  /** The object as it was last; a pod on a node only begins to end, unless the grace period is 0. */
-  delete(target: Target, options?: DeleteOptions): KubeObject;
-  /** Not the API's: stores the object exactly as given, status and UID too, whatever was there. */
-  put(kind: Kind, object: KubeObject): KubeObject;
-  /** Not the API's: the object is gone, at once, if it was there. */
-  remove(kind: Kind, namespace: string, name: string): void;
-}
-
-interface Tools {
+export interface Tools {
+  readonly watches: Watches;
   readonly store: Store;
   readonly clock: Clock;
   readonly random: Random;
 }
 
-export function createWriter(tools: Tools): Writer {
-  const { store } = tools;
-  return {
-    create: (kind, namespace, input) => createObject(tools, kind, namespace, input),
-    patch: (target, patch, type, subresource) =>
-      patchObject(store, target, patch, type, subresource),
-    delete: (target, options = {}) => deleteObject(tools, target, options),
-    put(kind, object) {
-      const { namespace } = object.metadata;
-      if (namespace && !store.find(KINDS.namespaces, '', namespace)) {
-        createObject(tools, KINDS.namespaces, '', { metadata: { name: namespace } });
-      }
-      return store.write(kind, object);
-    },
-    remove(kind, namespace, name) {
-      const object = store.find(kind, namespace, name);
-      if (object) store.remove(kind, object);
-    },
-  };
-}
-
-function createObject(tools: Tools, kind: Kind, namespace: string, input: ObjectInput): KubeObject {
+export function create(
+  tools: Tools,
+  kind: Kind,
+  namespace: string,
+  input: ObjectInput,
+): KubeObject {
   const { store } = tools;
   checkReadable(kind, input);
   const object = fresh(tools, kind, namespace, input);
@@ -81,18 +52,18 @@ function createObject(tools: Tools, kind: Kind, namespace: string, input: Object
   return store.write(kind, kind === KINDS.pods ? newPod(object) : object);
 }
 
-function patchObject(
+export function patchObject(
   store: Store,
   target: Target,
   patch: unknown,
-  type: 'merge' | 'strategic',
+  type: PatchType,
   subresource: Subresource,
 ): KubeObject {
   const old = existing(store, target);
   const merge = type === 'merge' ? mergePatch : strategicMergePatch;
   const { resourceVersion: _unlessPatched, ...metadata } = old.metadata;
   const merged = merge({ ...old, metadata }, patch);
-  if (!isRecord(merged)) throw badRequest('the patch is not an object');
+  if (!isObject(merged)) throw badRequest('the patch is not an object');
   const unreadable = target.kind === KINDS.leases && unreadableLease(merged);
   if (unreadable) throw invalid(target.kind, '', 'patch', `Invalid value: ${unreadable}`);
   return replace(store, target.kind, old, merged, subresource);
@@ -103,7 +74,7 @@ function checkReadable(kind: Kind, input: ObjectInput): void {
   if (unreadable) throw badRequest(`Lease in version "v1" cannot be handled: ${unreadable}`);
 }
 
-function existing(store: Store, { kind, namespace, name }: Target): KubeObject {
+export function existing(store: Store, { kind, namespace, name }: Target): KubeObject {
   const object = store.find(kind, namespace, name);
   if (!object) throw notFound(kind, name);
   return object;
@@ -187,7 +158,8 @@ function unchangeable({ metadata }: KubeObject) {
   };
 }
 
-function deleteObject(tools: Tools, target: Target, options: DeleteOptions): KubeObject {
+/** Returns the object as it was last. A pod on a node only begins to end, unless the grace period is 0. */
+export function deleteObject(tools: Tools, target: Target, options: DeleteOptions): KubeObject {
   const { store, clock } = tools;
   const old = existing(store, target);
   if (target.kind !== KINDS.pods) return store.remove(target.kind, old);

@@ -1,5 +1,5 @@
-import { type Fields, VaultRefusal } from './call.ts';
-import { parseSeconds, secondsField } from './fields.ts';
+import { VaultRefusal } from './call.ts';
+import { parseSeconds } from './fields.ts';
 
 /** What a policy allows at one path; `*` at its end stands for anything, `+` for one segment. */
 export interface Rule {
@@ -14,11 +14,10 @@ export interface Rule {
 const RULE = /path\s*"([^"]+)"\s*\{([^}]*)\}/g;
 
 /**
- * The rules of a policy, in HCL (`path "…" { capabilities = […] }`) or JSON.
- * @throws VaultRefusal 400 for text that is neither
+ * The rules of a policy, in HCL (`path "…" { capabilities = […] }`).
+ * @throws VaultRefusal 400 for any other text
  */
 export function parsePolicy(text: string): Rule[] {
-  if (text.trimStart().startsWith('{')) return parseJsonPolicy(text);
   const rules = [...text.matchAll(RULE)].map(([, path = '', body = '']) => {
     const list = /capabilities\s*=\s*\[([^\]]*)\]/.exec(body)?.[1] ?? '';
     const capabilities = [...list.matchAll(/"([^"]+)"/g)].map(([, name = '']) => name);
@@ -27,33 +26,13 @@ export function parsePolicy(text: string): Rule[] {
       return parseSeconds(value) ?? 0;
     };
     const minWrappingSeconds = seconds('min_wrapping_ttl');
-    return {
-      path,
-      capabilities,
-      minWrappingSeconds,
-      maxWrappingSeconds: seconds('max_wrapping_ttl'),
-    };
+    const maxWrappingSeconds = seconds('max_wrapping_ttl');
+    return { path, capabilities, minWrappingSeconds, maxWrappingSeconds };
   });
-  if (rules.length === 0 && text.trim() !== '') throw unreadable();
-  return rules;
-}
-
-function parseJsonPolicy(text: string): Rule[] {
-  try {
-    const { path: paths } = JSON.parse(text) as { path: Record<string, Fields> };
-    return Object.entries(paths).map(([path, body]) => ({
-      path,
-      capabilities: body['capabilities'] as string[],
-      minWrappingSeconds: secondsField(body, 'min_wrapping_ttl'),
-      maxWrappingSeconds: secondsField(body, 'max_wrapping_ttl'),
-    }));
-  } catch {
-    throw unreadable();
+  if (rules.length === 0 && text.trim() !== '') {
+    throw new VaultRefusal(400, 'failed to parse policy: not a policy');
   }
-}
-
-function unreadable(): VaultRefusal {
-  return new VaultRefusal(400, 'failed to parse policy: not a policy');
+  return rules;
 }
 
 /** The rules of the policy `default`, which most tokens have. */

@@ -12,16 +12,7 @@ import {
 import { listed, type Outcome, type VaultCall, VaultRefusal } from './call.ts';
 import { enableKeyValue, readSecret, writeSecret } from './key-value.ts';
 import type { RoutedCall } from './state.ts';
-import {
-  capabilitiesSelf,
-  enableAuth,
-  health,
-  readPolicy,
-  seal,
-  sealStatus,
-  unseal,
-  writePolicy,
-} from './system-routes.ts';
+import { capabilitiesSelf, enableAuth, health, sealStatus, writePolicy } from './system-routes.ts';
 import {
   createToken,
   lookupSelf,
@@ -47,11 +38,9 @@ type Method = VaultCall['method'];
 const TABLE: readonly (readonly [string, Access, Partial<Record<Method, Route['run']>>])[] = [
   ['sys/health', 'always', { GET: health }],
   ['sys/seal-status', 'always', { GET: sealStatus }],
-  ['sys/unseal', 'always', { POST: unseal }],
-  ['sys/seal', 'policy', { POST: seal }],
   ['sys/auth/:mount', 'policy', { POST: enableAuth }],
   ['sys/mounts/:mount', 'policy', { POST: enableKeyValue }],
-  ['sys/policies/acl/:name', 'policy', { GET: readPolicy, POST: writePolicy }],
+  ['sys/policies/acl/:name', 'policy', { POST: writePolicy }],
   ['sys/capabilities-self', 'policy', { POST: capabilitiesSelf }],
   ['sys/wrapping/lookup', 'no-token', { POST: lookupWrapping }],
   ['sys/wrapping/unwrap', 'no-token', { POST: unwrap }],

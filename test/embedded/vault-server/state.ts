@@ -9,7 +9,7 @@ export interface State {
   readonly clock: Clock;
   readonly random: Random;
   readonly tokens: Tokens;
-  readonly policies: Map<string, { text: string; rules: readonly Rule[] }>;
+  readonly policies: Map<string, readonly Rule[]>;
   /** The roles of each AppRole mount; a mount is a key without slashes at its ends. */
   readonly appRoles: Map<string, Map<string, AppRole>>;
   readonly tokenRoles: Map<string, TokenRole>;

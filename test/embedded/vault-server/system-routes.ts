@@ -1,4 +1,4 @@
-import { data, type Fields, NOTHING, type Outcome, VaultRefusal } from './call.ts';
+import { type Fields, NOTHING, type Outcome, VaultRefusal } from './call.ts';
 import { listField, textField } from './fields.ts';
 import { DEFAULT_POLICY, parsePolicy, type Rule, ruleFor } from './policy.ts';
 import type { RoutedCall, State } from './state.ts';
@@ -26,17 +26,6 @@ export function sealStatus({ state }: RoutedCall): Outcome {
   return { kind: 'raw', status: 200, body };
 }
 
-export function seal({ state }: RoutedCall): Outcome {
-  state.sealed = true;
-  return NOTHING;
-}
-
-/** Any key will do. */
-export function unseal(call: RoutedCall): Outcome {
-  call.state.sealed = false;
-  return sealStatus(call);
-}
-
 export function enableAuth({ state, parameters, body }: RoutedCall): Outcome {
   const mount = parameters['mount'] ?? '';
   if (textField(body, 'type') !== 'approle') {
@@ -49,15 +38,8 @@ export function enableAuth({ state, parameters, body }: RoutedCall): Outcome {
 
 export function writePolicy({ state, parameters, body }: RoutedCall): Outcome {
   const text = textField(body, 'policy') ?? '';
-  state.policies.set(parameters['name'] ?? '', { text, rules: parsePolicy(text) });
+  state.policies.set(parameters['name'] ?? '', parsePolicy(text));
   return NOTHING;
-}
-
-export function readPolicy({ state, parameters }: RoutedCall): Outcome {
-  const name = parameters['name'] ?? '';
-  const policy = state.policies.get(name);
-  if (!policy) throw new VaultRefusal(404);
-  return data({ name, policy: policy.text });
 }
 
 /** Answers both with and without Vault's `data`, as Vault does. */
@@ -77,6 +59,6 @@ function capabilities(state: State, caller: Token | undefined, path: string): re
 /** Everything that a token's policies say. */
 export function rulesOf(state: State, token: Token): Rule[] {
   return token.policies.flatMap((name) =>
-    name === 'default' ? DEFAULT_POLICY : (state.policies.get(name)?.rules ?? []),
+    name === 'default' ? DEFAULT_POLICY : (state.policies.get(name) ?? []),
   );
 }

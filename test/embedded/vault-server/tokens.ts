@@ -40,23 +40,14 @@ const ORDINARY = {
   usesLeft: 0,
 };
 
-export interface Tokens {
-  create(token: NewToken): Token;
-  /** The token, unless it has expired, was revoked or used up. */
-  find(id: string | undefined): Token | undefined;
-  revoke(token: Token): void;
-  /** Counts one use of a token that has a limited number of them. */
-  use(token: Token): void;
-  /** Starts its TTL again. */
-  renew(token: Token): void;
-}
+export type Tokens = ReturnType<typeof createTokens>;
 
-export function createTokens(clock: Clock, random: Random): Tokens {
+export function createTokens(clock: Clock, random: Random) {
   const tokens = new Map<string, Token>();
   const expiryOf = (seconds: number) =>
     seconds === 0 ? Number.POSITIVE_INFINITY : clock.now() + seconds * 1_000;
   return {
-    create(given) {
+    create(given: NewToken): Token {
       const ttlSeconds = given.periodSeconds || (given.ttlSeconds ?? 0);
       const issued = { createdAt: clock.now(), createdWall: clock.wallClock() };
       const names = { id: `s.${tokenText(random)}`, accessor: tokenText(random) };
@@ -65,19 +56,22 @@ export function createTokens(clock: Clock, random: Random): Tokens {
       tokens.set(token.id, token);
       return token;
     },
-    find(id) {
+    /** The token, unless it has expired, was revoked or used up. */
+    find(id: string | undefined): Token | undefined {
       const token = tokens.get(id ?? '');
       if (token === undefined || token.expiresAt > clock.now()) return token;
       tokens.delete(token.id);
       return undefined;
     },
-    revoke: (token) => void tokens.delete(token.id),
-    use(token) {
+    revoke: (token: Token) => void tokens.delete(token.id),
+    /** Counts one use of a token that has a limited number of them. */
+    use(token: Token): void {
       if (token.usesLeft === 0) return;
       token.usesLeft -= 1;
       if (token.usesLeft === 0) tokens.delete(token.id);
     },
-    renew(token) {
+    /** Starts its TTL again. */
+    renew(token: Token): void {
       const latest =
         token.explicitMaxTtlSeconds === 0
           ? Number.POSITIVE_INFINITY
