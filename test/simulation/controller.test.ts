@@ -23,7 +23,7 @@ test('S12 without faults every pod is served with one push, and nothing is left 
   assert.ok(took < 2 * SECOND, `${took}`);
   assert.equal(cluster.vault.accessors().length, 50);
   await cluster.clock.advanceAsync(SECOND);
-  const remembered = Object.entries(controller.counts()).filter(([, count]) => count > 0);
+  const remembered = Object.entries(controller.delivery.counts()).filter(([, count]) => count > 0);
   // Over an hour, so that no pod reaches its limit of mints.
   assert.deepEqual(remembered, [['mintedFor', 50]]);
 });
@@ -49,7 +49,7 @@ test('S7 S41 a controller that is killed during a burst and restarted leaves no 
     const first = cluster.startController();
     for (let n = 0; n < 100; n += 1) cluster.createPod();
     await cluster.clock.advanceAsync(50 + cluster.random() * 200);
-    first.kill();
+    first.process.kill();
     assert.ok(cluster.unserved().length > 0, 'some pods are not served yet');
     await cluster.clock.advanceAsync(cluster.random() * 3 * SECOND);
     cluster.startController();
@@ -73,6 +73,6 @@ test('S7 S41 controllers that are killed and stopped many times during faults lo
     assertNoneTwice(cluster);
     assertNoneMissing(cluster);
     await cluster.clock.advanceAsync(300 * SECOND);
-    assert.deepEqual([last.counts()['loans'], last.counts()['inFlight']], [0, 0]);
+    assert.partialDeepStrictEqual(last.delivery.counts(), { loans: 0, inFlight: 0 });
   });
 });

@@ -1,27 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Fleet, type Member } from './fleet/fleet.ts';
+import { Fleet } from './fleet/fleet.ts';
 import { leaderOf, underLoad } from './fleet/fleet-driver.ts';
 import { assertSound, leaders } from './fleet/fleet-judgement.ts';
+import type { Member } from './fleet/sim-member.ts';
 import { SimRaft } from './fleet/sim-raft.ts';
 import { forEachSeed } from './seeds.ts';
 
 async function threeByRaft(seed: number) {
   const fleet = new Fleet(seed);
-  const raft = new SimRaft(fleet.cluster, 1);
+  const raft = new SimRaft(fleet, 1);
   fleet.engines = [raft];
   for (let n = 0; n < 3; n += 1) fleet.start();
-  await fleet.cluster.clock.advanceAsync(3_000);
+  await fleet.clock.advanceAsync(3_000);
   await underLoad(fleet, 300);
-  return { fleet, raft, clock: fleet.cluster.clock };
+  return { fleet, raft, clock: fleet.clock };
 }
 
 /** The ways to lose a Raft leader, and the longest time until the next election. */
 const LOSSES: readonly [string, number, (fleet: Fleet, leader: Member) => void][] = [
-  ['vanishes', 2_100, (fleet, leader) => fleet.vanish(leader)],
+  ['vanishes', 2_100, (_, leader) => leader.vanish()],
   ['is paused', 2_100, (_, leader) => leader.process.stop()],
-  ['is stopped', 2_500, (fleet, leader) => fleet.terminate(leader)],
-  ['is killed, which its peers report', 200, (fleet, leader) => fleet.kill(leader)],
+  ['is stopped', 2_500, (_, leader) => leader.terminate()],
+  ['is killed, which its peers report', 200, (_, leader) => leader.kill()],
   ['is deposed', 0, ({ all }, old) => old.raft?.elect(all.find((one) => one !== old) ?? old)],
 ];
 

@@ -18,12 +18,11 @@ const HEALED_WITHIN_MS = 8_500;
 test('S40 S41 S43 S46 a fleet with both elections has one leader during and after any series of faults', async () => {
   await forEachSeed(SEEDS, async (seed) => {
     const fleet = new Fleet(seed);
-    const { cluster } = fleet;
     // Two Raft clusters, as after a new one replaced one that still runs.
-    fleet.engines = [undefined, new SimRaft(cluster, 1), new SimRaft(cluster, 2)];
+    fleet.engines = [undefined, new SimRaft(fleet, 1), new SimRaft(fleet, 2)];
     await stormOfFleet(fleet, seed, async () => {
-      await cluster.clock.advanceAsync(1_000 * cluster.random());
-      for (const one of fleet.alive()) if (cluster.random() < 0.1) one.raft?.elect(one);
+      await fleet.clock.advanceAsync(1_000 * fleet.random());
+      for (const one of fleet.alive()) if (fleet.random() < 0.1) one.raft?.elect(one);
     });
     // Time for one more Raft election.
     await assertHeals(fleet, HEALED_WITHIN_MS + 2_000);
@@ -35,7 +34,7 @@ test('S40 S41 S43 S46 a fleet with both elections has one leader during and afte
 test('S7 S12 S40 S41 S43 S44 S46 during any series of faults, every pod is served, and the time with two leaders is limited', async () => {
   await forEachSeed(SEEDS, async (seed) => {
     const fleet = new Fleet(seed);
-    await stormOfFleet(fleet, seed, () => storm(fleet.cluster, 1));
+    await stormOfFleet(fleet, seed, () => storm(fleet, 1));
     await assertHeals(fleet, HEALED_WITHIN_MS);
     assertSound(fleet);
   });
@@ -44,12 +43,12 @@ test('S7 S12 S40 S41 S43 S44 S46 during any series of faults, every pod is serve
 test('S40 S46 each time etcd is restored from a backup, there is one leader again', async () => {
   await forEachSeed(SEEDS / 2, async (seed) => {
     const fleet = new Fleet(seed);
-    const { api, clock, random } = fleet.cluster;
+    const { api, clock, random } = fleet;
     const backups = [api.backUp()];
     await stormOfFleet(fleet, seed, async () => {
       await clock.advanceAsync(1_000 * random());
       backups.push(api.backUp());
-      if (random() < 0.02) fleet.cluster.pick(backups.slice(-30)).restore();
+      if (random() < 0.02) fleet.pick(backups.slice(-30)).restore();
     });
     // The Lease may have to expire twice, because only a conflict shows that the known version is outdated.
     await assertHeals(fleet, HEALED_WITHIN_MS + 5_500);

@@ -9,7 +9,7 @@ import {
   assertNoneSuspected,
   detectionBound,
 } from './gossip/gossip-judgement.ts';
-import { describe, stormOfGossip } from './gossip/gossip-storm.ts';
+import { deafen, describe, stormOfGossip } from './gossip/gossip-storm.ts';
 import { GossipWorld } from './gossip/gossip-world.ts';
 import { forEachSeed } from './seeds.ts';
 
@@ -26,8 +26,8 @@ function settled(seed: number, members: number): GossipWorld {
   return world;
 }
 
-test('an idle member sends about one ping and one ack in a second', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('an idle member sends about one ping and one ack in a second', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 3 + (seed % 8));
     world.clock.advance(30 * SECOND);
     const before = world.all.map(({ packets }) => packets);
@@ -35,11 +35,10 @@ test('an idle member sends about one ping and one ack in a second', async () => 
     const sent = world.all.map(({ packets }, index) => packets - (before[index] ?? 0));
     const mean = sent.reduce((sum, each) => sum + each, 0) / sent.length;
     assert.ok(mean >= 115 && mean <= 125, `${mean} packets each in a minute`);
-  });
-});
+  }));
 
-test('after any series of faults, all members soon agree on who is there', async () => {
-  await forEachSeed(SEEDS, async (seed) => {
+test('after any series of faults, all members soon agree on who is there', () =>
+  forEachSeed(SEEDS, (seed) => {
     const world = new GossipWorld(seed);
     world.startAll(1 + (seed % 6));
     stormOfGossip(world, 60);
@@ -47,11 +46,10 @@ test('after any series of faults, all members soon agree on who is there', async
     if (world.members().length === 0) world.start();
     assertConverges(world, 120 * SECOND);
     assertChangesAlternate(world);
-  });
-});
+  }));
 
-test('without packet loss, no living member is suspected, although others join, leave and die', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('without packet loss, no living member is suspected, although others join, leave and die', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 2 + (seed % 6));
     world.network.slowestMs = 100;
     for (let round = 0; round < 4; round += 1) {
@@ -64,11 +62,10 @@ test('without packet loss, no living member is suspected, although others join, 
     assertNoneSuspected(world);
     assertLeavesAreLeaves(world);
     assertChangesAlternate(world);
-  });
-});
+  }));
 
-test('all members learn in time that a member has died', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('all members learn in time that a member has died', () =>
+  forEachSeed(STORIES, (seed) => {
     const members = 2 + (seed % 8);
     const world = settled(seed, members);
     world.clock.advance(world.random() * 5 * SECOND);
@@ -76,11 +73,10 @@ test('all members learn in time that a member has died', async () => {
     dead.kill();
     world.clock.advance(detectionBound(members));
     assertDetected(world, dead, detectionBound(members));
-  });
-});
+  }));
 
-test('a member that leaves never counts as failed, although packets are lost', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a member that leaves never counts as failed, although packets are lost', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 3 + (seed % 5));
     world.network.loss = 0.15;
     world.pick(world.members())?.leave();
@@ -92,11 +88,10 @@ test('a member that leaves never counts as failed, although packets are lost', a
       if (leavingAt === undefined) continue;
       assert.ok(leftAt !== undefined && leftAt - leavingAt < 13 * SECOND, 'leaving ends');
     }
-  });
-});
+  }));
 
-test('a process that was paused declares no living member dead', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a process that was paused declares no living member dead', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 4 + (seed % 3));
     for (let round = 0; round < 6; round += 1) {
       const [one, other] = [world.pick(world.members()), world.pick(world.members())];
@@ -110,11 +105,10 @@ test('a process that was paused declares no living member dead', async () => {
       world.clock.advance(world.random() * 2 * SECOND);
     }
     assertNoFalseDeath(world, 6 * SECOND);
-  });
-});
+  }));
 
-test('after a partition the two parts find each other again without the Service', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('after a partition the two parts find each other again without the Service', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 2 + (seed % 5));
     world.discovers = false;
     const members = world.members();
@@ -123,36 +117,28 @@ test('after a partition the two parts find each other again without the Service'
     world.clock.advance((10 + world.random() * 80) * SECOND);
     world.becomeGood();
     assertConverges(world, 100 * SECOND);
-  });
-});
+  }));
 
-test('a member that answers only over TCP is not declared dead', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a member that answers only over TCP is not declared dead', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 2 + (seed % 4));
-    const [deaf, ...others] = world.members();
-    assert.ok(deaf !== undefined);
-    for (const other of others) {
-      world.network.break(deaf, other, 'no-datagrams');
-      world.network.break(other, deaf, 'no-datagrams');
-    }
+    deafen(world, world.members()[0] ?? assert.fail());
     world.clock.advance(60 * SECOND);
     assertNoneSuspected(world);
-  });
-});
+  }));
 
-test('a member that only one other cannot reach is not declared dead', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a member that only one other cannot reach is not declared dead', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 3 + (seed % 4));
     const [one, other] = world.members();
     assert.ok(one !== undefined && other !== undefined);
     world.part([one], [other]);
     world.clock.advance(60 * SECOND);
     assertNoneSuspected(world);
-  });
-});
+  }));
 
-test('the description of each member reaches all others', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('the description of each member reaches all others', () =>
+  forEachSeed(STORIES, (seed) => {
     const world = settled(seed, 2 + (seed % 6));
     world.network.loss = seed % 2 === 0 ? 0 : 0.1;
     for (const one of world.members()) describe(one);
@@ -161,5 +147,4 @@ test('the description of each member reaches all others', async () => {
     for (const one of world.all) {
       assert.deepEqual([...new Set(one.descriptions())], [1], `${one.node} has not heard of all`);
     }
-  });
-});
+  }));

@@ -2,14 +2,6 @@ import type { Random } from '../../src/base/random.ts';
 import type { ApiServer } from '../embedded/api-server/api-server.ts';
 import { KINDS } from '../embedded/api-server/kinds.ts';
 import { aPod, type PodBuilder } from '../support/kube/pods.ts';
-import type { Truth } from './pod-knowledge.ts';
-
-/** Random changes: pods are created, started, changed and deleted. */
-export interface PodChurn {
-  /** Makes one change. */
-  change(): void;
-  truth(): Truth;
-}
 
 interface LivingPod {
   readonly name: string;
@@ -19,7 +11,8 @@ interface LivingPod {
 
 const NAMES = 30;
 
-export function podChurn(server: ApiServer, random: Random): PodChurn {
+/** Random changes: pods are created, started, changed and deleted. */
+export function podChurn(server: ApiServer, random: Random) {
   const pods = new Map<string, LivingPod>();
   const truth = new Map<string, { write: number; phase: string }>();
   let writes = 0;
@@ -55,6 +48,6 @@ export function podChurn(server: ApiServer, random: Random): PodChurn {
         put({ ...pod, builder: pod.builder.running(), phase: 'Running' });
       } else put({ ...pod, builder: pod.builder.labelled({ changed: String(writes) }) });
     },
-    truth: () => truth,
+    truth,
   };
 }

@@ -5,20 +5,13 @@ import type { PodFacts } from '../../src/kube/pod-facts.ts';
 /** The existing pods: for each UID the number of the latest write, without pods that have ended. */
 export type Truth = ReadonlyMap<string, { readonly write: number; readonly phase: string }>;
 
-/** A consumer of pod events that remembers them, and fails on wrong ones. */
-export interface PodKnowledge {
-  take(event: PodEvent): void;
-  /** The latest known write of each UID. */
-  pods(): ReadonlyMap<string, number>;
-  syncs(): { readonly started: number; readonly finished: number };
-}
-
 /** An annotation of each pod has the number of its latest write. */
 export function writeOf(facts: PodFacts): number {
   return Number(facts.approle?.replace('write-', ''));
 }
 
-export function podKnowledge(truth: () => Truth): PodKnowledge {
+/** A consumer of pod events that remembers the latest write of each UID, and fails on wrong events. */
+export function podKnowledge(truth: Truth) {
   const known = new Map<string, number>();
   const latest = new Map<string, number>();
   const dead = new Set<string>();
@@ -38,23 +31,23 @@ export function podKnowledge(truth: () => Truth): PodKnowledge {
   const sweep = () => {
     for (const uid of known.keys()) {
       if (reported?.has(uid)) continue;
-      assert.ok(!truth().has(uid), 'an existing pod is missing in a sync');
+      assert.ok(!truth.has(uid), 'an existing pod is missing in a sync');
       known.delete(uid);
     }
     reported = undefined;
   };
   const checkPending = () => {
     for (const uid of pendingAtStart) {
-      const isPending = truth().get(uid)?.phase === 'Pending';
+      const isPending = truth.get(uid)?.phase === 'Pending';
       assert.ok(!isPending || reported?.has(uid), 'a pending pod is missing before pending-listed');
     }
   };
   return {
-    take(event) {
+    take: (event: PodEvent) => {
       if (event.kind === 'sync-started') {
         syncs.started++;
         reported = new Set();
-        pendingAtStart = [...truth()]
+        pendingAtStart = [...truth]
           .filter(([, { phase }]) => phase === 'Pending')
           .map(([uid]) => uid);
       } else if (event.kind === 'pod') pod(event.facts);
@@ -67,7 +60,7 @@ export function podKnowledge(truth: () => Truth): PodKnowledge {
         sweep();
       }
     },
-    pods: () => known,
-    syncs: () => syncs,
+    pods: known,
+    syncs,
   };
 }

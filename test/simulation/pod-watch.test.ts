@@ -19,7 +19,7 @@ function world(seed: number) {
   const server = createApiServer(clock, random);
   const weather: Weather = { faults: 0, away: false };
   const churn = podChurn(server, random);
-  const knowledge = podKnowledge(() => churn.truth());
+  const knowledge = podKnowledge(churn.truth);
   const process = startProcess(clock, random, anyClockError(random));
   const api = unreliableApi({ server, process, random, weather });
   const parts = { pods: api.pods, pageLimit: 3, clock: process.clock, random };
@@ -47,7 +47,7 @@ async function storm({ random, clock, server, weather, churn }: World): Promise<
 }
 
 function truthOf({ churn }: World): Map<string, number> {
-  return new Map([...churn.truth()].map(([uid, { write }]) => [uid, write]));
+  return new Map([...churn.truth].map(([uid, { write }]) => [uid, write]));
 }
 
 function mostInAMinute(times: readonly number[]): number {
@@ -71,13 +71,13 @@ test(`S2 S7 during any series of faults, no change is missed, and no old state f
     Object.assign(here.weather, { faults: 0, away: false });
     // A hung watch is noticed after 6.5 minutes at most. The second one causes a new list.
     await here.clock.advanceAsync(20 * MINUTE);
-    assert.deepEqual(here.knowledge.pods(), truthOf(here), `seed ${seed}`);
+    assert.deepEqual(here.knowledge.pods, truthOf(here), `seed ${seed}`);
 
     for (let change = 0; change < 20; change++) here.churn.change();
     await here.clock.advanceAsync(SECOND);
-    assert.deepEqual(here.knowledge.pods(), truthOf(here), `seed ${seed}: the watch tells at once`);
-    relists += here.knowledge.syncs().started - 1;
-    finished += here.knowledge.syncs().finished;
+    assert.deepEqual(here.knowledge.pods, truthOf(here), `seed ${seed}: the watch tells at once`);
+    relists += here.knowledge.syncs.started - 1;
+    finished += here.knowledge.syncs.finished;
     const most = mostInAMinute(here.api.requestTimes);
     assert.ok(most < 300, `seed ${seed}: ${most} requests in a minute`);
   }
@@ -100,8 +100,8 @@ test('S7 after the server was unavailable for a minute, the watch resumes within
     assert.ok(here.api.requestTimes.length - before < 30, 'there are too many requests');
     here.weather.away = false;
     await here.clock.advanceAsync(6 * SECOND);
-    assert.deepEqual(here.knowledge.pods(), truthOf(here), `seed ${seed}`);
-    assert.equal(here.knowledge.syncs().started, 1, 'no relist: the watch is resumed');
+    assert.deepEqual(here.knowledge.pods, truthOf(here), `seed ${seed}`);
+    assert.equal(here.knowledge.syncs.started, 1, 'no relist: the watch is resumed');
   }
 });
 

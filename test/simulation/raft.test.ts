@@ -25,8 +25,8 @@ test('a Raft cluster keeps every rule during any series of faults, and recovers 
   assert.ok(seen.leaderChanges > 3 && seen.installs > 0 && seen.changes > 3, JSON.stringify(seen));
 });
 
-test('a Raft server that comes back after a partition does not disturb the leader', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a Raft server that comes back after a partition does not disturb the leader', () =>
+  forEachSeed(STORIES, (seed) => {
     const cluster = Cluster.settled(seed, 3);
     const leader = cluster.theLeader();
     const term = leader.raft?.status().term;
@@ -38,11 +38,10 @@ test('a Raft server that comes back after a partition does not disturb the leade
     cluster.world.advance(3_000);
     assert.equal(cluster.theLeader(), leader);
     assert.equal(leader.raft?.status().term, term);
-  });
-});
+  }));
 
-test('a Raft server that receives nothing and asks for votes does not disturb the leader', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a Raft server that receives nothing and asks for votes does not disturb the leader', () =>
+  forEachSeed(STORIES, (seed) => {
     const cluster = Cluster.settled(seed, 3, 1);
     const leader = cluster.theLeader();
     const others = cluster.all.filter((one) => one !== leader);
@@ -54,11 +53,10 @@ test('a Raft server that receives nothing and asks for votes does not disturb th
     assert.ok((deaf.raft?.status().term ?? 0) > (term ?? 0), 'it asks');
     assert.equal(cluster.theLeader(), leader);
     assert.equal(leader.raft?.status().term, term);
-  });
-});
+  }));
 
-test('a Raft leader that receives nothing steps down, and another one leads', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a Raft leader that receives nothing steps down, and another one leads', () =>
+  forEachSeed(STORIES, (seed) => {
     const cluster = Cluster.settled(seed, 3);
     const leader = cluster.theLeader();
     // Its followers still receive its messages.
@@ -66,11 +64,10 @@ test('a Raft leader that receives nothing steps down, and another one leads', as
     cluster.world.advance(700);
     assert.ok(!leader.isLeader(), 'it has stepped down');
     cluster.until('another leads', 3_000, () => cluster.leaders().length === 1);
-  });
-});
+  }));
 
-test('a Raft leader hands over within 100 ms, and no committed entry is lost', async () => {
-  await forEachSeed(STORIES, async (seed) => {
+test('a Raft leader hands over within 100 ms, and no committed entry is lost', () =>
+  forEachSeed(STORIES, (seed) => {
     const cluster = Cluster.settled(seed, 3);
     const leader = cluster.theLeader();
     for (let n = 0; n < 20; n += 1) cluster.propose(leader);
@@ -83,8 +80,7 @@ test('a Raft leader hands over within 100 ms, and no committed entry is lost', a
     const term = next()?.raft?.status().term;
     cluster.until('all is committed', 200, () => (next()?.appliedIndex ?? 0) > last);
     assert.equal(next()?.raft?.status().term, term, 'one election is enough');
-  });
-});
+  }));
 
 test('after a Raft leader has ended, another one leads within a second, or much sooner if peers report it', async () => {
   const untold: number[] = [];

@@ -4,10 +4,7 @@
  * Example: `SEED=7 tools/node --test test/simulation/controller.test.ts`
  * @throws Error that names the seed that failed
  */
-export async function forEachSeed(
-  count: number,
-  run: (seed: number) => Promise<void>,
-): Promise<void> {
+export async function forEachSeed(count: number, run: (seed: number) => unknown): Promise<void> {
   const { SEED: only, FIRST_SEED: first = '1' } = process.env;
   const [from, seeds] = only === undefined ? [Number(first), count] : [Number(only), 1];
   for (let seed = from; seed < from + seeds; seed += 1) {

@@ -139,7 +139,7 @@ export class Fleet {
     const { sight } = this.api;
     for (const one of this.controllers()) {
       this.world.after(5 + this.apiDelayMs * this.world.random(), () => {
-        if (this.reachesApi(one)) one.show({ kind: 'seen', sight });
+        if (this.reachesApi(one)) one.feed({ kind: 'seen', sight });
       });
     }
   }
@@ -148,7 +148,7 @@ export class Fleet {
     const ips = [...this.pods];
     for (const one of this.controllers()) {
       this.world.after(100 + 500 * this.world.random(), () => {
-        if (this.reachesApi(one)) one.show({ kind: 'pods', ips });
+        if (this.reachesApi(one)) one.feed({ kind: 'pods', ips });
       });
     }
   }

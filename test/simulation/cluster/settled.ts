@@ -44,9 +44,3 @@ function wantedVoters(controllers: number): number {
   if (controllers < 3) return 1;
   return controllers >= 5 ? 5 : 3;
 }
-
-/** A fleet without faults, with a leader. */
-export function settle(fleet: Fleet, controllers: number): SimController {
-  while (fleet.controllers().length < controllers) fleet.addPod();
-  return assertSettles(fleet, 15_000);
-}

@@ -12,6 +12,7 @@ import {
   type KeptState,
   NOTHING_KEPT,
 } from '../../../src/raft/consensus/storage/kept-state.ts';
+import { hold } from '../raft/hold.ts';
 import type { SimServer } from '../raft/sim-server.ts';
 import type { Fleet } from './fleet.ts';
 import type { Gossiper } from './sim-gossip.ts';
@@ -67,7 +68,7 @@ export class SimController implements Gossiper {
     fleet.gossip.join(
       this,
       () => fleet.pods,
-      (members) => this.#feed({ kind: 'members', members }),
+      (members) => this.feed({ kind: 'members', members }),
     );
     this.#poll();
     this.#look();
@@ -77,14 +78,14 @@ export class SimController implements Gossiper {
     return this.isUp && this.server?.isLeader() === true;
   }
 
-  /** The id of the Raft server. */
+  /** The cluster of the Raft server. */
   get cluster(): ClusterName | undefined {
     return this.server === undefined ? undefined : this.#cluster;
   }
 
   leave(): void {
     this.isLeaving = true;
-    this.#feed({ kind: 'leave' });
+    this.feed({ kind: 'leave' });
   }
 
   /** SIGKILL */
@@ -108,12 +109,7 @@ export class SimController implements Gossiper {
     const held = this.#held ?? [];
     this.#held = undefined;
     this.server?.resume();
-    for (const input of held) this.#feed(input);
-  }
-
-  /** The watches report the present state. */
-  show(input: Extract<ClusterInput, { kind: 'seen' | 'pods' }>): void {
-    this.#feed(input);
+    for (const input of held) this.feed(input);
   }
 
   #end(): void {
@@ -137,9 +133,9 @@ export class SimController implements Gossiper {
       this.#poll();
       if (this.isPaused) return;
       const status = this.server?.raft?.status();
-      if (status !== undefined) this.#feed({ kind: 'raft', status });
+      if (status !== undefined) this.feed({ kind: 'raft', status });
       if ((this.#core.nextWake() ?? Number.POSITIVE_INFINITY) <= this.#now()) {
-        this.#feed({ kind: 'wake' });
+        this.feed({ kind: 'wake' });
       }
     });
   }
@@ -151,9 +147,9 @@ export class SimController implements Gossiper {
       if (!this.isUp) return;
       if (this.#fleet.reachesApi(this)) {
         const sight = api.sight;
-        if (this.#seen !== sight.version) this.#feed({ kind: 'seen', sight });
+        if (this.#seen !== sight.version) this.feed({ kind: 'seen', sight });
         this.#seen = sight.version;
-        this.#feed({ kind: 'pods', ips: [...this.#fleet.pods] });
+        this.feed({ kind: 'pods', ips: [...this.#fleet.pods] });
       }
       this.#look();
     });
@@ -163,7 +159,7 @@ export class SimController implements Gossiper {
     return this.#fleet.world.now * this.#clockRate;
   }
 
-  #feed(input: ClusterInput): void {
+  feed(input: ClusterInput): void {
     if (!this.isUp) return;
     if (this.#held !== undefined) {
       this.#held.push(input);
@@ -172,7 +168,7 @@ export class SimController implements Gossiper {
     const now = this.#now();
     const actions = this.#core.step(input, now, this.#fleet.world.random());
     const wake = this.#core.nextWake();
-    assert.ok(wake === undefined || wake > now, `woken at ${now}, it asks for ${wake}`);
+    hold(wake === undefined || wake > now, () => `woken at ${now}, it asks for ${wake}`);
     for (const action of actions) this.#act(action);
   }
 
@@ -185,9 +181,9 @@ export class SimController implements Gossiper {
       case 'stop':
         return this.#stopServer();
       case 'change':
-        return void this.server?.feed({ kind: 'change', change: action.change });
+        return this.server?.feed({ kind: 'change', change: action.change });
       case 'transfer':
-        return void this.server?.feed({ kind: 'transfer', to: action.to });
+        return this.server?.feed({ kind: 'transfer', to: action.to });
       case 'describe':
         this.description = action.description;
         return;
@@ -214,7 +210,7 @@ export class SimController implements Gossiper {
         disk.content = { cluster, serverId: this.#fleet.newName('server'), kept: NOTHING_KEPT };
       }
       const { serverId, kept } = disk.content ?? assert.fail();
-      this.#feed({ kind: 'opened', cluster, serverId, isEmpty: !hasConfiguration(kept) });
+      this.feed({ kind: 'opened', cluster, serverId, isEmpty: !hasConfiguration(kept) });
     });
   }
 
@@ -239,12 +235,12 @@ export class SimController implements Gossiper {
       world.after(delay(), () => {
         if (!this.#fleet.reachesApi(this) || world.now >= deadline) return;
         answer = done;
-        this.#feed(done);
+        this.feed(done);
       });
     });
     world.after(DEADLINE_MS, () => {
       const error = new RetryableKubeError('unreachable', 'ask', 'lost');
-      if (answer === undefined) this.#feed({ kind: 'failed', request: request.request, error });
+      if (answer === undefined) this.feed({ kind: 'failed', request: request.request, error });
     });
   }
 

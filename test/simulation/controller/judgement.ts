@@ -7,7 +7,7 @@ const PROOF_MS = 30_000;
 /** Every pod has a credential from its own exchange. */
 export function assertAllServed(cluster: SimCluster): void {
   assert.deepEqual(cluster.unserved(), []);
-  for (const { name, container } of cluster.nodes.pods) {
+  for (const { name, container } of cluster.pods) {
     const { clientToken } = JSON.parse(container?.credential ?? '{}') as Record<string, unknown>;
     assert.ok(typeof clientToken === 'string' && clientToken.length > 0, `${name} has no token`);
   }

@@ -1,4 +1,5 @@
 import type { Fault } from '../../embedded/faults.ts';
+import { pick } from '../../support/seeded-random.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import type { SimController } from './sim-controller.ts';
 
@@ -16,18 +17,10 @@ const ANY_FAULT: readonly Fault[] = [
 /** The possible events, and how likely each is in a round of about a second. */
 const EVENTS: readonly [chance: number, happen: (cluster: SimCluster) => void][] = [
   [0.4, (cluster) => cluster.createPod()],
-  [
-    0.02,
-    (cluster) =>
-      cluster.nodes.pods.length > 0 && cluster.nodes.delete(cluster.pick(cluster.nodes.pods)),
-  ],
-  [
-    0.02,
-    (cluster) =>
-      cluster.nodes.pods.length > 0 && cluster.nodes.reboot(cluster.pick(cluster.nodes.pods)),
-  ],
+  [0.02, (cluster) => cluster.podAt.size > 0 && cluster.pick(cluster.pods).delete()],
+  [0.02, (cluster) => cluster.podAt.size > 0 && cluster.pick(cluster.pods).reboot()],
   [0.02, ({ api }) => api.expireHistory()],
-  [0.03, (cluster) => cluster.api.endWatches(cluster.pick(['closed', 'broken', 'expired']))],
+  [0.03, (cluster) => cluster.endWatches()],
   [0.02, (cluster) => (cluster.apiWeather.faults = cluster.random() * 0.4)],
   [0.01, (cluster) => (cluster.apiWeather.away = true)],
   [0.06, (cluster) => (cluster.apiWeather.away = false)],
@@ -35,26 +28,21 @@ const EVENTS: readonly [chance: number, happen: (cluster: SimCluster) => void][]
   [0.15, ({ vault }) => (vault.isAway = false)],
   [0.01, ({ vault }) => vault.server.seal()],
   [0.1, ({ vault }) => vault.server.unseal()],
-  [
-    0.04,
-    (cluster) =>
-      cluster.vault.faults.order({
-        fault: cluster.pick(ANY_FAULT),
-        probability: cluster.random() * 0.4,
-      }),
-  ],
+  [0.04, disturbVault],
   [0.03, ({ vault }) => vault.faults.clear()],
-  [
-    0.04,
-    (cluster) =>
-      Object.assign(cluster.podWeather, {
-        dropped: cluster.random() * 0.3,
-        reset: cluster.random() * 0.2,
-        lost: cluster.random() * 0.2,
-      }),
-  ],
+  [0.04, disturbPushes],
   [0.03, (cluster) => Object.assign(cluster.podWeather, { dropped: 0, reset: 0, lost: 0 })],
 ];
+
+function disturbVault({ vault, random }: SimCluster): void {
+  vault.faults.order({ fault: pick(ANY_FAULT, random()), probability: random() * 0.4 });
+}
+
+function disturbPushes({ podWeather, random }: SimCluster): void {
+  podWeather.dropped = random() * 0.3;
+  podWeather.reset = random() * 0.2;
+  podWeather.lost = random() * 0.2;
+}
 
 /** Some seconds with many faults, while pods come and go. */
 export async function storm(cluster: SimCluster, seconds: number): Promise<void> {
@@ -74,8 +62,9 @@ export async function stormOfControllers(
   let controller = cluster.startController();
   while (cluster.clock.now() < end) {
     await storm(cluster, cluster.random() * 20);
-    if (cluster.random() < 0.7) controller.kill();
-    else void controller.stop();
+    const { process } = controller;
+    if (cluster.random() < 0.7) process.kill();
+    else void controller.drain().then(() => process.kill());
     await storm(cluster, cluster.random() * 5);
     controller = cluster.startController();
   }

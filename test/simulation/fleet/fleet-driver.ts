@@ -1,42 +1,58 @@
 import assert from 'node:assert/strict';
-import { type Act, Fleet, type Member } from './fleet.ts';
+import { forEachSeed } from '../seeds.ts';
+import { type Act, Fleet } from './fleet.ts';
+import type { Member } from './sim-member.ts';
 
 const EVERY_MS = 50;
 
 /** A fleet with a leader that has led for a while. */
-export async function fleetOf(controllers: number, seed: number): Promise<Fleet> {
+async function fleetOf(controllers: number, seed: number): Promise<Fleet> {
   const fleet = new Fleet(seed);
   for (let n = 0; n < controllers; n += 1) fleet.start();
-  await underLoad(fleet, 500 + fleet.cluster.random() * 2_000);
+  await underLoad(fleet, 500 + fleet.random() * 2_000);
   return fleet;
 }
 
 export function leaderOf(fleet: Fleet): Member {
-  const leader = fleet.leader();
-  assert.ok(leader !== undefined, 'there is no leader');
-  return leader;
+  return fleet.leaders()[0] ?? assert.fail('there is no leader');
+}
+
+/** What happens to a fleet and its leader from the time `at` on. */
+type Story = (fleet: Fleet, leader: Member, at: number) => Promise<void>;
+
+/** Runs a story with each seed, on a fleet of this size. */
+export function onFleets(controllers: number, seeds: number, story: Story): Promise<void> {
+  return forEachSeed(seeds, async (seed) => {
+    const fleet = await fleetOf(controllers, seed);
+    await story(fleet, leaderOf(fleet), fleet.clock.now());
+  });
+}
+
+export function termsBegun({ leaseReports }: Fleet, from: number) {
+  return leaseReports.flatMap(({ at, member, report }) =>
+    report.kind === 'term-began' && at > from ? [{ at, member, cause: report.cause }] : [],
+  );
 }
 
 /** Advances the time while 20 pods arrive in each second. */
 export async function underLoad(fleet: Fleet, ms: number): Promise<void> {
-  const { cluster } = fleet;
-  const end = cluster.clock.now() + ms;
-  while (cluster.clock.now() < end) {
-    cluster.createPod();
-    await cluster.clock.advanceAsync(Math.min(EVERY_MS, end - cluster.clock.now()));
+  const end = fleet.clock.now() + ms;
+  while (fleet.clock.now() < end) {
+    fleet.createPod();
+    await fleet.clock.advanceAsync(Math.min(EVERY_MS, end - fleet.clock.now()));
   }
 }
 
 /** Advances until the controller connects to a pod that listens. Returns the pod's name. */
 export async function untilConnecting(fleet: Fleet, { identity }: Member): Promise<string> {
-  const { cluster, acts } = fleet;
-  const end = cluster.clock.now() + 10_000;
-  while (cluster.clock.now() < end) {
-    if (cluster.unserved().length === 0) cluster.createPod();
+  const { acts } = fleet;
+  const end = fleet.clock.now() + 10_000;
+  while (fleet.clock.now() < end) {
+    if (fleet.unserved().length === 0) fleet.createPod();
     const before = acts.length;
     // No connection to a pod is faster than half a millisecond.
-    await cluster.clock.advanceAsync(0.2);
-    const listening = cluster.nodes.pods.filter(({ container }) => container?.isListening);
+    await fleet.clock.advanceAsync(0.2);
+    const listening = fleet.pods.filter(({ container }) => container?.isListening);
     const names = new Set(listening.map(({ name }) => name));
     const found = acts
       .slice(before)
@@ -55,12 +71,7 @@ export function silenceAfter({ acts }: Fleet, at: number, but?: Member): number 
   return next.at - at;
 }
 
-/** What a controller did in a period. */
-export function actsOf(
-  { acts }: Fleet,
-  { identity }: Member,
-  from: number,
-  to = Number.POSITIVE_INFINITY,
-): Act[] {
-  return acts.filter((act) => act.identity === identity && act.at > from && act.at <= to);
+/** What one controller, or any, has done since then. */
+export function actsSince({ acts }: Fleet, from: number, by?: Member): Act[] {
+  return acts.filter(({ at, identity }) => at > from && (!by || identity === by.identity));
 }

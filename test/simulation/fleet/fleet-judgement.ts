@@ -14,7 +14,7 @@ export function assertSound(fleet: Fleet): void {
   assertActsAreAllowed(fleet);
   assertProbesAreRare(fleet);
   assertExchangedOnce(fleet);
-  assertNoneTwice(fleet.cluster);
+  assertNoneTwice(fleet);
   assertPushedAgainOnlyBySuccessors(fleet);
 }
 
@@ -77,7 +77,7 @@ function isFinishing({ identity, kind, at }: Act, since: readonly Commit[]): boo
   return kind === 'push' && release !== undefined && at <= release.startedAt + 5_100;
 }
 
-function assertExchangedOnce({ cluster: { sendings } }: Fleet): void {
+function assertExchangedOnce({ sendings }: Fleet): void {
   const exchanged = new Set<string>();
   for (const { answered, pod, start } of sendings) {
     if (answered !== 'exchanged') continue;
@@ -88,7 +88,7 @@ function assertExchangedOnce({ cluster: { sendings } }: Fleet): void {
 }
 
 /** S40: after a pod took the push of one controller, only a later leader pushes to it again. */
-function assertPushedAgainOnlyBySuccessors({ cluster: { sendings }, all, register }: Fleet): void {
+function assertPushedAgainOnlyBySuccessors({ sendings, all, register }: Fleet): void {
   const takenBy = new Map<string, { readonly sender: number; readonly at: number }>();
   for (const { answered, pod, start, sender, at } of sendings) {
     const key = `${pod?.name} ${start}`;
@@ -105,7 +105,7 @@ function assertPushedAgainOnlyBySuccessors({ cluster: { sendings }, all, registe
 
 /** S46: within that time there is a leader, and every pod is served. */
 export async function assertHeals(fleet: Fleet, withinMs: number): Promise<void> {
-  const { clock } = fleet.cluster;
+  const { clock } = fleet;
   const goodAt = clock.now();
   while (leaders(fleet).length !== 1) {
     await clock.advanceAsync(50);
@@ -114,23 +114,20 @@ export async function assertHeals(fleet: Fleet, withinMs: number): Promise<void>
     const waited = clock.now() - Math.max(goodAt, disturbed);
     assert.ok(waited <= withinMs, `S46 after ${waited} ms ${leaders(fleet).length} lead`);
   }
-  await fleet.cluster.untilAllServed(2 * 3_600_000);
-  assertAllServed(fleet.cluster);
+  await fleet.untilAllServed(2 * 3_600_000);
+  assertAllServed(fleet);
 }
 
 /** S46: once the last delayed requests have arrived and their Lease has expired, nothing changes. */
 export async function assertLeaderStays(fleet: Fleet): Promise<void> {
-  await fleet.cluster.clock.advanceAsync(15_000);
+  await fleet.clock.advanceAsync(15_000);
   const [leader] = leaders(fleet);
   for (let second = 0; second < 10; second += 1) {
-    await fleet.cluster.clock.advanceAsync(1_000);
+    await fleet.clock.advanceAsync(1_000);
     assert.deepEqual(leaders(fleet), [leader], 'S46 the leader stays the same');
   }
 }
 
 export function leaders(fleet: Fleet): string[] {
-  return fleet
-    .alive()
-    .filter(({ program }) => program.election.leader()?.isUs === true)
-    .map(({ identity }) => identity);
+  return fleet.leaders().map(({ identity }) => identity);
 }

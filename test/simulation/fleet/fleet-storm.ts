@@ -1,5 +1,7 @@
 import type { Fault } from '../../embedded/faults.ts';
-import type { Fleet, Member } from './fleet.ts';
+import type { Fleet } from './fleet.ts';
+import type { LinkState } from './sim-link.ts';
+import type { Member } from './sim-member.ts';
 
 type Happening = readonly [chance: number, happen: (fleet: Fleet, one: Member) => void];
 
@@ -18,26 +20,26 @@ const FAULTS: readonly Fault[] = [
 /** The possible events, and how likely each is in a round. */
 const HAPPENINGS: readonly Happening[] = [
   [0.2, (fleet) => fleet.candidates().length < MOST && fleet.start()],
-  [0.04, (fleet, one) => fleet.kill(one)],
-  [0.02, (fleet, one) => restartInPlace(fleet, one)],
-  [0.03, (fleet, one) => fleet.vanish(one)],
-  [0.04, (fleet, one) => fleet.terminate(one)],
+  [0.04, (_, one) => one.kill()],
+  [0.02, (_, one) => one.restart()],
+  [0.03, (_, one) => one.vanish()],
+  [0.04, (_, one) => one.terminate()],
   [0.04, (_, { process }) => process.stop()],
   [0.2, (_, { process }) => process.resume()],
-  [0.04, (fleet, { link }) => link.become(fleet.cluster.pick(['cut', 'deaf', 'refused']))],
+  [0.04, (fleet, { link }) => link.become(fleet.pick(['cut', 'deaf', 'refused']))],
   [0.3, (_, { link }) => link.become('open')],
   [0.01, (fleet) => everywhere(fleet, 'refused')],
   [0.01, (fleet) => everywhere(fleet, 'cut')],
   [0.05, (fleet) => everywhere(fleet, 'open')],
-  [0.04, ({ cluster }, { link }) => (link.slowMs = cluster.random() ** 3 * 6_000)],
+  [0.04, (fleet, { link }) => (link.slowMs = fleet.random() ** 3 * 6_000)],
   [0.1, (_, { link }) => (link.slowMs = 0)],
-  [0.04, ({ cluster }, one) => orderFault(one, cluster.pick(FAULTS), cluster.random() * 0.5)],
+  [0.04, (fleet, one) => orderFault(one, fleet.pick(FAULTS), fleet.random() * 0.5)],
   [0.1, (_, { faults }) => faults.clear()],
   [0.03, (fleet) => fleet.endWatches()],
-  [0.03, ({ cluster }) => cluster.api.expireHistory()],
+  [0.03, (fleet) => fleet.api.expireHistory()],
   [0.04, (fleet) => fleet.peers.resetAll()],
-  [0.02, (fleet) => Object.assign(fleet.peers.weather, { forged: fleet.cluster.random() })],
-  [0.02, (fleet) => Object.assign(fleet.peers.weather, { silent: fleet.cluster.random() })],
+  [0.02, (fleet) => Object.assign(fleet.peers.weather, { forged: fleet.random() })],
+  [0.02, (fleet) => Object.assign(fleet.peers.weather, { silent: fleet.random() })],
   [0.1, (fleet) => Object.assign(fleet.peers.weather, { forged: 0, silent: 0 })],
   [0.02, (fleet) => fleet.deleteLease()],
   [0.02, (fleet) => fleet.editLease({ spec: { holderIdentity: '' } })],
@@ -47,17 +49,11 @@ const HAPPENINGS: readonly Happening[] = [
   [0.01, (fleet) => fleet.editLease({ metadata: { annotations: FORGED_CLAIM } })],
 ];
 
-/** The kubelet restarts the container in the same pod. */
-function restartInPlace(fleet: Fleet, one: Member): void {
-  fleet.kill(one);
-  fleet.start(one.host);
-}
-
 function orderFault({ faults }: Member, fault: Fault, probability: number): void {
   faults.order({ fault, probability });
 }
 
-function everywhere(fleet: Fleet, state: Parameters<Member['link']['become']>[0]): void {
+function everywhere(fleet: Fleet, state: LinkState): void {
   for (const { link } of fleet.alive()) link.become(state);
 }
 
@@ -67,15 +63,14 @@ export async function stormOfFleet(
   seed: number,
   round: () => Promise<void>,
 ): Promise<void> {
-  const { cluster } = fleet;
   for (let n = 0; n <= seed % MOST; n += 1) fleet.start();
-  while (cluster.clock.now() < 60_000) {
+  while (fleet.clock.now() < 60_000) {
     await round();
     fleet.noteLeaders();
     for (const [chance, happen] of HAPPENINGS) {
-      const [...alive] = fleet.alive();
+      const alive = fleet.alive();
       if (alive.length === 0) fleet.start();
-      else if (cluster.random() < chance) happen(fleet, cluster.pick(alive));
+      else if (fleet.random() < chance) happen(fleet, fleet.pick(alive));
     }
   }
   fleet.becomeGood();

@@ -18,14 +18,7 @@ export interface Commit {
 }
 
 /** The writer of each version of the Lease, and when the write began. */
-export interface LeaseHistory {
-  readonly commits: readonly Commit[];
-  readonly lease: KubeLease | undefined;
-  /** The API server for the requests of this controller, from that time. */
-  handlerFor(by: string, startedAt: number): Handler;
-}
-
-export function leaseHistory(api: ApiServer, now: () => number): LeaseHistory {
+export function leaseHistory(api: ApiServer, now: () => number) {
   const commits: Commit[] = [];
   let lease: KubeLease | undefined;
   let asking: { readonly by: string; readonly startedAt: number } | undefined;
@@ -49,10 +42,13 @@ export function leaseHistory(api: ApiServer, now: () => number): LeaseHistory {
     get lease() {
       return lease;
     },
-    handlerFor: (by, startedAt) => (request, responder) => {
-      asking = { by, startedAt };
-      handler(request, responder);
-      asking = undefined;
+    /** The API server for the requests of this controller, from that time. */
+    handlerFor(by: string, startedAt: number): Handler {
+      return (request, responder) => {
+        asking = { by, startedAt };
+        handler(request, responder);
+        asking = undefined;
+      };
     },
   };
 }

@@ -1,6 +1,6 @@
 import { claimText } from '../../../src/raft/election/claim.ts';
 import type { SimCluster } from '../controller/sim-cluster.ts';
-import type { Member } from './fleet.ts';
+import type { Member } from './sim-member.ts';
 
 /** A leader that a majority no longer answers stops leading within this time: `electionMinMs`. */
 export const SILENCE_MS = 1_000;
@@ -42,14 +42,14 @@ export class SimRaft {
     if (belief) belief.until = clock.now() + SILENCE_MS * random();
     this.#within(2 * SILENCE_MS, () =>
       previous?.process.receive(() => {
-        if (previous !== this.leader) previous.program.election.stepDown();
+        if (previous !== this.leader) previous.election.stepDown();
       }),
     );
     this.term += 1;
     this.leader = next;
     const claim = claimText({ cluster: 'c', epoch: this.#epoch, term: this.term });
     this.#beliefs.set(next.identity, { claim, until: Number.POSITIVE_INFINITY });
-    next.program.election.campaign(claim);
+    next.election.campaign(claim);
   }
 
   /** A server has heard from its peer port that the leader with this claim has ended. */

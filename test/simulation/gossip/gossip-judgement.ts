@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { hold } from '../raft/hold.ts';
 import type { GossipWorld } from './gossip-world.ts';
 import type { Gossiper } from './gossiper.ts';
 
@@ -75,8 +76,7 @@ export function assertConverges(world: GossipWorld, withinMs: number): void {
   while (world.clock.now() - goodSince < STEADY_MS) {
     world.clock.advance(STEP_MS);
     if (!world.isConverged()) goodSince = world.clock.now();
-    const isInTime = goodSince < end;
-    assert.ok(isInTime, `after ${withinMs} ms they do not agree: ${describe(world)}`);
+    hold(goodSince < end, () => `after ${withinMs} ms they do not agree: ${describe(world)}`);
   }
 }
 

@@ -7,9 +7,7 @@ import type { Gossiper } from './gossiper.ts';
 const STREAM_TIMEOUT_MS = 10_000;
 
 /** The faults in one direction between two members. */
-export interface Fault {
-  readonly kind: 'cut' | 'no-datagrams';
-}
+type Fault = 'cut' | 'no-datagrams';
 
 /** Carries packets, which can be lost, repeated and reordered, and streams, which can fail. */
 export class GossipNetwork {
@@ -22,7 +20,7 @@ export class GossipNetwork {
   readonly #clock: VirtualClock;
   readonly #random: Random;
   readonly #hosts = new Map<string, Gossiper>();
-  readonly #faults = new Map<string, Fault['kind']>();
+  readonly #faults = new Map<string, Fault>();
 
   constructor(clock: VirtualClock, random: Random) {
     this.#clock = clock;
@@ -34,7 +32,7 @@ export class GossipNetwork {
   }
 
   /** From now on, nothing or no packet gets from one to the other. */
-  break(from: Gossiper, to: Gossiper, fault: Fault['kind']): void {
+  break(from: Gossiper, to: Gossiper, fault: Fault): void {
     this.#faults.set(wayOf(from.endpoint, to.endpoint), fault);
   }
 

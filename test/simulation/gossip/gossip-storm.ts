@@ -19,7 +19,7 @@ const HAPPENINGS: readonly Happening[] = [
   [0.1, (world) => (world.network.slowestMs = 5)],
   [0.06, split],
   [0.02, (world, one) => world.part([one], others(world, one), world.random() < 0.5)],
-  [0.03, (world, one) => deafen(world, one)],
+  [0.03, deafen],
   [0.1, (world) => world.network.repair()],
   [0.1, (_, one) => one.process.receive(() => describe(one))],
 ];
@@ -52,7 +52,7 @@ function split(world: GossipWorld): void {
 }
 
 /** Its packets are lost, but its streams work. */
-function deafen(world: GossipWorld, one: Gossiper): void {
+export function deafen(world: GossipWorld, one: Gossiper): void {
   for (const other of others(world, one)) {
     world.network.break(one, other, 'no-datagrams');
     world.network.break(other, one, 'no-datagrams');

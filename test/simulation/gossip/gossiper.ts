@@ -31,7 +31,6 @@ export class Gossiper {
   readonly node: string;
   readonly endpoint: Endpoint;
   readonly process: SimProcess;
-  readonly startedAt: number;
   readonly told: Told[] = [];
   /** The members that it declared dead itself, before another one told it. */
   readonly declared: { readonly at: number; readonly node: string }[] = [];
@@ -47,9 +46,8 @@ export class Gossiper {
   readonly #serf: Serf;
   readonly #network: GossipNetwork;
   readonly #now: () => number;
-  readonly #answers = new Map<number, (state: PushPull) => void>();
-  readonly #acks = new Map<number, () => void>();
-  #connections = 0;
+  /** Takes the answer to the stream that it is reading. */
+  #answer: ((action: SerfAction) => void) | undefined;
   #wake: { readonly at: number; readonly cancel: Cancel } | undefined;
 
   constructor(
@@ -62,7 +60,6 @@ export class Gossiper {
     this.endpoint = { host: `10.0.0.${number}`, port: 7946 };
     this.node = `${this.endpoint.host}:${this.endpoint.port}`;
     this.process = process;
-    this.startedAt = now();
     this.#network = network;
     this.#now = now;
     const own = { node: this.node, endpoint: this.endpoint, meta: NOTHING, versions: VERSIONS };
@@ -70,10 +67,6 @@ export class Gossiper {
     const settings = { ...SERF_RULES, gossip, codec: textCodec };
     this.#serf = createSerf(settings, process.clock.now(), random);
     network.add(this);
-  }
-
-  get isRunning(): boolean {
-    return this.process.state === 'running';
   }
 
   /** Whether it runs and is not leaving. */
@@ -114,7 +107,7 @@ export class Gossiper {
   }
 
   stop(): void {
-    if (!this.isRunning) return;
+    if (this.process.state !== 'running') return;
     this.process.stop();
     this.stops.push({ from: this.#now(), to: Number.POSITIVE_INFINITY });
   }
@@ -154,14 +147,11 @@ export class Gossiper {
         return this.#send(action.to, action.messages);
       case 'push-pull':
         return this.#pushPull(action.to, action.state);
-      case 'pull':
-        this.#answers.get(action.connection)?.(action.state);
-        return;
       case 'stream-ping':
         return this.#streamPing(action.to, action.ping);
+      case 'pull':
       case 'stream-ack':
-        this.#acks.get(action.connection)?.();
-        return;
+        return this.#answer?.(action);
       case 'member':
         this.told.push({ at: this.#now(), change: action.change, node: action.member.node });
         return;
@@ -185,31 +175,23 @@ export class Gossiper {
 
   #pushPull(to: Endpoint, state: PushPull): void {
     const { isJoin } = state;
-    this.#network.stream(this, to, (other, answer) => {
-      const connection = other.#nextConnection();
-      other.#answers.set(connection, (theirs) =>
-        answer(() => this.feed({ kind: 'pulled', isJoin, state: theirs })),
-      );
-      other.feed({ kind: 'pushed', connection, state });
-      other.#answers.delete(connection);
+    this.#ask(to, { kind: 'pushed', connection: 1, state }, (answer) => {
+      if (answer.kind === 'pull') this.feed({ kind: 'pulled', isJoin, state: answer.state });
     });
   }
 
   #streamPing(to: Endpoint, ping: Ping): void {
-    const { sequence } = ping;
-    this.#network.stream(this, to, (other, answer) => {
-      const connection = other.#nextConnection();
-      other.#acks.set(connection, () =>
-        answer(() => this.feed({ kind: 'stream-acked', sequence })),
-      );
-      other.feed({ kind: 'stream-pinged', connection, ping });
-      other.#acks.delete(connection);
-    });
+    const acked = () => this.feed({ kind: 'stream-acked', sequence: ping.sequence });
+    this.#ask(to, { kind: 'stream-pinged', connection: 1, ping }, acked);
   }
 
-  #nextConnection(): number {
-    this.#connections += 1;
-    return this.#connections;
+  /** A member answers a stream in the same step or never, so it has one connection at a time. */
+  #ask(to: Endpoint, request: SerfInput, take: (answer: SerfAction) => void): void {
+    this.#network.stream(this, to, (other, reply) => {
+      other.#answer = (action) => reply(() => take(action));
+      other.feed(request);
+      other.#answer = undefined;
+    });
   }
 }
 

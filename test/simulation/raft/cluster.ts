@@ -5,6 +5,7 @@ import {
   votersOf,
 } from '../../../src/raft/consensus/core/configuration.ts';
 import type { RaftStatus } from '../../../src/raft/consensus/core/io.ts';
+import { digestOf } from './digest.ts';
 import { Judge } from './judge.ts';
 import { GOOD_WEATHER, Network } from './network.ts';
 import { SimServer } from './sim-server.ts';
@@ -29,24 +30,19 @@ export class Cluster {
     this.world = new World(seed);
     this.network = new Network(this.world);
     this.judge = new Judge(() => this.all);
-    this.add('s1').start();
+    this.join();
     this.#tend();
   }
 
-  /** A server with an empty disk. The first one bootstraps the cluster. */
-  add(id: string, address = `${id}:1`): SimServer {
+  /** Starts a server with an empty disk. The first one bootstraps the cluster. */
+  join(address = `s${this.all.length + 1}:1`): void {
+    const id = `s${this.all.length + 1}`;
     const { world, network, judge } = this;
     const kept = this.all.length === 0 ? { kept: bootstrapped(id, address) } : {};
     const preVote = !world.chance(this.#withoutPreVote);
     const server = new SimServer({ world, network, judge }, { id, address, preVote, ...kept });
     this.all.push(server);
-    return server;
-  }
-
-  join(address?: string): SimServer {
-    const server = this.add(`s${this.all.length + 1}`, address);
     server.start();
-    return server;
   }
 
   intact(): SimServer[] {
@@ -95,7 +91,7 @@ export class Cluster {
   }
 
   compact(server: SimServer): void {
-    server.feed({ kind: 'compact', index: server.appliedIndex, data: server.stateData() });
+    server.feed({ kind: 'compact', index: server.appliedIndex, data: digestOf(server.digest) });
   }
 
   /** Whether a majority of the voters works without this server, by every known configuration. */

@@ -12,7 +12,7 @@ import {
   type KeptState,
   NOTHING_KEPT,
 } from '../../../src/raft/consensus/storage/kept-state.ts';
-import { applied, digestOf, restoredDigest } from './digest.ts';
+import { applied, restoredDigest } from './digest.ts';
 import { hold } from './hold.ts';
 import type { Judge } from './judge.ts';
 import type { Network } from './network.ts';
@@ -129,14 +129,13 @@ export class SimServer {
     this.feed({ kind: 'request', from, call, request });
   }
 
-  /** Undefined if it is down or paused. */
-  feed(input: RaftInput): RaftOutput['result'] {
+  feed(input: RaftInput): void {
     const { raft } = this;
     const before = this.#status;
-    if (raft === undefined || before === undefined) return undefined;
+    if (raft === undefined || before === undefined) return;
     if (this.#held !== undefined) {
-      this.#held.push(this.#inThisLife(() => void this.feed(input)));
-      return undefined;
+      this.#held.push(this.#inThisLife(() => this.feed(input)));
+      return;
     }
     const output = raft.step(input, this.#now(), this.#world.random());
     const status = raft.status();
@@ -144,7 +143,6 @@ export class SimServer {
     this.#judge.step(this, before, status, output);
     this.#planWake();
     this.#put({ output, status });
-    return output.result;
   }
 
   #now(): number {
@@ -262,10 +260,5 @@ export class SimServer {
     this.#sent.add(heard);
     this.#judge.answered(this, heard.from, heard.request, response);
     heard.reply(response);
-  }
-
-  /** The data of a snapshot. */
-  stateData(): Uint8Array {
-    return digestOf(this.digest);
   }
 }
