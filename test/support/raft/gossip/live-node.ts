@@ -3,13 +3,8 @@ import type { TestContext } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { hostPort } from '../../../../src/base/ip.ts';
 import { systemRandom } from '../../../../src/base/random.ts';
-import type { Endpoint } from '../../../../src/raft/gossip/messages.ts';
-import { type GossipNode, startGossipNode } from '../../../../src/raft/gossip/node/gossip-node.ts';
-import type {
-  DropReason,
-  GossipNodeParts,
-  NodeReport,
-} from '../../../../src/raft/gossip/node/parts.ts';
+import { startGossipNode } from '../../../../src/raft/gossip/node/gossip-node.ts';
+import type { GossipNodeParts, NodeReport } from '../../../../src/raft/gossip/node/parts.ts';
 import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/surface.ts';
 import { decodeTags, encodeTags } from '../../../../src/raft/gossip/wire/serf-codec.ts';
 import { freePort } from '../../real/process/free-port.ts';
@@ -17,27 +12,10 @@ import { freePort } from '../../real/process/free-port.ts';
 export const LOOPBACK = '127.0.0.1';
 
 /** A member on loopback, and its reports. */
-export interface LiveNode {
-  readonly node: GossipNode;
-  readonly name: string;
-  readonly endpoint: Endpoint;
-  /** All reports except `stalled`, which only means that the machine is busy. */
-  readonly reports: readonly NodeReport[];
-  /** The reported changes as `change name`, in order. */
-  readonly changes: readonly string[];
-  /** The member of that name as this one knows it. */
-  member(name: string): SerfMember | undefined;
-  status(name: string): SerfMember['status'] | undefined;
-  tags(name: string): Record<string, string> | undefined;
-  /** The reasons for dropped input, in order. */
-  dropped(): DropReason[];
-}
+export type LiveNode = Awaited<ReturnType<typeof aLiveNode>>;
 
 /** Starts a member on a free port. It stops with the test. */
-export async function aLiveNode(
-  t: TestContext,
-  overrides: Partial<GossipNodeParts> = {},
-): Promise<LiveNode> {
+export async function aLiveNode(t: TestContext, overrides: Partial<GossipNodeParts> = {}) {
   const { endpoint = { host: LOOPBACK, port: await freePort() } } = overrides;
   const { host: address, port } = endpoint;
   const name = hostPort(address, port);
@@ -63,11 +41,14 @@ export async function aLiveNode(
     node,
     name,
     endpoint,
+    /** All reports except `stalled`, which only means that the machine is busy. */
     reports,
+    /** The reported changes as `change name`, in order. */
     changes,
     member,
-    status: (wanted) => member(wanted)?.status,
-    tags: (wanted) => tagsOf(member(wanted)),
+    status: (wanted: string) => member(wanted)?.status,
+    tags: (wanted: string) => tagsOf(member(wanted)),
+    /** The reasons for dropped input, in order. */
     dropped: () => reports.flatMap((one) => (one.kind === 'dropped' ? [one.reason] : [])),
   };
 }

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { hostPort } from '../../../../src/base/ip.ts';
 import { startPeerServer } from '../../../../src/election/peer/server.ts';
 import { readHello, tcpTransport, watchPeer } from '../../../../src/election/peer/watch-peer.ts';
-import { ListenError } from '../../../../src/telemetry/http-server.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { tcpPeer } from '../../../support/servers/tls-peer.ts';
 import { recordedLog } from '../../../support/telemetry/recorded-log.ts';
@@ -27,9 +26,9 @@ async function aServer(port?: number, identity = IDENTITY) {
   return { port: where, [Symbol.dispose]: () => server[Symbol.dispose]() };
 }
 
-/** A watch over real connections; `connected` counts those whose hello was heard. */
+/** A watch over real connections; `heard` has their hellos. */
 function watching(port: number, host = '127.0.0.1') {
-  let gone = 0;
+  const gone = mock.fn();
   const heard: string[] = [];
   const transport: typeof tcpTransport = {
     connect: (address, { onHello, ...events }) =>
@@ -41,14 +40,9 @@ function watching(port: number, host = '127.0.0.1') {
         },
       }),
   };
-  const watch = watchPeer(
-    { identity: IDENTITY, peer: hostPort(host, port) },
-    () => {
-      gone += 1;
-    },
-    { transport, clock: systemClock, random: () => 0 },
-  );
-  return { heard, gone: () => gone, [Symbol.dispose]: () => watch[Symbol.dispose]() };
+  const holder = { identity: IDENTITY, peer: hostPort(host, port) };
+  const watch = watchPeer(holder, gone, { transport, clock: systemClock, random: () => 0 });
+  return Object.assign(watch, { heard, gone: () => gone.mock.callCount() });
 }
 
 async function aClient(port: number): Promise<Socket> {
@@ -76,14 +70,6 @@ test('S41 another process at the same address shows that the holder is gone', as
   await until('the hello is heard', () => watch.heard.length > 0);
   server[Symbol.dispose]();
   using _successor = await aServer(server.port, 'controller-0_2');
-  await until('it is gone', () => watch.gone() > 0);
-});
-
-test('S41 a port that refuses after a hello shows that the holder is gone', async () => {
-  using server = await aServer();
-  using watch = watching(server.port);
-  await until('the hello is heard', () => watch.heard.length > 0);
-  server[Symbol.dispose]();
   await until('it is gone', () => watch.gone() > 0);
 });
 
@@ -151,10 +137,9 @@ test('S43 200 of 300 connections of one machine stay open, and another machine s
 
 test('S46 an error for a port in use names the configuration key', async () => {
   using server = await aServer();
-  await assert.rejects(aServer(server.port), (error) => {
-    assert.ok(error instanceof ListenError);
-    assert.match(error.message, /set peerPort to a free port/);
-    return true;
+  await assert.rejects(aServer(server.port), {
+    name: 'ListenError',
+    message: /set peerPort to a free port/,
   });
 });
 

@@ -87,7 +87,7 @@ function watching(): Drive {
   return drive;
 }
 
-test('S41 while the connection to the holder lasts, nothing is done', () => {
+test('S41 S45 while the connection to a holder of a released version lasts, nothing is done', () => {
   const drive = watching();
   assert.equal(drive.nextWakeIn(), undefined);
   assert.deepEqual(drive.wake().says(OTHER).did(), []);
@@ -204,10 +204,6 @@ test('S41 a holder that has ended is not silent besides', () => {
   const drive = new Drive().says(HOLDER, 400).ends('closed').ends('refused').advance(900);
   assert.deepEqual(drive.did(), ['connect', 'connect', 'gone']);
   assert.equal(drive.advance(10_000).did().includes('silent'), false);
-});
-
-test('S45 a holder of a released version, which sends no heartbeats, is never silent', () => {
-  assert.deepEqual(watching().advance(60_000).did(), []);
 });
 
 type Happening = 'refused' | 'closed' | 'failed' | 'holder' | 'other' | 'garbage' | number;

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import type { ConnectionEnd } from '../../../../src/election/peer/core.ts';
-import { type PeerEvents, watchPeer } from '../../../../src/election/peer/watch-peer.ts';
+import {
+  type PeerEvents,
+  type PeerTransport,
+  watchPeer,
+} from '../../../../src/election/peer/watch-peer.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const HOLDER = { identity: 'controller-0_1', peer: '10.0.0.1:45680' };
@@ -9,38 +13,22 @@ const HOLDER = { identity: 'controller-0_1', peer: '10.0.0.1:45680' };
 /** A watch over connections that the test ends by hand. */
 function watching({ holder = HOLDER, onGone = () => {} } = {}) {
   const clock = virtualClock();
-  const connections: { events: PeerEvents; isClosed: boolean }[] = [];
-  let gone = 0;
-  const watch = watchPeer(
-    holder,
-    () => {
-      gone += 1;
-      onGone();
-    },
-    {
-      clock,
-      random: () => 1,
-      transport: {
-        connect(address, events) {
-          assert.deepEqual(address, { host: '10.0.0.1', port: 45_680 });
-          const connection = { events, isClosed: false };
-          connections.push(connection);
-          return {
-            [Symbol.dispose]() {
-              connection.isClosed = true;
-            },
-          };
-        },
-      },
-    },
-  );
+  const connections: { events: PeerEvents; disposed: boolean }[] = [];
+  const gone = mock.fn(onGone);
+  const connect: PeerTransport['connect'] = (address, events) => {
+    assert.deepEqual(address, { host: '10.0.0.1', port: 45_680 });
+    const connection = Object.assign(new DisposableStack(), { events });
+    connections.push(connection);
+    return connection;
+  };
+  const watch = watchPeer(holder, gone, { clock, random: () => 1, transport: { connect } });
   const last = () => connections.at(-1) ?? assert.fail('it never connected');
   return {
     clock,
     watch,
     connections,
     last,
-    gone: () => gone,
+    gone: () => gone.mock.callCount(),
     ends: (end: ConnectionEnd) => last().events.onEnded(end),
   };
 }
@@ -55,7 +43,7 @@ test('S41 the runner opens the connections of the core, and reports their events
   assert.equal(gone(), 1);
   clock.advance(1_000);
   last().events.onHello('{"identity":"controller-0_2"}');
-  assert.ok(last().isClosed);
+  assert.ok(last().disposed);
   assert.equal(gone(), 2);
 });
 
@@ -63,7 +51,7 @@ test('S43 a connection without an answer is closed, and a later one opened', () 
   const { clock, connections, gone } = watching();
   clock.advance(1_020);
   assert.deepEqual(
-    connections.map(({ isClosed }) => isClosed),
+    connections.map(({ disposed }) => disposed),
     [true, false],
   );
   assert.equal(gone(), 0);
@@ -72,7 +60,7 @@ test('S43 a connection without an answer is closed, and a later one opened', () 
 test('S43 a disposed watch closes its connection and leaves no timer', () => {
   const { clock, watch, connections, last } = watching();
   watch[Symbol.dispose]();
-  assert.ok(last().isClosed);
+  assert.ok(last().disposed);
   assert.equal(clock.nextWake(), undefined);
   clock.advance(60_000);
   assert.equal(connections.length, 1);

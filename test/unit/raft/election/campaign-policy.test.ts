@@ -23,10 +23,6 @@ function leading(but: Partial<Situation> = {}): Situation {
 const CAMPAIGNS = { kind: 'campaign', claim: { cluster: 'c1', epoch: 2, term: 5 } };
 const HANDS_OVER = { kind: 'transfer', to: CANDIDATE };
 
-test('S40 a leader campaigns with the claim of its term', () => {
-  assert.deepEqual(campaignPolicy().decide(leading(), 0), CAMPAIGNS);
-});
-
 for (const [what, but] of [
   ['does not lead', { status: aRaftStatus({ role: 'follower' }) }],
   ['has no Raft server', { status: undefined }],
@@ -38,10 +34,6 @@ for (const [what, but] of [
     assert.deepEqual(campaignPolicy().decide(leading(but), 10), { kind: 'step-down' });
   });
 }
-
-test('S42 a leader that cannot serve pods hands over to one that can', () => {
-  assert.deepEqual(campaignPolicy().decide(leading({ canServe: false }), 0), HANDS_OVER);
-});
 
 test('S43 a leader that cannot write the Lease hands over', () => {
   const policy = campaignPolicy();

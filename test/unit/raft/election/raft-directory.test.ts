@@ -1,26 +1,20 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { StorageError } from '../../../../src/raft/consensus/storage/storage-error.ts';
 import { raftDirectory } from '../../../../src/raft/election/raft-directory.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const ID = randomUUID();
 
-function aFolder(t: TestContext): ScratchFolder {
+test('S46 an empty directory has no cluster', async () => {
   const folder = new ScratchFolder('raft-directory');
-  t.after(() => folder.remove());
-  return folder;
-}
-
-test('S46 an empty directory has no cluster', async (t) => {
-  const folder = aFolder(t);
   assert.equal(await raftDirectory(folder.path, randomUUID).newest(), undefined);
 });
 
-test('S46 each cluster and epoch has its own server id, which is kept', async (t) => {
-  const folder = aFolder(t);
+test('S46 each cluster and epoch has its own server id, which is kept', async () => {
+  const folder = new ScratchFolder('raft-directory');
   const directory = raftDirectory(folder.path, randomUUID);
   const first = await directory.open({ id: ID, epoch: 1 });
   await first.close();
@@ -32,8 +26,8 @@ test('S46 each cluster and epoch has its own server id, which is kept', async (t
   assert.notEqual(second.serverId, first.serverId);
 });
 
-test('S46 the data of other clusters is deleted, and nothing else', async (t) => {
-  const folder = aFolder(t);
+test('S46 the data of other clusters is deleted, and nothing else', async () => {
+  const folder = new ScratchFolder('raft-directory');
   const directory = raftDirectory(folder.path, randomUUID);
   mkdirSync(folder.file('lost+found'));
   writeFileSync(folder.file('members.sock'), '');
@@ -50,14 +44,14 @@ test('S46 the data of other clusters is deleted, and nothing else', async (t) =>
   );
 });
 
-test('S46 if a crash has left several epochs, the newest one counts', async (t) => {
-  const folder = aFolder(t);
+test('S46 if a crash has left several epochs, the newest one counts', async () => {
+  const folder = new ScratchFolder('raft-directory');
   for (const epoch of [2, 11, 9]) mkdirSync(folder.file(`${ID}-${epoch}`));
   assert.deepEqual(await raftDirectory(folder.path, randomUUID).newest(), { id: ID, epoch: 11 });
 });
 
-test('S43 a directory that cannot be read is a clear error', async (t) => {
-  const folder = aFolder(t);
+test('S43 a directory that cannot be read is a clear error', async () => {
+  const folder = new ScratchFolder('raft-directory');
   const directory = raftDirectory(folder.file('missing'), randomUUID);
   await assert.rejects(directory.newest(), StorageError);
 });

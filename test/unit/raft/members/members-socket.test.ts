@@ -1,27 +1,22 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
-import { StorageError } from '../../../../src/raft/consensus/storage/storage-error.ts';
 import { AskMembersError, askMembers } from '../../../../src/raft/members/run-members.ts';
 import { serveMembers } from '../../../../src/raft/members/serve-members.ts';
 import { RaftDirInUseError } from '../../../../src/raft/members/socket-file.ts';
 import { aMember, aView } from '../../../support/raft/members.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { until, within } from '../../../support/until.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const VIEW = aView(aMember());
 const view = () => VIEW;
 
-async function aRaftDir(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'members-'));
-  t.after(() => rm(folder, { recursive: true }));
-  return folder;
-}
+const aRaftDir = () => new ScratchFolder('members').path;
 
 async function listening(path: string, onSocket: (socket: Socket) => void): Promise<Server> {
   const server = createServer(onSocket);
@@ -40,28 +35,27 @@ async function leaveSocket(raftDir: string): Promise<void> {
   await rename(`${path}.kept`, path);
 }
 
-test('a controller answers with its present members', async (t) => {
-  const raftDir = join(await aRaftDir(t), 'not', 'there yet');
+test('a controller answers with its present members', async () => {
+  const raftDir = join(aRaftDir(), 'not', 'there yet');
   let term = 0;
   using _ = await serveMembers({ raftDir, view: () => ({ ...VIEW, term: ++term }) });
   assert.deepEqual(await askMembers(raftDir, systemClock), { ...VIEW, term: 1 });
   assert.deepEqual(await askMembers(raftDir, systemClock), { ...VIEW, term: 2 });
 });
 
-test("only the controller's own user can connect", async (t) => {
-  const raftDir = join(await aRaftDir(t), 'own');
+test("only the controller's own user can connect", async () => {
+  const raftDir = join(aRaftDir(), 'own');
   using _ = await serveMembers({ raftDir, view });
   assert.equal((await stat(raftDir)).mode & 0o777, 0o700);
   assert.equal((await stat(join(raftDir, 'members.sock'))).mode & 0o777, 0o600);
 });
 
-test('a second process cannot use the directory while the first one answers', async (t) => {
-  const raftDir = await aRaftDir(t);
+test('a second process cannot use the directory while the first one answers', async () => {
+  const raftDir = aRaftDir();
   const first = await serveMembers({ raftDir, view });
-  await assert.rejects(serveMembers({ raftDir, view }), (error) => {
-    assert.ok(error instanceof RaftDirInUseError);
-    assert.match(error.message, /another controller answers on .*members\.sock: .* raftDir/);
-    return true;
+  await assert.rejects(serveMembers({ raftDir, view }), {
+    name: 'RaftDirInUseError',
+    message: /another controller answers on .*members\.sock: .* raftDir/,
   });
   assert.deepEqual(await askMembers(raftDir, systemClock), VIEW);
   first[Symbol.dispose]();
@@ -69,8 +63,8 @@ test('a second process cannot use the directory while the first one answers', as
   assert.deepEqual(await askMembers(raftDir, systemClock), VIEW);
 });
 
-test('the socket of a killed process is removed', async (t) => {
-  const raftDir = await aRaftDir(t);
+test('the socket of a killed process is removed', async () => {
+  const raftDir = aRaftDir();
   await leaveSocket(raftDir);
   await assert.rejects(askMembers(raftDir, systemClock), /ECONNREFUSED/);
   using _ = await serveMembers({ raftDir, view });
@@ -80,7 +74,7 @@ test('the socket of a killed process is removed', async (t) => {
 
 test('if two processes find such a socket at the same time, one of them gets the directory', async (t) => {
   for (let round = 0; round < 30; round += 1) {
-    const raftDir = await aRaftDir(t);
+    const raftDir = aRaftDir();
     await leaveSocket(raftDir);
     const starts = await Promise.allSettled([1, 2].map(() => serveMembers({ raftDir, view })));
     t.after(() => {
@@ -95,8 +89,8 @@ test('if two processes find such a socket at the same time, one of them gets the
   }
 });
 
-test('if the socket cannot be created, the error says why', async (t) => {
-  const raftDir = await aRaftDir(t);
+test('if the socket cannot be created, the error says why', async () => {
+  const raftDir = aRaftDir();
   const [file, long] = [join(raftDir, 'members.sock'), join(raftDir, 'x'.repeat(90))];
   await writeFile(file, 'kept');
   const CASES = [
@@ -105,10 +99,9 @@ test('if the socket cannot be created, the error says why', async (t) => {
     [join(file, 'within'), /members\.sock/],
   ] as const;
   for (const [place, words] of CASES) {
-    await assert.rejects(serveMembers({ raftDir: place, view }), (error) => {
-      assert.ok(error instanceof StorageError);
-      assert.match(error.message, words);
-      return true;
+    await assert.rejects(serveMembers({ raftDir: place, view }), {
+      name: 'StorageError',
+      message: words,
     });
   }
   assert.equal((await stat(file)).size, 4);
@@ -121,7 +114,7 @@ const NO_ANSWERS: readonly (readonly [what: string, onSocket: (socket: Socket) =
 
 for (const [what, onSocket] of NO_ANSWERS) {
   test(`a process that ${what} is no valid answer`, async (t) => {
-    const raftDir = await aRaftDir(t);
+    const raftDir = aRaftDir();
     const server = await listening(join(raftDir, 'members.sock'), onSocket);
     t.after(() => server.close());
     await assert.rejects(askMembers(raftDir, systemClock), AskMembersError);
@@ -129,7 +122,7 @@ for (const [what, onSocket] of NO_ANSWERS) {
 }
 
 test('a controller that hangs is a timeout', async (t) => {
-  const raftDir = await aRaftDir(t);
+  const raftDir = aRaftDir();
   const clock = virtualClock();
   let asked: Socket | undefined;
   const server = await listening(join(raftDir, 'members.sock'), (socket) => {
@@ -142,8 +135,8 @@ test('a controller that hangs is a timeout', async (t) => {
   await within('it gives up', answer);
 });
 
-test('without a controller, the error says what to do', async (t) => {
-  const raftDir = await aRaftDir(t);
+test('without a controller, the error says what to do', async () => {
+  const raftDir = aRaftDir();
   await assert.rejects(
     askMembers(raftDir, systemClock),
     /ENOENT.*: run this command in the pod of a running/,

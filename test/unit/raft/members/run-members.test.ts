@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { parseCommandLine } from '../../../../src/bin/command-line/parse.ts';
 import { runMembers } from '../../../../src/raft/members/run-members.ts';
 import { serveMembers } from '../../../../src/raft/members/serve-members.ts';
 import { atTheEnd, CONFIG_ENVIRONMENT } from '../../../support/config/config-text.ts';
 import { aMember, aView } from '../../../support/raft/members.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const CONFIG = { configName: 'kv.yml', configText: atTheEnd('') };
 
@@ -42,11 +40,7 @@ for (const args of [['--output', 'xml'], ['all'], ['--pre']]) {
   });
 }
 
-async function aRaftDir(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'members-'));
-  t.after(() => rm(folder, { recursive: true }));
-  return folder;
-}
+const aRaftDir = () => new ScratchFolder('members').path;
 
 function raftConfig(raftDir: string) {
   const lines = `election: raft\ncluster: {insecure: true}\nraftDir: ${raftDir}`;
@@ -67,8 +61,8 @@ async function run(output: 'table' | 'json', source: typeof CONFIG) {
   return { code, printed: printed.join(''), complained: complained.join('') };
 }
 
-test('the members are listed as a table or as JSON', async (t) => {
-  const raftDir = await aRaftDir(t);
+test('the members are listed as a table or as JSON', async () => {
+  const raftDir = aRaftDir();
   using _ = await serveMembers({ raftDir, view: () => aView(aMember({ version: undefined })) });
   const table = await run('table', raftConfig(raftDir));
   assert.deepEqual([table.code, table.complained], [0, '']);
@@ -80,8 +74,8 @@ test('the members are listed as a table or as JSON', async (t) => {
   assert.deepEqual(members, [{ ...aMember(), version: null }]);
 });
 
-test('without a running controller there is an error with exit code 1', async (t) => {
-  const { code, printed, complained } = await run('json', raftConfig(await aRaftDir(t)));
+test('without a running controller there is an error with exit code 1', async () => {
+  const { code, printed, complained } = await run('json', raftConfig(aRaftDir()));
   assert.deepEqual([code, printed], [1, '']);
   assert.match(complained, /^kubernetes-vault: no controller answers on /);
 });

@@ -4,8 +4,7 @@ import { FinalKubeError } from '../../../../src/kube/api/kube-error.ts';
 import { RaftWireError } from '../../../../src/raft/consensus/wire/header.ts';
 import type { RaftElectionReport, ShapeReport } from '../../../../src/raft/election/reports.ts';
 import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/surface.ts';
-import { logClusterReport } from '../../../../src/raft/reports/log-cluster-report.ts';
-import { measureCluster, reportCluster } from '../../../../src/raft/reports/report-cluster.ts';
+import { reportCluster } from '../../../../src/raft/reports/report-cluster.ts';
 import { createMetrics } from '../../../../src/telemetry/metrics/metrics.ts';
 import { otherMember } from '../../../support/raft/raft-election.ts';
 import { sampleOf } from '../../../support/telemetry/read-metrics.ts';
@@ -107,46 +106,41 @@ const LINES: readonly [RaftElectionReport, string | undefined][] = [
 
 for (const [report, said] of LINES) {
   test(`S46 the log says of the cluster: ${said ?? `nothing of ${report.kind}`}`, () => {
-    const log = recordedLog();
-    logClusterReport(log.logger, report);
+    const { log, reporter } = reporting();
+    reporter.election(report);
     assert.deepEqual(log.lines, said === undefined ? [] : [said]);
   });
 }
 
-function newMetrics() {
-  const usage = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
-  return createMetrics({ version: '1', runtime: 'v24' }, usage);
-}
-
 test('S46 the metrics have the state of the Raft cluster', async () => {
-  const metrics = newMetrics();
+  const { metrics, reporter } = reporting();
   const names = ['cluster_epoch', 'raft_term', 'raft_nodes_total', 'raft_voters', 'raft_leading'];
   const samples = async () => {
     const text = await metrics.expose();
     return names.map((name) => sampleOf(text, name));
   };
   assert.deepEqual(new Set(await samples()), new Set([undefined]));
-  measureCluster(metrics, SHAPE);
+  reporter.election(SHAPE);
   assert.deepEqual(await samples(), [2, 7, 4, 3, 1]);
-  measureCluster(metrics, { ...SHAPE, term: 8, isLeader: false });
+  reporter.election({ ...SHAPE, term: 8, isLeader: false });
   assert.deepEqual(await samples(), [2, 8, 4, 3, 0]);
 });
 
 test('S43 a server that does not run does not lead', async () => {
-  const metrics = newMetrics();
+  const { metrics, reporter } = reporting();
   const leading = async () => sampleOf(await metrics.expose(), 'raft_leading');
-  measureCluster(metrics, SHAPE);
-  measureCluster(metrics, { kind: 'trouble', error: undefined });
+  reporter.election(SHAPE);
+  reporter.election({ kind: 'trouble', error: undefined });
   assert.equal(await leading(), 1);
-  measureCluster(metrics, { kind: 'trouble', error: new Error('the disk is full') });
+  reporter.election({ kind: 'trouble', error: new Error('the disk is full') });
   assert.equal(await leading(), 0);
 });
 
 test('S46 the metrics count members that join, leave and fail', async () => {
-  const metrics = newMetrics();
+  const { metrics, reporter } = reporting();
   const changes = ['joined', 'left', 'failed', 'reaped'] as const;
   for (const change of [...changes, 'failed', 'updated'] as const) {
-    measureCluster(metrics, member(change));
+    reporter.election(member(change));
   }
   const text = await metrics.expose();
   assert.deepEqual(
@@ -159,7 +153,8 @@ test('S46 the metrics count members that join, leave and fail', async () => {
 function reporting() {
   const clock = virtualClock();
   const log = recordedLog(clock);
-  const metrics = newMetrics();
+  const usage = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
+  const metrics = createMetrics({ version: '1', runtime: 'v24' }, usage);
   const reporter = reportCluster({ logger: log.logger, metrics, clock });
   const from = { host: '192.0.2.9', port: 7 };
   const dropped = async (protocol: string, reason: string) =>
@@ -233,14 +228,4 @@ test('our own errors are logged, but not those that a cluster tolerates', () => 
     'error: raft: a request could not be answered',
     `warn: two controllers have the same gossip name ${NODE}`,
   ]);
-});
-
-test('S46 the reports of the election are logged and counted', async () => {
-  const { reporter, log, metrics } = reporting();
-  reporter.election(SHAPE);
-  reporter.election(member('joined'));
-  assert.deepEqual(log.lines, ['info: controller b has joined']);
-  const text = await metrics.expose();
-  assert.equal(sampleOf(text, 'raft_term'), 7);
-  assert.equal(sampleOf(text, 'gossip_nodes_joined_total', { node: NODE }), 1);
 });

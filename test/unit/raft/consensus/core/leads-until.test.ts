@@ -9,19 +9,17 @@ import { createRaft, type Raft } from '../../../../../src/raft/consensus/core/ra
 import type { Response } from '../../../../../src/raft/consensus/messages.ts';
 import { toConfiguration } from '../../../../support/rules/raft.ts';
 
+/** Server `a` among these voters. */
+function aServer(voters: string, preVote: boolean): Raft {
+  const configuration = toConfiguration(voters);
+  const entries = [{ kind: 'configuration', index: 1, term: 1, configuration }] as const;
+  const disk = { hardState: { term: 1, votedFor: undefined }, snapshot: undefined, entries };
+  return createRaft({ ...DEFAULT_SETTINGS, id: 'a', preVote }, disk, 0, 0);
+}
+
 /** A leader that b elected at 500, with its first entry on the way to b and c. */
 function aNewLeader() {
-  const configuration = toConfiguration('a,b,c');
-  const raft = createRaft(
-    { ...DEFAULT_SETTINGS, id: 'a', preVote: false },
-    {
-      hardState: { term: 1, votedFor: undefined },
-      snapshot: undefined,
-      entries: [{ kind: 'configuration', index: 1, term: 1, configuration }],
-    },
-    0,
-    0,
-  );
+  const raft = aServer('a,b,c', false);
   const campaign = step(raft, { kind: 'wake' }, 500);
   const vote = { kind: 'request-vote', term: 2, granted: true } as const;
   const output = answer(raft, campaign, 'b', vote, 500);
@@ -35,14 +33,9 @@ function aLeader(): Raft {
   return raft;
 }
 
-const agreed = (lastIndex: number) =>
-  ({
-    kind: 'append-entries',
-    term: 2,
-    lastIndex,
-    success: true,
-    noRetryBackoff: false,
-  }) as const;
+function agreed(lastIndex: number): Response {
+  return { kind: 'append-entries', term: 2, lastIndex, success: true, noRetryBackoff: false };
+}
 
 function step(raft: Raft, input: RaftInput, now: number): RaftOutput {
   return raft.step(input, now, 0);
@@ -98,17 +91,7 @@ test('S40 a leader that hands over leads until the other server has caught up', 
 });
 
 test('S46 the only voter leads without an end', () => {
-  const configuration = toConfiguration('a');
-  const raft = createRaft(
-    { ...DEFAULT_SETTINGS, id: 'a' },
-    {
-      hardState: { term: 1, votedFor: undefined },
-      snapshot: undefined,
-      entries: [{ kind: 'configuration', index: 1, term: 1, configuration }],
-    },
-    0,
-    0,
-  );
+  const raft = aServer('a', true);
   step(raft, { kind: 'wake' }, 0);
   assert.equal(raft.status().leadsUntil, Number.POSITIVE_INFINITY);
 });

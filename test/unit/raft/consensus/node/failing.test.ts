@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
 import { heartbeatOf } from '../../../../../src/raft/consensus/core/replicating.ts';
 import { TransportError } from '../../../../../src/raft/consensus/transport/connection.ts';
 import { agreeTo } from '../transport/rig.ts';
-import { aDisk, aNode, aPeer, aWorld, watched } from './rig.ts';
+import { aLeader, aNode, SlowDisk, watched } from './rig.ts';
 
 const PROBLEMS = [
   ['ENOSPC', 'full'],
@@ -12,23 +13,20 @@ const PROBLEMS = [
   ['EIO', 'failed'],
 ] as const;
 for (const [code, problem] of PROBLEMS) {
-  test(`after ${code} the node sends nothing more, and reports: ${problem}`, async (t) => {
-    const world = aWorld();
-    const { node, disk, failures } = await aNode(t, world, 'a');
-    const peer = await aPeer(t, world, 'b');
-    const before = watched(peer.ask('a:1', heartbeatOf(1)));
-    await world.clock.advanceAsync(0);
-    assert.ok(before.value !== undefined);
+  test(`after ${code} the node sends nothing more, and reports: ${problem}`, async () => {
+    const { world, node, disk, failures } = await aNode();
+    const ask = world.client('b');
+    await ask(heartbeatOf(1));
     disk.folder.failWith(code, 'write');
     const vote = { kind: 'request-vote', term: 2, lastIndex: 0, lastTerm: 0 } as const;
-    const answer = watched(peer.ask('a:1', { ...vote, leadershipTransfer: true }));
+    const answer = watched(ask({ ...vote, leadershipTransfer: true }));
     await world.clock.advanceAsync(0);
     assert.deepEqual(
       failures.map((failure) => failure.problem),
       [problem],
     );
     assert.ok(answer.error instanceof TransportError, 'its connection is closed');
-    const after = watched(peer.ask('a:1', heartbeatOf(1)));
+    const after = watched(ask(heartbeatOf(1)));
     await world.clock.advanceAsync(10_000);
     assert.ok(after.error instanceof TransportError, 'its port is closed');
     assert.deepEqual(node.change({ kind: 'remove', id: 'b' }), {
@@ -40,10 +38,8 @@ for (const [code, problem] of PROBLEMS) {
   });
 }
 
-test('S40 a leader whose disk fails stops leading', async (t) => {
-  const world = aWorld();
-  const { node, disk, failures } = await aNode(t, world, 'a', { bootstrap: true });
-  await world.clock.advanceAsync(0);
+test('S40 a leader whose disk fails stops leading', async () => {
+  const { world, node, disk, failures } = await aLeader();
   assert.equal(node.status().role, 'leader');
   disk.folder.failWith('ENOSPC', 'write');
   node.change({ kind: 'add', id: 'b', address: 'b:1' });
@@ -56,12 +52,11 @@ test('S40 a leader whose disk fails stops leading', async (t) => {
   );
 });
 
-test('messages that wait for the disk when the node stops are never sent', async (t) => {
-  const world = aWorld();
-  const { node, disk, failures, reports } = await aNode(t, world, 'a');
-  const peer = await aPeer(t, world, 'b');
+test('messages that wait for the disk when the node stops are never sent', async () => {
+  const { world, node, disk, failures, reports } = await aNode();
+  const ask = world.client('b');
   disk.hold();
-  const answer = watched(peer.ask('a:1', heartbeatOf(3)));
+  const answer = watched(ask(heartbeatOf(3)));
   await world.clock.advanceAsync(0);
   const stopped = watched(node.stop().then(() => 'stopped'));
   disk.release();
@@ -71,11 +66,9 @@ test('messages that wait for the disk when the node stops are never sent', async
   assert.deepEqual([failures, reports], [[], []]);
 });
 
-test('a node that has stopped sends nothing, and can be stopped again', async (t) => {
-  const world = aWorld();
-  const { node, disk } = await aNode(t, world, 'a', { bootstrap: true });
-  await aPeer(t, world, 'b', agreeTo);
-  await world.clock.advanceAsync(0);
+test('a node that has stopped sends nothing, and can be stopped again', async () => {
+  const { world, node, disk } = await aLeader();
+  await world.peer('b', agreeTo);
   node.change({ kind: 'add', id: 'b', address: 'b:1' });
   await world.clock.advanceAsync(500);
   await node.stop();
@@ -89,27 +82,22 @@ test('a node that has stopped sends nothing, and can be stopped again', async (t
   assert.ok(disk.isClosed);
 });
 
-test('a node that cannot listen does not start, and closes its storage', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
+test('a node that cannot listen does not start, and closes its storage', async () => {
+  const disk = new SlowDisk();
   const listen = () => Promise.reject(new Error('the port is taken'));
-  await assert.rejects(aNode(t, world, 'a', { disk, listen }), /the port is taken/);
+  await assert.rejects(aNode({ disk, listen }), /the port is taken/);
   assert.ok(disk.isClosed);
 });
 
-test('a node that cannot write the new cluster to the disk does not start', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
-  await (await aNode(t, world, 'a', { disk })).node.stop();
-  const again = aDisk(disk.folder);
+test('a node that cannot write the new cluster to the disk does not start', async () => {
+  const { world, node, disk } = await aNode();
+  await node.stop();
   disk.folder.failWith('ENOSPC', 'write');
-  await assert.rejects(aNode(t, world, 'a', { disk: again, bootstrap: true }), /no space is left/);
+  await assert.rejects(world.node('a', { disk, bootstrap: true }), /no space is left/);
 });
 
-test('S41 a request to a server that has vanished ends after an election timeout', async (t) => {
-  const world = aWorld();
-  const { node, reports } = await aNode(t, world, 'a', { bootstrap: true });
-  await world.clock.advanceAsync(0);
+test('S41 a request to a server that has vanished ends after an election timeout', async () => {
+  const { world, node, reports } = await aLeader();
   world.network.silence('b:1');
   node.change({ kind: 'add', id: 'b', address: 'b:1' });
   await world.clock.advanceAsync(DEFAULT_SETTINGS.electionMaxMs);
@@ -121,20 +109,15 @@ test('S41 a request to a server that has vanished ends after an election timeout
   assert.deepEqual(new Set(problems), new Set(['b late']));
 });
 
-test('a malformed message is reported, and ends only its connection', async (t) => {
-  const world = aWorld();
-  const { node, reports } = await aNode(t, world, 'a');
+test('a malformed message is reported, and ends only its connection', async () => {
+  const { world, node, reports } = await aNode();
   const stream = await world.network.streams.dial('a:1', new AbortController().signal);
-  const closed = Promise.withResolvers<void>();
-  stream.on('close', closed.resolve);
   stream.write(Buffer.from('GET / HTTP/1.1\r\n\r\n'));
-  await closed.promise;
+  await once(stream, 'close');
   assert.deepEqual(
     reports.map(({ kind }) => kind),
     ['malformed'],
   );
-  const answer = watched((await aPeer(t, world, 'b')).ask('a:1', heartbeatOf(1)));
-  await world.clock.advanceAsync(0);
-  assert.ok(answer.value !== undefined);
+  await world.client('b')(heartbeatOf(1));
   assert.equal(node.status().leader, 'b');
 });

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
 import { heartbeatOf } from '../../../../../src/raft/consensus/core/replicating.ts';
-import { agreeTo } from '../transport/rig.ts';
-import { aDisk, aNode, aPeer, aWorld, type TestNode, type World, watched } from './rig.ts';
+import { aLeader, aNode, SlowDisk, type TestNode, World } from './rig.ts';
 
-test('S46 a cluster grows from one to three servers, and all agree on the leader', async (t) => {
-  const { nodes } = await aCluster(t, ['a', 'b', 'c']);
+test('S46 a cluster grows from one to three servers, and all agree on the leader', async () => {
+  const { nodes } = await aCluster(['a', 'b', 'c']);
   for (const { node } of nodes) {
     const { leader, configuration } = node.status();
     assert.equal(leader, 'a');
@@ -17,21 +16,21 @@ test('S46 a cluster grows from one to three servers, and all agree on the leader
   }
 });
 
-test('S41 when the leader stops another one leads, and after a restart it follows', async (t) => {
-  const { world, nodes } = await aCluster(t, ['a', 'b', 'c']);
+test('S41 when the leader stops another one leads, and after a restart it follows', async () => {
+  const { world, nodes } = await aCluster(['a', 'b', 'c']);
   const [old, ...others] = nodes;
   await old?.node.stop();
   await world.clock.advanceAsync(2_000);
   const leader = leaderOf(others);
   assert.ok((leader?.node.status().leadsUntil ?? 0) > world.clock.now());
-  const again = await aNode(t, world, 'a', old && { disk: aDisk(old.disk.folder) });
+  const again = await world.node('a', old && { disk: new SlowDisk(old.disk.folder) });
   await world.clock.advanceAsync(1_000);
   assert.equal(again.node.status().leader, leader?.node.id);
   assert.equal(again.node.status().commit, leader?.node.status().commit);
 });
 
-test('S41 if the leader is known to have ended, the election starts at once', async (t) => {
-  const { world, nodes } = await aCluster(t, ['a', 'b', 'c']);
+test('S41 if the leader is known to have ended, the election starts at once', async () => {
+  const { world, nodes } = await aCluster(['a', 'b', 'c']);
   const [old, ...others] = nodes;
   await old?.node.stop();
   for (const { node } of others) node.missLeader('a');
@@ -39,8 +38,8 @@ test('S41 if the leader is known to have ended, the election starts at once', as
   assert.ok(leaderOf(others) !== undefined);
 });
 
-test('S41 a leader hands over to the given server at once', async (t) => {
-  const { world, nodes } = await aCluster(t, ['a', 'b', 'c']);
+test('S41 a leader hands over to the given server at once', async () => {
+  const { world, nodes } = await aCluster(['a', 'b', 'c']);
   const [old] = nodes;
   assert.deepEqual(old?.node.transfer('c'), { kind: 'begun' });
   await world.clock.advanceAsync(0);
@@ -48,86 +47,69 @@ test('S41 a leader hands over to the given server at once', async (t) => {
   assert.equal(old.node.status().leadsUntil, undefined);
 });
 
-test('a vote is kept after a restart', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
-  const { node } = await aNode(t, world, 'a', { disk });
-  const [b, c] = [await aPeer(t, world, 'b'), await aPeer(t, world, 'c')];
-  const vote = { kind: 'request-vote', term: 5, lastIndex: 0, lastTerm: 0 } as const;
-  const first = watched(b.ask('a:1', { ...vote, leadershipTransfer: false }));
-  await world.clock.advanceAsync(0);
-  assert.deepEqual(first.value, { kind: 'request-vote', term: 5, granted: true });
+test('a vote is kept after a restart', async () => {
+  const { world, node, disk } = await aNode();
+  const vote = { kind: 'request-vote', term: 5 } as const;
+  const request = { ...vote, lastIndex: 0, lastTerm: 0, leadershipTransfer: false };
+  assert.deepEqual(await world.client('b')(request), { ...vote, granted: true });
   await node.stop();
-  await aNode(t, world, 'a', { disk: aDisk(disk.folder.restarted(() => 0)) });
-  const second = watched(c.ask('a:1', { ...vote, leadershipTransfer: false }));
-  await world.clock.advanceAsync(0);
-  assert.deepEqual(second.value, { kind: 'request-vote', term: 5, granted: false });
+  await world.node('a', { disk: new SlowDisk(disk.folder.restarted(() => 0)) });
+  assert.deepEqual(await world.client('c')(request), { ...vote, granted: false });
 });
 
-test('a cluster is bootstrapped only on an empty disk', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
-  const first = await aNode(t, world, 'a', { disk, bootstrap: true });
-  await world.clock.advanceAsync(0);
-  await first.node.stop();
-  const term = first.node.status().term;
-  const again = await aNode(t, world, 'a', { disk: aDisk(disk.folder), bootstrap: true });
+test('a cluster is bootstrapped only on an empty disk', async () => {
+  const { world, node, disk } = await aLeader();
+  await node.stop();
+  const term = node.status().term;
+  const again = await world.node('a', { disk, bootstrap: true });
   await world.clock.advanceAsync(0);
   assert.equal(again.node.status().term, term + 1);
 });
 
-test('a server that knows of a term does not bootstrap a cluster', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
-  const first = await aNode(t, world, 'a', { disk });
-  const heard = watched((await aPeer(t, world, 'b')).ask('a:1', heartbeatOf(7)));
-  await world.clock.advanceAsync(0);
-  assert.ok(heard.value !== undefined);
-  await first.node.stop();
-  const again = await aNode(t, world, 'a', { disk: aDisk(disk.folder), bootstrap: true });
+test('a server that knows of a term does not bootstrap a cluster', async () => {
+  const { world, node, disk } = await aNode();
+  await world.client('b')(heartbeatOf(7));
+  await node.stop();
+  const again = await world.node('a', { disk, bootstrap: true });
   await world.clock.advanceAsync(5_000);
   assert.equal(again.node.status().role, 'follower');
   assert.equal(again.node.status().term, 7);
 });
 
-test('a long log is compacted, and a new server gets a snapshot', async (t) => {
+test('a long log is compacted, and a new server gets a snapshot', async () => {
   const settings = { ...DEFAULT_SETTINGS, trailingEntries: 2 };
-  const world = aWorld();
-  const first = await aNode(t, world, 'a', { bootstrap: true, settings });
+  const world = new World();
+  const first = await world.node('a', { bootstrap: true, settings });
   await world.clock.advanceAsync(0);
   for (let port = 1; port <= 10; port += 1) await change(world, first, 'x', `x:${port}`);
   const { snapshotIndex, lastIndex } = first.node.status();
   assert.ok(lastIndex - snapshotIndex <= 5, `a snapshot of ${snapshotIndex}, of ${lastIndex}`);
-  const { node: joined } = await aNode(t, world, 'b', { settings });
+  const { node: joined } = await world.node('b', { settings });
   await change(world, first, 'b', 'b:1');
   await world.clock.advanceAsync(500);
   assert.equal(joined.status().snapshotIndex, first.node.status().snapshotIndex);
   assert.equal(joined.status().commit, first.node.status().commit);
   await first.node.stop();
-  const again = await aNode(t, world, 'a', { disk: aDisk(first.disk.folder), settings });
+  const again = await world.node('a', { disk: new SlowDisk(first.disk.folder), settings });
   assert.deepEqual(again.node.status().configuration, first.node.status().configuration);
   assert.ok(again.node.status().snapshotIndex >= snapshotIndex);
 });
 
-test('a server that sends no id is identified by its address', async (t) => {
-  const world = aWorld();
-  const { node } = await aNode(t, world, 'a');
-  const peer = await aPeer(t, world, 'b', agreeTo, { id: '', address: 'old:1' });
-  const answer = watched(peer.ask('a:1', heartbeatOf(1)));
-  await world.clock.advanceAsync(0);
-  assert.ok(answer.value !== undefined);
+test('a server that sends no id is identified by its address', async () => {
+  const { world, node } = await aNode();
+  await world.client('', 'old:1')(heartbeatOf(1));
   assert.equal(node.status().leader, 'old:1');
 });
 
 /** The first server has bootstrapped the cluster, and leads. The others were added as voters. */
-async function aCluster(t: TestContext, names: readonly string[]) {
-  const world = aWorld();
+async function aCluster(names: readonly string[]) {
+  const world = new World();
   const nodes: TestNode[] = [];
   for (const name of names) {
     const [first] = nodes;
     // Each server has another election timeout.
     const random = () => (nodes.length + 1) / 10;
-    const added = await aNode(t, world, name, { bootstrap: first === undefined, random });
+    const added = await world.node(name, { bootstrap: first === undefined, random });
     nodes.push(added);
     await world.clock.advanceAsync(0);
     if (first === undefined) continue;

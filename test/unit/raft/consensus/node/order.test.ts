@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { heartbeatOf, isHeartbeat } from '../../../../../src/raft/consensus/core/replicating.ts';
 import type {
   AppendEntries,
@@ -9,13 +9,10 @@ import type {
 import { openStorage } from '../../../../../src/raft/consensus/storage/storage.ts';
 import { toConfiguration } from '../../../../support/rules/raft.ts';
 import { agreeTo } from '../transport/rig.ts';
-import { aDisk, aNode, aPeer, aWorld, type SlowDisk, type World, watched } from './rig.ts';
+import { aNode, SlowDisk, watched } from './rig.ts';
 
-test('S46 the only voter is confirmed as leader only when its first entry is on the disk', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
-  await keep(disk, 'a');
-  const { node } = await aNode(t, world, 'a', { disk });
+test('S46 the only voter is confirmed as leader only when its first entry is on the disk', async () => {
+  const { world, disk, node } = await aVoterOf('a');
   disk.hold();
   await world.clock.advanceAsync(1);
   assert.equal(node.status().role, 'leader');
@@ -25,11 +22,11 @@ test('S46 the only voter is confirmed as leader only when its first entry is on 
   assert.equal(node.status().leadsUntil, Number.POSITIVE_INFINITY);
 });
 
-test('a vote is sent only when it is on the disk', async (t) => {
-  const { world, disk, peer } = await aFollower(t);
+test('a vote is sent only when it is on the disk', async () => {
+  const { world, disk, ask } = await aFollower();
   disk.hold();
   const vote = { kind: 'request-vote', term: 2, lastIndex: 9, lastTerm: 1 } as const;
-  const answer = watched(peer.ask('a:1', { ...vote, leadershipTransfer: true }));
+  const answer = watched(ask({ ...vote, leadershipTransfer: true }));
   await world.clock.advanceAsync(100);
   assert.equal(answer.value, undefined);
   disk.release();
@@ -38,11 +35,11 @@ test('a vote is sent only when it is on the disk', async (t) => {
   assert.deepEqual((await kept(disk)).hardState, { term: 2, votedFor: 'b' });
 });
 
-test('entries are acknowledged only when they are on the disk, but heartbeats at once', async (t) => {
-  const { world, disk, peer } = await aFollower(t);
+test('entries are acknowledged only when they are on the disk, but heartbeats at once', async () => {
+  const { world, disk, ask } = await aFollower();
   disk.hold();
-  const append = watched(peer.ask('a:1', firstEntry));
-  const heartbeat = watched(peer.ask('a:1', heartbeatOf(1)));
+  const append = watched(ask(firstEntry));
+  const heartbeat = watched(ask(heartbeatOf(1)));
   await world.clock.advanceAsync(100);
   assert.equal(append.value, undefined);
   assert.ok(isSuccess(heartbeat.value), 'the heartbeat is answered');
@@ -51,10 +48,10 @@ test('entries are acknowledged only when they are on the disk, but heartbeats at
   assert.ok(isSuccess(append.value), 'the append is answered');
 });
 
-test('the answer to a heartbeat waits until its term is on the disk', async (t) => {
-  const { world, disk, peer } = await aFollower(t);
+test('the answer to a heartbeat waits until its term is on the disk', async () => {
+  const { world, disk, ask } = await aFollower();
   disk.hold();
-  const heartbeat = watched(peer.ask('a:1', heartbeatOf(7)));
+  const heartbeat = watched(ask(heartbeatOf(7)));
   await world.clock.advanceAsync(100);
   assert.equal(heartbeat.value, undefined);
   disk.release();
@@ -63,12 +60,12 @@ test('the answer to a heartbeat waits until its term is on the disk', async (t) 
   assert.equal((await kept(disk)).hardState.term, 7);
 });
 
-test('answers stay in order, even if a later one needs no write', async (t) => {
-  const { world, disk, peer } = await aFollower(t);
+test('answers stay in order, even if a later one needs no write', async () => {
+  const { world, disk, ask } = await aFollower();
   disk.hold();
   const answers: string[] = [];
-  void peer.ask('a:1', firstEntry).then(() => answers.push('the append'));
-  void peer.ask('a:1', { kind: 'timeout-now' }).then(() => answers.push('the other'));
+  void ask(firstEntry).then(() => answers.push('the append'));
+  void ask({ kind: 'timeout-now' }).then(() => answers.push('the other'));
   await world.clock.advanceAsync(100);
   assert.deepEqual(answers, []);
   disk.release();
@@ -76,58 +73,46 @@ test('answers stay in order, even if a later one needs no write', async (t) => {
   assert.deepEqual(answers, ['the append', 'the other']);
 });
 
-test('a candidate asks for votes only when its own vote is on the disk', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
-  await keep(disk, 'a,b');
-  const peer = await aPeer(t, world, 'b', agreeTo);
-  await aNode(t, world, 'a', { disk });
+test('a candidate asks for votes only when its own vote is on the disk', async () => {
+  const { world, disk } = await aVoterOf('a,b');
+  const asked = await world.peer('b', agreeTo);
   disk.hold();
   await world.clock.advanceAsync(900);
-  assert.deepEqual(kindsOf(peer.asked), ['request-pre-vote']);
+  assert.deepEqual(kindsOf(asked), ['request-pre-vote']);
   disk.release();
   await world.clock.advanceAsync(0);
-  assert.deepEqual(kindsOf(peer.asked).slice(0, 2), ['request-pre-vote', 'request-vote']);
+  assert.deepEqual(kindsOf(asked).slice(0, 2), ['request-pre-vote', 'request-vote']);
 });
 
-test('a leader with a slow disk sends heartbeats, but no entries', async (t) => {
-  const world = aWorld();
-  const disk = aDisk();
-  await keep(disk, 'a,b');
-  const peer = await aPeer(t, world, 'b', agreeTo);
-  const { node } = await aNode(t, world, 'a', { disk });
+test('a leader with a slow disk sends heartbeats, but no entries', async () => {
+  const { world, disk, node } = await aVoterOf('a,b');
+  const asked = await world.peer('b', agreeTo);
   await world.clock.advanceAsync(1_000);
   assert.equal(node.status().role, 'leader');
   disk.hold();
-  peer.asked.length = 0;
+  asked.length = 0;
   assert.equal(node.change({ kind: 'add', id: 'c', address: 'c:1' }).kind, 'appended');
   await world.clock.advanceAsync(1_000);
-  assert.ok(peer.asked.length >= 6, `${peer.asked.length} heartbeats`);
-  assert.ok(peer.asked.every(isHeartbeat));
+  assert.ok(asked.length >= 6, `${asked.length} heartbeats`);
+  assert.ok(asked.every(isHeartbeat));
   assert.equal(node.status().role, 'leader');
   disk.release();
   await world.clock.advanceAsync(0);
-  assert.ok(peer.asked.some((request) => hasEntries(request)));
+  assert.ok(asked.some((request) => hasEntries(request)));
 });
 
 /** Server `a`, a follower of b in term 1, with a connection from b. */
-async function aFollower(t: TestContext) {
-  const world = aWorld();
-  const disk = aDisk();
-  await aNode(t, world, 'a', { disk });
-  const peer = await aPeer(t, world, 'b');
-  await answered(world, peer.ask('a:1', heartbeatOf(1)));
-  return { world, disk, peer };
+async function aFollower() {
+  const { world, disk } = await aNode();
+  const ask = world.client('b');
+  await ask(heartbeatOf(1));
+  return { world, disk, ask };
 }
 
-async function answered(world: World, answer: Promise<Response>) {
-  const seen = watched(answer);
-  await world.clock.advanceAsync(0);
-  assert.ok(seen.value !== undefined, 'it is answered');
-}
-
-async function keep({ folder }: SlowDisk, configuration: string) {
-  const storage = await openStorage(folder, () => 'a');
+/** Server `a`, with this configuration on its disk. */
+async function aVoterOf(configuration: string) {
+  const disk = new SlowDisk();
+  const storage = await disk.open('a');
   await storage.save({
     hardState: { term: 1, votedFor: undefined },
     append: [
@@ -135,6 +120,7 @@ async function keep({ folder }: SlowDisk, configuration: string) {
     ],
   });
   await storage.close();
+  return aNode({ disk });
 }
 
 async function kept({ folder }: SlowDisk) {

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
 import { agreeTo } from '../transport/rig.ts';
-import { aNode, aPeer, aWorld } from './rig.ts';
+import { aLeader, World } from './rig.ts';
 
-test('the owner is told when the node leads, and again when that is confirmed', async (t) => {
-  const world = aWorld();
+test('the owner is told when the node leads, and again when that is confirmed', async () => {
+  const world = new World();
   const seen: string[] = [];
-  const { node, disk } = await aNode(t, world, 'a', {
+  const { node, disk } = await world.node('a', {
     bootstrap: true,
     changed: () => {
       const { role, leadsUntil } = node.status();
@@ -21,54 +21,47 @@ test('the owner is told when the node leads, and again when that is confirmed', 
   assert.deepEqual(seen, ['leader', 'confirmed leader']);
 });
 
-test('there is no callback during a call of the owner', async (t) => {
-  const world = aWorld();
-  const seen = await aNode(t, world, 'a', { bootstrap: true });
+test('there is no callback during a call of the owner', async () => {
+  const { world, node, changes } = await aLeader();
+  const before = changes.callCount();
+  node.change({ kind: 'add', id: 'b', address: 'b:1' });
+  assert.equal(changes.callCount(), before);
   await world.clock.advanceAsync(0);
-  const before = seen.changes;
-  seen.node.change({ kind: 'add', id: 'b', address: 'b:1' });
-  assert.equal(seen.changes, before);
-  await world.clock.advanceAsync(0);
-  assert.ok(seen.changes > before);
+  assert.ok(changes.callCount() > before);
 });
 
-test('an unchanged status is reported once in an election timeout, not at each heartbeat', async (t) => {
-  const world = aWorld();
-  const seen = await aNode(t, world, 'a', { bootstrap: true });
-  const peer = await aPeer(t, world, 'b', agreeTo);
-  await world.clock.advanceAsync(0);
-  seen.node.change({ kind: 'add', id: 'b', address: 'b:1' });
+test('an unchanged status is reported once in an election timeout, not at each heartbeat', async () => {
+  const { world, node, changes } = await aLeader();
+  const asked = await world.peer('b', agreeTo);
+  node.change({ kind: 'add', id: 'b', address: 'b:1' });
   await world.clock.advanceAsync(2_000);
-  seen.changes = 0;
-  peer.asked.length = 0;
+  changes.resetCalls();
+  asked.length = 0;
   await world.clock.advanceAsync(20 * DEFAULT_SETTINGS.electionMinMs);
-  assert.ok(seen.changes >= 15 && seen.changes <= 20, `${seen.changes} times`);
-  assert.ok(peer.asked.length > 100, `${peer.asked.length} requests`);
+  const times = changes.callCount();
+  assert.ok(times >= 15 && times <= 20, `${times} times`);
+  assert.ok(asked.length > 100, `${asked.length} requests`);
 });
 
-test('a server that answers again after a silence is reported at once', async (t) => {
-  const world = aWorld();
-  const seen = await aNode(t, world, 'a', { bootstrap: true });
+test('a server that answers again after a silence is reported at once', async () => {
+  const { world, node, changes } = await aLeader();
   let isSilent = true;
-  await aPeer(t, world, 'b', (request) => (isSilent ? undefined : agreeTo(request)));
-  await world.clock.advanceAsync(0);
-  seen.node.change({ kind: 'add', id: 'b', address: 'b:1' });
+  await world.peer('b', (request) => (isSilent ? undefined : agreeTo(request)));
+  node.change({ kind: 'add', id: 'b', address: 'b:1' });
   await world.clock.advanceAsync(5_000);
-  const contactAt = () => seen.node.status().peers[0]?.contactAt ?? 0;
+  const contactAt = () => node.status().peers[0]?.contactAt ?? 0;
   const silentSince = contactAt();
-  seen.changes = 0;
+  changes.resetCalls();
   isSilent = false;
   while (contactAt() === silentSince) await world.clock.advanceAsync(50);
-  assert.ok(seen.changes > 0);
+  assert.ok(changes.callCount() > 0);
 });
 
-test('after a stop there are no more reports', async (t) => {
-  const world = aWorld();
-  const seen = await aNode(t, world, 'a', { bootstrap: true });
-  await world.clock.advanceAsync(0);
-  seen.node.change({ kind: 'add', id: 'b', address: 'b:1' });
-  const before = seen.changes;
-  await seen.node.stop();
+test('after a stop there are no more reports', async () => {
+  const { world, node, changes } = await aLeader();
+  node.change({ kind: 'add', id: 'b', address: 'b:1' });
+  const before = changes.callCount();
+  await node.stop();
   await world.clock.advanceAsync(1_000);
-  assert.equal(seen.changes, before);
+  assert.equal(changes.callCount(), before);
 });

@@ -1,7 +1,7 @@
-import type { TestContext } from 'node:test';
+import { mock } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
 import type { Request, Response } from '../../../../../src/raft/consensus/messages.ts';
-import { type RaftNode, startRaftNode } from '../../../../../src/raft/consensus/node/raft-node.ts';
+import { startRaftNode } from '../../../../../src/raft/consensus/node/raft-node.ts';
 import type {
   RaftNodeParts,
   RaftNodeReport,
@@ -11,150 +11,114 @@ import type { StorageError } from '../../../../../src/raft/consensus/storage/sto
 import { raftClient } from '../../../../../src/raft/consensus/transport/raft-client.ts';
 import { startRaftServer } from '../../../../../src/raft/consensus/transport/raft-server.ts';
 import { WIRE_LIMITS } from '../../../../../src/raft/consensus/wire/readers.ts';
-import { type MemoryNetwork, memoryNetwork } from '../../../../support/raft/memory-network.ts';
+import { memoryNetwork } from '../../../../support/raft/memory-network.ts';
 import { type SimFolder, simFolder } from '../../../../support/raft/sim-folder.ts';
-import { type VirtualClock, virtualClock } from '../../../../support/virtual-clock.ts';
-
-/** Shared by the servers of a test. */
-export interface World {
-  readonly clock: VirtualClock;
-  readonly network: MemoryNetwork;
-}
-
-export function aWorld(): World {
-  return { clock: virtualClock(), network: memoryNetwork() };
-}
+import { virtualClock } from '../../../../support/virtual-clock.ts';
 
 /** A disk whose writes a test can hold up. */
-export interface SlowDisk {
+export class SlowDisk {
   readonly folder: SimFolder;
+  isClosed = false;
+  #gate: PromiseWithResolvers<void> | undefined;
+
+  constructor(folder = simFolder()) {
+    this.folder = folder;
+  }
+
   /** From now on, writes wait until `release` is called. */
-  hold(): void;
-  release(): void;
-  gate: PromiseWithResolvers<void>;
-  isClosed: boolean;
+  hold(): void {
+    this.#gate = Promise.withResolvers();
+  }
+
+  release(): void {
+    this.#gate?.resolve();
+  }
+
+  async open(serverId: string): Promise<Storage> {
+    const storage = await openStorage(this.folder, () => serverId);
+    return {
+      ...storage,
+      save: async (change) => void (await Promise.all([storage.save(change), this.#gate?.promise])),
+      close: () => {
+        this.isClosed = true;
+        return storage.close();
+      },
+    };
+  }
 }
 
-export function aDisk(folder = simFolder()): SlowDisk {
-  const gate = Promise.withResolvers<void>();
-  gate.resolve();
-  return {
-    folder,
-    gate,
-    isClosed: false,
-    hold() {
-      this.gate = Promise.withResolvers();
-    },
-    release() {
-      this.gate.resolve();
-    },
-  };
+type Parts = Partial<RaftNodeParts> & { readonly disk?: SlowDisk };
+export type TestNode = Awaited<ReturnType<World['node']>>;
+
+/** The servers of a test. They are in memory and on virtual time, so nothing has to be closed. */
+export class World {
+  readonly clock = virtualClock();
+  readonly network = memoryNetwork();
+
+  /** The server `name`, whose id is its name, at `<name>:1`. */
+  async node(name: string, { disk = new SlowDisk(), ...parts }: Parts = {}) {
+    const address = `${name}:1`;
+    const reports: RaftNodeReport[] = [];
+    const failures: StorageError[] = [];
+    const changed = mock.fn();
+    const node = await startRaftNode({
+      storage: await disk.open(name),
+      bootstrap: false,
+      address,
+      streams: this.network.streams,
+      listen: this.network.listen(address),
+      settings: DEFAULT_SETTINGS,
+      clock: this.clock,
+      random: () => 0.5,
+      changed,
+      failed: (error) => failures.push(error),
+      report: (report) => reports.push(report),
+      ...parts,
+    });
+    return { world: this, node, address, disk, reports, failures, changes: changed.mock };
+  }
+
+  /** Another server, which the test plays. Returns the list of the requests that it gets. */
+  async peer(name: string, answer: (request: Request) => Response | undefined): Promise<Request[]> {
+    const asked: Request[] = [];
+    await startRaftServer({
+      streams: this.network.streams,
+      self: { id: name, address: `${name}:1` },
+      limits: WIRE_LIMITS,
+      listen: this.network.listen(`${name}:1`),
+      handle: async ({ request }) => {
+        asked.push(request);
+        return answer(request) ?? new Promise(() => undefined);
+      },
+      report: () => undefined,
+    });
+    return asked;
+  }
+
+  /** Returns a function that sends requests to server `a` in that name. */
+  client(id: string, address = `${id}:1`): (request: Request) => Promise<Response> {
+    const { clock, network } = this;
+    const limits = { limits: WIRE_LIMITS, maxInFlight: 2, timeoutMs: 60_000 };
+    const client = raftClient({
+      streams: network.streams,
+      self: { id, address },
+      clock,
+      ...limits,
+    });
+    return async (request) => (await client.send('a:1', request)).response;
+  }
 }
 
-export interface TestNode {
-  readonly node: RaftNode;
-  readonly address: string;
-  readonly disk: SlowDisk;
-  readonly reports: RaftNodeReport[];
-  readonly failures: StorageError[];
-  /** The number of reported changes. */
-  changes: number;
+/** Server `a` in a world of its own. */
+export function aNode(parts: Parts = {}): Promise<TestNode> {
+  return new World().node('a', parts);
 }
 
-/** The server `name`, whose id is its name, at `<name>:1`. */
-export async function aNode(
-  t: TestContext,
-  { clock, network }: World,
-  name: string,
-  parts: Partial<RaftNodeParts> & { readonly disk?: SlowDisk } = {},
-): Promise<TestNode> {
-  const { disk = aDisk(), ...others } = parts;
-  const address = `${name}:1`;
-  const test = { address, disk, reports: [], failures: [], changes: 0 };
-  const seen: Omit<TestNode, 'node'> = test;
-  const node = await startRaftNode({
-    storage: slowed(await openStorage(disk.folder, () => name), disk),
-    bootstrap: false,
-    address,
-    streams: network.streams,
-    listen: network.listen(address),
-    settings: DEFAULT_SETTINGS,
-    clock,
-    random: () => 0.5,
-    changed: () => {
-      seen.changes += 1;
-    },
-    failed: (error) => seen.failures.push(error),
-    report: (report) => seen.reports.push(report),
-    ...others,
-  });
-  t.after(() => node.stop());
-  return Object.assign(seen, { node });
-}
-
-function slowed(storage: Storage, disk: SlowDisk): Storage {
-  return {
-    ...storage,
-    async save(change) {
-      const { promise } = disk.gate;
-      const written = storage.save(change);
-      written.catch(() => undefined);
-      await promise;
-      return written;
-    },
-    async close() {
-      disk.isClosed = true;
-      await storage.close();
-    },
-  };
-}
-
-/** Another server, which the test controls. */
-export interface Peer {
-  /** Sends a request to the server at `address`. `answers` has the results. */
-  ask(address: string, request: Request): Promise<Response>;
-  /** The received requests, in order. */
-  readonly asked: Request[];
-}
-
-/**
- * @param answer makes the answer to a request. Undefined: no answer
- * @param self the id and address that it claims
- */
-export async function aPeer(
-  t: TestContext,
-  { clock, network }: World,
-  name: string,
-  answer: (request: Request) => Response | undefined = () => undefined,
-  self = { id: name, address: `${name}:1` },
-): Promise<Peer> {
-  const { streams } = network;
-  const asked: Request[] = [];
-  const client = raftClient({
-    streams,
-    self,
-    clock,
-    limits: WIRE_LIMITS,
-    maxInFlight: 2,
-    timeoutMs: 60_000,
-  });
-  const server = await startRaftServer({
-    streams,
-    self,
-    limits: WIRE_LIMITS,
-    listen: network.listen(`${name}:1`),
-    handle: ({ request }) => {
-      asked.push(request);
-      const response = answer(request);
-      return response === undefined ? new Promise(() => undefined) : Promise.resolve(response);
-    },
-    report: () => undefined,
-  });
-  t.after(() => {
-    client[Symbol.dispose]();
-    server[Symbol.dispose]();
-  });
-  return { asked, ask: async (address, request) => (await client.send(address, request)).response };
+/** Server `a`, which has started a cluster and leads it. */
+export async function aLeader(parts: Parts = {}): Promise<TestNode> {
+  const leader = await aNode({ bootstrap: true, ...parts });
+  await leader.world.clock.advanceAsync(0);
+  return leader;
 }
 
 /** The present state of a promise. */

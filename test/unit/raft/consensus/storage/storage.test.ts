@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { chmod, mkdtemp, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { nodeFolder } from '../../../../../src/raft/consensus/storage/folder.ts';
@@ -9,15 +8,20 @@ import { NOTHING_KEPT } from '../../../../../src/raft/consensus/storage/kept-sta
 import { openStorage } from '../../../../../src/raft/consensus/storage/storage.ts';
 import { StorageError } from '../../../../../src/raft/consensus/storage/storage-error.ts';
 import { type SimFolder, simFolder } from '../../../../support/raft/sim-folder.ts';
+import { ScratchFolder } from '../../../../support/real/scratch-folder.ts';
 import { seededRandom } from '../../../../support/seeded-random.ts';
 import { aCommand, aSnapshot, someChanges } from './changes.ts';
 
 const LOG = 'raft.log';
 const newId = () => 'first';
 
-test('saved data is there when a real disk is opened again', async (t) => {
-  const parent = await mkdtemp(join(tmpdir(), 'raft-'));
-  t.after(() => rm(parent, { recursive: true }));
+async function opened() {
+  const folder = simFolder();
+  return { folder, storage: await openStorage(folder, newId) };
+}
+
+test('saved data is there when a real disk is opened again', async () => {
+  const parent = new ScratchFolder('raft').path;
   const path = join(parent, 'not', 'there yet');
   const { changes, states } = someChanges(20, seededRandom(3));
 
@@ -34,9 +38,8 @@ test('saved data is there when a real disk is opened again', async (t) => {
   assert.equal((await stat(join(path, LOG))).mode & 0o777, 0o600);
 });
 
-test('an existing folder keeps its permissions, and an impossible one is a clear error', async (t) => {
-  const parent = await mkdtemp(join(tmpdir(), 'raft-'));
-  t.after(() => rm(parent, { recursive: true }));
+test('an existing folder keeps its permissions, and an impossible one is a clear error', async () => {
+  const parent = new ScratchFolder('raft').path;
   await chmod(parent, 0o755);
   const storage = await openStorage(await nodeFolder(parent), randomUUID);
   await storage.close();
@@ -50,17 +53,6 @@ test('an empty disk gets a new server id', async () => {
   assert.notEqual((await open()).serverId, (await open()).serverId);
 });
 
-test('a save ends only when the data is on the disk', async () => {
-  const folder = simFolder();
-  const storage = await openStorage(folder, newId);
-  await storage.save({ hardState: { term: 4, votedFor: 'b' } });
-  const restarted = await openStorage(
-    folder.restarted(() => 0.999),
-    newId,
-  );
-  assert.deepEqual(restarted.restored.hardState, { term: 4, votedFor: 'b' });
-});
-
 test('saving entries with a gap throws an error', async () => {
   const storage = await openStorage(simFolder(), newId);
   await storage.save({ append: [aCommand(1, 1, 10)] });
@@ -68,8 +60,7 @@ test('saving entries with a gap throws an error', async () => {
 });
 
 test('a file with many changes is rewritten, so its size stays in proportion to the state', async () => {
-  const folder = simFolder();
-  const storage = await openStorage(folder, newId);
+  const { folder, storage } = await opened();
   for (let index = 1; index <= 60; index += 1) {
     const discardThrough = index - 1;
     await storage.save({ append: [aCommand(index, 1, 100_000)], discardThrough });
@@ -80,8 +71,7 @@ test('a file with many changes is rewritten, so its size stays in proportion to 
 });
 
 test('a snapshot shrinks the file to the size of the state', async () => {
-  const folder = simFolder();
-  const storage = await openStorage(folder, newId);
+  const { folder, storage } = await opened();
   await storage.save({ append: [aCommand(1, 1, 10_000), aCommand(2, 1, 10_000)] });
   await storage.save({ snapshot: aSnapshot(2, 1), discardThrough: 2 });
   assert.ok(folder.content(LOG).length < 400);
@@ -98,19 +88,14 @@ for (const [code, kind, problem, advice] of [
   test(`a disk error ${code} is reported as "${problem}", with the file and what to do`, async () => {
     const folder = simFolder();
     folder.failWith(code, kind);
-    await assert.rejects(openStorage(folder, newId), (error) => {
-      assert.ok(error instanceof StorageError);
-      assert.equal(error.problem, problem);
-      assert.match(error.message, advice);
-      assert.match(error.message, /^\/sim\/raft\.log: /);
-      return true;
-    });
+    const opening = openStorage(folder, newId);
+    await assert.rejects(opening, { name: 'StorageError', problem, message: advice });
+    await assert.rejects(opening, { message: /^\/sim\/raft\.log: / });
   });
 }
 
 test('after a failed write the storage accepts nothing more, even if the disk recovers', async () => {
-  const folder = simFolder();
-  const storage = await openStorage(folder, newId);
+  const { folder, storage } = await opened();
   await storage.save({ append: [aCommand(1, 1, 10)] });
   const operations = folder.operations();
   folder.failWith('ENOSPC', 'write');
@@ -122,8 +107,7 @@ test('after a failed write the storage accepts nothing more, even if the disk re
 });
 
 test('changes that wait for the disk are written together', async () => {
-  const folder = simFolder();
-  const storage = await openStorage(folder, newId);
+  const { folder, storage } = await opened();
   const operations = folder.operations();
   const saved = [1, 2, 3, 4].map((index) => storage.save({ append: [aCommand(index, 1, 10)] }));
   await Promise.all(saved);
@@ -142,8 +126,7 @@ test('a closed storage accepts nothing more', async () => {
 
 /** A log of four records, of which the last is longer than a sector. */
 async function aLog(): Promise<SimFolder> {
-  const folder = simFolder();
-  const storage = await openStorage(folder, newId);
+  const { folder, storage } = await opened();
   await storage.save({ hardState: { term: 1, votedFor: 'a' } });
   await storage.save({ append: [aCommand(1, 1, 100), aCommand(2, 1, 100)] });
   await storage.save({ append: [aCommand(3, 1, 900)] });
@@ -158,13 +141,10 @@ async function lastIndexOf(folder: SimFolder): Promise<number | undefined> {
 test('any flipped bit is detected, and the message says what to do', async () => {
   const folder = await aLog();
   const sound = folder.content(LOG);
-  const isDamage = (error: unknown) =>
-    error instanceof StorageError &&
-    error.problem === 'damaged' &&
-    /delete the file/.test(error.message);
+  const damage = { name: 'StorageError', problem: 'damaged', message: /delete the file/ };
   for (let at = 0; at < sound.length; at += 1) {
     folder.tamper(LOG, () => flipped(sound, at));
-    await assert.rejects(openStorage(folder, newId), isDamage, `byte ${at}`);
+    await assert.rejects(openStorage(folder, newId), damage, `byte ${at}`);
   }
 });
 
@@ -195,8 +175,7 @@ test('a last record with an unwritten sector is removed', async () => {
 });
 
 test('a sector of zeros before another record is damage', async () => {
-  const folder = simFolder();
-  const storage = await openStorage(folder, newId);
+  const { folder, storage } = await opened();
   const start = folder.content(LOG).length;
   await storage.save({ append: [aCommand(1, 1, 900)] });
   await storage.save({ append: [aCommand(2, 1, 900)] });

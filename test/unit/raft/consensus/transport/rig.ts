@@ -1,13 +1,16 @@
+import assert from 'node:assert/strict';
 import { createSecretKey } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo, Server } from 'node:net';
 import type { TestContext } from 'node:test';
 import { systemClock } from '../../../../../src/base/clock.ts';
+import { heartbeatOf } from '../../../../../src/raft/consensus/core/replicating.ts';
 import type {
   AppendEntries,
   Request,
   Response,
 } from '../../../../../src/raft/consensus/messages.ts';
+import type { TransportError } from '../../../../../src/raft/consensus/transport/connection.ts';
 import {
   type RaftClient,
   raftClient,
@@ -18,7 +21,11 @@ import {
   startRaftServer,
 } from '../../../../../src/raft/consensus/transport/raft-server.ts';
 import { tcpStreams } from '../../../../../src/raft/consensus/transport/streams.ts';
-import { WIRE_LIMITS } from '../../../../../src/raft/consensus/wire/readers.ts';
+import {
+  type ReceivedRequest,
+  WIRE_LIMITS,
+} from '../../../../../src/raft/consensus/wire/readers.ts';
+import { within } from '../../../../support/until.ts';
 
 export const CLIENT = { id: 'client', address: '127.0.0.1:1' };
 export const SERVER = { id: 'server', address: '127.0.0.1:2' };
@@ -26,18 +33,13 @@ export const SERVER = { id: 'server', address: '127.0.0.1:2' };
 /** A deadline that only a broken test reaches. */
 const TIMEOUT_MS = 10_000;
 
-export interface TestServer {
-  readonly address: string;
-  readonly reports: RaftServerReport[];
-  close(): void;
-}
-
-/** A server on a free port of this machine. */
+/** A server on a free port of this machine. It agrees to each request, after `delay` if there is one. */
 export async function aServer(
   t: TestContext,
-  parts: Partial<RaftServerParts> = {},
-): Promise<TestServer> {
+  { delay, ...parts }: Partial<RaftServerParts> & { delay?: (request: Request) => unknown } = {},
+) {
   const reports: RaftServerReport[] = [];
+  const received: ReceivedRequest[] = [];
   let port = 0;
   const server = await startRaftServer({
     streams: tcpStreams,
@@ -46,12 +48,17 @@ export async function aServer(
     listen: async (listening) => {
       port = await listenAnywhere(listening);
     },
-    handle: async ({ request }) => agreeTo(request),
+    handle: async (one) => {
+      received.push(one);
+      await delay?.(one.request);
+      return agreeTo(one.request);
+    },
     report: (report) => reports.push(report),
     ...parts,
   });
-  t.after(() => server[Symbol.dispose]());
-  return { address: `127.0.0.1:${port}`, reports, close: () => server[Symbol.dispose]() };
+  const close = () => server[Symbol.dispose]();
+  t.after(close);
+  return { address: `127.0.0.1:${port}`, port, received, reports, close };
 }
 
 export async function listenAnywhere(server: Server): Promise<number> {
@@ -77,14 +84,7 @@ export function aClient(
   return client;
 }
 
-export const heartbeat: AppendEntries = {
-  kind: 'append-entries',
-  term: 3,
-  prevIndex: 0,
-  prevTerm: 0,
-  entries: [],
-  commit: 0,
-};
+export const heartbeat = heartbeatOf(3);
 
 export function anAppend(index: number): AppendEntries {
   const entry = { kind: 'noop' as const, index, term: 3, data: new Uint8Array(0) };
@@ -123,4 +123,12 @@ export function agreeTo(request: Request): Response {
 
 export function aKey(byte: number) {
   return createSecretKey(Buffer.alloc(32, byte));
+}
+
+export async function sent(client: RaftClient, address: string, request: Request) {
+  return (await within('the answer', client.send(address, request))).response;
+}
+
+export function failsAs(problem: TransportError['problem'], answer: Promise<unknown>) {
+  return assert.rejects(answer, { name: 'TransportError', problem });
 }

@@ -1,15 +1,11 @@
 import assert from 'node:assert/strict';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { messageOf } from '../../../../../src/base/errors.ts';
-import type { Request } from '../../../../../src/raft/consensus/messages.ts';
 import { TransportError } from '../../../../../src/raft/consensus/transport/connection.ts';
-import type { RaftClient } from '../../../../../src/raft/consensus/transport/raft-client.ts';
-import {
-  type ReceivedRequest,
-  WIRE_LIMITS,
-} from '../../../../../src/raft/consensus/wire/readers.ts';
+import { WIRE_LIMITS } from '../../../../../src/raft/consensus/wire/readers.ts';
 import { encodeRequest } from '../../../../../src/raft/consensus/wire/requests.ts';
+import { tcpPeer } from '../../../../support/servers/tls-peer.ts';
 import { until, within } from '../../../../support/until.ts';
 import { virtualClock } from '../../../../support/virtual-clock.ts';
 import { requests } from '../wire/samples.ts';
@@ -20,18 +16,17 @@ import {
   aServer,
   aSnapshotRequest,
   CLIENT,
+  failsAs,
   heartbeat,
   listenAnywhere,
   SERVER,
+  sent,
 } from './rig.ts';
 
+const forever = () => new Promise(() => {});
+
 test('every request arrives as it was sent, and its answer comes back', async (t) => {
-  const received: ReceivedRequest[] = [];
-  const handle = async (request: ReceivedRequest) => {
-    received.push(request);
-    return agreeTo(request.request);
-  };
-  const { address } = await aServer(t, { handle });
+  const { address, received } = await aServer(t);
   const client = aClient(t);
   for (const request of [...Object.values(requests), aSnapshotRequest(1_000_000)]) {
     assert.deepEqual(await sent(client, address, request), agreeTo(request));
@@ -46,52 +41,41 @@ test('the answer names its sender, because another server may have the address b
 });
 
 test('answers come in the order of the appends', async (t) => {
-  const held = holding();
-  const seen: number[] = [];
-  const { address } = await aServer(t, {
-    async handle({ request }) {
-      await held.promise;
-      seen.push(request.kind === 'append-entries' ? request.prevIndex : 0);
-      return agreeTo(request);
-    },
-  });
+  const held = Promise.withResolvers<void>();
+  const { address, received } = await aServer(t, { delay: () => held.promise });
   const client = aClient(t);
-  const answers = [2, 3, 4, 5].map((index) => sent(client, address, anAppend(index)));
+  const appends = [2, 3, 4, 5].map(anAppend);
+  const answers = appends.map((append) => sent(client, address, append));
   held.resolve();
-  const indexes = (await Promise.all(answers)).map(
-    (answer) => 'lastIndex' in answer && answer.lastIndex,
+  assert.deepEqual(await Promise.all(answers), appends.map(agreeTo));
+  assert.deepEqual(
+    received.map(({ request }) => request),
+    appends,
   );
-  assert.deepEqual(indexes, [2, 3, 4, 5]);
-  assert.deepEqual(seen, [1, 2, 3, 4]);
 });
 
 test('a server gets two appends before its first answer, and not one byte of the third', async (t) => {
   let bytes = 0;
-  const server = createServer((socket) => {
-    socket.on('error', () => {});
+  await using server = await tcpPeer((socket) => {
     socket.on('data', (chunk) => {
       bytes += chunk.length;
     });
   });
-  t.after(() => server.close());
   const client = aClient(t);
-  const address = `127.0.0.1:${await listenAnywhere(server)}`;
+  const address = `127.0.0.1:${server.port}`;
   const answers = [2, 3, 4].map((index) => client.send(address, anAppend(index)));
   const two = encodeRequest(CLIENT, anAppend(2)).length + encodeRequest(CLIENT, anAppend(3)).length;
   await until('two are there', () => bytes >= two);
   client[Symbol.dispose]();
   for (const answer of answers) await failsAs('closed', answer);
-  await until('the connection is closed', () => connectionsOf(server).then((count) => count === 0));
+  await until('the connection is closed', () => server.open() === 0);
   assert.equal(bytes, two);
 });
 
 test('heartbeats and votes overtake a slow append', async (t) => {
-  const held = holding();
+  const held = Promise.withResolvers<void>();
   const { address } = await aServer(t, {
-    async handle({ request }) {
-      if (request.kind === 'append-entries' && request.prevIndex > 0) await held.promise;
-      return agreeTo(request);
-    },
+    delay: (request) => request.kind === 'append-entries' && request.prevIndex > 0 && held.promise,
   });
   const client = aClient(t);
   let isAnswered = false;
@@ -126,21 +110,13 @@ for (const address of ['', 'host', 'host:', ':1', '[::1:5', '::1:5', 'a:99999'])
 }
 
 test('a late answer ends the connection, and the next request opens a new one', async (t) => {
-  const held = holding();
-  t.after(() => held.resolve());
-  let requestsSeen = 0;
-  const { address } = await aServer(t, {
-    async handle({ request }) {
-      requestsSeen += 1;
-      if (requestsSeen === 1) await held.promise;
-      return agreeTo(request);
-    },
-  });
+  const delay = t.mock.fn<() => unknown>(() => {}, forever, { times: 1 });
+  const { address, received } = await aServer(t, { delay });
   const clock = virtualClock();
   const client = aClient(t, { clock, timeoutMs: 500 });
   const first = sent(client, address, anAppend(2));
   const second = sent(client, address, anAppend(3));
-  await until('the server has the first', () => requestsSeen === 1);
+  await until('the server has the first', () => received.length === 1);
   clock.advance(499);
   const third = sent(client, address, anAppend(4));
   clock.advance(1);
@@ -150,30 +126,18 @@ test('a late answer ends the connection, and the next request opens a new one', 
 });
 
 test('a larger snapshot has a longer timeout', async (t) => {
-  const held = holding();
-  t.after(() => held.resolve());
-  let requestsSeen = 0;
-  const { address } = await aServer(t, {
-    async handle({ request }) {
-      requestsSeen += 1;
-      await held.promise;
-      return agreeTo(request);
-    },
-  });
+  const { address, received } = await aServer(t, { delay: forever });
   const clock = virtualClock();
   const client = aClient(t, { clock, timeoutMs: 100 });
   const answer = sent(client, address, aSnapshotRequest(600 * 1_024));
   assert.equal(clock.nextWake(), 300);
-  await until('the server has it', () => requestsSeen === 1);
+  await until('the server has it', () => received.length === 1);
   clock.advance(300);
   await failsAs('late', answer);
 });
 
 test('a client that sends much faster than it gets answers must wait', async (t) => {
-  const held = holding();
-  t.after(() => held.resolve());
-  const handle = () => held.promise.then(() => agreeTo(heartbeat));
-  const { address } = await aServer(t, { handle });
+  const { address } = await aServer(t, { delay: forever });
   const client = aClient(t);
   const answers = Array.from({ length: 40 }, () => sent(client, address, heartbeat));
   const problems = answers.map((answer) => answer.then(() => 'answered', problemOf));
@@ -188,16 +152,12 @@ for (const [what, garbage] of [
   ['an answer to nothing', Buffer.alloc(300, 0xa0)],
 ] as const) {
   test(`the client disconnects from a server that sends ${what}`, async (t) => {
-    const sockets: Socket[] = [];
-    const server = createServer((socket) => {
-      sockets.push(socket);
-      socket.on('error', () => {});
+    await using server = await tcpPeer((socket) => {
       socket.once('data', () => socket.write(garbage));
     });
-    t.after(() => server.close());
-    const address = `127.0.0.1:${await listenAnywhere(server)}`;
+    const address = `127.0.0.1:${server.port}`;
     await failsAs('malformed', sent(aClient(t), address, { kind: 'timeout-now' }));
-    await until('the connection is closed', () => sockets[0]?.destroyed);
+    await until('the connection is closed', () => server.open() === 0);
   });
 }
 
@@ -214,10 +174,10 @@ test('a request that fails in the server is refused without the reason', async (
 });
 
 test('a client that sends no valid request is reported and disconnected, without effect on others', async (t) => {
-  const { address, reports } = await aServer(t);
+  const { address, port, reports } = await aServer(t);
   const client = aClient(t);
   await sent(client, address, heartbeat);
-  const stranger = connect(Number(address.split(':')[1]), '127.0.0.1');
+  const stranger = connect(port, '127.0.0.1');
   t.after(() => stranger.destroy());
   stranger.on('error', () => {});
   stranger.write('GET / HTTP/1.1\r\n\r\n');
@@ -241,59 +201,23 @@ test('a request above the limit is reported, and its client disconnected', async
 });
 
 test('a closed client sends nothing more', async (t) => {
-  let requestsSeen = 0;
-  const handle = async ({ request }: ReceivedRequest) => {
-    requestsSeen += 1;
-    return agreeTo(request);
-  };
-  const { address } = await aServer(t, { handle });
+  const { address, received } = await aServer(t);
   const client = aClient(t);
   client[Symbol.dispose]();
   for (const request of [heartbeat, aSnapshotRequest(10)]) {
     await failsAs('closed', sent(client, address, request));
   }
-  assert.equal(requestsSeen, 0);
+  assert.equal(received.length, 0);
 });
 
 test('a closed server ends all open requests', async (t) => {
-  const held = holding();
-  t.after(() => held.resolve());
-  let requestsSeen = 0;
-  const server = await aServer(t, {
-    async handle({ request }) {
-      requestsSeen += 1;
-      await held.promise;
-      return agreeTo(request);
-    },
-  });
-  const answer = sent(aClient(t), server.address, heartbeat);
-  await until('the request is there', () => requestsSeen === 1);
-  server.close();
+  const { address, received, close } = await aServer(t, { delay: forever });
+  const answer = sent(aClient(t), address, heartbeat);
+  await until('the request is there', () => received.length === 1);
+  close();
   await failsAs('lost', answer);
 });
 
-async function sent(client: RaftClient, address: string, request: Request) {
-  const { response } = await within('the answer', client.send(address, request));
-  return response;
-}
-
-async function failsAs(problem: TransportError['problem'], answer: Promise<unknown>) {
-  await assert.rejects(answer, (error) => {
-    assert.equal(problemOf(error), problem);
-    return true;
-  });
-}
-
 function problemOf(error: unknown): string {
   return error instanceof TransportError ? error.problem : String(error);
-}
-
-function connectionsOf(server: Server): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.getConnections((error, count) => (error ? reject(error) : resolve(count)));
-  });
-}
-
-function holding(): PromiseWithResolvers<void> {
-  return Promise.withResolvers<void>();
 }

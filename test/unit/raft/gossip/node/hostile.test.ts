@@ -7,7 +7,7 @@ import { VERSIONS } from '../../../../../src/raft/gossip/node/member.ts';
 import { encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
 import type { Envelope } from '../../../../../src/raft/gossip/wire/packet.ts';
 import { encodeSerfMessage } from '../../../../../src/raft/gossip/wire/serf-codec.ts';
-import { encodeStream, MOST_STREAM_BYTES } from '../../../../../src/raft/gossip/wire/streams.ts';
+import { MOST_STREAM_BYTES } from '../../../../../src/raft/gossip/wire/streams.ts';
 import {
   aGossipKey,
   aLiveNode,
@@ -21,9 +21,9 @@ import {
   aStranger,
   asked,
   aVictim,
+  dialled,
   ENVELOPE,
   KEYS,
-  nonce,
   ping,
   requireWell,
   sealed,
@@ -37,52 +37,36 @@ const NO_STATE = Uint8Array.of(2, 0x80);
 const longJoin = encodeSerfMessage({ kind: 'join', time: 3, node: 'x'.repeat(1_400) });
 const damaged = sealedBytes(Buffer.concat([Uint8Array.of(12, 0, 0, 0, 0), encodeMessage(ping)]));
 
-const PACKETS: readonly { what: string; bytes: Uint8Array; reasons: readonly string[] }[] = [
-  { what: 'in plain', bytes: sealed([ping], PLAIN), reasons: ['unreadable'] },
-  {
-    what: 'by a foreign key',
-    bytes: sealed([ping], { ...ENVELOPE, keyring: [aGossipKey(9)] }),
-    reasons: ['unreadable'],
-  },
-  {
-    what: 'of another cluster',
-    bytes: sealed([ping], { ...ENVELOPE, label: 'others' }),
-    reasons: ['label'],
-  },
-  { what: 'that is cut', bytes: sealed([ping]).subarray(0, -1), reasons: ['unreadable'] },
-  { what: 'of the largest size', bytes: new Uint8Array(65_507), reasons: ['label'] },
-  { what: 'of one byte', bytes: Uint8Array.of(244), reasons: ['label'] },
-  { what: 'whose checksum is wrong', bytes: damaged, reasons: ['checksum'] },
-  {
-    what: 'of a type that there is not',
-    bytes: sealedBytes(Uint8Array.of(99, 1, 2)),
-    reasons: ['unknown-type'],
-  },
-  {
-    what: 'with a message that is cut',
-    bytes: sealedBytes(encodeMessage(aDead).subarray(0, -1)),
-    reasons: ['malformed'],
-  },
-  {
-    what: 'with a message that could not be passed on',
-    bytes: sealed([{ kind: 'user', payload: longJoin }]),
-    reasons: ['too-large'],
-  },
-  {
-    what: "with a message that is none of serf's",
-    bytes: sealed([{ kind: 'user', payload: Uint8Array.of(77) }]),
-    reasons: ['unknown-type'],
-  },
+const PACKETS: readonly [what: string, bytes: Uint8Array, reason: string][] = [
+  ['in plain', sealed([ping], PLAIN), 'unreadable'],
+  ['by a foreign key', sealed([ping], { ...ENVELOPE, keyring: [aGossipKey(9)] }), 'unreadable'],
+  ['of another cluster', sealed([ping], { ...ENVELOPE, label: 'others' }), 'label'],
+  ['that is cut', sealed([ping]).subarray(0, -1), 'unreadable'],
+  ['of the largest size', new Uint8Array(65_507), 'label'],
+  ['of one byte', Uint8Array.of(244), 'label'],
+  ['whose checksum is wrong', damaged, 'checksum'],
+  ['of a type that there is not', sealedBytes(Uint8Array.of(99, 1, 2)), 'unknown-type'],
+  ['with a message that is cut', sealedBytes(encodeMessage(aDead).subarray(0, -1)), 'malformed'],
+  [
+    'with a message that could not be passed on',
+    sealed([{ kind: 'user', payload: longJoin }]),
+    'too-large',
+  ],
+  [
+    "with a message that is none of serf's",
+    sealed([{ kind: 'user', payload: Uint8Array.of(77) }]),
+    'unknown-type',
+  ],
 ];
 
-for (const { what, bytes, reasons } of PACKETS) {
+for (const [what, bytes, reason] of PACKETS) {
   test(`a packet ${what} is counted and dropped`, async (t) => {
     const victim = await aVictim(t);
     const udp = await aStranger(t);
     udp.send(bytes, victim.endpoint.port, LOOPBACK);
     await until('it is counted', () => victim.dropped().length > 0);
     await requireWell(t, victim);
-    assert.deepEqual(victim.dropped(), reasons);
+    assert.deepEqual(victim.dropped(), [reason]);
     const [report] = victim.reports;
     assert.ok(report?.kind === 'dropped');
     if (report.from !== undefined) assert.equal(report.from.port, udp.address().port);
@@ -104,7 +88,7 @@ test('a repeated packet is dropped', async (t) => {
 
 test('a repeated stream has no effect, and gets no answer', async (t) => {
   const victim = await aVictim(t);
-  const bytes = encodeStream(ping, ENVELOPE, 'dialler', nonce());
+  const bytes = dialled(ping);
   const replay = async () => {
     const stream = aStream(t, victim);
     stream.write(bytes);
@@ -129,31 +113,19 @@ function closed(stream: Stream): Promise<unknown> {
 }
 
 const tooLong = Buffer.concat([
-  encodeStream(ping, ENVELOPE, 'dialler', nonce()).subarray(0, 13),
+  dialled(ping).subarray(0, 13),
   Uint8Array.of(10, 0xff, 0xff, 0xff, 0xff),
 ]);
 
-const STREAMS: readonly { what: string; bytes: Uint8Array; reason: string }[] = [
-  {
-    what: 'in plain',
-    bytes: encodeStream(ping, PLAIN, 'dialler', nonce()),
-    reason: 'unreadable',
-  },
-  {
-    what: 'by a foreign key',
-    bytes: encodeStream(ping, { ...ENVELOPE, keyring: [aGossipKey(9)] }, 'dialler', nonce()),
-    reason: 'unreadable',
-  },
-  {
-    what: 'of another cluster',
-    bytes: encodeStream(ping, { ...ENVELOPE, label: 'others' }, 'dialler', nonce()),
-    reason: 'label',
-  },
-  { what: 'of a browser', bytes: Buffer.from('GET / HTTP/1.1\r\n\r\n'), reason: 'label' },
-  { what: 'that promises too much', bytes: tooLong, reason: 'too-large' },
+const STREAMS: readonly [what: string, bytes: Uint8Array, reason: string][] = [
+  ['in plain', dialled(ping, PLAIN), 'unreadable'],
+  ['by a foreign key', dialled(ping, { ...ENVELOPE, keyring: [aGossipKey(9)] }), 'unreadable'],
+  ['of another cluster', dialled(ping, { ...ENVELOPE, label: 'others' }), 'label'],
+  ['of a browser', Buffer.from('GET / HTTP/1.1\r\n\r\n'), 'label'],
+  ['that promises too much', tooLong, 'too-large'],
 ];
 
-for (const { what, bytes, reason } of STREAMS) {
+for (const [what, bytes, reason] of STREAMS) {
   test(`a stream ${what} is counted and closed`, async (t) => {
     const victim = await aVictim(t);
     const stream = aStream(t, victim);
@@ -167,7 +139,7 @@ for (const { what, bytes, reason } of STREAMS) {
 test('a stream with a ping for another name is closed without an answer', async (t) => {
   const victim = await aVictim(t);
   const stream = aStream(t, victim);
-  stream.write(encodeStream({ ...ping, node: 'another' }, ENVELOPE, 'dialler', nonce()));
+  stream.write(dialled({ ...ping, node: 'another' }));
   await within('it is closed', closed(stream));
   assert.deepEqual([stream.bytesRead, victim.dropped()], [0, []]);
 });
@@ -181,7 +153,7 @@ test('a stream that ends within its message is counted, an empty one is not', as
     await within('it is closed', closed(silent));
   }
   const cut = aStream(t, victim);
-  cut.end(encodeStream(ping, ENVELOPE, 'dialler', nonce()).subarray(0, -1));
+  cut.end(dialled(ping).subarray(0, -1));
   await until('it is counted', () => victim.dropped().length > 0);
   await requireWell(t, victim);
   assert.deepEqual(victim.dropped(), ['cut']);
@@ -191,7 +163,7 @@ test('a stream without a complete message in time is closed', async (t) => {
   const clock = virtualClock();
   const victim = await aLiveNode(t, { ...ENVELOPE, keyring: () => KEYS, clock });
   const stream = aStream(t, victim);
-  stream.write(encodeStream(ping, ENVELOPE, 'dialler', nonce()).subarray(0, -1));
+  stream.write(dialled(ping).subarray(0, -1));
   await until('it has been taken', () => clock.nextWake() === 10_000);
   clock.advance(9_999);
   await requireWell(t, victim);
@@ -241,16 +213,9 @@ test('an unchanged description is not broadcast', async (t) => {
 test('invalid members of a push/pull are left out', async (t) => {
   const victim = await aVictim(t);
   const endpoint = { host: LOOPBACK, port: 9 };
-  const one = (node: string) =>
-    ({
-      node,
-      endpoint,
-      meta: new Uint8Array(),
-      incarnation: 1,
-      state: 'alive',
-      versions: VERSIONS,
-    }) as const;
-  const nodes = [one('good'), one('n'.repeat(1_400)), one('')];
+  const meta = new Uint8Array();
+  const alive = { endpoint, meta, incarnation: 1, versions: VERSIONS, state: 'alive' } as const;
+  const nodes = ['good', 'n'.repeat(1_400), ''].map((node) => ({ ...alive, node }));
   const state = { isJoin: false, nodes, userState: NO_STATE };
   await asked(victim, { kind: 'push-pull', state }, ENVELOPE);
   assert.deepEqual(

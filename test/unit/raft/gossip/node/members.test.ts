@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { test } from 'node:test';
-import { GossipListenError } from '../../../../../src/raft/gossip/node/listening.ts';
+import { type TestContext, test } from 'node:test';
 import type { NodeRules } from '../../../../../src/raft/gossip/node/member.ts';
 import type { Keyring } from '../../../../../src/raft/gossip/wire/keyring.ts';
 import {
@@ -31,6 +30,18 @@ function bothKnowEachOther(one: LiveNode, other: LiveNode): boolean {
   return one.status(other.name) === 'alive' && other.status(one.name) === 'alive';
 }
 
+async function join(one: LiveNode, other: LiveNode): Promise<void> {
+  one.node.join(other.endpoint);
+  await until('they know each other', () => bothKnowEachOther(one, other));
+}
+
+async function aPair(t: TestContext) {
+  const a = await aLiveNode(t, { rules: QUICK });
+  const b = await aLiveNode(t, { rules: QUICK });
+  await join(b, a);
+  return { a, b };
+}
+
 for (const { title, keyring } of [
   { title: 'in plain', keyring: undefined },
   { title: 'encrypted', keyring: [ONE] as const },
@@ -40,8 +51,7 @@ for (const { title, keyring } of [
     const a = await aLiveNode(t, parts);
     const b = await aLiveNode(t, { ...parts, meta: tagged({ role: 'second' }) });
     const c = await aLiveNode(t, parts);
-    b.node.join(a.endpoint);
-    await until('a and b know each other', () => bothKnowEachOther(a, b));
+    await join(b, a);
     c.node.join(a.endpoint);
     await until('c and all others know each other', () =>
       [a, b].every((one) => bothKnowEachOther(one, c)),
@@ -55,10 +65,7 @@ for (const { title, keyring } of [
 }
 
 test('S46 a new description reaches the others', async (t) => {
-  const a = await aLiveNode(t, { rules: QUICK });
-  const b = await aLiveNode(t, { rules: QUICK });
-  b.node.join(a.endpoint);
-  await until('they know each other', () => bothKnowEachOther(a, b));
+  const { a, b } = await aPair(t);
   a.node.describe(tagged({ role: 'leader' }));
   await until('b knows', () => b.tags(a.name)?.['role'] === 'leader');
   assert.deepEqual(b.changes, [`joined ${a.name}`, `updated ${a.name}`]);
@@ -81,10 +88,7 @@ test('S41 a member that vanishes counts as failed, and is forgotten after a whil
 });
 
 test('S41 a member that leaves counts as left, and frees its port', async (t) => {
-  const a = await aLiveNode(t, { rules: QUICK });
-  const b = await aLiveNode(t, { rules: QUICK });
-  b.node.join(a.endpoint);
-  await until('they know each other', () => bothKnowEachOther(a, b));
+  const { a, b } = await aPair(t);
   await within('it has left', b.node.leave());
   await until('a has heard it', () => a.status(b.name) === 'left');
   assert.deepEqual(a.changes, [`joined ${b.name}`, `left ${b.name}`]);
@@ -99,16 +103,12 @@ for (const { how, end, status } of [
   { how: 'left', end: (b: LiveNode) => b.node.leave(), status: 'left' },
 ]) {
   test(`S41 a member that ${how} and starts again at the same address is accepted`, async (t) => {
-    const a = await aLiveNode(t, { rules: QUICK });
-    const b = await aLiveNode(t, { rules: QUICK });
-    b.node.join(a.endpoint);
-    await until('they know each other', () => bothKnowEachOther(a, b));
+    const { a, b } = await aPair(t);
     await end(b);
     await until('it is gone', () => a.status(b.name) === status);
     const meta = tagged({ role: 'another' });
     const again = await aLiveNode(t, { endpoint: b.endpoint, rules: QUICK, meta });
-    again.node.join(a.endpoint);
-    await until('they know each other', () => bothKnowEachOther(a, again));
+    await join(again, a);
     assert.deepEqual(a.tags(b.name), { role: 'another' });
   });
 }
@@ -117,8 +117,7 @@ test('S41 leaving takes at most 2.5 s, even if no other member answers', async (
   const clock = virtualClock();
   const a = await aLiveNode(t, { clock });
   const b = await aLiveNode(t);
-  a.node.join(b.endpoint);
-  await until('they know each other', () => bothKnowEachOther(a, b));
+  await join(a, b);
   b.node[Symbol.dispose]();
   const left = a.node.leave();
   await clock.advanceAsync(2_500);
@@ -134,8 +133,7 @@ test('keys are rotated one member at a time, and no member fails', async (t) => 
     return holder.node;
   };
   const [a, b] = [await member(), await member()];
-  b.node.join(a.endpoint);
-  await until('they know each other', () => bothKnowEachOther(a, b));
+  await join(b, a);
   let turn = 0;
   const say = async (from: LiveNode, to: LiveNode) => {
     turn += 1;
@@ -153,32 +151,22 @@ test('keys are rotated one member at a time, and no member fails', async (t) => 
   assert.deepEqual([...a.dropped(), ...b.dropped()], []);
   assert.ok([...a.changes, ...b.changes].every((change) => !change.startsWith('failed')));
   const c = await aLiveNode(t, { rules: QUICK, keyring: () => [TWO] });
-  c.node.join(a.endpoint);
-  await until('who has only the new key is known', () => bothKnowEachOther(a, c));
-});
-
-test('a port in use is an error that names the setting', async (t) => {
-  const a = await aLiveNode(t);
-  const again = aLiveNode(t, {
-    bind: { port: a.endpoint.port, address: LOOPBACK, portKey: 'cluster.gossipPort' },
-  });
-  await assert.rejects(again, (error: Error) => {
-    assert.ok(error instanceof GossipListenError);
-    assert.match(error.message, /port \d+ of 127\.0\.0\.1 is in use: set cluster\.gossipPort/);
-    return true;
-  });
+  await join(c, a);
 });
 
 for (const { over, bound } of [
   { over: 'UDP', bound: (port: number) => createSocket('udp4').bind(port, LOOPBACK) },
   { over: 'TCP', bound: (port: number) => createServer().listen(port, LOOPBACK) },
 ]) {
-  test(`a port in use over ${over} only is an error, and neither port stays open`, async (t) => {
+  test(`a port in use over ${over} only is an error that names the setting, and neither port stays open`, async (t) => {
     const port = await freePort();
     const bind = { port, address: LOOPBACK, portKey: 'cluster.gossipPort' };
     const other = bound(port);
     await once(other, 'listening');
-    await assert.rejects(aLiveNode(t, { bind }), GossipListenError);
+    await assert.rejects(aLiveNode(t, { bind }), {
+      name: 'GossipListenError',
+      message: /port \d+ of 127\.0\.0\.1 is in use: set cluster\.gossipPort/,
+    });
     other.close();
     await once(other, 'close');
     await aLiveNode(t, { bind });
@@ -193,8 +181,7 @@ test('members with IPv6 know each other', async (t) => {
     return aLiveNode(t, { endpoint, bind, rules: QUICK });
   };
   const [a, b] = [await member(), await member()];
-  b.node.join(a.endpoint);
-  await until('they know each other', () => bothKnowEachOther(a, b));
+  await join(b, a);
   a.node.describe(tagged({ role: 'leader' }));
   await until('b knows', () => b.tags(a.name)?.['role'] === 'leader');
   assert.deepEqual([...a.reports, ...b.reports], []);
@@ -225,10 +212,7 @@ test('joining a closed port is reported, and joining itself has no effect', asyn
 });
 
 test('after the end nothing is reported', async (t) => {
-  const a = await aLiveNode(t, { rules: QUICK });
-  const b = await aLiveNode(t, { rules: QUICK });
-  b.node.join(a.endpoint);
-  await until('they know each other', () => bothKnowEachOther(a, b));
+  const { a, b } = await aPair(t);
   const said = [...b.changes];
   b.node.join(a.endpoint);
   b.node[Symbol.dispose]();

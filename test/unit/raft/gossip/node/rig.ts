@@ -39,6 +39,10 @@ export function sealedBytes(bytes: Uint8Array, envelope = ENVELOPE): Uint8Array 
   return encodePacket([bytes], envelope, false, nonce());
 }
 
+export function dialled(message: StreamMessage, envelope = ENVELOPE): Uint8Array {
+  return encodeStream(message, envelope, 'dialler', nonce());
+}
+
 /** A member that gets the packets of the test. */
 export async function aVictim(
   t: TestContext,
@@ -84,7 +88,7 @@ export async function asked(
   envelope: Envelope,
 ): Promise<StreamMessage> {
   const stream = connect(victim.endpoint.port, LOOPBACK);
-  stream.write(encodeStream(message, envelope, 'dialler', nonce()));
+  stream.write(dialled(message, envelope));
   const decoder = streamDecoder(envelope, 'answerer');
   for await (const chunk of stream) {
     const answer = decoder.push(chunk as Buffer);

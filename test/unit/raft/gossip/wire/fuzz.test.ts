@@ -17,8 +17,8 @@ import {
 } from '../../../../../src/raft/gossip/wire/serf-codec.ts';
 import { streamDecoder } from '../../../../../src/raft/gossip/wire/stream-decoder.ts';
 import { GossipWireError } from '../../../../../src/raft/gossip/wire/wire-error.ts';
-import { seededRandom } from '../../../../support/seeded-random.ts';
-import { KEY_ONE, recorded } from './recorded.ts';
+import { pick, seededRandom } from '../../../../support/seeded-random.ts';
+import { BOTH, KEY_ONE, PLAIN, recorded } from './recorded.ts';
 
 // The stacks of the many expected errors would take much of the time.
 Error.stackTraceLimit = 1;
@@ -26,9 +26,6 @@ Error.stackTraceLimit = 1;
 /** `FUZZ=1000000 SEED=7 tools/node --test test/unit/raft/gossip/wire/fuzz.test.ts` runs more packets, or others. */
 const PACKETS = Number(process.env['FUZZ'] ?? 20_000);
 const SEED = Number(process.env['SEED'] ?? 1);
-
-const PLAIN: Envelope = { label: '', keyring: undefined };
-const KEYED: Envelope = { label: 'kv', keyring: [KEY_ONE] };
 
 /** What is in the recorded packets, and in those that may be in them. */
 const BODIES: readonly Uint8Array[] = [
@@ -43,10 +40,10 @@ test(`of ${PACKETS} damaged packets, what is read can be passed on, and the rest
   const random = seededRandom(SEED);
   const seen = { read: 0, refused: 0 };
   for (let count = 0; count < PACKETS; count += 1) {
-    const body = damaged(pick(random, BODIES), random);
+    const body = damaged(pick(BODIES, random()), random);
     const isKeyed = random() < 0.2;
     const { messages, faults } = isKeyed
-      ? decodePacket(wrapped(body, random), KEYED)
+      ? decodePacket(wrapped(body, random), BOTH)
       : decodePacket(body, PLAIN);
     if (messages.length + faults.length === 0 && !mayBeEmpty(body)) assert.fail(told(count, body));
     assert.ok(messages.length <= 255);
@@ -66,8 +63,8 @@ test(`${PACKETS / 8} damaged streams are read in two pieces as in one`, () => {
   const streams = Object.values(recorded.streams);
   const seen = { message: 0, refused: 0, waiting: 0 };
   for (let count = 0; count < PACKETS / 8; count += 1) {
-    const stream = damaged(pick(random, streams), random);
-    const envelope = random() < 0.5 ? PLAIN : KEYED;
+    const stream = damaged(pick(streams, random()), random);
+    const envelope = random() < 0.5 ? PLAIN : BOTH;
     const cut = Math.floor(random() * stream.length);
     const whole = readStream([stream], envelope);
     const inPieces = readStream([stream.subarray(0, cut), stream.subarray(cut)], envelope);
@@ -81,8 +78,8 @@ test(`${PACKETS / 8} packets of strangers are unreadable, all of them`, () => {
   const random = seededRandom(SEED);
   for (let count = 0; count < PACKETS / 8; count += 1) {
     const bytes = Uint8Array.from({ length: 1 + random() * 100 }, () => random() * 256);
-    const packet = Buffer.concat([labelHeader(KEYED.label), bytes]);
-    const { messages, faults } = decodePacket(packet, KEYED);
+    const packet = Buffer.concat([labelHeader(BOTH.label), bytes]);
+    const { messages, faults } = decodePacket(packet, BOTH);
     assert.deepEqual([messages.length, faults[0]?.fault], [0, 'unreadable'], told(count, packet));
   }
 });
@@ -90,11 +87,11 @@ test(`${PACKETS / 8} packets of strangers are unreadable, all of them`, () => {
 test('a packet with any one bit damaged is unreadable, if it was encrypted', () => {
   const random = seededRandom(SEED);
   const packet = wrapped(recorded.messages.ping, random);
-  for (let bit = labelHeader(KEYED.label).length * 8; bit < packet.length * 8; bit += 1) {
+  for (let bit = labelHeader(BOTH.label).length * 8; bit < packet.length * 8; bit += 1) {
     const copy = new Uint8Array(packet);
     copy[bit >> 3] = (copy[bit >> 3] ?? 0) ^ (1 << (bit & 7));
     assert.deepEqual(
-      decodePacket(copy, KEYED).faults.map(({ fault }) => fault),
+      decodePacket(copy, BOTH).faults.map(({ fault }) => fault),
       ['unreadable'],
     );
   }
@@ -103,12 +100,12 @@ test('a packet with any one bit damaged is unreadable, if it was encrypted', () 
 /** Encoded by an attacker who has the key. */
 function wrapped(body: Uint8Array, random: Random): Uint8Array {
   const nonce = Uint8Array.from({ length: NONCE_BYTES }, () => random() * 256);
-  const label = Buffer.from(KEYED.label);
+  const label = Buffer.from(BOTH.label);
   const header = Buffer.alloc(5, 12);
   header.writeUInt32BE(crc32(body), 1);
   const sealed = seal([KEY_ONE], Buffer.concat([header, body]), label, nonce);
   assert.equal(open([KEY_ONE], sealed, label).length, body.length + header.length);
-  return Buffer.concat([labelHeader(KEYED.label), sealed]);
+  return Buffer.concat([labelHeader(BOTH.label), sealed]);
 }
 
 /** Each result must occur at least once in a hundred times. Otherwise a decoder that drops everything would pass. */
@@ -157,16 +154,12 @@ function damaged(bytes: Uint8Array, random: Random): Uint8Array {
     const other = Math.floor(random() * damage.length);
     const kind = random();
     if (kind < 0.4) damage[at] = random() * 256;
-    else if (kind < 0.7) damage[at] = pick(random, INTERESTING);
+    else if (kind < 0.7) damage[at] = pick(INTERESTING, random());
     else if (kind < 0.8) damage = damage.subarray(0, at);
     else if (kind < 0.9) damage = Buffer.concat([damage.subarray(0, at), damage.subarray(other)]);
     else damage.fill(0xff, at, Math.min(at + 4, damage.length));
   }
   return new Uint8Array(damage);
-}
-
-function pick<T>(random: Random, items: readonly T[]): T {
-  return items[Math.floor(random() * items.length)] ?? assert.fail('nothing to pick from');
 }
 
 /** An empty compound has no messages and no faults. */

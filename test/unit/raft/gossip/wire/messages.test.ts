@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { decodeMessage, encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
-import { GossipWireError } from '../../../../../src/raft/gossip/wire/wire-error.ts';
 import { MsgpackWriter } from '../../../../../src/raft/msgpack/writer.ts';
 import { NAMED_MESSAGES } from './named-messages.ts';
-import { namesOf, recorded } from './recorded.ts';
+import { namesOf, recorded, wireError } from './recorded.ts';
 
 for (const name of namesOf(recorded.messages)) {
   const [bytes, message] = [recorded.messages[name], NAMED_MESSAGES[name]];
@@ -17,7 +16,7 @@ for (const name of namesOf(recorded.messages)) {
   test(`${name}: a cut message is malformed`, () => {
     const whole = name === 'user' ? 1 : bytes.length;
     for (let length = 0; length < whole; length += 1) {
-      assert.throws(() => decodeMessage(bytes.subarray(0, length)), isFault('malformed'));
+      assert.throws(() => decodeMessage(bytes.subarray(0, length)), wireError('malformed'));
     }
   });
 }
@@ -47,7 +46,7 @@ const NONSENSE: readonly (readonly [what: string, type: number, fields: Fields])
 
 for (const [what, type, fields] of NONSENSE) {
   test(`${what} is malformed`, () => {
-    assert.throws(() => decodeMessage(struct(type, fields)), isFault('malformed'));
+    assert.throws(() => decodeMessage(struct(type, fields)), wireError('malformed'));
   });
 }
 
@@ -63,7 +62,7 @@ test('an IPv4 address in the form of IPv6 is the same member as in the form of I
 
 for (const type of [6, 7, 9, 10, 12, 14, 244, 255]) {
   test(`type ${type} is no message of its own`, () => {
-    assert.throws(() => decodeMessage(Uint8Array.of(type, 0x80)), isFault('unknown-type'));
+    assert.throws(() => decodeMessage(Uint8Array.of(type, 0x80)), wireError('unknown-type'));
   });
 }
 
@@ -79,8 +78,4 @@ function struct(type: number, fields: Fields): Uint8Array {
     else writer.raw(value);
   }
   return writer.bytes();
-}
-
-function isFault(fault: string) {
-  return (error: unknown) => error instanceof GossipWireError && error.fault === fault;
 }

@@ -10,17 +10,12 @@ import {
   labelHeader,
   packetOverhead,
 } from '../../../../../src/raft/gossip/wire/packet.ts';
-import { KEY_ONE, KEY_TWO, namesOf, recorded } from './recorded.ts';
+import { BOTH, KEY_ONE, KEY_TWO, KEYED, LABELLED, namesOf, PLAIN, recorded } from './recorded.ts';
 
 const PING: Message = { kind: 'ping', sequence: 7, node: '10.0.0.2:45678' };
 const SUSPECTS = Array.from({ length: 20 }, (_, incarnation): Message => {
   return { kind: 'suspect', incarnation, node: '10.0.0.2:45678', from: '10.0.0.1:45678' };
 });
-
-const PLAIN: Envelope = { label: '', keyring: undefined };
-const KEYED: Envelope = { label: '', keyring: [KEY_ONE] };
-const LABELLED: Envelope = { label: 'kv', keyring: undefined };
-const BOTH: Envelope = { label: 'kv', keyring: [KEY_ONE] };
 
 interface Sent {
   readonly envelope: Envelope;
@@ -121,44 +116,29 @@ test('an invalid message of a compound does not affect the others', () => {
   assert.deepEqual(faultsOf(faults), ['unknown-type']);
 });
 
-const FAULTY: readonly (readonly [what: string, () => Uint8Array, Envelope, fault: string])[] = [
-  ['of another cluster', () => recorded.packets.label, { ...LABELLED, label: 'kw' }, 'label'],
-  [
-    'of a cluster of a longer name',
-    () => recorded.packets.label,
-    { ...LABELLED, label: 'kvv' },
-    'label',
-  ],
-  ['labelled where no label is used', () => recorded.packets.label, PLAIN, 'label'],
-  ['without the label', () => recorded.packets.plain, LABELLED, 'label'],
-  ['plain where all is encrypted', () => recorded.packets.plain, KEYED, 'unreadable'],
-  ['empty where all is encrypted', () => new Uint8Array(0), KEYED, 'unreadable'],
-  [
-    'of a stranger',
-    () => recorded.packets.encrypted,
-    { ...KEYED, keyring: [KEY_TWO] },
-    'unreadable',
-  ],
-  [
-    'of a later way of encryption',
-    () => with1st(2, recorded.packets.encrypted),
-    KEYED,
-    'unreadable',
-  ],
-  ['of an earlier way, in truth', () => ofProtocol1, KEYED, 'unreadable'],
-  ['of an earlier way, claimed', () => with1st(0, recorded.packets.encrypted), KEYED, 'unreadable'],
-  ['encrypted where nothing is', () => recorded.packets.encrypted, PLAIN, 'malformed'],
-  ['with a bit flipped', () => flipped(recorded.packets.encrypted), KEYED, 'unreadable'],
-  ['with a bit flipped, unencrypted', () => flipped(recorded.packets.checksum), PLAIN, 'checksum'],
-  ['a push/pull, which is for streams', () => Uint8Array.of(6, 0x80), PLAIN, 'unknown-type'],
-  ['a compound in a compound', () => compoundOf(Uint8Array.of(7, 0)), PLAIN, 'unknown-type'],
-  ['compressed, as by a serf agent that is set to', () => compressed, PLAIN, 'unknown-type'],
-  ['compressed and encrypted', () => encryptedCompressed, BOTH, 'unknown-type'],
+const FAULTY: readonly (readonly [what: string, Uint8Array, Envelope, fault: string])[] = [
+  ['of another cluster', taken.label, { ...LABELLED, label: 'kw' }, 'label'],
+  ['of a cluster of a longer name', taken.label, { ...LABELLED, label: 'kvv' }, 'label'],
+  ['labelled where no label is used', taken.label, PLAIN, 'label'],
+  ['without the label', taken.plain, LABELLED, 'label'],
+  ['plain where all is encrypted', taken.plain, KEYED, 'unreadable'],
+  ['empty where all is encrypted', new Uint8Array(0), KEYED, 'unreadable'],
+  ['of a stranger', taken.encrypted, { ...KEYED, keyring: [KEY_TWO] }, 'unreadable'],
+  ['of a later way of encryption', with1st(2, taken.encrypted), KEYED, 'unreadable'],
+  ['of an earlier way, in truth', ofProtocol1, KEYED, 'unreadable'],
+  ['of an earlier way, claimed', with1st(0, taken.encrypted), KEYED, 'unreadable'],
+  ['encrypted where nothing is', taken.encrypted, PLAIN, 'malformed'],
+  ['with a bit flipped', flipped(taken.encrypted), KEYED, 'unreadable'],
+  ['with a bit flipped, unencrypted', flipped(taken.checksum), PLAIN, 'checksum'],
+  ['a push/pull, which is for streams', Uint8Array.of(6, 0x80), PLAIN, 'unknown-type'],
+  ['a compound in a compound', compoundOf(Uint8Array.of(7, 0)), PLAIN, 'unknown-type'],
+  ['compressed, as by a serf agent that is set to', compressed, PLAIN, 'unknown-type'],
+  ['compressed and encrypted', encryptedCompressed, BOTH, 'unknown-type'],
 ];
 
 for (const [what, packet, envelope, fault] of FAULTY) {
   test(`a packet ${what} is dropped, as ${fault}`, () => {
-    const contents = decodePacket(packet(), envelope);
+    const contents = decodePacket(packet, envelope);
     assert.deepEqual(contents.messages, []);
     assert.deepEqual(faultsOf(contents.faults), [fault]);
   });

@@ -9,8 +9,7 @@ import {
   encodeSerfState,
   encodeTags,
 } from '../../../../../src/raft/gossip/wire/serf-codec.ts';
-import { GossipWireError } from '../../../../../src/raft/gossip/wire/wire-error.ts';
-import { namesOf, recorded } from './recorded.ts';
+import { namesOf, recorded, wireError } from './recorded.ts';
 
 const NOTHING = new Uint8Array(0);
 
@@ -27,7 +26,7 @@ for (const name of namesOf(MESSAGES)) {
   test(`${name}: a cut message is malformed`, () => {
     for (let length = 0; length < recorded.serf[name].length; length += 1) {
       const cut = recorded.serf[name].subarray(0, length);
-      assert.throws(() => decodeSerfMessage(cut), isFault('malformed'));
+      assert.throws(() => decodeSerfMessage(cut), wireError('malformed'));
     }
   });
 }
@@ -68,14 +67,14 @@ test('a state is encoded like that of a member without events', () => {
 test('a state that is cut or of another type is malformed', () => {
   const state = recorded.serf.state;
   for (let length = 0; length < state.length; length += 1) {
-    assert.throws(() => decodeSerfState(state.subarray(0, length)), isFault('malformed'));
+    assert.throws(() => decodeSerfState(state.subarray(0, length)), wireError('malformed'));
   }
-  assert.throws(() => decodeSerfState(recorded.serf.join), isFault('malformed'));
+  assert.throws(() => decodeSerfState(recorded.serf.join), wireError('malformed'));
 });
 
 test('relays and other messages between serf agents are an unknown type', () => {
   for (const message of [recorded.serf.relay, ...[2, 6, 7, 8, 10, 255].map((type) => [type])]) {
-    assert.throws(() => decodeSerfMessage(Uint8Array.from(message)), isFault('unknown-type'));
+    assert.throws(() => decodeSerfMessage(Uint8Array.from(message)), wireError('unknown-type'));
   }
 });
 
@@ -86,8 +85,8 @@ test('a Lamport time is valid if a clock can advance beyond it', () => {
   latest.writeBigUInt64BE(2n ** 52n);
   assert.deepEqual(decodeSerfMessage(join(latest)), { kind: 'join', time: 2 ** 52, node: 'a' });
   latest.writeBigUInt64BE(2n ** 52n + 1n);
-  assert.throws(() => decodeSerfMessage(join(latest)), isFault('malformed'));
-  assert.throws(() => decodeSerfMessage(join(Buffer.alloc(8, 0xff))), isFault('malformed'));
+  assert.throws(() => decodeSerfMessage(join(latest)), wireError('malformed'));
+  assert.throws(() => decodeSerfMessage(join(Buffer.alloc(8, 0xff))), wireError('malformed'));
 });
 
 test('tags are decoded, and encoded as in serf', () => {
@@ -104,13 +103,12 @@ test('meta without tags is a role, as in the first versions of serf', () => {
 });
 
 test('damaged tags are malformed', () => {
-  assert.throws(() => decodeTags(recorded.serf['tags, one'].subarray(0, -1)), isFault('malformed'));
+  assert.throws(
+    () => decodeTags(recorded.serf['tags, one'].subarray(0, -1)),
+    wireError('malformed'),
+  );
 });
 
 function bytes(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text, 'latin1'));
-}
-
-function isFault(fault: string) {
-  return (error: unknown) => error instanceof GossipWireError && error.fault === fault;
 }

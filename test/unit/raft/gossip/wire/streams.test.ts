@@ -11,13 +11,8 @@ import {
   type StreamEnd,
   type StreamMessage,
 } from '../../../../../src/raft/gossip/wire/streams.ts';
-import { GossipWireError } from '../../../../../src/raft/gossip/wire/wire-error.ts';
-import { KEY_ONE, KEY_TWO, namesOf, recorded } from './recorded.ts';
-
-const PLAIN: Envelope = { label: '', keyring: undefined };
-const KEYED: Envelope = { label: '', keyring: [KEY_ONE] };
-const LABELLED: Envelope = { label: 'kv', keyring: undefined };
-const BOTH: Envelope = { label: 'kv', keyring: [KEY_ONE] };
+import { MsgpackWriter } from '../../../../../src/raft/msgpack/writer.ts';
+import { BOTH, KEY_TWO, KEYED, LABELLED, namesOf, PLAIN, recorded, wireError } from './recorded.ts';
 
 const STATES: readonly NodeState[] = ['alive', 'suspect', 'dead', 'left'];
 
@@ -136,42 +131,34 @@ test('invalid nodes are left out', () => {
   assert.equal(message.refused, 1);
 });
 
-const FAULTY: readonly (readonly [
-  what: string,
-  stream: () => Uint8Array,
-  envelope: Envelope,
-  fault: string,
-])[] = [
-  ['without the label', () => recorded.streams.ping, LABELLED, 'label'],
-  ['labelled where no label is used', () => recorded.streams['push/pull, label'], PLAIN, 'label'],
-  ['of another cluster', () => Uint8Array.of(244, 3), LABELLED, 'label'],
-  ['in plain where all is encrypted', () => recorded.streams.ping, KEYED, 'unreadable'],
-  ['of a stranger', () => recorded.streams['ack, encrypted'], keyed(KEY_TWO), 'unreadable'],
-  ['encrypted where nothing is', () => recorded.streams['ack, encrypted'], PLAIN, 'unreadable'],
-  ['with too large a frame', () => header(10, MOST_STREAM_BYTES), KEYED, 'too-large'],
-  ['with an empty frame', () => header(10, 0), KEYED, 'unreadable'],
-  ['of packets alone', () => Uint8Array.of(3), PLAIN, 'unknown-type'],
-  ['compressed, as by a serf agent that is set to', () => compressed, PLAIN, 'unknown-type'],
-  ['compressed and encrypted', () => encryptedCompressed, BOTH, 'unknown-type'],
-  ['of too many nodes', () => pushPullHeader(65_537, 0), PLAIN, 'too-large'],
-  ['of fewer than no nodes', () => pushPullHeader(-1, 0), PLAIN, 'malformed'],
-  ['of too much user state', () => pushPullHeader(0, MOST_STREAM_BYTES + 1), PLAIN, 'too-large'],
-  ['of less than no user state', () => pushPullHeader(0, -1), PLAIN, 'malformed'],
+const FAULTY: readonly (readonly [what: string, Uint8Array, Envelope, fault: string])[] = [
+  ['without the label', taken.ping, LABELLED, 'label'],
+  ['labelled where no label is used', taken['push/pull, label'], PLAIN, 'label'],
+  ['of another cluster', Uint8Array.of(244, 3), LABELLED, 'label'],
+  ['in plain where all is encrypted', taken.ping, KEYED, 'unreadable'],
+  ['of a stranger', taken['ack, encrypted'], { ...KEYED, keyring: [KEY_TWO] }, 'unreadable'],
+  ['encrypted where nothing is', taken['ack, encrypted'], PLAIN, 'unreadable'],
+  ['with too large a frame', header(10, MOST_STREAM_BYTES), KEYED, 'too-large'],
+  ['with an empty frame', header(10, 0), KEYED, 'unreadable'],
+  ['of packets alone', Uint8Array.of(3), PLAIN, 'unknown-type'],
+  ['compressed, as by a serf agent that is set to', compressed, PLAIN, 'unknown-type'],
+  ['compressed and encrypted', encryptedCompressed, BOTH, 'unknown-type'],
+  ['of too many nodes', pushPullHeader(65_537, 0), PLAIN, 'too-large'],
+  ['of fewer than no nodes', pushPullHeader(-1, 0), PLAIN, 'malformed'],
+  ['of too much user state', pushPullHeader(0, MOST_STREAM_BYTES + 1), PLAIN, 'too-large'],
+  ['of less than no user state', pushPullHeader(0, -1), PLAIN, 'malformed'],
 ];
 
 for (const [what, stream, envelope, fault] of FAULTY) {
   test(`a stream ${what} is an error: ${fault}`, () => {
-    assert.throws(
-      () => streamDecoder(envelope, 'dialler').push(stream()),
-      (error) => error instanceof GossipWireError && error.fault === fault,
-    );
+    assert.throws(() => streamDecoder(envelope, 'dialler').push(stream), wireError(fault));
   });
 }
 
 test('an answer has no label, so a label there is an unknown type', () => {
   assert.throws(
     () => streamDecoder(LABELLED, 'answerer').push(recorded.streams['push/pull, label']),
-    (error) => error instanceof GossipWireError && error.fault === 'unknown-type',
+    wireError('unknown-type'),
   );
 });
 
@@ -186,7 +173,7 @@ for (const [what, before] of [
     // A field of nested arrays.
     decoder.push(Uint8Array.of(0x81, 0xa1, 0x61));
     decoder.push(new Uint8Array(8_000).fill(0x91));
-    assert.throws(() => decoder.push(new Uint8Array(1_000).fill(0x91)), isTooLarge);
+    assert.throws(() => decoder.push(new Uint8Array(1_000).fill(0x91)), wireError('too-large'));
   });
 }
 
@@ -196,16 +183,8 @@ test('a stream without a complete message is read up to the limit', () => {
   decoder.push(begun);
   assert.equal(decoder.push(new Uint8Array(MOST_STREAM_BYTES - begun.length)), undefined);
   // One byte before its end.
-  assert.throws(() => decoder.push(new Uint8Array(begun.length - 1)), isTooLarge);
+  assert.throws(() => decoder.push(new Uint8Array(begun.length - 1)), wireError('too-large'));
 });
-
-function isTooLarge(error: unknown): boolean {
-  return error instanceof GossipWireError && error.fault === 'too-large';
-}
-
-function keyed(key: typeof KEY_TWO): Envelope {
-  return { label: '', keyring: [key] };
-}
 
 function header(type: number, length: number): Uint8Array {
   const bytes = Buffer.alloc(5 + Math.min(length, 100));
@@ -214,17 +193,7 @@ function header(type: number, length: number): Uint8Array {
   return bytes;
 }
 
-function int32(value: number): Buffer {
-  const bytes = Buffer.alloc(5, 0xd2);
-  bytes.writeInt32BE(value, 1);
-  return bytes;
-}
-
-function name(text: string): Buffer {
-  return Buffer.concat([Uint8Array.of(0xa0 | text.length), Buffer.from(text)]);
-}
-
 function pushPullHeader(nodes: number, userBytes: number): Uint8Array {
-  const head = Uint8Array.of(6, 0x82);
-  return Buffer.concat([head, name('Nodes'), int32(nodes), name('UserStateLen'), int32(userBytes)]);
+  const writer = new MsgpackWriter().byte(6).map(2);
+  return writer.text('Nodes').int(nodes).text('UserStateLen').int(userBytes).bytes();
 }
