@@ -1,4 +1,4 @@
-import { isMap, isScalar, LineCounter, parseDocument, type YAMLMap } from 'yaml';
+import { isCollection, isMap, isScalar, LineCounter, parseDocument, type YAMLMap } from 'yaml';
 
 /** A value of values.yaml: its path, its default, and the comment above it. */
 export interface DescribedValue {
@@ -28,17 +28,11 @@ function valuesOf(
     const here = [...path, String(key.value)];
     const own = {
       path: here,
-      fallback: isMap(value) ? value.toJSON() : isScalar(value) ? value.value : toJson(value),
+      fallback: isCollection(value) || isScalar(value) ? value.toJSON() : undefined,
       comment: commentAt(key.range[0]),
     };
     return [own, ...(isMap(value) ? valuesOf(value, here, commentAt) : [])];
   });
-}
-
-function toJson(node: unknown): unknown {
-  return typeof node === 'object' && node !== null && 'toJSON' in node
-    ? (node.toJSON as () => unknown)()
-    : undefined;
 }
 
 function commentAbove(lines: readonly string[], line: number): string {

@@ -11,7 +11,6 @@ import {
   call,
   type Engine,
   findEngine,
-  localName,
   saveArguments,
 } from './engine/engine.ts';
 import { FILE_TIME, writeImageFiles } from './image-files.ts';
@@ -129,7 +128,8 @@ async function buildRuntime({ settings, folders, engine }: Workshop, files: stri
   if (engine.name === 'docker') return contexts;
   const { checkout, scratch } = folders;
   const { platform } = settings;
-  const tag = localName(engine, `kubernetes-vault-runtime:${platform.architecture}`);
+  // No engine looks for a name with this prefix in a registry.
+  const tag = `localhost/kubernetes-vault-runtime:${platform.architecture}`;
   const build = { checkout, target: 'runtime', platform, contexts, tag, time: FILE_TIME };
   const what = 'Building the shared layer: a few seconds';
   await step(what, 'runtime', () => buildImage(engine, build, scratch));

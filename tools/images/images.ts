@@ -6,7 +6,7 @@
  */
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { Failure } from '../servers/failure.ts';
+import { runTool } from '../servers/failure.ts';
 import { step } from '../servers/step.ts';
 import { buildAll, type Folders } from './build-all.ts';
 import { measured, sizesTable } from './measure.ts';
@@ -15,20 +15,14 @@ import { readSettings, type Settings } from './settings.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
-
-try {
+await runTool('images', async () => {
   const settings = await readSettings(process.env, CHECKOUT);
   const built = await buildAll(settings, foldersFor(settings), process.env);
   const sizes = await step('Measuring them: about 10 seconds', 'sizes', async () =>
     measured(built),
   );
   console.log(sizesTable(sizes));
-} catch (error) {
-  if (!(error instanceof Failure)) throw error;
-  console.error(`images: ${error.message}`);
-  process.exitCode = 1;
-}
+});
 
 /** Archives for another architecture have a folder of their own. */
 function foldersFor({ isForeign, platform }: Settings): Folders {

@@ -38,12 +38,9 @@ export function measured(images: readonly Built[]): MeasuredImage[] {
     known.set(layer.name, size);
     return size;
   };
-  return images.map(({ name, archive, layers }) => ({
-    name,
-    archive,
-    layers: layers.map(sizeOf),
-  }));
+  return images.map(({ name, archive, layers }) => ({ name, archive, layers: layers.map(sizeOf) }));
 }
+
 /** A table for a terminal: the shared layer, and the size of each image's own. */
 export function sizesTable(images: readonly MeasuredImage[]): string {
   const [shared] = images.flatMap(({ layers }) => layers.slice(0, 1));
@@ -57,14 +54,8 @@ export function sizesTable(images: readonly MeasuredImage[]): string {
 }
 
 function sum(layers: readonly PulledSize[]): PulledSize {
-  return layers.reduce(
-    (total, { bytes, gzip, zstd }) => ({
-      bytes: total.bytes + bytes,
-      gzip: total.gzip + gzip,
-      zstd: total.zstd + zstd,
-    }),
-    { bytes: 0, gzip: 0, zstd: 0 },
-  );
+  const of = (size: keyof PulledSize) => layers.reduce((total, layer) => total + layer[size], 0);
+  return { bytes: of('bytes'), gzip: of('gzip'), zstd: of('zstd') };
 }
 
 function row(name: string, { bytes, gzip, zstd }: PulledSize): string[] {

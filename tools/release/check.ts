@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeFolder } from '../images/remove-folder.ts';
-import { Failure } from '../servers/failure.ts';
+import { Failure, runTool } from '../servers/failure.ts';
 import { run } from '../servers/run.ts';
 import { step } from '../servers/step.ts';
 import { CHECKSUMS, differences } from './checksums.ts';
@@ -15,18 +15,12 @@ import { type ReleaseSettings, readReleaseSettings } from './settings.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
-
-try {
+await runTool('release-check', async () => {
   const settings = await readReleaseSettings(process.env, CHECKOUT);
   const [here, there] = [await makeRelease(settings, CHECKOUT), await madeElsewhere(settings)];
   const [one, other] = [here, there].map((folder) => readFileSync(join(folder, CHECKSUMS), 'utf8'));
   compare(one ?? '', other ?? '');
-} catch (error) {
-  if (!(error instanceof Failure)) throw error;
-  console.error(`release-check: ${error.message}`);
-  process.exitCode = 1;
-}
+});
 
 async function madeElsewhere({ platforms }: ReleaseSettings): Promise<string> {
   const [{ time, revision }] = platforms;

@@ -9,7 +9,8 @@ export const CHECKSUMS = 'SHA256SUMS';
 /** The SHA-256 of every file in `folder`, for `sha256sum --check`. */
 export async function checksums(folder: string): Promise<string> {
   const lines: string[] = [];
-  for (const name of filesIn(folder)) lines.push(`${await sha256(join(folder, name))}  ${name}\n`);
+  for (const name of filesIn(folder))
+    lines.push(`${await sha256Of(join(folder, name))}  ${name}\n`);
   return lines.join('');
 }
 
@@ -20,7 +21,7 @@ function filesIn(folder: string): string[] {
     .sort();
 }
 
-async function sha256(file: string): Promise<string> {
+export async function sha256Of(file: string): Promise<string> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(file), hash);
   return hash.digest('hex');

@@ -4,16 +4,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Failure } from '../servers/failure.ts';
+import { runTool } from '../servers/failure.ts';
 import { CHECKSUMS } from './checksums.ts';
 import { makeRelease } from './make-release.ts';
 import { readReleaseSettings } from './settings.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
-
-try {
+await runTool('release', async () => {
   const settings = await readReleaseSettings(process.env, CHECKOUT);
   const release = await makeRelease(settings, CHECKOUT);
   console.log(`\n${readFileSync(join(release, CHECKSUMS), 'utf8')}`);
@@ -22,8 +20,4 @@ try {
   console.log(
     `The release is in dist/release, of ${isCommit ? 'commit' : 'no commit:'} ${revision}`,
   );
-} catch (error) {
-  if (!(error instanceof Failure)) throw error;
-  console.error(`release: ${error.message}`);
-  process.exitCode = 1;
-}
+});

@@ -55,38 +55,30 @@ async function unpackedPackages(
   const [folder, unpacked] = [join(scratch, 'package'), join(scratch, 'unpacked')];
   mkdirSync(folder);
   const packages = [wanted, ...libraries];
-  const download = () => apt(server, source, ['download', ...packages], folder);
+  const advice = `install the package ${wanted}, or name the program in ${server.env}`;
+  const missing = (why: string) =>
+    new Failure(`${server.name} is missing: ${advice} (${why.replaceAll('\n', ' ')})`);
+  const download = () => aptGet(['download', ...packages], folder);
   let outcome = await download();
   if (!outcome.ok && process.getuid?.() === 0) {
-    await apt(server, source, ['update'], folder);
+    await aptGet(['update'], folder);
     outcome = await download();
   }
   const files = readdirSync(folder);
-  if (!outcome.ok || files.length < packages.length) throw missing(server, source, outcome.tail);
+  if (!outcome.ok || files.length < packages.length) throw missing(outcome.tail);
   for (const file of files) {
     const { ok, tail } = await run('dpkg-deb', ['-x', join(folder, file), unpacked]);
-    if (!ok) throw missing(server, source, tail);
+    if (!ok) throw missing(tail);
   }
   return unpacked;
 }
 
-async function apt(
-  server: Server,
-  source: DebianSource,
-  args: readonly string[],
-  cwd: string,
-): Promise<Outcome> {
+/** Runs apt-get. Without one, the outcome says so. */
+export async function aptGet(args: readonly string[], cwd: string): Promise<Outcome> {
   try {
     return await run('apt-get', ['--quiet', ...args], { cwd });
   } catch (error) {
     if (codeOf(error) !== 'ENOENT') throw error;
-    throw missing(server, source, 'there is no apt-get');
+    return { ok: false, stdout: '', tail: 'there is no apt-get' };
   }
-}
-
-/** In one line that says what to do. */
-function missing({ name, env }: Server, source: DebianSource, why: string): Failure {
-  const reason = why.replaceAll('\n', ' ');
-  const advice = `install the package ${source.package}, or name the program in ${env}`;
-  return new Failure(`${name} is missing: ${advice} (${reason})`);
 }

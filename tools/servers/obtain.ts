@@ -5,12 +5,12 @@
 import { dirname } from 'node:path';
 import { cachedPath, isExecutable, pathFromEnvironment, pathOfInstalled } from './cache.ts';
 import { Failure } from './failure.ts';
+import { obtainGo } from './go.ts';
 import { groups } from './groups.ts';
 import { obtainDebian } from './obtain-debian.ts';
-import { obtainGo } from './obtain-go.ts';
-import { obtainWheel } from './obtain-wheel.ts';
 import type { Server } from './server.ts';
 import { servers } from './table.ts';
+import { obtainWheel } from './wheel.ts';
 
 for (const [signal, code] of [
   ['SIGINT', 130],

@@ -8,6 +8,7 @@ const etcd = goModuleVersion('etcd', 'go.etcd.io/etcd/server/v3');
 const containerdModule = 'github.com/containerd/containerd/v2';
 const actionlint = goModuleVersion('actionlint', 'github.com/rhysd/actionlint');
 const vault = 'github.com/hashicorp/vault';
+const HALF_A_MINUTE = 'about half a minute the first time';
 
 /** Without these, a server built from its module reports version 0.0.0. */
 function kubernetesStamps(): string[] {
@@ -16,53 +17,47 @@ function kubernetesStamps(): string[] {
   return values.map((value) => `k8s.io/component-base/version.${value}`);
 }
 
+/** How long a build takes the first time, and the disk space that it needs. */
+type Cost = readonly [takes: string, needsMegabytes: number];
+
+/** A program that is built from a Go module. Its variable is its name in capitals: `KUBE_APISERVER`. */
+function ofGo(name: string, version: string, cost: Cost, from: Omit<GoSource, 'kind'>): Server {
+  const env = name.toUpperCase().replaceAll('-', '_');
+  const [takes, needsMegabytes] = cost;
+  return { name, version, env, file: name, takes, needsMegabytes, source: { kind: 'go', ...from } };
+}
+
 /** A program of Kubernetes. One tools module builds all of them. */
-function ofKubernetes(name: string, env: string, takes: string): Server {
-  const source: GoSource = {
-    kind: 'go',
+function ofKubernetes(name: string, takes: string): Server {
+  return ofGo(name, kubernetes, [takes, 4_000], {
     folder: 'kubernetes',
     package: `k8s.io/kubernetes/cmd/${name}`,
     stamps: kubernetesStamps(),
-  };
-  return { name, version: kubernetes, env, file: name, takes, needsMegabytes: 4_000, source };
+  });
 }
 
-function ofContainerd(name: string, env: string): Server {
-  const source: GoSource = {
-    kind: 'go',
+function ofContainerd(name: string): Server {
+  return ofGo(name, goModuleVersion('containerd', containerdModule), [HALF_A_MINUTE, 1_000], {
     folder: 'containerd',
     package: `${containerdModule}/cmd/${name}`,
     tags: ['no_btrfs', 'no_devmapper', 'no_zfs'],
-  };
-  const version = goModuleVersion('containerd', containerdModule);
-  const takes = 'about half a minute the first time';
-  return { name, version, env, file: name, takes, needsMegabytes: 1_000, source };
+  });
 }
 
 /** A program whose main package is the root of its module, or a folder in it. */
-function ofModule(name: string, env: string, module: string, path = module): Server {
-  const source: GoSource = { kind: 'go', folder: name, package: path };
-  const version = goModuleVersion(name, module);
-  const takes = 'about 3 minutes the first time';
-  return { name, version, env, file: name, takes, needsMegabytes: 2_000, source };
+function ofModule(name: string, module: string, path = module): Server {
+  const cost: Cost = ['about 3 minutes the first time', 2_000];
+  return ofGo(name, goModuleVersion(name, module), cost, { folder: name, package: path });
 }
 
-/** A hash of the program's own source, so the version changes with its main.go. */
+/** Raise it when the program's main.go changes, so that it is built again. */
 const raftMemberVersion = 1;
 
 /** A server of hashicorp/raft that the tests control, with one version of that module. */
-function ofHashicorpRaft(name: string, env: string, modfile: string): Server {
-  const source: GoSource = { kind: 'go', folder: 'raft-member', modfile, package: '.' };
+function ofHashicorpRaft(name: string, modfile: string): Server {
+  const source = { folder: 'raft-member', modfile, package: '.' };
   const raft = goModuleVersion(source.folder, 'github.com/hashicorp/raft', modfile);
-  return {
-    name,
-    version: `${raft}-${raftMemberVersion}`,
-    env,
-    file: name,
-    takes: 'about half a minute the first time',
-    needsMegabytes: 300,
-    source,
-  };
+  return ofGo(name, `${raft}-${raftMemberVersion}`, [HALF_A_MINUTE, 300], source);
 }
 
 /** A program from Debian. `member` is its path in the package. */
@@ -114,64 +109,33 @@ export const servers = {
       stamps: [`${vault}/version.BuildDate=2025-03-04T17:36:40Z`],
     },
   },
-  etcd: {
-    name: 'etcd',
-    version: etcd,
-    env: 'ETCD',
-    file: 'etcd',
-    takes: 'about 1 minute the first time',
-    needsMegabytes: 1_000,
-    source: { kind: 'go', folder: 'etcd', package: 'go.etcd.io/etcd/server/v3' },
-  },
-  'kube-apiserver': ofKubernetes(
-    'kube-apiserver',
-    'KUBE_APISERVER',
-    'about 6 minutes the first time',
-  ),
+  etcd: ofGo('etcd', etcd, ['about 1 minute the first time', 1_000], {
+    folder: 'etcd',
+    package: 'go.etcd.io/etcd/server/v3',
+  }),
+  'kube-apiserver': ofKubernetes('kube-apiserver', 'about 6 minutes the first time'),
   'kube-controller-manager': ofKubernetes(
     'kube-controller-manager',
-    'KUBE_CONTROLLER_MANAGER',
     'about 2 minutes after kube-apiserver',
   ),
-  'kube-scheduler': ofKubernetes(
-    'kube-scheduler',
-    'KUBE_SCHEDULER',
-    'about half a minute after kube-apiserver',
-  ),
-  kubelet: ofKubernetes('kubelet', 'KUBELET', 'about a minute after kube-apiserver'),
-  'kube-proxy': ofKubernetes('kube-proxy', 'KUBE_PROXY', 'about 20 seconds after kube-apiserver'),
-  kubectl: ofKubernetes('kubectl', 'KUBECTL', 'about a minute after kube-apiserver'),
-  containerd: ofContainerd('containerd', 'CONTAINERD'),
-  'containerd-shim-runc-v2': ofContainerd('containerd-shim-runc-v2', 'CONTAINERD_SHIM'),
-  ctr: ofContainerd('ctr', 'CTR'),
-  coredns: ofModule('coredns', 'COREDNS', 'github.com/coredns/coredns'),
-  helm: ofModule('helm', 'HELM', 'helm.sh/helm/v4', 'helm.sh/helm/v4/cmd/helm'),
-  actionlint: {
-    name: 'actionlint',
-    version: actionlint,
-    env: 'ACTIONLINT',
-    file: 'actionlint',
-    takes: 'about half a minute the first time',
-    needsMegabytes: 200,
-    source: {
-      kind: 'go',
-      folder: 'actionlint',
-      package: 'github.com/rhysd/actionlint/cmd/actionlint',
-      stamps: [`github.com/rhysd/actionlint.version=${actionlint}`],
-    },
-  },
-  pause: {
-    name: 'pause',
-    version: '1',
-    env: 'PAUSE',
-    file: 'pause',
-    takes: 'a few seconds',
-    needsMegabytes: 200,
-    source: { kind: 'go', folder: 'pause', package: '.' },
-  },
-  'raft-member': ofHashicorpRaft('raft-member', 'RAFT_MEMBER', 'go.mod'),
-  'old-raft-member': ofHashicorpRaft('old-raft-member', 'OLD_RAFT_MEMBER', 'raft-1.1.2.mod'),
-  'vault-k8s': ofModule('vault-k8s', 'VAULT_K8S', 'github.com/hashicorp/vault-k8s'),
+  'kube-scheduler': ofKubernetes('kube-scheduler', 'about half a minute after kube-apiserver'),
+  kubelet: ofKubernetes('kubelet', 'about a minute after kube-apiserver'),
+  'kube-proxy': ofKubernetes('kube-proxy', 'about 20 seconds after kube-apiserver'),
+  kubectl: ofKubernetes('kubectl', 'about a minute after kube-apiserver'),
+  containerd: ofContainerd('containerd'),
+  'containerd-shim-runc-v2': { ...ofContainerd('containerd-shim-runc-v2'), env: 'CONTAINERD_SHIM' },
+  ctr: ofContainerd('ctr'),
+  coredns: ofModule('coredns', 'github.com/coredns/coredns'),
+  helm: ofModule('helm', 'helm.sh/helm/v4', 'helm.sh/helm/v4/cmd/helm'),
+  actionlint: ofGo('actionlint', actionlint, [HALF_A_MINUTE, 200], {
+    folder: 'actionlint',
+    package: 'github.com/rhysd/actionlint/cmd/actionlint',
+    stamps: [`github.com/rhysd/actionlint.version=${actionlint}`],
+  }),
+  pause: ofGo('pause', '1', ['a few seconds', 200], { folder: 'pause', package: '.' }),
+  'raft-member': ofHashicorpRaft('raft-member', 'go.mod'),
+  'old-raft-member': ofHashicorpRaft('old-raft-member', 'raft-1.1.2.mod'),
+  'vault-k8s': ofModule('vault-k8s', 'github.com/hashicorp/vault-k8s'),
   /** Under a name of its own: an installed `busybox` may need libraries that an image lacks. */
   'busybox-static': {
     ...ofDebian('BUSYBOX_STATIC', 'bin/busybox', { package: 'busybox-static' }),

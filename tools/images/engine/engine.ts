@@ -16,12 +16,7 @@ export type EngineName = (typeof ENGINES)[number];
 type InstalledEngine = Exclude<EngineName, 'buildah'>;
 
 /** The required version, and commands that succeed if it is installed and its daemon runs. */
-const NEEDED: Readonly<
-  Record<
-    InstalledEngine,
-    { readonly version: string; readonly checks: readonly (readonly string[])[] }
-  >
-> = {
+const NEEDED = {
   docker: { version: '23', checks: [['version'], ['buildx', 'version']] },
   podman: { version: '4.3', checks: [['info']] },
 };
@@ -120,11 +115,6 @@ export interface ImageBuild extends Build {
  * the order in which the file system lists a folder. A label has the engine's version.
  */
 const SAME_EVERYWHERE = ['--layers=true', '--omit-history', '--identity-label=false'] as const;
-
-/** A local name for an image, which no engine looks for in a registry. */
-export function localName({ name: engine }: Pick<Engine, 'name'>, name: string): string {
-  return engine === 'docker' ? name : `localhost/${name}`;
-}
 
 function commonArguments(engine: EngineName, build: Build): string[] {
   const { checkout, target, platform, args = {}, contexts = {} } = build;

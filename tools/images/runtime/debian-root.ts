@@ -7,8 +7,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf } from '../../../src/base/errors.ts';
 import { Failure } from '../../servers/failure.ts';
+import { aptGet } from '../../servers/obtain-debian.ts';
 import { run } from '../../servers/run.ts';
 import { step } from '../../servers/step.ts';
 import type { Platform } from '../platform.ts';
@@ -42,14 +42,8 @@ export async function makeDebianRoot(
   });
 }
 
-interface Apt {
-  download(packages: readonly string[]): Promise<void>;
-  files(): string[];
-  file(name: string): string;
-}
-
 /** An apt for one architecture, without installed packages, that writes only into `folder`. */
-async function ownApt({ architecture }: Platform, folder: string): Promise<Apt> {
+async function ownApt({ architecture }: Platform, folder: string) {
   const [state, cache, downloads] = ['state', 'cache', 'downloads'].map((name) =>
     join(folder, name),
   ) as [string, string, string];
@@ -70,25 +64,17 @@ async function ownApt({ architecture }: Platform, folder: string): Promise<Apt> 
   };
   const options = Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`]);
   const call = async (...args: readonly string[]) => {
-    const { ok, tail } = await aptGet(['--quiet', ...options, ...args], downloads);
+    const { ok, tail } = await aptGet([...options, ...args], downloads);
     if (!ok) throw missing(tail);
   };
   await call('update');
   const files = () => readdirSync(downloads).map((name) => join(downloads, name));
   return {
     files,
-    download: (packages) => call('download', ...packages),
-    file: (name) => files().find((path) => path.startsWith(join(downloads, `${name}_`))) ?? '',
+    download: (packages: readonly string[]) => call('download', ...packages),
+    file: (name: string) =>
+      files().find((path) => path.startsWith(join(downloads, `${name}_`))) ?? '',
   };
-}
-
-async function aptGet(args: readonly string[], cwd: string) {
-  try {
-    return await run('apt-get', args, { cwd });
-  } catch (error) {
-    if (codeOf(error) !== 'ENOENT') throw error;
-    throw missing('there is no apt-get');
-  }
 }
 
 function missing(why: string): Failure {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readReleaseSettings } from '../../../../tools/release/settings.ts';
-import { Failure } from '../../../../tools/servers/failure.ts';
 
 const OF_A_COMMIT = { REVISION: 'abc', SOURCE_DATE_EPOCH: '1700000000' };
 
@@ -32,10 +31,6 @@ const REFUSED: readonly [env: NodeJS.ProcessEnv, why: RegExp][] = [
 
 for (const [env, why] of REFUSED) {
   test(`${JSON.stringify(env)} is refused, and the error says what to write`, async () => {
-    await assert.rejects(read(env), (error: unknown) => {
-      assert.ok(error instanceof Failure);
-      assert.match(error.message, why);
-      return true;
-    });
+    await assert.rejects(read(env), { name: 'Failure', message: why });
   });
 }
