@@ -11,12 +11,7 @@ test('S45 three controllers are restarted one after another under load, and no p
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     stage.crowd.arrive(LOAD);
     await stage.crowd.serves(LOAD);
-    for (const node of stage.nodes) {
-      stage.harm.note(`${node.name}: SIGTERM`);
-      assert.equal(await node.stop(), 0);
-      await node.start();
-      await node.ready();
-    }
+    for (const node of stage.nodes) await node.restart();
     const { ways, p99Ms } = await stage.end();
     expectWays({ ways }, { lease: /^free( free)+$/, raft: /^free( (free|superseded))+$/ });
     // Much less than if one pod in a hundred had waited for an expiry.
@@ -32,7 +27,7 @@ test('S46 with one, three, five and then fewer controllers, there is always one 
     }
     expectWays(stage.figures(), { lease: /^free$/, raft: /^free$/ });
     for (const _ of [1, 2, 3, 4]) {
-      assert.equal(await (await stage.leader()).stop(), 0);
+      await (await stage.leader()).stop();
       await stage.crowd.serves(WARM / 2);
     }
     expectWays(await stage.end(), {
@@ -53,7 +48,6 @@ test('S46 S41 among twenty controllers there is one leader, and another one when
     while (stage.nodes.length < 20) await stage.start(2);
     await underLoad(stage);
     const leader = await stage.leader();
-    stage.harm.note('SIGKILL');
     await leader.kill();
     await stage.crowd.serves(WARM);
     // With so many controllers on one machine, a Raft leader can lose its quorum for a second, before or after the kill.

@@ -42,7 +42,6 @@ test('S43 forged resets change the leader once at most, and after that only a mi
     }
     expectWays(stage.figures(), { lease: /^free probe$/, raft: /^free( (free|superseded))?$/ });
     const second = await stage.leader();
-    stage.harm.note('SIGKILL');
     await second.kill();
     await stage.leadsAfter(second);
     await Promise.all(stage.nodes.map((node) => stage.harm.repair(node)));
@@ -56,12 +55,10 @@ test('S44 a leader that was paused for long does not act on outdated facts', (t)
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     const leader = await stage.leader();
     await underLoad(stage);
-    stage.harm.note('SIGSTOP');
-    leader.pause();
+    leader.signal('SIGSTOP');
     await stage.leadsAfter(leader);
     await stage.crowd.serves(WARM);
-    stage.harm.note('SIGCONT');
-    leader.resume();
+    leader.signal('SIGCONT');
     await stage.crowd.serves(WARM);
     expectWays(await stage.end(), { lease: /^free probe$/, raft: /^free (free|superseded)$/ });
   }));
@@ -70,11 +67,9 @@ test('S44 S41 after the leader was paused for a moment, there is one leader', (t
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     const leader = await stage.leader();
     await underLoad(stage);
-    stage.harm.note('SIGSTOP');
-    leader.pause();
+    leader.signal('SIGSTOP');
     await sleep(1_500);
-    stage.harm.note('SIGCONT');
-    leader.resume();
+    leader.signal('SIGCONT');
     await stage.crowd.serves(WARM);
     expectWays(await stage.end(), {
       lease: /^free( probe)?$/,

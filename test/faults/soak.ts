@@ -4,7 +4,7 @@
  */
 import { inspect } from 'node:util';
 import { type Cluster, startCluster } from './rig/cluster.ts';
-import { runSeed } from './rig/seed.ts';
+import { runSeed } from './rig/storm.ts';
 
 const HOUR_MS = 3_600_000;
 /** New servers from time to time, because their logs fill the disk. */

@@ -1,6 +1,6 @@
 import { test } from 'node:test';
-import { runSeed } from './rig/seed.ts';
 import { cluster } from './rig/shared-cluster.ts';
+import { runSeed } from './rig/storm.ts';
 
 /** The number of series of faults, with the seeds from 1 on. `make soak` runs others. */
 const SEEDS = Number(process.env['FAULT_SEEDS'] ?? 3);

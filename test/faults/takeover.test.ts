@@ -9,12 +9,11 @@ test('S41 the leader is killed, and a standby serves the pods long before its Le
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     const leader = await stage.leader();
     await underLoad(stage);
-    stage.harm.note('SIGKILL');
     await leader.kill();
     await stage.crowd.serves(WARM);
     const figures = await stage.end();
     expectWays(figures, { lease: /^free probe$/, raft: /^free (free|superseded)$/ });
-    assert.equal(stage.logins(), figures.pods);
+    assert.equal(stage.recorder.logins(), figures.pods);
     assert.ok(figures.silence.ms < 3_000, `${figures.silence.ms} ms`);
   }));
 
@@ -22,12 +21,11 @@ test('S41 the leader is stopped, and a standby takes over at once without losing
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     const leader = await stage.leader();
     await underLoad(stage);
-    stage.harm.note('SIGTERM');
-    assert.equal(await leader.stop(), 0);
+    await leader.stop();
     await stage.crowd.serves(WARM);
     const figures = await stage.end();
     expectWays(figures, { lease: /^free free$/, raft: /^free (free|superseded)$/ });
-    assert.equal(stage.logins(), figures.pods);
+    assert.equal(stage.recorder.logins(), figures.pods);
     assert.ok(figures.silence.ms < 2_500, `${figures.silence.ms} ms`);
   }));
 
@@ -41,16 +39,17 @@ test('S41 the leader’s machine vanishes, and a standby notices that its heartb
     await stage.harm.repair(leader);
     const figures = await stage.end();
     expectWays(figures, { lease: /^free probe$/, raft: /^free (free|superseded)$/ });
-    assert.equal(stage.logins(), figures.pods);
+    assert.equal(stage.recorder.logins(), figures.pods);
     assert.ok(figures.silence.ms < 4_500, `${figures.silence.ms} ms`);
   }));
 
 test('S41 a standby is killed or stopped, and the leader continues', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
-    const [one, other] = await stage.standbys();
+    const leader = await stage.leader();
+    const [one, other] = stage.nodes.filter((node) => node !== leader);
     await underLoad(stage);
     await one?.kill();
-    assert.equal(await other?.stop(), 0);
+    await other?.stop();
     await stage.crowd.serves(WARM);
     expectWays(await stage.end(), { lease: /^free$/, raft: /^free$/ });
   }));
@@ -59,7 +58,7 @@ test('S41 the last controller is stopped, and the next one serves the pods that 
   onStage(cluster, t, { controllers: 1 }, async (stage) => {
     const [only] = stage.nodes;
     await underLoad(stage);
-    assert.equal(await only?.stop(), 0);
+    await only?.stop();
     assert.equal(await stage.lease.holder(), undefined);
     await only?.start();
     await stage.crowd.serves(WARM);

@@ -11,10 +11,8 @@ const CROWD = IS_SMALL_MACHINE ? 600 : 5_000;
 test('S40 S7 the API server is killed and restarted, and there is one leader as before', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     await underLoad(stage);
-    stage.harm.note('the API server is killed');
-    await cluster.plane.killApiServer();
-    await cluster.plane.startApiServer();
-    stage.harm.note('the API server is back');
+    const restart = await stage.harm.killApiServer();
+    await restart();
     await stage.crowd.serves(WARM);
   }));
 
@@ -22,13 +20,12 @@ test('S40 S43 the API server is paused: the leader stops leading, is killed, and
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     const leader = await stage.leader();
     await underLoad(stage);
-    stage.harm.pauseApiServer();
+    const resume = stage.harm.pauseApiServer();
     try {
       await until('it stops leading', () => leader.printed.includes('stopped leading'));
-      stage.harm.note('SIGKILL');
       await leader.kill();
     } finally {
-      stage.harm.resumeApiServer();
+      resume();
     }
     await stage.leadsAfter(leader);
     await stage.crowd.serves(WARM);
@@ -38,27 +35,29 @@ test('S40 S43 the API server is paused: the leader stops leading, is killed, and
     });
   }));
 
-for (const [what, change] of [
-  ['deletes the Lease', 'delete'],
-  ['empties the Lease', { spec: { holderIdentity: '' } }],
-  ['writes an unknown holder into the Lease', { spec: { holderIdentity: 'nobody_1' } }],
-  ['takes the annotations off the Lease', { metadata: { annotations: null } }],
-  [
-    'writes nonsense into the Lease',
-    {
-      metadata: { annotations: { 'lease.boostport.com/peer': 'nowhere:0' } },
-      spec: { leaseDurationSeconds: 86_400, renewTime: '2099-01-01T00:00:00.000000Z' },
-    },
-  ],
-] as const) {
-  test(`S40 S43 someone ${what}, and there is one leader in the end`, (t) =>
-    onStage(cluster, t, { controllers: 3 }, async (stage) => {
-      await underLoad(stage);
+/** The unknown holder comes last, so that no edit removes the mark of the takeover by probe that follows it. */
+const EDITS = {
+  'deletes the Lease': undefined,
+  'empties it': { spec: { holderIdentity: '' } },
+  'takes its annotations off': { metadata: { annotations: null } },
+  'writes nonsense into it': {
+    metadata: { annotations: { 'lease.boostport.com/peer': 'nowhere:0' } },
+    spec: { leaseDurationSeconds: 86_400, renewTime: '2099-01-01T00:00:00.000000Z' },
+  },
+  'names an unknown holder': { spec: { holderIdentity: 'unknown_1' } },
+};
+
+test('S40 S43 someone deletes, empties and falsifies the Lease, and each time there is one leader again', (t) =>
+  onStage(cluster, t, { controllers: 3 }, async (stage) => {
+    await underLoad(stage);
+    for (const [what, patch] of Object.entries(EDITS)) {
       stage.harm.note(`someone ${what}`);
-      await (change === 'delete' ? stage.lease.delete() : stage.lease.edit(change));
+      await (patch ? stage.lease.edit(patch) : stage.lease.delete());
       await stage.crowd.serves(WARM);
-    }));
-}
+      await stage.leader();
+      await Promise.all(stage.nodes.map((node) => node.ready()));
+    }
+  }));
 
 test('S43 the right to write the Lease is removed: no controller leads until it is given back', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
@@ -82,15 +81,13 @@ test('S43 the right to write the Lease is removed: no controller leads until it 
 test('S15 S40 Vault is sealed, and then paused, and the leader stays the same', (t) =>
   onStage(cluster, t, { controllers: 3 }, async (stage) => {
     await underLoad(stage);
-    stage.harm.pauseVault();
+    const resume = stage.harm.pauseVault();
     await until('pods wait', () => stage.crowd.waiting > 2 * ARRIVALS);
-    stage.harm.resumeVault();
+    resume();
     await stage.crowd.serves(WARM);
-    stage.harm.note('Vault is sealed');
-    await cluster.vault.seal();
+    const unseal = await stage.harm.sealVault();
     await until('pods wait', () => stage.crowd.waiting > ARRIVALS);
-    await cluster.vault.unseal();
-    stage.harm.note('Vault is unsealed');
+    await unseal();
     await stage.crowd.serves(WARM);
     expectWays(await stage.end(), { lease: /^free$/, raft: /^free$/ });
   }));
@@ -100,7 +97,6 @@ test(`S41 S46 the leader is killed while ${CROWD} pods start, and all of them ar
     const leader = await stage.leader();
     const burst = stage.crowd.burst(CROWD);
     await stage.crowd.serves(CROWD / 3, 120_000);
-    stage.harm.note('SIGKILL');
     await leader.kill();
     await burst;
     await stage.crowd.serves(undefined, 180_000);

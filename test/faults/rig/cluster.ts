@@ -44,3 +44,14 @@ export async function startCluster(): Promise<Cluster> {
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
 }
+
+/** Access to a Lease for an administrator. */
+export function leaseNamed({ plane }: Cluster, name: string) {
+  const path = `/apis/coordination.k8s.io/v1/namespaces/${HOME}/leases/${name}`;
+  const read = () => plane.request<{ spec: { holderIdentity?: string } }>('GET', path);
+  return {
+    holder: async () => (await read()).spec.holderIdentity || undefined,
+    edit: (patch: object) => plane.request('PATCH', path, patch, 'application/merge-patch+json'),
+    delete: () => plane.request('DELETE', path),
+  };
+}

@@ -3,32 +3,24 @@ import { setInterval as every } from 'node:timers/promises';
 import { forEachAtOnce } from '../../../bench/rig/pool.ts';
 import { type Image, initWithin } from '../../support/installation/image.ts';
 import { initEnvironment } from '../../support/installation/init-environment.ts';
-import type { Printed } from '../../support/installation/printed.ts';
+import { collectPrinted } from '../../support/installation/printed.ts';
 import { exchanging } from '../../support/installation/receiver.ts';
 import { aPod } from '../../support/kube/pods.ts';
 import { patientApi } from '../../support/kubelet/patient-api.ts';
 import { PodOnNode } from '../../support/kubelet/pod-on-node.ts';
 import { type PodWriter, podWriter } from '../../support/kubelet/pod-writer.ts';
 import { until } from '../../support/until.ts';
-import { type Cluster, POD_NAMESPACE, ROLE } from './cluster.ts';
-import type { Recorder } from './recorder.ts';
+import { POD_NAMESPACE, ROLE } from './cluster.ts';
+import type { Stage } from './stage.ts';
 
 const INIT_CONTAINER = 'install';
 const INIT_PORT = 50_000;
 /** Half of the connections of the administrator's client. The other half is for later requests. */
 const BIRTHS_AT_ONCE = 16;
 
-export interface CrowdParts {
-  readonly cluster: Cluster;
-  readonly recorder: Recorder;
-  readonly printed: Printed;
-  /** Returns a path in a folder for the pods' volumes. */
-  readonly file: (name: string) => string;
-}
-
 /** Pods that come and go, each with an init container that waits for its push. */
 export class Crowd {
-  readonly #parts: CrowdParts;
+  readonly #stage: Stage;
   readonly #writer: PodWriter;
   readonly #waiting = new Set<string>();
   #arriving = new AbortController();
@@ -36,9 +28,9 @@ export class Crowd {
   #failure: unknown;
   #count = 0;
 
-  constructor(parts: CrowdParts) {
-    this.#parts = parts;
-    this.#writer = podWriter(patientApi(parts.cluster.plane, () => this.#isOver));
+  constructor(stage: Stage) {
+    this.#stage = stage;
+    this.#writer = podWriter(patientApi(stage.cluster.plane, () => this.#isOver));
   }
 
   /** The number of served pods. */
@@ -111,11 +103,11 @@ export class Crowd {
     this.stopArriving();
     this.#isOver = true;
     const all = `/api/v1/namespaces/${POD_NAMESPACE}/pods?gracePeriodSeconds=0`;
-    await this.#parts.cluster.plane.request('DELETE', all);
+    await this.#stage.cluster.plane.request('DELETE', all);
   }
 
   #anotherIp(): string {
-    const ip = this.#parts.cluster.network.anotherPodAddress();
+    const ip = this.#stage.cluster.network.anotherPodAddress();
     this.#count += 1;
     this.#waiting.add(ip);
     return ip;
@@ -129,26 +121,26 @@ export class Crowd {
 
   /** Creates the pod, and starts its init container. */
   async #bear(ip: string, image: Image): Promise<PodOnNode> {
-    const { recorder, printed } = this.#parts;
+    const { recorder } = this.#stage;
     const name = `pod-${ip.replaceAll('.', '-')}`;
     const pod = aPod({ name, namespace: POD_NAMESPACE }).annotated(ROLE, INIT_CONTAINER).withIp(ip);
     await this.#writer.create(pod);
     const onNode = new PodOnNode(pod, this.#writer);
     const environment = this.#variables(ip);
-    await onNode.runs(image({ name, ip, port: INIT_PORT, environment }, printed));
+    await onNode.runs(image({ name, ip, port: INIT_PORT, environment }, collectPrinted()));
     recorder.add({ kind: 'waits', pod: ip });
     return onNode;
   }
 
   async #follow(ip: string, { ended }: PodOnNode): Promise<void> {
     const code = await ended;
-    this.#parts.recorder.add({ kind: 'ends', pod: ip, code });
+    this.#stage.recorder.add({ kind: 'ends', pod: ip, code });
     this.#waiting.delete(ip);
   }
 
   #variables(ip: string) {
-    const { cluster, file } = this.#parts;
-    const folder = file(`volumes/${ip}`);
+    const { cluster } = this.#stage;
+    const folder = this.#stage.folder.file(`volumes/${ip}`);
     mkdirSync(folder, { recursive: true });
     return initEnvironment({
       role: ROLE,

@@ -9,7 +9,7 @@ import type { Recorder } from './recorder.ts';
 /** If the API server is unavailable, the rights must be removed within this time. */
 const RIGHTS_WITHIN_MS = 45_000;
 
-/** Faults of controllers other than signals. Each is recorded. */
+/** Faults of controllers other than signals. Each is recorded. A server's fault returns the function that ends it. */
 export class Harm {
   readonly #cluster: Cluster;
   readonly #recorder: Recorder;
@@ -65,31 +65,41 @@ export class Harm {
     this.#arrivesAgain(node.name);
   }
 
-  /** Pauses Vault until `resumeVault`: it accepts connections, and does not answer. */
-  pauseVault(): void {
-    this.note('Vault stands still');
+  /** Vault accepts connections, and does not answer. */
+  pauseVault(): () => void {
+    this.note('Vault is paused');
     this.#delays(ALL_MACHINES, ['mint']);
     this.#cluster.vault.pause();
+    return () => {
+      this.#cluster.vault.resume();
+      this.#arrivesAgain(ALL_MACHINES);
+    };
   }
 
-  resumeVault(): void {
-    this.#cluster.vault.resume();
-    this.note('Vault goes on');
-    this.#arrivesAgain(ALL_MACHINES);
+  async sealVault(): Promise<() => Promise<void>> {
+    this.note('Vault is sealed');
+    await this.#cluster.vault.seal();
+    return () => this.#cluster.vault.unseal().then(() => this.note('Vault is unsealed'));
   }
 
-  /** Pauses the API server until `resumeApiServer`: connections stay open, and there are no answers. */
-  pauseApiServer(): void {
-    this.note('the API server stands still');
+  /** Connections to the API server stay open, and there are no answers. */
+  pauseApiServer(): () => void {
+    this.note('the API server is paused');
     this.#cluster.plane.pauseApiServer();
+    return () => {
+      this.#cluster.plane.resumeApiServer();
+      this.note('the API server continues');
+    };
   }
 
-  resumeApiServer(): void {
-    this.#cluster.plane.resumeApiServer();
-    this.note('the API server goes on');
+  async killApiServer(): Promise<() => Promise<void>> {
+    const { plane } = this.#cluster;
+    this.note('the API server is killed');
+    await plane.killApiServer();
+    return () => plane.startApiServer().then(() => this.note('the API server is back'));
   }
 
-  /** Removes the rights in the controllers' own namespace. The result restores them. */
+  /** Removes the rights in the controllers' own namespace. */
   async takeRights(): Promise<() => Promise<void>> {
     const { plane, serviceAccount } = this.#cluster;
     const role = `/apis/rbac.authorization.k8s.io/v1/namespaces/${HOME}/roles/${serviceAccount}`;

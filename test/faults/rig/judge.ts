@@ -1,28 +1,19 @@
 import { type Act, ALL_MACHINES, type Entry, inOrder, machineOf, OPERATOR } from './record.ts';
-import { type LeaseWrite, type Takeover, takeoversIn } from './takeovers.ts';
+import { type LeaseWrite, takeoversIn } from './takeovers.ts';
 
 /** The limits of docs/adr/0010 and 0016, in milliseconds. */
-export interface Bounds {
+const BOUNDS = {
   /** A leader can lead for this long after the start of its last successful write. */
-  readonly renewDeadlineMs: number;
-  /** A standby can take the Lease this long after it last saw it change. */
-  readonly durationMs: number;
-  /** There is no other takeover by probe for this long. */
-  readonly probeMarkMs: number;
-  /** A Raft leader can lead for this long beside the one that supersedes it. */
-  readonly raftLeaderMs: number;
-  /** Pushes that started before a hand-over can take this long. */
-  readonly finishMs: number;
-  /** The delay of a busy machine between an act and its record. */
-  readonly slackMs: number;
-}
-
-export const BOUNDS: Bounds = {
   renewDeadlineMs: 4_000,
+  /** A standby can take the Lease this long after it last saw it change. */
   durationMs: 5_000,
+  /** There is no other takeover by probe for this long. */
   probeMarkMs: 30_000,
+  /** A Raft leader can lead for this long beside the one that supersedes it. */
   raftLeaderMs: 1_000,
+  /** Pushes that started before a hand-over can take this long. */
   finishMs: 5_000,
+  /** The delay of a busy machine between an act and its record. */
   slackMs: 1_000,
 };
 
@@ -32,27 +23,15 @@ const CHANGE_MS = 10_000;
 type Of<Kind extends Entry['kind']> = Extract<Entry, { readonly kind: Kind }>;
 
 /** The violations in a record, each as a sentence. Empty if everything is correct. */
-export function judge(record: readonly Entry[], bounds: Bounds = BOUNDS): string[] {
+export function judge(record: readonly Entry[]): string[] {
   const facts = factsOf(inOrder(record));
-  return [
-    ...judgeRecord(facts),
-    ...judgePods(facts),
-    ...judgeTakeovers(facts, bounds),
-    ...judgeMints(facts, bounds),
-    ...judgePushes(facts, bounds),
-  ];
+  const rules = [judgeRecord, judgePods, judgeTakeovers, judgeMints, judgePushes];
+  return rules.flatMap((rule) => rule(facts));
 }
 
-interface Facts {
-  readonly all: readonly Entry[];
-  readonly writes: readonly LeaseWrite[];
-  readonly takeovers: readonly Takeover[];
-  readonly mints: readonly Of<'mint'>[];
-  readonly pushes: readonly Of<'push'>[];
-  readonly answers: readonly Of<'answer'>[];
-}
+type Facts = ReturnType<typeof factsOf>;
 
-function factsOf(all: readonly Entry[]): Facts {
+function factsOf(all: readonly Entry[]) {
   const of = <Kind extends Entry['kind']>(kind: Kind) =>
     all.filter((entry): entry is Of<Kind> => entry.kind === kind);
   const [writes, mints, pushes] = [of('lease'), of('mint'), of('push')];
@@ -111,7 +90,8 @@ function tookOver({ takeovers }: Facts, by: string, from: number, to: number): b
 }
 
 /** The Lease is taken only when it is free or expired, and sometimes by probe. */
-function judgeTakeovers({ takeovers }: Facts, { durationMs, probeMarkMs }: Bounds): string[] {
+function judgeTakeovers({ takeovers }: Facts): string[] {
+  const { durationMs, probeMarkMs } = BOUNDS;
   let lastProbe = Number.NEGATIVE_INFINITY;
   return takeovers.flatMap(({ write: { at, by }, how, before }) => {
     if (how === 'expiry') {
@@ -133,8 +113,8 @@ function isOf(holder: string | undefined, machine: string): boolean {
  * A controller that mints holds the Lease, by a recent write, and has not released it. The Lease is taken
  * from a holder only after that time, except by probe, so no other controller leads in the meantime.
  */
-function judgeMints(facts: Facts, bounds: Bounds): string[] {
-  const { renewDeadlineMs, raftLeaderMs, slackMs } = bounds;
+function judgeMints(facts: Facts): string[] {
+  const { renewDeadlineMs, raftLeaderMs, slackMs } = BOUNDS;
   return facts.mints.flatMap((mint) => {
     if (mint.by === OPERATOR || mayBeLate(facts, mint, slackMs)) return [];
     const hold = lastHold(facts, mint);
@@ -157,7 +137,8 @@ function judgeMints(facts: Facts, bounds: Bounds): string[] {
 }
 
 /** The same for pushes, except those that a hand-over lets finish. */
-function judgePushes(facts: Facts, { renewDeadlineMs, finishMs, slackMs }: Bounds): string[] {
+function judgePushes(facts: Facts): string[] {
+  const { renewDeadlineMs, finishMs, slackMs } = BOUNDS;
   return facts.pushes.flatMap((push) => {
     if (mayBeLate(facts, push, slackMs)) return [];
     const hold = lastHold(facts, push);

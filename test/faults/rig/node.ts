@@ -1,11 +1,12 @@
+import assert from 'node:assert/strict';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { configText } from '../../support/installation/config.ts';
 import { Controller } from '../../support/installation/controller.ts';
 import type { Machine } from '../../support/network/machine.ts';
 import { until, within } from '../../support/until.ts';
-import { type Cluster, HOME, POD_NAMESPACE, ROLE } from './cluster.ts';
-import { type ElectionSetup, ENGINE, type Engine } from './election.ts';
+import { HOME, POD_NAMESPACE, ROLE } from './cluster.ts';
+import type { Engine } from './election.ts';
+import type { Stage } from './stage.ts';
 
 const PORTS = { metrics: 9_090, health: 8_080, peer: 45_680 } as const;
 /** The controllers' ports for each other. */
@@ -17,52 +18,34 @@ const PEER_DOORS = [
 ] as const;
 const STOPS_WITHIN_MS = 15_000;
 
-export interface NodeParts {
-  readonly cluster: Cluster;
-  readonly machine: Machine;
-  /** Returns a path in a folder for the controllers' files. */
-  readonly file: (name: string) => string;
-  /** The part of its configuration about the election, for both kinds. */
-  readonly elections: ElectionSetup['configs'];
-  /** Updates the pods of the Service. */
-  readonly publish: () => Promise<void>;
-}
-
 /** A machine on which a controller runs, one process after another. */
 export class Node {
+  readonly name: string;
+  readonly raftDir: string;
   readonly machine: Machine;
   readonly peerPort = PORTS.peer;
   readonly peerDoors = PEER_DOORS;
   /** The election of its next controller. */
-  engine: Engine = ENGINE;
-  readonly #parts: NodeParts;
+  engine: Engine;
+  /** Whether it has a pod. That is the case until its controller is stopped normally. */
+  isInService = false;
+  /** The result of a controller that ended unexpectedly. */
+  crash: string | undefined;
+  readonly #stage: Stage;
   #controller: Controller | undefined;
   #printed = '';
-  #crash: string | undefined;
-  #isInService = false;
 
-  constructor(parts: NodeParts) {
-    this.#parts = parts;
-    this.machine = parts.machine;
-  }
-
-  get name(): string {
-    return this.machine.name;
+  constructor(stage: Stage, machine: Machine, engine: Engine) {
+    this.#stage = stage;
+    this.machine = machine;
+    this.name = machine.name;
+    this.raftDir = stage.folder.file(`raft/${machine.name}`);
+    this.engine = engine;
   }
 
   /** Whether a controller has been started here, and not stopped. */
   get isMeantToRun(): boolean {
     return this.#controller !== undefined;
-  }
-
-  /** Whether it has a pod. That is the case until its controller is stopped normally. */
-  get isInService(): boolean {
-    return this.#isInService;
-  }
-
-  /** The result of a controller that ended unexpectedly. */
-  get crash(): string | undefined {
-    return this.#crash;
   }
 
   /** The whole output of this machine's controllers. */
@@ -72,10 +55,10 @@ export class Node {
 
   /** Starts a controller, without waiting until it is ready. */
   async start(): Promise<void> {
-    const { cluster, file } = this.#parts;
-    const config = file(`${this.name}.yml`);
+    const { cluster, folder } = this.#stage;
+    const config = folder.file(`${this.name}.yml`);
     writeFileSync(config, this.#config(), { mode: 0o600 });
-    const account = file(`${this.name}-account`);
+    const account = folder.file(`${this.name}-account`);
     const { plane } = cluster;
     // Like a kubelet, which keeps it also while the API server is unavailable.
     if (!existsSync(account)) {
@@ -88,12 +71,12 @@ export class Node {
       POD_IP: this.machine.address,
       HOSTNAME: this.name,
     };
-    this.#isInService = true;
-    await this.#parts.publish();
+    this.isInService = true;
+    await this.#stage.publish();
     const controller = new Controller(environment, config, { enter: this.machine.enter });
     this.#controller = controller;
     void controller.ended.then((code) => {
-      if (this.#controller === controller) this.#crash ??= `${this.name} ended with ${code}`;
+      if (this.#controller === controller) this.crash ??= `${this.name} ended with ${code}`;
     });
   }
 
@@ -116,27 +99,28 @@ export class Node {
     throw new Error(await answer.text());
   }
 
-  /** Sends SIGTERM, and returns its exit code. */
-  async stop(): Promise<number> {
-    const code = await this.#end('SIGTERM');
-    this.#isInService = false;
-    await this.#parts.publish();
-    return code;
+  /** Sends SIGTERM, and expects exit code 0. */
+  async stop(): Promise<void> {
+    assert.equal(await this.#end('SIGTERM'), 0, `${this.name} has not exited with 0`);
+    this.isInService = false;
+    await this.#stage.publish();
   }
 
-  /** SIGKILL. */
   async kill(): Promise<void> {
     await this.#end('SIGKILL');
   }
 
-  /** Sends SIGSTOP, which pauses it. */
-  pause(): void {
-    this.#controller?.signal('SIGSTOP');
+  /** One step of a rolling update. `change` runs between the two controllers. */
+  async restart(change?: () => void): Promise<void> {
+    await this.stop();
+    change?.();
+    await this.start();
+    await this.ready();
   }
 
-  /** SIGCONT. */
-  resume(): void {
-    this.#controller?.signal('SIGCONT');
+  signal(signal: NodeJS.Signals): void {
+    this.#stage.harm.note(`${this.name}: ${signal}`);
+    this.#controller?.signal(signal);
   }
 
   /** Replaces its pod by one with empty volumes. No controller can be running. */
@@ -144,22 +128,18 @@ export class Node {
     rmSync(this.raftDir, { recursive: true, force: true });
   }
 
-  get raftDir(): string {
-    return join(this.#parts.file('raft'), this.name);
-  }
-
   async #end(signal: 'SIGTERM' | 'SIGKILL'): Promise<number> {
     const controller = this.#controller;
     if (controller === undefined) return 0;
+    this.signal(signal);
     this.#controller = undefined;
-    controller.signal(signal);
     const code = await within(`${this.name} has ended`, controller.ended, STOPS_WITHIN_MS);
     this.#printed += controller.printed;
     return code;
   }
 
   #config(): string {
-    const { cluster, elections } = this.#parts;
+    const { cluster, folder } = this.#stage;
     const input = {
       vaultAddr: cluster.vault.addr,
       vaultCaFile: undefined,
@@ -170,7 +150,8 @@ export class Node {
       ports: PORTS,
       raftDir: this.raftDir,
     };
-    const election = elections[this.engine];
+    const ofRaft = { cluster: { keyFile: folder.file('cluster.key') } };
+    const election = { election: this.engine, ...(this.engine === 'raft' && ofRaft) };
     return configText(input, { prometheus: { address: '0.0.0.0' }, election });
   }
 }

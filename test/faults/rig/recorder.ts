@@ -1,25 +1,18 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { leaseWrites, mints, type NameOf } from './read-audit.ts';
+import type { Cluster } from './cluster.ts';
+import { leaseWrites, loginsIn, mints, type NameOf } from './read-audit.ts';
 import { type Entry, type Happening, inOrder } from './record.ts';
-import { Tail } from './tail.ts';
 
 /** Node's own channels: https://nodejs.org/api/diagnostics_channel.html#http */
 const REQUEST = 'http.server.request.start';
 const ANSWERED = 'http.server.response.finish';
+const POD_ADDRESSES = '10.214.';
 
 interface Exchanged {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-}
-
-export interface Sources {
-  /** The audit logs of kube-apiserver and of OpenBao. */
-  readonly kubeAudit: string;
-  readonly vaultAudit: string;
-  readonly nameOf: NameOf;
-  /** Whether an address of this process belongs to an init container. */
-  readonly isPod: (address: string) => boolean;
 }
 
 /**
@@ -27,17 +20,17 @@ export interface Sources {
  * The record contains no secrets.
  */
 export class Recorder implements Disposable {
-  readonly #sources: Sources;
-  readonly #kube: Tail;
-  readonly #vault: Tail;
+  readonly #nameOf: NameOf;
+  readonly #kube: () => string;
+  readonly #vault: () => string;
   readonly #seen: Entry[] = [];
   readonly #pushes = new WeakMap<IncomingMessage, { readonly by: string; readonly pod: string }>();
   readonly #startedAt = now();
 
-  constructor(sources: Sources) {
-    this.#sources = sources;
-    this.#kube = new Tail(sources.kubeAudit);
-    this.#vault = new Tail(sources.vaultAudit);
+  constructor({ plane, vault }: Cluster, nameOf: NameOf) {
+    this.#nameOf = nameOf;
+    this.#kube = tail(plane.auditFile);
+    this.#vault = tail(vault.auditFile);
     subscribe(REQUEST, this.#pushed);
     subscribe(ANSWERED, this.#answered);
   }
@@ -49,15 +42,14 @@ export class Recorder implements Disposable {
 
   /** All events so far, in the order of time, in milliseconds since the recorder started. */
   record(): Entry[] {
-    const { nameOf } = this.#sources;
     const toMs = (time: string) => Date.parse(time) - this.#startedAt;
-    const writes = leaseWrites(this.#kube.text(), nameOf, toMs);
-    return inOrder([...this.#seen, ...writes, ...mints(this.#vault.text(), nameOf, toMs)]);
+    const writes = leaseWrites(this.#kube(), this.#nameOf, toMs);
+    return inOrder([...this.#seen, ...writes, ...mints(this.#vault(), this.#nameOf, toMs)]);
   }
 
-  /** Vault's audit log since the recorder started. */
-  vaultAudit(): string {
-    return this.#vault.text();
+  /** The number of credentials from Vault since the recorder started. */
+  logins(): number {
+    return loginsIn(this.#vault());
   }
 
   [Symbol.dispose](): void {
@@ -68,8 +60,8 @@ export class Recorder implements Disposable {
   readonly #pushed = (message: unknown): void => {
     const { request } = message as Exchanged;
     const { localAddress: pod = '', remoteAddress = '' } = request.socket;
-    if (!this.#sources.isPod(pod)) return;
-    const push = { by: this.#sources.nameOf(remoteAddress), pod };
+    if (!pod.startsWith(POD_ADDRESSES)) return;
+    const push = { by: this.#nameOf(remoteAddress), pod };
     this.#pushes.set(request, push);
     this.add({ kind: 'push', ...push });
   };
@@ -84,4 +76,10 @@ export class Recorder implements Disposable {
 /** The same milliseconds as in the audit logs, but independent of changes of the clock. */
 function now(): number {
   return performance.timeOrigin + performance.now();
+}
+
+/** Returns a function that reads what has been appended to the file since now. */
+function tail(path: string): () => string {
+  const from = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+  return () => (existsSync(path) ? readFileSync(path).toString('utf8', from) : '');
 }

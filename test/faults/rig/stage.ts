@@ -1,21 +1,19 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { collectPrinted } from '../../support/installation/printed.ts';
 import { leaks } from '../../support/installation/secrets.ts';
 import { patientApi } from '../../support/kubelet/patient-api.ts';
 import { serviceEndpoints } from '../../support/kubelet/service-endpoints.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { until } from '../../support/until.ts';
-import { type Cluster, HOME } from './cluster.ts';
+import { type Cluster, HOME, leaseNamed } from './cluster.ts';
 import { Crowd } from './crowd.ts';
-import { ENGINE, type Engine, electionIn } from './election.ts';
+import { ENGINE, type Engine } from './election.ts';
 import { type Figures, figuresOf } from './figures.ts';
 import { Harm } from './harm.ts';
 import { judge } from './judge.ts';
-import { clusterLeaseOf, type Lease, leaseOf } from './lease.ts';
 import { Node } from './node.ts';
-import { loginsIn } from './read-audit.ts';
 import { machineOf, OPERATOR } from './record.ts';
 import { Recorder } from './recorder.ts';
 
@@ -45,7 +43,10 @@ export async function onStage(
   options: StageOptions,
   scenario: (stage: Stage) => Promise<void>,
 ): Promise<void> {
-  await using stage = await Stage.set(cluster, t);
+  // The Lease of the leader, and the one that names the Raft cluster.
+  const leases = [cluster.service, `${cluster.service}-cluster`];
+  await Promise.allSettled(leases.map((name) => leaseNamed(cluster, name).delete()));
+  await using stage = new Stage(cluster, t);
   try {
     await stage.start(options.controllers, options.engine);
     await scenario(stage);
@@ -62,65 +63,40 @@ export class Stage implements AsyncDisposable {
   readonly nodes: Node[] = [];
   readonly crowd: Crowd;
   readonly recorder: Recorder;
-  readonly lease: Lease;
+  readonly lease: ReturnType<typeof leaseNamed>;
   readonly harm: Harm;
   readonly #t: Told;
-  readonly #folder = new ScratchFolder('faults');
-  readonly #election = electionIn(this.#folder);
+  readonly folder = new ScratchFolder('faults');
+  readonly #clusterKey = randomBytes(32).toString('base64');
   readonly #tellService: ReturnType<typeof serviceEndpoints>;
   #isOver = false;
   #figures: Figures | undefined;
 
-  private constructor(cluster: Cluster, t: Told) {
+  constructor(cluster: Cluster, t: Told) {
     this.cluster = cluster;
     this.#t = t;
-    this.recorder = new Recorder({
-      kubeAudit: cluster.plane.auditFile,
-      vaultAudit: cluster.vault.auditFile,
-      nameOf: (address) => this.#nameOf(address),
-      isPod: (address) => address.startsWith('10.214.'),
-    });
-    this.lease = leaseOf(cluster);
+    writeFileSync(this.folder.file('cluster.key'), `${this.#clusterKey}\n`, { mode: 0o600 });
+    this.recorder = new Recorder(cluster, (address) => this.#nameOf(address));
+    this.lease = leaseNamed(cluster, cluster.service);
     this.harm = new Harm(cluster, this.recorder);
-    const file = (name: string) => this.#folder.file(name);
-    this.crowd = new Crowd({ cluster, recorder: this.recorder, printed: collectPrinted(), file });
+    this.crowd = new Crowd(this);
     const api = patientApi(cluster.plane, () => this.#isOver);
     this.#tellService = serviceEndpoints(api, { namespace: HOME, service: cluster.service });
   }
 
-  static async set(cluster: Cluster, t: Told): Promise<Stage> {
-    for (const lease of [leaseOf(cluster), clusterLeaseOf(cluster)]) {
-      await lease.delete().catch(() => {});
-    }
-    return new Stage(cluster, t);
+  /** Adds a machine on which no controller runs yet. */
+  async addNode(engine = ENGINE): Promise<Node> {
+    const node = new Node(this, await this.cluster.network.machine(), engine);
+    this.nodes.push(node);
+    return node;
   }
 
   /** Adds machines, starts a controller on each at the same moment, and waits until they can lead. */
-  async start(
-    count: number,
-    engine: Engine = ENGINE,
-    prepare: (node: Node) => Promise<void> = async () => {},
-  ): Promise<Node[]> {
-    const { cluster } = this;
-    const file = (name: string) => this.#folder.file(name);
+  async start(count: number, engine = ENGINE): Promise<void> {
     const added: Node[] = [];
-    const common = {
-      cluster,
-      file,
-      elections: this.#election.configs,
-      publish: () => this.#publish(),
-    };
-    for (let i = 0; i < count; i += 1) {
-      added.push(new Node({ ...common, machine: await cluster.network.machine() }));
-    }
-    for (const node of added) {
-      node.engine = engine;
-      await prepare(node);
-    }
-    this.nodes.push(...added);
+    while (added.length < count) added.push(await this.addNode(engine));
     await Promise.all(added.map((node) => node.start()));
     await Promise.all(added.map((node) => node.ready()));
-    return added;
   }
 
   /** Waits until a running controller holds the Lease. */
@@ -138,22 +114,8 @@ export class Stage implements AsyncDisposable {
   }
 
   /** Waits until another one leads. */
-  async leadsAfter(node: Node): Promise<Node> {
-    return await until(`another than ${node.name} leads`, async () => {
-      const leader = await this.leader();
-      return leader === node ? undefined : leader;
-    });
-  }
-
-  /** All running controllers except the leader. */
-  async standbys(): Promise<Node[]> {
-    const leader = await this.leader();
-    return this.nodes.filter((node) => node !== leader && node.isMeantToRun);
-  }
-
-  /** The number of credentials from Vault since the start of the scenario. */
-  logins(): number {
-    return loginsIn(this.recorder.vaultAudit());
+  async leadsAfter(node: Node): Promise<void> {
+    await until(`${node.name} has a successor`, async () => (await this.leader()) !== node);
   }
 
   /** The record so far. */
@@ -200,10 +162,11 @@ export class Stage implements AsyncDisposable {
     await Promise.all(this.nodes.map((node) => node.kill()));
     for (const { machine } of this.nodes) await machine.remove();
     await this.crowd.end().catch(() => {});
-    this.#folder.remove();
+    this.folder.remove();
   }
 
-  async #publish(): Promise<void> {
+  /** Updates the pods of the Service. */
+  async publish(): Promise<void> {
     const pods = this.nodes.filter(({ isInService }) => isInService);
     await this.#tellService(pods.map(({ name, machine }) => ({ name, address: machine.address })));
   }
@@ -215,7 +178,7 @@ export class Stage implements AsyncDisposable {
   #leaks(): string[] {
     const { token, vault, plane } = this.cluster;
     const logs = new Map(this.nodes.map(({ name, printed }) => [name, printed]));
-    const secrets = [token, vault.rootToken, plane.adminToken, ...this.#election.secrets];
+    const secrets = [token, vault.rootToken, plane.adminToken, this.#clusterKey];
     return leaks(secrets, logs);
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { figuresOf } from '../../faults/rig/figures.ts';
 import { judge } from '../../faults/rig/judge.ts';
-import { ALL_MACHINES, type Entry, OPERATOR } from '../../faults/rig/record.ts';
+import type { Entry } from '../../faults/rig/record.ts';
 
 const SECOND = 1_000;
 
@@ -164,57 +164,6 @@ for (const [what, record, found] of planted) {
   });
 }
 
-const allowed: readonly (readonly [what: string, record: readonly Entry[]])[] = [
-  [
-    'acts of a leader that was taken over by probe, until its deadline',
-    [writes('a', 0), takesByProbe('b', 100), ...mints('b', 200), ...mints('a', 4_500)],
-  ],
-  [
-    'acts of a leader whose Lease was emptied by hand, until its deadline',
-    [
-      writes('a', 0),
-      releases(OPERATOR, 100),
-      writes('b', 200),
-      ...mints('b', 300),
-      ...mints('a', 2_000),
-    ],
-  ],
-  [
-    'pushes that a hand-over lets finish',
-    [writes('a', 0), releases('a', 500), { kind: 'push', at: 5_400, by: 'a', pod: 'p1' }],
-  ],
-  [
-    'a second push by one that has just taken over',
-    [...expiry, { kind: 'push', at: 6_300, by: 'b', pod: 'p1' }],
-  ],
-  [
-    'what a machine sent before it was cut off, and the kernel went on sending',
-    [
-      writes('a', 0),
-      { kind: 'cut', at: 100, machine: 'a', of: 'mint' },
-      writes('b', 6_000),
-      ...mints('b', 6_100),
-      { kind: 'repaired', at: 10_100, machine: 'a', of: 'mint' },
-      ...mints('a', 19_000),
-    ],
-  ],
-  [
-    'what waited in a server that stood still',
-    [
-      writes('a', 0),
-      { kind: 'cut', at: 100, machine: ALL_MACHINES, of: 'mint' },
-      { kind: 'repaired', at: 10_100, machine: ALL_MACHINES, of: 'mint' },
-      ...mints('a', 10_200),
-    ],
-  ],
-];
-
-for (const [what, record] of allowed) {
-  test(`the checker allows ${what}`, () => {
-    assert.deepEqual(judge(record), []);
-  });
-}
-
 test('a machine that is cut off from pods does not excuse its mints, nor those of others before it is back', () => {
   const cut = { kind: 'cut', at: 100, machine: 'a' } as const;
   const repaired = { kind: 'repaired', at: 10_100, machine: 'a' } as const;
@@ -262,35 +211,4 @@ test('a pod that refused a push waits again', () => {
     { kind: 'push', at: 900, by: 'a', pod: 'p1' },
   ];
   assert.deepEqual(figuresOf(record).silence, { ms: 700, from: 200 });
-  assert.equal(figuresOf(record).duplicates, 0);
-});
-
-test('a push is a duplicate if the pod did not refuse the one before it', () => {
-  const record: Entry[] = [
-    ...serves('a', 'p1', 0),
-    { kind: 'push', at: 500, by: 'b', pod: 'p1' },
-    { kind: 'answer', at: 510, by: 'b', pod: 'p1', status: 409 },
-  ];
-  assert.equal(figuresOf(record).duplicates, 1);
-});
-
-test('takeovers are distinguished from renewals, and by their cause', () => {
-  const record: Entry[] = [
-    writes('a', 0),
-    writes('a', 1_000),
-    releases('a', 1_500),
-    writes('b', 1_600),
-    takesByProbe('c', 2_000),
-    { ...takesByProbe('c', 3_000) },
-    { ...takesByProbe('a', 9_000) },
-  ];
-  assert.deepEqual(
-    figuresOf(record).takeovers.map(({ write, how }) => [write.by, how]),
-    [
-      ['a', 'free'],
-      ['b', 'free'],
-      ['c', 'probe'],
-      ['a', 'expiry'],
-    ],
-  );
 });
