@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { mock, test } from 'node:test';
+import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { hostPort } from '../../../../src/base/ip.ts';
 import { startPeerServer } from '../../../../src/election/peer/server.ts';
@@ -28,7 +28,7 @@ async function aServer(port?: number, identity = IDENTITY) {
 
 /** A watch over real connections; `heard` has their hellos. */
 function watching(port: number, host = '127.0.0.1') {
-  const gone = mock.fn();
+  const signs: string[] = [];
   const heard: string[] = [];
   const transport: typeof tcpTransport = {
     connect: (address, { onHello, ...events }) =>
@@ -41,8 +41,9 @@ function watching(port: number, host = '127.0.0.1') {
       }),
   };
   const holder = { identity: IDENTITY, peer: hostPort(host, port) };
-  const watch = watchPeer(holder, gone, { transport, clock: systemClock, random: () => 0 });
-  return Object.assign(watch, { heard, gone: () => gone.mock.callCount() });
+  const parts = { transport, clock: systemClock, random: () => 0 };
+  const watch = watchPeer(holder, (sign) => signs.push(sign), parts);
+  return Object.assign(watch, { heard, signs });
 }
 
 async function aClient(port: number): Promise<Socket> {
@@ -57,9 +58,9 @@ for (const host of ['127.0.0.1', '::1']) {
     using server = await aServer();
     using watch = watching(server.port, host);
     await until('the hello is heard', () => watch.heard.length > 0);
-    assert.equal(watch.gone(), 0);
+    assert.equal(watch.signs.length, 0);
     server[Symbol.dispose]();
-    await until('it is gone', () => watch.gone() > 0);
+    await until('it is gone', () => watch.signs.includes('gone'));
     assert.deepEqual(watch.heard.map(readHello), [{ identity: IDENTITY, heartbeatMs: 400 }]);
   });
 }
@@ -70,7 +71,7 @@ test('S41 another process at the same address shows that the holder is gone', as
   await until('the hello is heard', () => watch.heard.length > 0);
   server[Symbol.dispose]();
   using _successor = await aServer(server.port, 'controller-0_2');
-  await until('it is gone', () => watch.gone() > 0);
+  await until('it is gone', () => watch.signs.includes('gone'));
 });
 
 const STRANGE: readonly [what: string, react: (socket: Socket) => void][] = [
@@ -88,7 +89,7 @@ for (const [what, react] of STRANGE) {
     await using peer = await tcpPeer(react);
     using watch = watching(peer.port);
     await until('it has connected 4 times', () => peer.opened() >= 4);
-    assert.equal(watch.gone(), 0);
+    assert.equal(watch.signs.length, 0);
   });
 }
 
@@ -130,7 +131,7 @@ test('S43 200 of 300 connections of one machine stay open, and another machine s
   await until('the oldest are closed', () => open() === 200);
   using watch = watching(server.port, '::1');
   await until('the hello is heard', () => watch.heard.length > 0);
-  assert.equal(watch.gone(), 0);
+  assert.equal(watch.signs.length, 0);
   await until('one more is closed', () => open() === 199);
   for (const client of clients) client.destroy();
 });
