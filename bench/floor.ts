@@ -31,7 +31,7 @@ const read = (name: string) => readFileSync(`${folder}/${name}`, 'utf8');
 const vault = new URL(env['VAULT_ADDR'] ?? '');
 const vaultAgent = new HttpAgent({ keepAlive: true, maxSockets: 32 });
 const kubeAgent = new HttpsAgent({ keepAlive: true, ca: read('ca.crt') });
-const podAgent = new HttpsAgent({ rejectUnauthorized: false });
+const podAgent = new HttpsAgent({ rejectUnauthorized: false, ecdhCurve: 'X25519MLKEM768' });
 
 type Target = Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders };
 

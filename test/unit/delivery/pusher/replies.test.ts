@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { encodeAnswer, type Reply, type Result, STATUS_OF } from '../../../../src/wire/answer.ts';
 import {
@@ -10,7 +13,7 @@ import {
   SETTINGS,
   TOKEN,
 } from '../../../support/delivery/pushing.ts';
-import { reset, tlsPeer } from '../../../support/servers/tls-peer.ts';
+import { IDENTITY, reset, tcpPeer, tlsPeer } from '../../../support/servers/tls-peer.ts';
 
 test('S10 the push has all fields of the protocol', async () => {
   await using peer = await tlsPeer(answering(respond('200 OK')));
@@ -145,3 +148,26 @@ test('S18 control characters in an answer are escaped', async () => {
   const response = respond('500 No', 'a\nb\u001b[31mc\u202e');
   await assertReply(response, { kind: 'foreign', status: 500, text: 'a\\x0ab\\x1b[31mc\\u{202e}' });
 });
+
+test('a handshake begins with one key, which is post-quantum', async () => {
+  let hello = Buffer.alloc(0);
+  await using peer = await tcpPeer((socket) => {
+    socket.on('data', (bytes) => {
+      hello = Buffer.concat([hello, bytes]);
+      socket.end();
+    });
+  });
+  await pushTo(peer);
+  // RFC 8446, 4.2.8: key_share (0x33) with 1,220 bytes, which X25519MLKEM768 (0x11ec) fills.
+  assert.ok(hello.includes('003304c604c411ec', 0, 'hex'));
+});
+
+for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+  test(`an older init container with ${maxVersion} and only P-256 gets its push`, async () => {
+    const tls = { key: IDENTITY.key, cert: IDENTITY.certificate, maxVersion, ecdhCurve: 'P-256' };
+    await using server = createServer(tls, (_, response) => response.end());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { outcome } = push(server.address() as AddressInfo);
+    assert.deepEqual(await outcome, { kind: 'replied', reply: { kind: 'taken' } });
+  });
+}
