@@ -1,4 +1,5 @@
 #!/usr/bin/env -S node --max-semi-space-size=1 --v8-pool-size=1
+import { setFlagsFromString } from 'node:v8';
 import { systemClock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
@@ -74,6 +75,7 @@ async function run(command: Extract<CommandLine, { kind: 'run' }>): Promise<numb
   logStart(logger, command.configName, loaded);
   try {
     const controller = await startController(loaded.settings, { variables: process.env, logger });
+    limitHeapGrowth();
     try {
       const signal = await Promise.race([untilSignal('SIGTERM', 'SIGINT'), controller.failed]);
       logger.info({ signal }, 'stopping; pushes in flight may finish');
@@ -86,6 +88,14 @@ async function run(command: Extract<CommandLine, { kind: 'run' }>): Promise<numb
     logger.error({ error }, `fatal error: ${messageOf(error)}`);
     return EXIT.failed;
   }
+}
+
+/**
+ * With memory to spare, V8 lets garbage grow to three times the live heap. 30% is its own choice on small machines.
+ * On the command line, this flag would slow the start: Node would discard the compiled code of its own modules.
+ */
+function limitHeapGrowth(): void {
+  setFlagsFromString('--heap-growing-percent=30');
 }
 
 function logStart(logger: Logger, configName: string, loaded: Extract<Loaded, { ok: true }>) {

@@ -66,6 +66,28 @@ test('SIGUSR1 opens no debugger in the controller, and does not end it', async (
   assert.doesNotMatch(controller.printed, /debugger|inspector/i);
 });
 
+/** Keeps 40 MB alive, replaces it eight times, and logs how much the heap has grown. */
+const CHURN = `process.on('SIGUSR2', () => {
+  const alive = Array.from({ length: 5_000 }, () => Array(1_000).fill(0.5));
+  const before = process.memoryUsage().heapUsed;
+  let peak = before;
+  for (let i = 0; i < 40_000; i += 1) {
+    alive[i % 5_000] = Array(1_000).fill(0.5);
+    if (i % 100 === 0) peak = Math.max(peak, process.memoryUsage().heapUsed);
+  }
+  console.log(JSON.stringify({ msg: 'churned', growth: peak / before }));
+});`;
+
+test('the controller collects its garbage early, even with memory to spare', async () => {
+  const preload = `data:text/javascript,${encodeURIComponent(CHURN)}`;
+  const NODE_OPTIONS = `--max-old-space-size=4096 --max-semi-space-size=1 --import=${preload}`;
+  const controller = await home.controller({}, { environment: { NODE_OPTIONS } });
+  controller.signal('SIGUSR2');
+  const { growth } = await controller.says({ msg: /^churned/ });
+  assert.equal(await controller.stop(), 0);
+  assert.ok(Number(growth) < 2.5, `the heap grew ${growth} times`);
+});
+
 const WRONG = `vault:
   addr: nowhere
   wrappingTTL: a while
