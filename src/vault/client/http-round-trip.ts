@@ -74,8 +74,8 @@ export function roundTrip(clock: Clock, agents: VaultAgents, call: HttpCall): Pr
 
   request.once('response', (response) => read(response, address, resolve, fail));
   request.on('error', fail);
-  const late = new LateError(deadlineAt - clock.now());
-  const stopTimer = clock.callAt(deadlineAt, () => fail(late));
+  const withinMs = deadlineAt - clock.now();
+  const stopTimer = clock.callAt(deadlineAt, () => fail(new LateError(withinMs)));
   const abort = () => end(signal?.reason);
   signal?.addEventListener('abort', abort, { once: true });
   if (signal?.aborted) abort();
