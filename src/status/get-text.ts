@@ -7,15 +7,20 @@ import { readHead } from '../base/read-head.ts';
 
 const DEADLINE_MS = 5_000;
 
+export interface Asking {
+  readonly clock: Clock;
+  readonly signal?: AbortSignal;
+}
+
 /**
  * One GET on a connection of its own, without a proxy. The text is cut after `mostBytes`.
  * @throws Error that says why there is no answer
  */
 export async function getText(
   url: string,
-  { clock, mostBytes, tls }: { clock: Clock; mostBytes: number; tls?: ConnectionOptions },
+  { clock, signal, mostBytes, tls }: Asking & { mostBytes: number; tls?: ConnectionOptions },
 ): Promise<{ readonly status: number; readonly text: string }> {
-  const request = (tls ? https : http).get(url, { ...tls, agent: false });
+  const request = (tls ? https : http).get(url, { ...tls, signal, agent: false });
   const late = () => request.destroy(new Error(`no answer within ${DEADLINE_MS / 1_000} s`));
   const cancel = clock.callAt(clock.now() + DEADLINE_MS, late);
   try {

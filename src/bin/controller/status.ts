@@ -15,6 +15,7 @@ import type { History } from '../../status/collect/history.ts';
 import { askSidecar, Survey } from '../../status/collect/survey.ts';
 import { BEING_SERVED, listWaiting } from '../../status/collect/waiting.ts';
 import { parseFilter } from '../../status/filter.ts';
+import type { Asking } from '../../status/get-text.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
 import { type ControllerStatus, type Leadership, timeText } from '../../status/status.ts';
 import type { Check } from '../../telemetry/health.ts';
@@ -52,7 +53,10 @@ export async function serveStatus(parts: StatusParts): Promise<Disposable> {
   const { port } = settings.status;
   const running = new DisposableStack();
   if (port === 0) return running;
-  const server = statusServer(statusReader(parts, running.use(surveyOf(parts))), (error) =>
+  // A request to a silent peer or sidecar must not delay the controller's exit.
+  const { signal } = running.adopt(new AbortController(), (requests) => requests.abort());
+  const asking = { ...parts, signal };
+  const server = statusServer(statusReader(asking, running.use(surveyOf(asking))), (error) =>
     logger.error({ error }, 'could not serve the status page'),
   );
   try {
@@ -66,9 +70,9 @@ export async function serveStatus(parts: StatusParts): Promise<Disposable> {
   return running;
 }
 
-function statusReader(parts: StatusParts, survey: Survey): ReadStatus {
+function statusReader(parts: StatusParts & Asking, survey: Survey): ReadStatus {
   const { settings, clock, delivery, election, roster, history } = parts;
-  const healthOf = peerHealth(settings.health.port, clock);
+  const healthOf = peerHealth(settings.health.port, parts);
   return async (filterText) => {
     const { pod: source, address } = roster.self;
     const others = await healthOf(
@@ -92,7 +96,7 @@ function statusReader(parts: StatusParts, survey: Survey): ReadStatus {
   };
 }
 
-function surveyOf(parts: StatusParts): Survey {
+function surveyOf(parts: StatusParts & Asking): Survey {
   const { settings, kube, clock, tokens } = parts;
   const { watch, podSelector } = settings.kubernetes;
   const pods = createPodsApi(kube, podScope(watch), podSelector);
@@ -104,7 +108,7 @@ function surveyOf(parts: StatusParts): Survey {
       const decode = (json: unknown) => (pods.decode(json)?.approle ? examine(json) : undefined);
       return listAll({ ...pods, decode }, { fieldSelector: 'status.phase=Running' });
     },
-    ask: (sidecar) => askSidecar(sidecar, clock),
+    ask: (sidecar) => askSidecar(sidecar, parts),
   });
 }
 

@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto';
-import { type Clock, pause } from '../../base/clock.ts';
+import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { hostPort } from '../../base/ip.ts';
 import { parseCertificates } from '../../base/pem.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Peer } from '../../kube/peers.ts';
-import { getText } from '../get-text.ts';
+import { type Asking, getText } from '../get-text.ts';
 import { type ControllerStatus, type OwnCredential, timeText, unreachable } from '../status.ts';
 
 const FRESH_MS = 2_000;
@@ -20,13 +20,14 @@ interface Asked {
 /** Returns the health checks of other controllers, which have the same health port as this one. */
 export function peerHealth(
   port: number,
-  clock: Clock,
+  asking: Asking,
 ): (peers: readonly Peer[]) => Promise<ControllerStatus[]> {
+  const { clock } = asking;
   let known = new Map<string, Asked>();
   const refresh = async ([ip, asked]: [string, Asked]) => {
     if (clock.now() < asked.freshUntil) return;
     asked.freshUntil = Infinity;
-    asked.status = await readChecks(asked.status.pod, hostPort(ip, port), clock);
+    asked.status = await readChecks(asked.status.pod, hostPort(ip, port), asking);
     asked.freshUntil = clock.now() + FRESH_MS;
   };
   const entryOf = ({ ip, podName: pod = ip }: Peer): [string, Asked] => {
@@ -41,10 +42,10 @@ export function peerHealth(
   };
 }
 
-async function readChecks(pod: string, address: string, clock: Clock): Promise<ControllerStatus> {
+async function readChecks(pod: string, address: string, asking: Asking): Promise<ControllerStatus> {
   try {
     const url = `http://${address}/readyz?verbose`;
-    const { status, text } = await getText(url, { clock, mostBytes: 8_192 });
+    const { status, text } = await getText(url, { ...asking, mostBytes: 8_192 });
     const checks = [...text.matchAll(/^\[[+-]\]([\w-]+) (?:ok|failed: (.*))$/gm)].map(
       ([, name = '', why]) => ({ name, problem: why === undefined ? null : sanitize(why) }),
     );

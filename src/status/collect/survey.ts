@@ -4,7 +4,7 @@ import { hostPort } from '../../base/ip.ts';
 import { LARGEST_ANSWER_BYTES } from '../../wire/answer.ts';
 import { EXPIRY_PATH, type Expiry, parseExpiry } from '../../wire/expiry.ts';
 import { counted } from '../describe.ts';
-import { getText } from '../get-text.ts';
+import { type Asking, getText } from '../get-text.ts';
 import { type SurveyState, timeText } from '../status.ts';
 import { type ExpiryRules, examineAnswer, examinePod, type Sidecar } from './expiring.ts';
 import type { Listed } from './groups.ts';
@@ -120,9 +120,12 @@ export class Survey implements Disposable {
 }
 
 /** The sidecar's certificate is self-signed, and nothing secret travels. */
-export async function askSidecar({ ip, port }: Sidecar, clock: Clock): Promise<Expiry | undefined> {
+export async function askSidecar(
+  { ip, port }: Omit<Sidecar, 'pod'>,
+  asking: Asking,
+): Promise<Expiry | undefined> {
   const answer = await getText(`https://${hostPort(ip, port)}${EXPIRY_PATH}`, {
-    clock,
+    ...asking,
     mostBytes: LARGEST_ANSWER_BYTES,
     tls: { ca: [], rejectUnauthorized: false },
   }).catch(() => undefined);

@@ -2,13 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
 import { peerHealth } from '../../../src/status/collect/controllers.ts';
+import { askSidecar } from '../../../src/status/collect/survey.ts';
 import { clusterStatus } from '../../../src/status/command/cluster.ts';
 import { renderStatus } from '../../../src/status/command/terminal.ts';
 import { type Status, unreachable } from '../../../src/status/status.ts';
 import { startHealthServer } from '../../../src/telemetry/health.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
+import { tcpPeer } from '../../support/servers/tls-peer.ts';
 import { aDelivery, aStatus } from '../../support/status.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
+import { until } from '../../support/until.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const text = (status: Status) => renderStatus(status, { isFiltered: false, colours: false });
@@ -77,10 +80,7 @@ test('a controller reads the health checks of the others', async () => {
     { name: 'vault-token', state: () => ({ reason: 'Vault is sealed' }) },
   ];
   using _ = await startHealthServer(endpoint, checks, recordedLog(systemClock).logger);
-  const controllers = await peerHealth(
-    endpoint.port,
-    virtualClock(),
-  )([
+  const controllers = await peerHealth(endpoint.port, { clock: virtualClock() })([
     { ip: '127.0.0.1', podName: 'b' },
     { ip: '127.0.0.2', podName: 'c' },
   ]);
@@ -88,4 +88,19 @@ test('a controller reads the health checks of the others', async () => {
     text(aStatus('a', 'a', { controllers })),
     /✗ b {2}standby, not ready\n +vault-token: Vault is sealed\n! c {2}no answer\n +cannot reach its health port/,
   );
+});
+
+test('a controller that stops hangs up on silent peers and sidecars', async () => {
+  await using silent = await tcpPeer(() => {});
+  const stop = new AbortController();
+  const asking = { clock: virtualClock(), signal: stop.signal };
+  const [ip, port] = ['127.0.0.1', silent.port];
+  const asked = [
+    peerHealth(port, asking)([{ ip, podName: 'b' }]),
+    askSidecar({ ip, port }, asking),
+  ];
+  await until('both are connected', () => silent.open() === 2);
+  stop.abort();
+  await until('both have hung up', () => silent.open() === 0);
+  await Promise.all(asked);
 });
