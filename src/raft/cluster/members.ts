@@ -108,6 +108,8 @@ function removeGoing(
   const staying = votersOf(configuration).filter(({ id }) => id !== going.id);
   const canCommit = 2 * (staying.length - silent.length) > staying.length;
   if (canCommit || !isVoter(configuration, going.id)) return { kind: 'remove', id: going.id };
+  // Raft stops before gossip does. Then the silent voter is the only hope for a majority.
+  if (memberOf(state, going.id)?.status !== 'alive') return undefined;
   if (!isDue(step, since + HEARD_AGAIN_MS)) return undefined;
   const [first] = silent;
   return first && { kind: 'demote', id: first.id };
