@@ -2,12 +2,12 @@
 import { setFlagsFromString } from 'node:v8';
 import { systemClock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
+import { createLog, type Logger } from '../base/logger.ts';
 import { readTextSync } from '../base/user-text.ts';
 import { version } from '../base/version.ts';
 import { type Loaded, loadSettings } from '../config/load-settings.ts';
 import { formatProblems } from '../config/problem.ts';
-import { createLogger } from '../telemetry/logger.ts';
+import { standardOutput } from '../telemetry/standard-output.ts';
 import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
 import { startController } from './controller/controller.ts';
 import { loadRaft } from './controller/election.ts';
@@ -71,7 +71,7 @@ async function run(command: Extract<CommandLine, { kind: 'run' }>): Promise<numb
     process.stderr.write(formatProblems(command.configName, loaded.problems));
     return EXIT.badConfiguration;
   }
-  const logger = createLogger({ level: command.logLevel, clock: systemClock });
+  const logger = createLog(command.logLevel, systemClock, standardOutput());
   logStart(logger, command.configName, loaded);
   try {
     const controller = await startController(loaded.settings, { variables: process.env, logger });

@@ -3,7 +3,7 @@ import { pause, type Timing } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
-import type { Logger } from '../base/logger.ts';
+import { createLog, type Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import { routesOf } from '../vault/client/vault-route.ts';
@@ -20,7 +20,6 @@ import {
 import { type DeliverParts, deliver } from './exchange.ts';
 import type { Files } from './files.ts';
 import { Intake, type Job } from './intake.ts';
-import { createLog } from './log.ts';
 import { createReceiver, type Receiver } from './receiver.ts';
 import { REVOKE_MS } from './renewal.ts';
 import { revoke } from './retry.ts';

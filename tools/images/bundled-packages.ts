@@ -4,7 +4,7 @@ import { join } from 'node:path';
 /** This file beside the bundles lists the packages in each of them, written by tools/build.ts. */
 export const PACKAGES_FILE = 'packages.json';
 
-/** The folders of the npm packages in these bundles, such as `node_modules/pino`. */
+/** The folders of the npm packages in these bundles, such as `node_modules/yaml`. */
 export function bundledPackages(checkout: string, bundles: readonly string[]): string[] {
   const text = readFileSync(join(checkout, 'dist', PACKAGES_FILE), 'utf8');
   const packages = JSON.parse(text) as Record<string, string[]>;

@@ -10,7 +10,7 @@ export interface LockedPackage {
   readonly license?: string;
 }
 
-/** The needed part of package-lock.json. A key is a folder, such as `node_modules/pino`. */
+/** The needed part of package-lock.json. A key is a folder, such as `node_modules/yaml`. */
 export interface Lock {
   readonly version: string;
   readonly packages: Readonly<Record<string, LockedPackage>>;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import type { Environment } from '../../../src/base/user-text.ts';
 import type { Files } from '../../../src/init/files.ts';
 import { Intake, type IntakeParts } from '../../../src/init/intake.ts';
-import { createLog } from '../../../src/init/log.ts';
 import { readSettings, type Settings } from '../../../src/init/settings.ts';
 import type { Target } from '../../../src/init/target.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';

@@ -1,6 +1,5 @@
 import type { Clock } from '../../../src/base/clock.ts';
-import type { LogFields, Logger } from '../../../src/base/logger.ts';
-import { createLogger } from '../../../src/telemetry/logger.ts';
+import { createLog, type LogFields, type Logger } from '../../../src/base/logger.ts';
 import { virtualClock } from '../virtual-clock.ts';
 
 export interface RecordedLog {
@@ -19,7 +18,7 @@ export function recordedLog(clock: Clock = virtualClock()): RecordedLog {
     written.push(line);
     lines.push(`${level}: ${msg}`);
   };
-  return { logger: createLogger({ level: 'debug', clock, sink: { write } }), lines, written };
+  return { logger: createLog('debug', clock, write), lines, written };
 }
 
 /** A logger that gives each line the name of the pattern that matches its `level: message`. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { format, inspect } from 'node:util';
+import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { logDeliveryReport } from '../../../src/delivery/reporters/log-reporter.ts';
-import { createLogger } from '../../../src/telemetry/logger.ts';
 import { forAnyHistory } from '../../support/delivery/history.ts';
 import { SECRET_MARK } from '../../support/delivery/rig.ts';
 
@@ -55,7 +55,7 @@ test('S18 no log line contains a secret, and each is one line of JSON with a mes
     messages.add(msg.slice(0, 12));
   };
   await forAnyHistory(200, ({ rig }) => {
-    const logger = createLogger({ level: 'debug', clock: rig.clock, sink: { write } });
+    const logger = createLog('debug', rig.clock, write);
     for (const report of rig.reported) logDeliveryReport(logger, report);
   });
   assert.ok(messages.size > 12, `only ${messages.size} kinds of messages were seen`);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pause } from '../../../src/base/clock.ts';
+import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { ExchangeError, exchange } from '../../../src/init/exchange.ts';
-import { createLog } from '../../../src/init/log.ts';
 import type { Mode } from '../../../src/init/settings.ts';
 import type {
   CallOptions,

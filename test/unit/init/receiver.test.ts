@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
-import { createLog } from '../../../src/init/log.ts';
+import { createLog } from '../../../src/base/logger.ts';
 import {
   type Connection,
   createReceiver,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { createLog } from '../../../src/init/log.ts';
 import { createSidecar, type SidecarEnd } from '../../../src/init/sidecar.ts';
 import type { ClientToken } from '../../../src/vault/login.ts';
 import { aTarget, filesInMemory, initSettings } from '../../support/init/parts.ts';

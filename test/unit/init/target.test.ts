@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { createLog } from '../../../src/init/log.ts';
 import { targets } from '../../../src/init/target.ts';
 import { loginAppRole } from '../../../src/vault/login.ts';
 import { unwrapSecretId } from '../../../src/vault/secret-id.ts';

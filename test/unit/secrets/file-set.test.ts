@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { createLog } from '../../../src/base/logger.ts';
 import { CredentialFileError } from '../../../src/init/credential-files.ts';
-import { createLog } from '../../../src/init/log.ts';
 import { removeLeftovers, replaceFiles } from '../../../src/secrets/file-set.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
-import { createLog } from '../../../src/init/log.ts';
+import { createLog } from '../../../src/base/logger.ts';
 import { Restarts } from '../../../src/secrets/restarts.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';

@@ -1,54 +1,43 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { test } from 'node:test';
-import type { Clock } from '../../../src/base/clock.ts';
-import type { LogLevel } from '../../../src/base/logger.ts';
+import { createLog, type LogLevel } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { createLog } from '../../../src/init/log.ts';
-import { createLogger } from '../../../src/telemetry/logger.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
-function controllersLog(level: LogLevel, clock: Clock, write: (line: string) => void) {
-  return createLogger({ level, clock, sink: { write } });
-}
-
 /** A logger at 2026-01-02T03:04:05.006Z and the lines it wrote. */
-function aLogger(level: LogLevel = 'debug', create = controllersLog) {
+function aLogger(level: LogLevel = 'debug') {
   const lines: string[] = [];
   const clock = { ...virtualClock(), wallClock: () => Date.UTC(2026, 0, 2, 3, 4, 5, 6) };
-  const logger = create(level, clock, (line) => lines.push(line));
+  const logger = createLog(level, clock, (line) => lines.push(line));
   return { logger, lines, read: (): unknown => JSON.parse(lines[0] ?? '') };
 }
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
-for (const [program, create] of [
-  ['controller', controllersLog],
-  ['init container', createLog],
-] as const) {
-  test(`a line of the ${program} is one JSON object with level, RFC 3339 time, fields and message`, () => {
-    const { logger, lines, read } = aLogger('debug', create);
-    logger.info({ pod: 'shop/web-1', attempt: 2, token: new Secret('hvs.secret') }, 'pushed');
-    assert.match(lines.join(), /^[^\n]*\n$/);
-    assert.deepEqual(read(), {
-      level: 'info',
-      time: '2026-01-02T03:04:05.006Z',
-      pod: 'shop/web-1',
-      attempt: 2,
-      token: '[secret]',
-      msg: 'pushed',
-    });
+test('a line is one JSON object with level, RFC 3339 time, fields and message', () => {
+  const { logger, lines, read } = aLogger('debug');
+  logger.info({ pod: 'shop/web-1', attempt: 2, token: new Secret('hvs.secret') }, 'pushed');
+  assert.match(lines.join(), /^[^\n]*\n$/);
+  assert.deepEqual(read(), {
+    level: 'info',
+    time: '2026-01-02T03:04:05.006Z',
+    pod: 'shop/web-1',
+    attempt: 2,
+    token: '[secret]',
+    msg: 'pushed',
   });
+});
 
-  test(`the ${program} writes the lines of its level and above`, () => {
-    for (const [at, level] of LEVELS.entries()) {
-      const { logger, lines } = aLogger(level, create);
-      for (const own of LEVELS) logger[own]({}, 'x');
-      const written = lines.map((line) => JSON.parse(line).level);
-      assert.deepEqual(written, LEVELS.slice(at));
-    }
-  });
-}
+test('a logger writes the lines of its level and above', () => {
+  for (const [at, level] of LEVELS.entries()) {
+    const { logger, lines } = aLogger(level);
+    for (const own of LEVELS) logger[own]({}, 'x');
+    const written = lines.map((line) => JSON.parse(line).level);
+    assert.deepEqual(written, LEVELS.slice(at));
+  }
+});
 
 test('S18 a secret prints as [secret], however deeply it is nested', () => {
   const { logger, lines } = aLogger();
@@ -102,22 +91,21 @@ test('a thrown value that is not an Error is logged', () => {
   assert.equal((read() as { error: unknown }).error, 'just text');
 });
 
+const source = (path: string) => JSON.stringify(import.meta.resolve(`../../../src/${path}`));
+const LOG_AND_EXIT = `
+  import { standardOutput } from ${source('telemetry/standard-output.ts')};
+  const write = standardOutput();
+  for (let n = 0; n < 2_000; n += 1) write('x'.repeat(400));
+  process.exit(0);
+`;
+const ARGS = ['--input-type=module', '--eval', LOG_AND_EXIT];
+
 test('no line is lost when the process exits at once', () => {
-  const url = (path: string) => JSON.stringify(new URL(path, import.meta.url).href);
-  const program = `
-    import { systemClock } from ${url('../../../src/base/clock.ts')};
-    import { createLogger } from ${url('../../../src/telemetry/logger.ts')};
-    const logger = createLogger({ level: 'info', clock: systemClock });
-    for (let n = 1; n <= 2_000; n += 1) logger.info({ n, padding: 'x'.repeat(100) }, 'line');
-    logger.info({ active: process.getActiveResourcesInfo() }, 'last');
-    process.exit(0);
-  `;
-  const output = execFileSync(process.execPath, ['--input-type=module', '--eval', program], {
-    encoding: 'utf8',
-  });
-  const lines = output.trimEnd().split('\n');
-  assert.equal(lines.length, 2_001);
-  const { msg, active } = JSON.parse(lines.at(-1) ?? '') as { msg: string; active: string[] };
-  assert.equal(msg, 'last');
-  assert.ok(!active.includes('MessagePort') && !active.includes('Worker'), active.join());
+  assert.equal(execFileSync(process.execPath, ARGS).length, 800_000);
+});
+
+test('the process goes on when the reader of its log has left', async () => {
+  const child = spawn(process.execPath, ARGS);
+  child.stdout.destroy();
+  assert.deepEqual(await once(child, 'exit'), [0, null]);
 });

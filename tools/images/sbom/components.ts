@@ -25,7 +25,7 @@ export function programComponent(name: string, version: string): Component {
 
 /**
  * An npm package in the lock file.
- * @param folder its key there, such as `node_modules/pino`
+ * @param folder its key there, such as `node_modules/yaml`
  * @throws Error if the lock file does not have it
  */
 export function npmComponent(folder: string, lock: Lock): Component {
