@@ -1,7 +1,8 @@
 /** An operator's jobs, typed as their guides show them, on one installation. Those of apps are in annotations.test.ts. */
+
 import assert from 'node:assert/strict';
 import { chmodSync, cpSync } from 'node:fs';
-import { after, before, describe, test } from 'node:test';
+import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { version } from '../src/base/version.ts';
 import { definitionOf, OPERATOR_KINDS } from '../test/support/chart/chart-cluster.ts';
@@ -12,7 +13,7 @@ import type { OpenBao } from '../test/support/real/openbao.ts';
 import { findBinary } from '../test/support/real/process/binaries.ts';
 import { inState } from './cluster/layout.ts';
 import { CONTROLLERS, leader, readyControllers } from './support/controllers.ts';
-import { diagnosed } from './support/diagnostics.ts';
+import { reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
 import { imageOf } from './support/images.ts';
 import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
@@ -37,13 +38,12 @@ const ALERTS = 'deploy/helm/kubernetes-vault/files/alerts.yaml';
 const POD = 'web-6c9f-x2x7k';
 
 const reader = new Reader();
-after(() => reader.remove());
-let cluster: readonly string[];
+afterEach(reportIfFailed);
+const cluster = await objectsOfCluster();
 let vault: OpenBao;
 
 describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
   before(async () => {
-    cluster = await objectsOfCluster();
     vault = await existingVault(reader);
   });
   after(async () => {
@@ -51,136 +51,108 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     await vault[Symbol.asyncDispose]();
   });
 
-  test(
-    'S32 the chart passes its test and serves an app, with an outside Vault that has a private CA',
-    diagnosed(async () => {
-      await install(reader);
-      await reader.types(guide('annotations', 'Annotate the pod template'));
-      const [doctor = ''] = commandsIn(passage({ page: 'docs/guide/production.md' })).split('\n');
-      assert.match(await reader.typed(doctor), /\b0 failed/);
-    }),
-  );
+  test('S32 the chart passes its test and serves an app, with an outside Vault that has a private CA', async () => {
+    await install(reader);
+    await reader.types(guide('annotations', 'Annotate the pod template'));
+    const [doctor = ''] = commandsIn(passage({ page: 'docs/guide/production.md' })).split('\n');
+    assert.match(await reader.typed(doctor), /\b0 failed/);
+  });
 
-  test(
-    'each of the three commands says why a pod hangs in Init, and the remedy starts it',
-    diagnosed(async () => {
-      await reader.typed(
-        'vault policy write kubernetes-vault deploy/quick-start/policies/controller.hcl',
-      );
-      await createPod();
-      const cause = /controller.* mint /;
-      await eventually('the pod has its Event', async () =>
-        cause.test(await kubectl('events', SHOP, `--for=pod/${POD}`)),
-      );
-      const block = commandsIn(passage(guide('troubleshooting', 'Three commands')));
-      const [name, events, doctor, log] = block.split('\n');
-      for (const command of [events, `! ${doctor}`, log]) {
-        assert.match(await reader.typed(`${name}\n${command}`), cause);
-      }
-      reader.exports({ pod: POD });
-      assert.match(await reader.types(guide('troubleshooting', 'A pod waits')), /condition met/);
-    }),
-  );
+  test('each of the three commands says why a pod hangs in Init, and the remedy starts it', async () => {
+    await reader.typed(
+      'vault policy write kubernetes-vault deploy/quick-start/policies/controller.hcl',
+    );
+    await createPod();
+    const cause = /controller.* mint /;
+    await eventually('the pod has its Event', async () =>
+      cause.test(await kubectl('events', SHOP, `--for=pod/${POD}`)),
+    );
+    const block = commandsIn(passage(guide('troubleshooting', 'Three commands')));
+    const [name, events, doctor, log] = block.split('\n');
+    for (const command of [events, `! ${doctor}`, log]) {
+      assert.match(await reader.typed(`${name}\n${command}`), cause);
+    }
+    reader.exports({ pod: POD });
+    assert.match(await reader.types(guide('troubleshooting', 'A pod waits')), /condition met/);
+  });
 
-  test(
-    'S41 of three replicas, another one serves when the leader is deleted',
-    diagnosed(async () => {
-      await readyControllers(3, SELECTOR);
-      const first = await leader(SELECTOR);
-      await reader.types(guide('high-availability', 'Three replicas'));
-      assert.notEqual((await leader(SELECTOR)).metadata.uid, first.metadata.uid);
-      await reader.types(guide('high-availability', 'Who leads'));
+  test('S41 of three replicas, another one serves when the leader is deleted', async () => {
+    await readyControllers(3, SELECTOR);
+    const first = await leader(SELECTOR);
+    await reader.types(guide('high-availability', 'Three replicas'));
+    assert.notEqual((await leader(SELECTOR)).metadata.uid, first.metadata.uid);
+    await reader.types(guide('high-availability', 'Who leads'));
+    await newPodIsServed();
+    await readyControllers(3, SELECTOR);
+  });
+
+  test('without the operator, Prometheus scrapes all controllers and has the alerts', async () => {
+    reader.saves(guide('metrics', 'Without the operator'));
+    await startPrometheus();
+    const api = '/api/v1/namespaces/monitoring/pods/prometheus:9090/proxy/api/v1';
+    const ask = async (path: string) =>
+      JSON.parse(await kubectl('get', '--raw', `${api}/${path}`)).data;
+    await eventually('it sees two standbys and a leader', async () => {
+      const { result } = await ask('query?query=kubernetesvault_election_acting');
+      const values = result.map(({ value }: KubeObject) => value[1]);
+      return values.toSorted().join() === '0,0,1';
+    });
+    assert.match(JSON.stringify(await ask('rules')), /KubernetesVaultNoLeader/);
+  });
+
+  test('the operator gets the same alerts, and a ServiceMonitor for the controllers’ port', async () => {
+    await applyObjects(...OPERATOR_KINDS.map(definitionOf));
+    await kubectl('wait', '--for=condition=Established', 'crd', '--all');
+    await reader.types(guide('metrics', 'With the Prometheus Operator'));
+    const specOf = async (kind: string, labels = 'release=prometheus') =>
+      (await kubectlJson<KubeObject>('get', kind, '-n', CONTROLLERS, '-l', labels)).items[0].spec;
+    assert.deepEqual(await specOf('prometheusrules'), parse(passage({ page: ALERTS })));
+    const { selector, endpoints } = await specOf('servicemonitors');
+    const labels = Object.entries(selector.matchLabels).map((label) => label.join('='));
+    const { ports } = await specOf('services', labels.join());
+    assert.ok(ports.some(({ name }: KubeObject) => name === endpoints[0].port));
+  });
+
+  test('new pods are served before, during and after an upgrade from the former version, and after a rollback', async () => {
+    await runFormerVersion();
+    assert.equal(await runningVersion(), FORMER_VERSION);
+    await newPodIsServed();
+    let isUpgraded = false;
+    const upgrade = reader.types(guide('upgrading', 'With the chart')).finally(() => {
+      isUpgraded = true;
+    });
+    for (let isLast = false; !isLast; ) {
+      isLast = isUpgraded;
       await newPodIsServed();
-      await readyControllers(3, SELECTOR);
-    }),
-  );
+    }
+    await upgrade;
+    assert.equal(await runningVersion(), version());
+    await reader.types(guide('upgrading', 'Roll back'));
+    assert.equal(await runningVersion(), FORMER_VERSION);
+    await newPodIsServed();
+  });
 
-  test(
-    'without the operator, Prometheus scrapes all controllers and has the alerts',
-    diagnosed(async () => {
-      reader.saves(guide('metrics', 'Without the operator'));
-      await startPrometheus();
-      const api = '/api/v1/namespaces/monitoring/pods/prometheus:9090/proxy/api/v1';
-      const ask = async (path: string) =>
-        JSON.parse(await kubectl('get', '--raw', `${api}/${path}`)).data;
-      await eventually('it sees two standbys and a leader', async () => {
-        const { result } = await ask('query?query=kubernetesvault_election_acting');
-        return (
-          result
-            .map(({ value }: KubeObject) => value[1])
-            .toSorted()
-            .join() === '0,0,1'
-        );
-      });
-      assert.match(JSON.stringify(await ask('rules')), /KubernetesVaultNoLeader/);
-    }),
-  );
+  test('the controllers switch to Raft and to an AppRole of their own, and keep serving', async () => {
+    const login = guide('vault-access', 'An AppRole of their own');
+    const { auth } = parse(blocksIn(passage(login), 'yaml')[0] ?? '').vault;
+    auth.approle.roleId = /[\da-f-]{36}/.exec(await reader.types(login))?.[0];
+    const values = parse(await reader.typed('cat values.yaml'));
+    values.vault.auth = auth;
+    reader.writes('values.yaml', stringify(values));
+    await reader.types(guide('raft', 'Switch to Raft'));
+    await readyControllers(3, SELECTOR);
+    await threeMembers(reader);
+    await newPodIsServed();
+  });
 
-  test(
-    'the operator gets the same alerts, and a ServiceMonitor for the controllers’ port',
-    diagnosed(async () => {
-      await applyObjects(...OPERATOR_KINDS.map(definitionOf));
-      await kubectl('wait', '--for=condition=Established', 'crd', '--all');
-      await reader.types(guide('metrics', 'With the Prometheus Operator'));
-      const specOf = async (kind: string, labels = 'release=prometheus') =>
-        (await kubectlJson<KubeObject>('get', kind, '-n', CONTROLLERS, '-l', labels)).items[0].spec;
-      assert.deepEqual(await specOf('prometheusrules'), parse(passage({ page: ALERTS })));
-      const { selector, endpoints } = await specOf('servicemonitors');
-      const labels = Object.entries(selector.matchLabels).map((label) => label.join('='));
-      const { ports } = await specOf('services', labels.join());
-      assert.ok(ports.some(({ name }: KubeObject) => name === endpoints[0].port));
-    }),
-  );
-
-  test(
-    'new pods are served before, during and after an upgrade from the former version, and after a rollback',
-    diagnosed(async () => {
-      await runFormerVersion();
-      assert.equal(await runningVersion(), FORMER_VERSION);
-      await newPodIsServed();
-      let isUpgraded = false;
-      const upgrade = reader.types(guide('upgrading', 'With the chart')).finally(() => {
-        isUpgraded = true;
-      });
-      for (let isLast = false; !isLast; ) {
-        isLast = isUpgraded;
-        await newPodIsServed();
-      }
-      await upgrade;
-      assert.equal(await runningVersion(), version());
-      await reader.types(guide('upgrading', 'Roll back'));
-      assert.equal(await runningVersion(), FORMER_VERSION);
-      await newPodIsServed();
-    }),
-  );
-
-  test(
-    'the controllers switch to Raft and to an AppRole of their own, and keep serving',
-    diagnosed(async () => {
-      const login = guide('vault-access', 'An AppRole of their own');
-      const { auth } = parse(blocksIn(passage(login), 'yaml')[0] ?? '').vault;
-      auth.approle.roleId = /[\da-f-]{36}/.exec(await reader.types(login))?.[0];
-      const values = parse(await reader.typed('cat values.yaml'));
-      values.vault.auth = auth;
-      reader.writes('values.yaml', stringify(values));
-      await reader.types(guide('raft', 'Switch to Raft'));
-      await readyControllers(3, SELECTOR);
-      await threeMembers(reader);
-      await newPodIsServed();
-    }),
-  );
-
-  test(
-    'an uninstall leaves nothing behind',
-    diagnosed(async () => {
-      await Promise.all([
-        reader.types(guide('upgrading', 'Uninstall')),
-        deleteNamespaces('shop', 'monitoring'),
-      ]);
-      await removeMonitoring();
-      await nothingLeft(cluster);
-    }),
-  );
+  test('an uninstall leaves nothing behind', async () => {
+    await Promise.all([
+      reader.types(guide('upgrading', 'Uninstall')),
+      deleteNamespaces('shop', 'monitoring'),
+    ]);
+    await removeMonitoring();
+    await nothingLeft(cluster);
+  });
 });
 
 async function newPodIsServed(): Promise<void> {
@@ -246,14 +218,8 @@ async function startPrometheus(): Promise<void> {
     metadata,
     spec: { containers: [container], volumes },
   });
-  await kubectl(
-    'wait',
-    '-n',
-    'monitoring',
-    '--for=condition=Ready',
-    'pod/prometheus',
-    '--timeout=2m',
-  );
+  const ready = ['--for=condition=Ready', '--timeout=2m'];
+  await kubectl('wait', '--namespace=monitoring', 'pod/prometheus', ...ready);
 }
 
 async function removeMonitoring(): Promise<void> {

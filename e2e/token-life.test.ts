@@ -3,17 +3,25 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, afterEach, before, test } from 'node:test';
 import { holdProgram, releaseProgram } from './cluster/control.ts';
 import { freeze, kill } from './cluster/harm.ts';
-import { APPS, eventsOf, messagesOf, readyApps, tokensWork } from './support/apps.ts';
+import { OPENBAO } from './cluster/node-images.ts';
+import { APPS, eventsOf, readyApps, tokensWork } from './support/apps.ts';
 import { CONTROLLERS, leader } from './support/controllers.ts';
-import { diagnosed } from './support/diagnostics.ts';
+import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
-import { imageOf, vaultImage } from './support/images.ts';
+import { imageOf } from './support/images.ts';
 import { kubectl, kubectlWith } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
-import { type ContainerStatus, isReady, logOf, type PodSeen, podsOf } from './support/pods.ts';
+import {
+  type ContainerStatus,
+  isReady,
+  logOf,
+  type PodSeen,
+  podsOf,
+  runIn,
+} from './support/pods.ts';
 import { quickStart } from './support/quick-start.ts';
 import { deletePodByForce, restart, scale } from './support/users.ts';
 import { vaultCli, vaultCliWith } from './support/vault-cli.ts';
@@ -25,144 +33,124 @@ const ROLE = 'auth/approle/role/sample-app';
 /** Seconds. The kubelet takes two to report the accessor, and more on a busy node. */
 const PERIOD = 8;
 
-before(() => quickStart('up'));
+before(diagnosed(() => quickStart('up')));
+afterEach(reportIfFailed);
 after(() => quickStart('down'));
 
-test(
-  'S8 a native sidecar renews the token, gets a new one before it ends, and revokes it when the pod ends',
-  diagnosed(async () => {
-    await tokens({ ttl: '6s', maxTtl: '18s' });
-    await applyExample('native-sidecar.yaml');
-    const pod = await readyPod('renewed-app');
-    const first = await accessorIn(pod);
-    await eventually('the token was renewed past its TTL', () => renewals(pod, 'vault-token', 3));
-    assert.equal(await accessorIn(pod), first);
-    const again = await eventually('its sidecar runs again, and is ready', async () => {
-      const [one] = await podsOf(APPS, 'app=renewed-app');
-      return one && (sidecarOf(one)?.restartCount ?? 0) > 0 && isReady(one) ? one : undefined;
-    });
-    assert.equal(again.metadata.uid, pod.metadata.uid);
-    assert.equal(sidecarOf(again)?.lastState?.terminated?.exitCode, 3);
-    assert.notEqual(await accessorIn(again), first);
-    assert.equal((await eventsOf('VaultSecretFailed')).get(pod.metadata.uid), undefined);
-    await tokens({ ttl: '20m' });
-    await restart(APPS, 'deployment/renewed-app');
-    const lasting = await accessorIn(await readyPod('renewed-app'));
-    await vaultCli('token', 'lookup', '-accessor', lasting);
-    await scale(APPS, 'deployment/renewed-app', 0);
-    await eventually('Vault knows no such token any more', () =>
-      vaultCli('token', 'lookup', '-accessor', lasting).then(
-        () => false,
-        (error: Error) => /invalid accessor|403|bad token/i.test(error.message),
-      ),
+test('S8 a native sidecar renews the token, gets a new one before it ends, and revokes it when the pod ends', async () => {
+  await tokens({ ttl: '6s', maxTtl: '18s' });
+  await applyExample('native-sidecar.yaml');
+  const pod = await readyPod('renewed-app');
+  const first = await inTokenFile(pod, 'accessor');
+  await eventually('the token was renewed past its TTL', () => renewals(pod, 'vault-token', 3));
+  assert.equal(await inTokenFile(pod, 'accessor'), first);
+  const again = await eventually('its sidecar runs again, and is ready', async () => {
+    const [one] = await podsOf(APPS, 'app=renewed-app');
+    return one && (sidecarOf(one)?.restartCount ?? 0) > 0 && isReady(one) ? one : undefined;
+  });
+  assert.equal(again.metadata.uid, pod.metadata.uid);
+  assert.equal(sidecarOf(again)?.lastState?.terminated?.exitCode, 3);
+  assert.notEqual(await inTokenFile(again, 'accessor'), first);
+  assert.deepEqual(await eventsOf(pod, 'VaultSecretFailed'), []);
+  await tokens({ ttl: '20m' });
+  await restart(APPS, 'deployment/renewed-app');
+  const lasting = await inTokenFile(await readyPod('renewed-app'), 'accessor');
+  await vaultCli('token', 'lookup', '-accessor', lasting);
+  await scale(APPS, 'deployment/renewed-app', 0);
+  await eventually('Vault knows no such token any more', () =>
+    vaultCli('token', 'lookup', '-accessor', lasting).then(
+      () => false,
+      (error: Error) => /invalid accessor|403|bad token/i.test(error.message),
+    ),
+  );
+});
+
+test('Vault Agent renews the token from the init container, and reads the app’s secret with it', async () => {
+  await tokens({ ttl: '6s' });
+  await applyExample('vault-agent.yaml');
+  const pod = await readyPod('agent-app');
+  await eventually('the token was renewed past its TTL', async () => {
+    const said = await logOf(pod, { container: 'agent' });
+    return said.split('renewed auth token').length > 4;
+  });
+  assert.equal(await runIn(pod, GREETING), 'hello');
+});
+
+test('an app finds its secret in a file', async () => {
+  await tokens({ ttl: '20m' });
+  await applyExample('secrets-as-files.yaml');
+  const pod = await readyPod('app-with-files');
+  assert.equal(await runIn(pod, GREETING), 'hello');
+  assert.match(await logOf(pod, { container: 'app-with-files' }), /^Found files with secrets/);
+});
+
+test('the app stays in service while Vault is unavailable for longer than the token lives, and then gets another token', {
+  skip: !isOwnCluster() && 'stops a container on the node',
+}, async () => {
+  await tokens({ ttl: '6s' });
+  await restart(APPS, 'deployment/app-with-files');
+  const pod = await readyPod('app-with-files');
+  const [vault] = await podsOf('vault', 'app=vault');
+  {
+    await using _outage = await freeze('vault', vault?.metadata.name ?? '', 'vault');
+    await eventually('the token has expired', async () =>
+      (await logOf(pod, { container: 'vault-secrets' })).includes('the token has expired'),
     );
-  }),
-);
+    assert.equal(await readiness(pod), 200);
+    const [now] = await podsOf(APPS, 'app=app-with-files');
+    assert.ok(now && isReady(now));
+  }
+  await eventually('its sidecar has another token', async () => {
+    const [now] = await podsOf(APPS, 'app=app-with-files');
+    return now && (now.status.initContainerStatuses?.[0]?.restartCount ?? 0) > 0 && isReady(now);
+  });
+});
 
-test(
-  'Vault Agent renews the token from the init container, and reads the app’s secret with it',
-  diagnosed(async () => {
-    await tokens({ ttl: '6s' });
-    await applyExample('vault-agent.yaml');
-    const pod = await readyPod('agent-app');
-    await eventually('the token was renewed past its TTL', async () => {
-      const said = await logOf(pod, { container: 'agent' });
-      return said.split('renewed auth token').length > 4;
-    });
-    assert.equal(await inApp(pod, GREETING), 'hello');
-  }),
-);
+test('a secret that the policy denies is named in an Event within 5 s, with the line to add', async () => {
+  await tokens({ ttl: '20m' });
+  const denied = 'secret/data/not-for-this-app';
+  await applyExample('secrets-as-files.yaml', ['secret/data/sample-app#greeting', denied]);
+  const ended = await eventually('the init container ends', async () => {
+    const pods = await podsOf(APPS, 'app=app-with-files');
+    return pods.find(
+      ({ status }) => status.initContainerStatuses?.[0]?.lastState?.terminated?.exitCode === 1,
+    );
+  });
+  const line = `path "${denied}" { capabilities = ["read"] }`;
+  const named = async () =>
+    (await eventsOf(ended, 'VaultSecretFailed')).some((it) => it.includes(line));
+  await eventually('an Event has the line', named, 5_000);
+  const doctor = ['kubernetes-vault', 'doctor', 'pod', `${APPS}/${ended.metadata.name}`];
+  const where = [`--namespace=${CONTROLLERS}`, 'deployment/kubernetes-vault'];
+  const said = await kubectl('exec', ...where, '--', ...doctor).catch(String);
+  assert.ok(said.includes(denied), said);
+});
 
-test(
-  'an app finds its secret in a file',
-  diagnosed(async () => {
-    await tokens({ ttl: '20m' });
-    await applyExample('secrets-as-files.yaml');
-    const pod = await readyPod('app-with-files');
-    assert.equal(await inApp(pod, GREETING), 'hello');
-    assert.match(await logOf(pod, { container: 'app-with-files' }), /^Found files with secrets/);
-  }),
-);
-
-test(
-  'the app stays in service while Vault is unavailable for longer than the token lives, and then gets another token',
-  { skip: !isOwnCluster() && 'stops a container on the node' },
-  diagnosed(async () => {
-    await tokens({ ttl: '6s' });
-    await restart(APPS, 'deployment/app-with-files');
-    const pod = await readyPod('app-with-files');
-    const [vault] = await podsOf('vault', 'app=vault');
-    {
-      await using _outage = await freeze('vault', vault?.metadata.name ?? '', 'vault');
-      await eventually('the token has expired', async () =>
-        (await logOf(pod, { container: 'vault-secrets' })).includes('the token has expired'),
-      );
-      assert.equal(await readiness(pod), 200);
-      const [now] = await podsOf(APPS, 'app=app-with-files');
-      assert.ok(now && isReady(now));
-    }
-    await eventually('its sidecar has another token', async () => {
-      const [now] = await podsOf(APPS, 'app=app-with-files');
-      return now && (now.status.initContainerStatuses?.[0]?.restartCount ?? 0) > 0 && isReady(now);
-    });
-  }),
-);
-
-test(
-  'a secret that the policy denies is named in an Event within 5 s, with the line to add',
-  diagnosed(async () => {
-    await tokens({ ttl: '20m' });
-    const denied = 'secret/data/not-for-this-app';
-    await applyExample('secrets-as-files.yaml', ['secret/data/sample-app#greeting', denied]);
-    const ended = await eventually('the init container ends', async () => {
-      const pods = await podsOf(APPS, 'app=app-with-files');
-      return pods.find(
-        ({ status }) => status.initContainerStatuses?.[0]?.lastState?.terminated?.exitCode === 1,
-      );
-    });
-    const line = `path "${denied}" { capabilities = ["read"] }`;
-    const named = async () =>
-      (await messagesOf(ended.metadata.uid, 'VaultSecretFailed')).some((it) => it.includes(line));
-    await eventually('an Event has the line', named, 5_000);
-    const doctor = ['kubernetes-vault', 'doctor', 'pod', `${APPS}/${ended.metadata.name}`];
-    const said = await kubectl(
-      'exec',
-      '--namespace=kubernetes-vault',
-      'deployment/kubernetes-vault',
-      '--',
-      ...doctor,
-    ).catch((error: Error) => error.message);
-    assert.ok(said.includes(denied), said);
-  }),
-);
-
-test(
-  'with keepAlive, a token lives as long as its pod, even if leaders are killed and the node is lost',
-  { skip: !isOwnCluster() && 'kills programs of the node' },
-  diagnosed(async () => {
-    await Promise.all([switchOnKeepAlive(), scale(APPS, 'deployment/sample-app', 0)]);
-    await vaultCli('write', ROLE, `token_period=${PERIOD}s`);
-    await scale(APPS, 'deployment/sample-app', 2);
-    const pods = await readyApps(2);
-    const [deleted, lost] = await Promise.all(pods.map(tokenOf));
-    assert.ok(deleted && lost);
-    await deleted.outlives(2);
-    await killLeader();
-    await Promise.all([deleted.outlives(10), lost.outlives(10), tokensWork(pods)]);
-    // From here on, only a revocation can end the tokens in time.
-    await vaultCli('write', ROLE, 'token_period=1h');
-    await Promise.all([deleted.renew(), lost.renew()]);
-    await kubectl('delete', 'pod', `--namespace=${APPS}`, deleted.pod);
-    await eventually('the token of the deleted pod is gone', deleted.isGone, 5_000);
-    using node = new DisposableStack();
-    holdProgram('kubelet');
-    node.defer(() => releaseProgram('kubelet'));
-    await kubectl('delete', 'pod', `--namespace=${APPS}`, lost.pod, '--wait=false');
-    assert.equal(await lost.isGone(), false);
-    await killLeader(() => deletePodByForce(APPS, lost.pod));
-    await eventually('the token of the lost pod is gone', lost.isGone, 15_000);
-  }),
-);
+test('with keepAlive, a token lives as long as its pod, even if leaders are killed and the node is lost', {
+  skip: !isOwnCluster() && 'kills programs of the node',
+}, async () => {
+  await Promise.all([switchOnKeepAlive(), scale(APPS, 'deployment/sample-app', 0)]);
+  await vaultCli('write', ROLE, `token_period=${PERIOD}s`);
+  await scale(APPS, 'deployment/sample-app', 2);
+  const pods = await readyApps(2);
+  const [deleted, lost] = await Promise.all(pods.map(tokenOf));
+  assert.ok(deleted && lost);
+  await deleted.outlives(2);
+  await killLeader();
+  await Promise.all([deleted.outlives(10), lost.outlives(10), tokensWork(pods)]);
+  // From here on, only a revocation can end the tokens in time.
+  await vaultCli('write', ROLE, 'token_period=1h');
+  await Promise.all([deleted.renew(), lost.renew()]);
+  await kubectl('delete', 'pod', `--namespace=${APPS}`, deleted.pod);
+  await eventually('the token of the deleted pod is gone', deleted.isGone, 5_000);
+  using node = new DisposableStack();
+  holdProgram('kubelet');
+  node.defer(() => releaseProgram('kubelet'));
+  await kubectl('delete', 'pod', `--namespace=${APPS}`, lost.pod, '--wait=false');
+  assert.equal(await lost.isGone(), false);
+  await killLeader(() => deletePodByForce(APPS, lost.pod));
+  await eventually('the token of the lost pod is gone', lost.isGone, 15_000);
+});
 
 async function switchOnKeepAlive(): Promise<void> {
   const read = (file: string) => readFileSync(join(EXAMPLES, '../quick-start', file), 'utf8');
@@ -188,8 +176,7 @@ async function killLeader(meanwhile?: () => Promise<void>): Promise<void> {
 /** Looks up the pod's token without `kubectl exec`, which needs the kubelet. */
 async function tokenOf(pod: PodSeen) {
   const [vault] = await podsOf('vault', 'app=vault');
-  const script = `console.log(JSON.parse(require('node:fs').readFileSync('${FOLDER}vault-token')).clientToken)`;
-  const headers = { 'x-vault-token': await inApp(pod, script) };
+  const headers = { 'x-vault-token': await inTokenFile(pod, 'clientToken') };
   const ask = (verb: string) =>
     fetch(`http://${vault?.status.podIP}:8200/v1/auth/token/${verb}-self`, {
       method: verb === 'lookup' ? 'GET' : 'POST',
@@ -233,7 +220,7 @@ async function applyExample(file: string, [from, to] = ['', '']): Promise<void> 
       /image: (kubernetes-vault-[a-z-]+):\S+/g,
       (_, name: string) => `image: ${imageOf(name)}`,
     )
-    .replaceAll(/image: openbao\/openbao:\S+/g, `image: ${vaultImage()}`);
+    .replaceAll(/image: openbao\/openbao:\S+/g, `image: ${OPENBAO}`);
   await kubectlWith(text, 'apply', '--filename=-');
 }
 
@@ -252,20 +239,6 @@ async function renewals(pod: PodSeen, container: string, atLeast: number): Promi
   return said.split('"msg":"renewed the token').length > atLeast;
 }
 
-function accessorIn(pod: PodSeen): Promise<string> {
-  return inApp(
-    pod,
-    `
-    const { readFileSync } = require('node:fs');
-    console.log(JSON.parse(readFileSync('${FOLDER}vault-token', 'utf8')).accessor);
-  `,
-  );
-}
-
-/** Runs JavaScript in the app's container, and returns its output. */
-async function inApp(pod: PodSeen, script: string): Promise<string> {
-  const [app] = pod.spec.containers;
-  assert.ok(app);
-  const where = [`--namespace=${APPS}`, pod.metadata.name, `--container=${app.name}`];
-  return (await kubectl('exec', ...where, '--', '/usr/bin/node', '--eval', script)).trim();
+function inTokenFile(pod: PodSeen, key: 'accessor' | 'clientToken'): Promise<string> {
+  return runIn(pod, `console.log(JSON.parse(fs.readFileSync('${FOLDER}vault-token')).${key})`);
 }

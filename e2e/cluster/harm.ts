@@ -18,7 +18,7 @@ const END_WITHIN_MS = 20_000;
  */
 export async function rebootNode(): Promise<void> {
   for (const program of NODE_PROGRAMS) holdProgram(program);
-  await until('all containers have ended', noneLeftOf(killContainers), END_WITHIN_MS);
+  await until('all containers have ended', () => killContainers() === 0, END_WITHIN_MS);
   for (const path of mountsOfPods()) await command('umount', '--lazy', path);
   for (const folder of ['/run/containerd', '/run/netns']) {
     rmSync(folder, { recursive: true, force: true });
@@ -92,10 +92,6 @@ async function taskOf(
 
 function ctr(...args: readonly string[]): Promise<string> {
   return command('ctr', '--namespace=k8s.io', ...args);
-}
-
-function noneLeftOf(kill: () => number): () => boolean {
-  return () => kill() === 0;
 }
 
 /** The number of processes that it found. */

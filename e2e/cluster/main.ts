@@ -24,15 +24,8 @@ E2E_STATE=FOLDER      the folder for the cluster's files (default: in TMPDIR); n
 const TESTS = join(import.meta.dirname, '..', '*.test.ts');
 const another = anotherCluster();
 
-const commands: Readonly<Record<string, (args: readonly string[]) => Promise<number | undefined>>> =
-  {
-    up,
-    down,
-    run,
-    load: loadAll,
-    env,
-    test,
-  };
+type Command = (args: readonly string[]) => Promise<number | undefined>;
+const commands: Readonly<Record<string, Command>> = { up, down, run, load: loadAll, env, test };
 
 const [name = '', ...args] = process.argv.slice(2);
 const chosen = Object.hasOwn(commands, name) ? commands[name] : undefined;

@@ -1,6 +1,6 @@
 import { eventually } from './eventually.ts';
 import { kubectlJson } from './kubectl.ts';
-import { isReady, type PodSeen, podsOf } from './pods.ts';
+import { type PodSeen, podsOf, readyPods } from './pods.ts';
 
 /** The controllers' namespace, and the names of their Service, Lease and Deployment. */
 export const CONTROLLERS = 'kubernetes-vault';
@@ -24,12 +24,5 @@ export function readyControllers(
   count: number,
   selector = `app=${CONTROLLERS}`,
 ): Promise<readonly PodSeen[]> {
-  return eventually(
-    `${count} controllers are ready`,
-    async () => {
-      const pods = await podsOf(CONTROLLERS, selector);
-      return pods.length === count && pods.every(isReady) ? pods : undefined;
-    },
-    180_000,
-  );
+  return readyPods(CONTROLLERS, selector, count);
 }

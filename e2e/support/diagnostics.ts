@@ -18,38 +18,32 @@ const OVERVIEW = {
   'workloads.txt': ['describe', 'deployments,statefulsets,services,leases', '--all-namespaces'],
 } as const;
 
-/** A test's body that writes a report to dist/e2e-report when it fails, before its own clean-up. */
-export function diagnosed(body: (t: TestContext) => Promise<void>) {
-  return (t: TestContext) => reported(t, () => body(t));
+/** For `afterEach`, which runs before the test's own `t.after`. */
+export async function reportIfFailed(t: TestContext | SuiteContext): Promise<void> {
+  if ('passed' in t && !t.passed) await writeReport(t);
 }
 
-/** The same for the `before` hook of a file. */
-export function diagnosedHook(body: () => Promise<unknown>) {
-  return (t: TestContext | SuiteContext) => reported(t, body);
+/** A `before` hook that writes a report when it fails. */
+export function diagnosed(setUp: () => Promise<unknown>) {
+  return (t: TestContext | SuiteContext) =>
+    setUp().catch(async (error: unknown) => {
+      await writeReport(t);
+      throw error;
+    });
 }
 
-async function reported(
-  t: TestContext | SuiteContext,
-  body: () => Promise<unknown>,
-): Promise<void> {
-  const folder = join(REPORTS, folderName(t));
+/** Writes the state of the cluster to dist/e2e-report, without credentials, and with what could not be read. */
+async function writeReport(t: TestContext | SuiteContext): Promise<void> {
+  const title = `${basename(t.filePath ?? '', '.test.ts')} ${t.name}`;
+  const folder = join(REPORTS, title.replaceAll(/\W+/g, '-').slice(0, 80));
+  t.diagnostic(`what the cluster looked like: ${folder}`);
   rmSync(folder, { recursive: true, force: true });
-  try {
-    await body();
-  } catch (error) {
-    await writeReport(folder);
-    t.diagnostic(`what the cluster looked like: ${folder}`);
-    throw error;
-  }
-}
-
-/** Writes the state of the cluster into a folder, without credentials. */
-async function writeReport(folder: string): Promise<void> {
   mkdirSync(join(folder, 'containers'), { recursive: true });
   const write = (name: string, text: string) => writeFileSync(join(folder, name), redact(text));
-  for (const [name, args] of Object.entries(OVERVIEW))
-    write(name, await outputOf(kubectl(...args)));
-  for (const [name, log] of await containerLogs()) write(join('containers', name), await log());
+  for (const [name, args] of Object.entries(OVERVIEW)) {
+    write(name, await kubectl(...args).catch(String));
+  }
+  for await (const [name, log] of containerLogs()) write(join('containers', name), log);
   if (!isOwnCluster()) return;
   mkdirSync(join(folder, 'node'));
   for (const path of globSync(inState('logs', '*.log'))) {
@@ -57,29 +51,16 @@ async function writeReport(folder: string): Promise<void> {
   }
 }
 
-async function containerLogs(): Promise<[name: string, log: () => Promise<string>][]> {
+async function* containerLogs(): AsyncIterable<[file: string, log: string]> {
   type List = { items: readonly PodSeen[] };
   const pods = await kubectlJson<List>('get', 'pods', '--all-namespaces').catch(() => undefined);
-  return (pods?.items ?? []).flatMap((pod) => {
-    const { initContainerStatuses = [], containerStatuses = [] } = pod.status;
-    const { namespace, name } = pod.metadata;
-    return [...initContainerStatuses, ...containerStatuses].flatMap((status) => {
-      const log = (previous: boolean) => {
-        const file = `${namespace}_${name}_${status.name}${previous ? '.previous' : ''}.log`;
-        const read = () => outputOf(logOf(pod, { container: status.name, previous }));
-        return [file, read] as [string, () => Promise<string>];
-      };
-      return status.restartCount > 0 ? [log(false), log(true)] : [log(false)];
-    });
-  });
-}
-
-/** A report also says what could not be read. */
-function outputOf(output: Promise<string>): Promise<string> {
-  return output.catch(String);
-}
-
-function folderName({ filePath = '', name }: TestContext | SuiteContext): string {
-  const title = `${basename(filePath, '.test.ts')} ${name}`;
-  return title.replaceAll(/[^\w]+/g, '-').slice(0, 80);
+  for (const pod of pods?.items ?? []) {
+    const { initContainerStatuses: init = [], containerStatuses: apps = [] } = pod.status;
+    for (const { name: container, restartCount } of [...init, ...apps]) {
+      const file = `${pod.metadata.namespace}_${pod.metadata.name}_${container}`;
+      const read = (previous: boolean) => logOf(pod, { container, previous }).catch(String);
+      yield [`${file}.log`, await read(false)];
+      if (restartCount > 0) yield [`${file}.previous.log`, await read(true)];
+    }
+  }
 }

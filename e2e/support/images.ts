@@ -1,13 +1,7 @@
 import { version } from '../../src/base/version.ts';
-import { OPENBAO } from '../cluster/node-images.ts';
 
 /** The name of this version's image in the cluster. */
 export function imageOf(program: string): string {
   const prefix = process.env['E2E_IMAGE_PREFIX'];
   return `${prefix ? `${prefix}/` : ''}${program}:${version()}`;
-}
-
-/** An image with Vault's API: OpenBao's program `bao`, on PATH. */
-export function vaultImage(): string {
-  return OPENBAO;
 }

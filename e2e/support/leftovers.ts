@@ -14,7 +14,9 @@ export async function objectsOfCluster(): Promise<readonly string[]> {
 
 /** Waits until the cluster has the same objects as before, and no others. */
 export async function nothingLeft(before: readonly string[]): Promise<void> {
-  const left = async () => (await objectsOfCluster()).filter((name) => !before.includes(name));
-  await eventually('all is gone', async () => (await left()).length === 0);
-  assert.deepEqual(await left(), []);
+  await eventually('everything is gone', async () => {
+    const left = (await objectsOfCluster()).filter((name) => !before.includes(name));
+    assert.deepEqual(left, []);
+    return true;
+  });
 }

@@ -1,4 +1,5 @@
-import { kubectl, kubectlJson } from './kubectl.ts';
+import { eventually } from './eventually.ts';
+import { kubectl, kubectlJson, kubectlWith } from './kubectl.ts';
 
 /** The needed part of a container's status. */
 export interface ContainerStatus {
@@ -17,7 +18,10 @@ export interface PodSeen {
     readonly uid: string;
     readonly deletionTimestamp?: string;
   };
-  readonly spec: { readonly containers: readonly { readonly name: string }[] };
+  readonly spec: {
+    readonly nodeName?: string;
+    readonly containers: readonly { readonly name: string }[];
+  };
   readonly status: {
     readonly phase: string;
     readonly podIP?: string;
@@ -38,6 +42,25 @@ export function isReady({ status }: PodSeen): boolean {
   return (
     status.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ?? false
   );
+}
+
+/** Waits until this many pods with the label are ready, and there are no others. */
+export function readyPods(namespace: string, selector: string, count: number) {
+  const ready = async () => {
+    const pods = await podsOf(namespace, selector);
+    return pods.length === count && pods.every(isReady) && pods;
+  };
+  return eventually(`${count} pods of ${selector} are ready`, ready, 300_000);
+}
+
+/** Runs JavaScript in the pod's first container, and returns its output. */
+export async function runIn({ metadata, spec }: PodSeen, script: string, input = '') {
+  const { namespace, name } = metadata;
+  const where = [`--namespace=${namespace}`, name, `--container=${spec.containers[0]?.name}`];
+  const node = ['/usr/bin/node', '--eval', script];
+  return (
+    await kubectlWith(input, 'exec', `--stdin=${input !== ''}`, ...where, '--', ...node)
+  ).trim();
 }
 
 /** A container of a pod, and which of its starts. */

@@ -1,16 +1,8 @@
-import {
-  cpSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { blocksIn, commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';
+import { ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -30,7 +22,7 @@ export function passage({ page, heading }: Passage): string {
 
 /** A user with a shell, in a folder with the project's deploy/, who types the guides' commands. */
 export class Reader {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'reader-'));
+  readonly #folder = new ScratchFolder('reader').path;
   readonly #environment = { ...process.env };
 
   constructor() {
@@ -81,10 +73,6 @@ export class Reader {
     if (commands.trim() === '') throw new Error('there is no command');
     const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${commands}`];
     return (await execute('bash', args, { cwd: this.#folder, env: this.#environment })).stdout;
-  }
-
-  remove(): void {
-    rmSync(this.#folder, { recursive: true, force: true });
   }
 
   #takeImagesFrom(prefix: string): void {

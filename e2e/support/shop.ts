@@ -1,4 +1,5 @@
 /** The installation on which all guides build, and their Deployment `web` in the namespace `shop`. */
+
 import assert from 'node:assert/strict';
 import { version } from '../../src/base/version.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
@@ -11,7 +12,7 @@ import { ADDRESSES } from '../cluster/layout.ts';
 import { CONTROLLERS } from './controllers.ts';
 import { eventually } from './eventually.ts';
 import { kubectl } from './kubectl.ts';
-import { isReady, type PodSeen, podsOf } from './pods.ts';
+import { isReady, type PodSeen, podsOf, runIn } from './pods.ts';
 import { type Passage, passage, type Reader } from './reader.ts';
 import { deleteNamespaces } from './users.ts';
 
@@ -75,9 +76,8 @@ export async function readyPod(restarts = '0 0'): Promise<PodSeen> {
   );
 }
 
-export async function inApp({ metadata }: PodSeen, expression: string): Promise<KubeObject> {
-  const node = ['/usr/bin/node', '--print', `JSON.stringify(${expression})`];
-  return JSON.parse(await kubectl('exec', SHOP, metadata.name, '--container=web', '--', ...node));
+export async function inApp(pod: PodSeen, expression: string): Promise<KubeObject> {
+  return JSON.parse(await runIn(pod, `console.log(JSON.stringify(${expression}))`));
 }
 
 export function environmentOf(pod: PodSeen): Promise<KubeObject> {

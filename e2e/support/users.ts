@@ -46,14 +46,8 @@ export async function endContainer(
  * node, their replacements are pending until `uncordon`.
  */
 export async function drain(node: string): Promise<void> {
-  await kubectl(
-    'drain',
-    node,
-    '--ignore-daemonsets',
-    '--delete-emptydir-data',
-    '--force',
-    PATIENCE,
-  );
+  const everything = ['--ignore-daemonsets', '--delete-emptydir-data', '--force'];
+  await kubectl('drain', node, ...everything, PATIENCE);
 }
 
 export async function uncordon(node: string): Promise<void> {
