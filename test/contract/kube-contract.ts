@@ -1,5 +1,5 @@
 import { after, before, describe } from 'node:test';
-import type { Plane } from '../support/installation/servers/embedded-plane.ts';
+import type { Plane } from '../support/real/plane.ts';
 import { ourClients } from './kube-clients.ts';
 import { electing } from './kube-electing.ts';
 import { KubeFixture } from './kube-fixture.ts';

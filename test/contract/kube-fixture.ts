@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Plane } from '../support/installation/servers/embedded-plane.ts';
+import type { Plane } from '../support/real/plane.ts';
 import {
   type Answer,
   call,

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { parseTemplate, renderTemplate } from '../../src/secrets/template/template.ts';
-import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
+import { shared } from '../support/installation/shared.ts';
+import { startOpenBao } from '../support/real/openbao.ts';
 import { startPki } from '../support/real/pki.ts';
 import { CASES, inData, SECRETS } from '../support/secrets/template-cases.ts';
 import { renderWithAgent } from '../support/secrets/vault-agent.ts';
@@ -85,24 +86,18 @@ const SHOP = {
   keystore: Buffer.from([0xfe, 0xed, 0, 0xff, 0x0a, 0x80]).toString('base64'),
 };
 
-let bao: OpenBao;
-
-before(async () => {
-  bao = await startOpenBao();
-  const mounts = { secret: '2', kv: '1', database: '1' };
-  for (const [mount, version] of Object.entries(mounts)) {
-    await bao.request('POST', `sys/mounts/${mount}`, { type: 'kv', options: { version } });
-  }
-  for (const [path, data] of Object.entries(SECRETS)) {
-    await bao.request('POST', path, path.startsWith('secret/') ? { data } : data);
-  }
-  await bao.request('POST', 'secret/data/shop', { data: { password: 'the first' } });
-  await bao.request('POST', 'secret/data/shop', { data: SHOP });
-  await bao.request('POST', 'database/creds/shop', { username: 'v-shop-1', password: 'a+b/c&d=' });
-  await (await startPki(bao, 'pki')).makeRole('web', '1h');
-});
-
-after(() => bao[Symbol.asyncDispose]());
+const bao = await shared(startOpenBao());
+const mounts = { secret: '2', kv: '1', database: '1' };
+for (const [mount, version] of Object.entries(mounts)) {
+  await bao.request('POST', `sys/mounts/${mount}`, { type: 'kv', options: { version } });
+}
+for (const [path, data] of Object.entries(SECRETS)) {
+  await bao.request('POST', path, path.startsWith('secret/') ? { data } : data);
+}
+await bao.request('POST', 'secret/data/shop', { data: { password: 'the first' } });
+await bao.request('POST', 'secret/data/shop', { data: SHOP });
+await bao.request('POST', 'database/creds/shop', { username: 'v-shop-1', password: 'a+b/c&d=' });
+await (await startPki(bao, 'pki')).makeRole('web', '1h');
 
 test('typical templates of the Agent Injector are rendered byte for byte as by Vault Agent', async () => {
   await bao.request('POST', 'sys/mounts/transit', { type: 'transit' });

@@ -1,22 +1,15 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { examined } from '../support/installation/doctor.ts';
 import { initWithin, startingWhen } from '../support/installation/image.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 import { EXCHANGED, type PushReceived, receiver } from '../support/installation/receiver.ts';
 import { Program } from '../support/program.ts';
 import { scrape } from '../support/telemetry/scrape.ts';
 import { until } from '../support/until.ts';
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation({ proxied: true });
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ proxied: true });
 
 test('S41 after SIGTERM, it finishes pushes in flight, exits with 0, and loses nothing for the next leader', async () => {
   const controller = await home.controller();
@@ -61,7 +54,7 @@ test('the log, the doctor and a metric say whether any pod can get any AppRole',
 test('SIGUSR1 opens no debugger in the controller, and does not end it', async () => {
   const controller = await home.controller();
   controller.signal('SIGUSR1');
-  await (await home.pod()).served();
+  await home.servedPod();
   assert.equal(await controller.stop(), 0);
   assert.doesNotMatch(controller.printed, /debugger|inspector/i);
 });
@@ -96,8 +89,7 @@ kubernetes:
 `;
 
 test('it exits with 2 if the configuration has mistakes, and reports all of them with their lines', async () => {
-  const file = home.file('wrong.yml');
-  writeFileSync(file, WRONG);
+  const file = home.write('wrong.yml', WRONG);
   const program = run(['--config', file]);
   assert.equal(await program.ended, 2);
   const mistakes = ['2:9: vault.addr', '3:16: vault.wrappingTTL', '5:3: kubernetes.watchNamespac'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { test } from 'node:test';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { until } from '../support/until.ts';
@@ -8,13 +8,10 @@ import { until } from '../support/until.ts';
 const PODS = 70;
 const SEEDS = [1, 2, 3];
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation({ roles: ['web', 'office'], podNamespaces: ['shop', 'garden'] });
+const home = await sharedInstallation({
+  roles: ['web', 'office'],
+  podNamespaces: ['shop', 'garden'],
 });
-
-after(() => home[Symbol.asyncDispose]());
 
 for (const seed of SEEDS) {
   test(`a controller is killed twice during a burst, and every pod gets its token (seed ${seed})`, async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 
 /** Enters a network in which 127.0.0.1 is the only address, as on macOS. */
@@ -15,7 +15,6 @@ const ONE_ADDRESS = [
 ];
 
 const folder = new ScratchFolder('macos');
-after(() => folder.remove());
 
 /** A `node` without the features that Node 22 lacks: `using` and DisposableStack. */
 const NODE_22 = `exec '${process.execPath}' --no-js-explicit-resource-management "$@"`;

@@ -1,43 +1,20 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
-import type { Controller } from '../support/installation/controller.ts';
+import { freePorts } from '../support/installation/config.ts';
 import type { Image } from '../support/installation/image.ts';
-import {
-  type Installation,
-  type PodWish,
-  startInstallation,
-} from '../support/installation/installation.ts';
+import { idle } from '../support/installation/image.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
-import { exchanging, type Receiver, receiver } from '../support/installation/receiver.ts';
-import { freePort } from '../support/real/process/free-port.ts';
+import { exchanging, receiver } from '../support/installation/receiver.ts';
 import { until } from '../support/until.ts';
 
-let home: Installation;
-let controller: Controller;
-
-before(async () => {
-  home = await startInstallation({ roles: ['web', 'office'] });
-  controller = await home.controller({
-    // An exchange ends when its token's time is over.
-    vault: { wrappingTTL: '4s' },
-    authorization: { rules: [{ approles: ['web', 'nobodys'], namespaces: ['shop'] }] },
-  });
+const home = await sharedInstallation({ roles: ['web', 'office'] });
+let controller = await home.controller({
+  // An exchange ends when its token's time is over.
+  vault: { wrappingTTL: '4s' },
+  authorization: { rules: [{ approles: ['web', 'nobodys'], namespaces: ['shop'] }] },
 });
-
-after(async () => {
-  for (const { exit } of idle) exit(1);
-  await home[Symbol.asyncDispose]();
-});
-
-const idle: Receiver[] = [];
-
-/** A pod that gets no credential, with an init container that waits for one. */
-async function waitingPod(wish: PodWish): Promise<Pod> {
-  const waits = receiver(() => undefined);
-  idle.push(waits);
-  return await home.pod({ ...wish, image: waits.image });
-}
 
 interface EventJson {
   readonly type: string;
@@ -61,7 +38,7 @@ function eventOf(pod: Pod, message: RegExp): Promise<EventJson> {
 }
 
 test('a pod that is served gets an Event that says how long it took', async () => {
-  const pod = await (await home.pod()).served();
+  const pod = await home.servedPod();
   const { message, ...event } = await eventOf(pod, /was delivered/);
   assert.match(message, /^A credential of role "web" was delivered, [\d.]+m?s after/);
   assert.deepEqual(
@@ -71,7 +48,7 @@ test('a pod that is served gets an Event that says how long it took', async () =
 });
 
 test('S14 the Event about a role that Vault does not have names the role, the reason and the remedy', async () => {
-  const pod = await waitingPod({ role: 'nobodys' });
+  const pod = await home.pod({ image: idle, role: 'nobodys' });
   const { type, reason, message } = await eventOf(pod, /nobodys/);
   assert.deepEqual([type, reason], ['Warning', 'VaultSecretFailed']);
   assert.match(
@@ -81,13 +58,14 @@ test('S14 the Event about a role that Vault does not have names the role, the re
 });
 
 test('S9 the Event about a role that no rule allows names the rule to add', async () => {
-  const pod = await waitingPod({ role: 'office' });
+  const pod = await home.pod({ image: idle, role: 'office' });
   const { message } = await eventOf(pod, /authorization rule/);
   assert.match(message, /have the role "office": add a rule for its namespace/);
 });
 
 test('S5 an Event reports an annotation that names no init container', async () => {
-  const pod = await waitingPod({
+  const pod = await home.pod({
+    image: idle,
     but: (one) => one.withAnnotation(ANNOTATION.initContainer, 'instal'),
   });
   await eventOf(pod, /names the init container "instal", which the pod does not have/);
@@ -152,9 +130,9 @@ test('a secret that the policy denies is reported once, with the line to add', a
 });
 
 test('S41 pods that a killed leader has served get one Event each, even if it could not write it', async () => {
-  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
+  const ports = await freePorts();
   const successor = await home.controller({ ports });
-  const earlier = await (await home.pod()).served();
+  const earlier = await home.servedPod();
   await eventOf(earlier, /was delivered/);
   const init = receiver(() => undefined);
   const pod = await home.pod({ image: init.image });

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { encodePush, type Push } from '../../src/wire/push.ts';
 import { post } from '../support/init/post.ts';
-import type { Controller } from '../support/installation/controller.ts';
 import { unwrap } from '../support/installation/exchange.ts';
 import { type Image, initWithin, startingWhen } from '../support/installation/image.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import {
   EXCHANGED,
   exchanging,
@@ -15,15 +14,8 @@ import {
 import { RequestFailed } from '../support/real/admin-client.ts';
 import { until } from '../support/until.ts';
 
-let home: Installation;
-let controller: Controller;
-
-before(async () => {
-  home = await startInstallation({ proxied: true });
-  controller = await home.controller();
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ proxied: true });
+let controller = await home.controller();
 
 const TOKEN_GONE = { result: 'token-gone', reason: 'it is unknown', tokenUsed: false };
 
@@ -35,11 +27,8 @@ function thiefBefore(image: Image): Image {
     const { ended } = image({ ...place, ip: behind, environment }, printed);
     const thief = receiver(async ({ push, before, answer }) => {
       if (before === 0) await unwrap(home.servers.vault, push.token.reveal());
-      const { status, body } = await post({
-        host: behind,
-        port: place.port,
-        body: encodePush(push),
-      });
+      const request = { host: behind, port: place.port, body: encodePush(push) };
+      const { status, body } = await post(request);
       answer(status, body);
     });
     thief.listen(place.ip, place.port);
@@ -64,11 +53,8 @@ test('S23 a stolen token is reported as an error, and the pod gets another one',
 });
 
 test('a token that was used without an answer is reported as possibly intercepted', async () => {
-  const thief = receiver(async ({ push, before, answer, hangUp, exit }) => {
-    if (before > 0) {
-      answer(200, EXCHANGED);
-      return exit(0);
-    }
+  const thief = receiver(async ({ push, before, hangUp, succeed }) => {
+    if (before > 0) return succeed();
     await unwrap(home.servers.vault, push.token.reveal());
     hangUp();
   });
@@ -106,7 +92,7 @@ test('S11 S23 an expired token that was never used raises no alarm, and is repla
   const slow = await home.pod({ image: expired.image });
   const minted = ({ uid }: { uid: string }) => controller.said({ uid, msg: /^minted/ });
   await controller.says({ uid: late.uid, msg: /expired before the init container was listening/ });
-  await (await home.pod()).served();
+  await home.servedPod();
   assert.equal(minted(late).length, 1);
   listens.resolve();
   await late.served();
@@ -117,13 +103,12 @@ test('S11 S23 an expired token that was never used raises no alarm, and is repla
 });
 
 /** Answers the first push after Vault has forgotten its token. */
-const afterItsTime: Reaction = async ({ push, before, answer, exit }) => {
+const afterItsTime: Reaction = async ({ push, before, answer, succeed }) => {
   if (before === 0) {
     await until('the token has expired', () => isGone(push));
     return answer(410, TOKEN_GONE);
   }
-  answer(200, EXCHANGED);
-  exit(0);
+  succeed();
 };
 
 async function isGone({ token }: Push): Promise<boolean> {

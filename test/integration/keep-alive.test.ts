@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { encodeToken } from '../../src/wire/termination.ts';
-import type { Controller } from '../support/installation/controller.ts';
 import { examined } from '../support/installation/doctor.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { deployFile } from '../support/real/deploy-file.ts';
+import { addToPolicy } from '../support/real/provision-vault.ts';
 import { sampleOf } from '../support/telemetry/read-metrics.ts';
 import { until } from '../support/until.ts';
 
@@ -19,29 +19,17 @@ const ROLES = {
   limited: { token_period: '10s', token_explicit_max_ttl: '1h' },
 };
 
-let home: Installation;
-let controller: Controller;
-let withoutRules: string;
-let older: Pod;
-
-before(async () => {
-  home = await startInstallation({ roles: Object.keys(ROLES) });
-  const { vault } = home.servers;
-  for (const [role, settings] of Object.entries(ROLES)) {
-    await vault.request('POST', `auth/approle/role/${role}`, settings);
-  }
-  withoutRules = await doctor('--pre');
-  const path = 'sys/policies/acl/kubernetes-vault';
-  const { data } = await vault.request<{ data: { policy: string } }>('GET', path);
-  const rules = readFileSync(deployFile('quick-start/policies/keep-alive.hcl'), 'utf8');
-  await vault.request('PUT', path, { policy: data.policy + rules });
-  const byDefault = await home.controller();
-  older = await served();
-  await byDefault.stop();
-  controller = await home.controller(config);
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ roles: Object.keys(ROLES) });
+const { vault } = home.servers;
+for (const [role, settings] of Object.entries(ROLES)) {
+  await vault.request('POST', `auth/approle/role/${role}`, settings);
+}
+const withoutRules = await doctor('--pre');
+await addToPolicy(vault, readFileSync(deployFile('quick-start/policies/keep-alive.hcl'), 'utf8'));
+const byDefault = await home.controller();
+const older = await home.servedPod();
+await byDefault.stop();
+const controller = await home.controller(config);
 
 test('the doctor names the rules that the policy lacks', () => {
   assert.match(withoutRules, /failed vault.keep-alive.*lookup-accessor.*renew-.*revoke-/);
@@ -53,7 +41,7 @@ test('without the setting, a token has no UID, so it is left alone later', async
 });
 
 test('a token outlives its period and token_max_ttl, and is revoked when its pod is deleted', async () => {
-  const pod = await served('brief');
+  const pod = await home.servedPod({ role: 'brief' });
   assert.match(await doctor('pod', pod.name), /ok vault.keep-alive.*\nok pod.token/);
   const isOld = async () => {
     const token = await lookUp(pod.token().accessor);
@@ -66,7 +54,7 @@ test('a token outlives its period and token_max_ttl, and is revoked when its pod
 });
 
 test('a pod that leaves podSelector keeps its token, and one that succeeds does not', async () => {
-  const pod = await served();
+  const pod = await home.servedPod();
   await home.users.change(pod.builder, { labels: { vault: 'no' } });
   await controller.says({ pod: pod.name, msg: /no longer matches/ });
   await lookUp(pod.token().accessor);
@@ -76,10 +64,9 @@ test('a pod that leaves podSelector keeps its token, and one that succeeds does 
 });
 
 const FOREIGN: Record<string, (uid: string) => Promise<string>> = {
-  pod: async () => (await served()).token().accessor,
+  pod: async () => (await home.servedPod()).token().accessor,
   'login path': (uid) => create('auth/token/create', { meta: { kv_uid: uid, role_name: 'web' } }),
   async role(uid) {
-    const { vault } = home.servers;
     const role = 'auth/approle/role/other';
     await vault.request('POST', role, { role_id: 'other' });
     const metadata = JSON.stringify({ kv_uid: uid, role_name: 'web' });
@@ -95,7 +82,7 @@ for (const [what, accessorFor] of Object.entries(FOREIGN)) {
     await reports(pod, encodeToken({ accessor, ttlSeconds: 1 }));
     await controller.says({ pod: pod.name, reason: 'unconfirmed' });
     await pod.report((it) => it.succeeded());
-    const next = await served();
+    const next = await home.servedPod();
     await home.users.remove(next.builder, 0);
     await revoked(next);
     assert.equal((await lookUp(accessor)).last_renewal_time, undefined);
@@ -103,9 +90,9 @@ for (const [what, accessorFor] of Object.entries(FOREIGN)) {
 }
 
 const AT_RISK: Record<string, () => Promise<Pod>> = {
-  batch: () => served('batch'),
-  'no-period': () => served('no-period'),
-  limited: () => served('limited'),
+  batch: () => home.servedPod({ role: 'batch' }),
+  'no-period': () => home.servedPod({ role: 'no-period' }),
+  limited: () => home.servedPod({ role: 'limited' }),
   'no-accessor': async () => reports(await home.createPod(), ''),
   gone: async () => reports(await home.createPod(), encodeToken({ accessor: 'x', ttlSeconds: 1 })),
 };
@@ -118,10 +105,6 @@ for (const [reason, start] of Object.entries(AT_RISK)) {
     assert.ok((await doctor('pod', pod.name)).includes(`pod.token: ${msg}`));
     await home.users.remove(pod.builder, 0);
   });
-}
-
-async function served(role = 'web'): Promise<Pod> {
-  return await (await home.pod({ role })).served();
 }
 
 async function reports(pod: Pod, message: string): Promise<Pod> {
@@ -140,11 +123,10 @@ async function doctor(...args: string[]): Promise<string> {
 
 async function create(path: string, body: object): Promise<string> {
   type Created = { auth: { accessor: string } };
-  return (await home.servers.vault.request<Created>('POST', path, body)).auth.accessor;
+  return (await vault.request<Created>('POST', path, body)).auth.accessor;
 }
 
 async function lookUp(accessor: string) {
   type Found = { data: { meta: object; creation_time: number; last_renewal_time?: number } };
-  const { vault } = home.servers;
   return (await vault.request<Found>('POST', 'auth/token/lookup-accessor', { accessor })).data;
 }

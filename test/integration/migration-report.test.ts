@@ -10,10 +10,9 @@ import { startOpenBao } from '../support/real/openbao.ts';
 import { findBinary } from '../support/real/process/binaries.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 
-test('the report creates AppRoles, and prints rules only for pods that can log in today', async (t) => {
+test('the report creates AppRoles, and prints rules only for pods that can log in today', async () => {
   await using vault = await startOpenBao();
   const folder = new ScratchFolder('report');
-  t.after(() => folder.remove());
   symlinkSync(findBinary('openbao'), folder.file('vault'));
   await vault.request('POST', 'sys/auth/approle', { type: 'approle' });
   // Vault's minimal build has no Kubernetes auth. The script only reads the roles, which a KV engine can stand in for.

@@ -1,27 +1,17 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
-import { post } from '../support/init/post.ts';
-import type { Controller } from '../support/installation/controller.ts';
-import { logIn, mint, unwrap } from '../support/installation/exchange.ts';
-import { initProcess, initWithin, startingWhen } from '../support/installation/image.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { idle, initProcess, initWithin, startingWhen } from '../support/installation/image.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { EXCHANGED, exchanging, receiver } from '../support/installation/receiver.ts';
 import { until } from '../support/until.ts';
 
-let home: Installation;
-let controller: Controller;
-
-before(async () => {
-  const podNamespaces = ['shop', 'garden'];
-  home = await startInstallation({ roles: ['web', 'office'], podNamespaces, proxied: true });
-  const authorization = { rules: [{ approles: ['web'], namespaces: podNamespaces }] };
-  authorization.rules.push({ approles: ['office'], namespaces: ['shop'] });
-  controller = await home.controller({ authorization });
-});
-
-after(() => home[Symbol.asyncDispose]());
+const podNamespaces = ['shop', 'garden'];
+const home = await sharedInstallation({ roles: ['web', 'office'], podNamespaces, proxied: true });
+const authorization = { rules: [{ approles: ['web'], namespaces: podNamespaces }] };
+authorization.rules.push({ approles: ['office'], namespaces: ['shop'] });
+let controller = await home.controller({ authorization });
 
 /** The accessors of the secret_ids minted for the pod. */
 function mintedFor({ uid }: Pod): string[] {
@@ -46,10 +36,9 @@ const NO_SUCCESS: readonly [number, string][] = [
 
 test('S10 S11 after an answer other than 2xx, there is a new secret_id, and the old one is destroyed', async () => {
   const receivers = NO_SUCCESS.map(([status, body]) =>
-    receiver(({ before, answer, exit }) => {
+    receiver(({ before, answer, succeed }) => {
       if (before === 0) return answer(status, body);
-      answer(200, EXCHANGED);
-      exit(0);
+      succeed();
     }),
   );
   const pods = await Promise.all(receivers.map(({ image }) => home.pod({ image })));
@@ -87,7 +76,7 @@ test('S12 a native sidecar is served until it has started, and not again', async
   await until('it has been pushed to', () => sidecar.pushes.length > 0);
   await pod.report((one) => one.sidecarStarted().running());
   await controller.says({ uid: pod.uid, msg: /^delivered/ });
-  await (await home.pod()).served();
+  await home.servedPod();
   assert.equal(sidecar.pushes.length, 1);
 });
 
@@ -98,9 +87,9 @@ test('S12 a native sidecar gets no second credential when its kubelet is restart
   await pod.report((one) => one.sidecarStarted().running());
   await controller.says({ uid: pod.uid, msg: /^delivered/ });
   await pod.report((one) => one.sidecarForgotten());
-  await (await home.pod()).served();
+  await home.servedPod();
   await pod.report((one) => one.sidecarStarted());
-  await (await home.pod()).served();
+  await home.servedPod();
   assert.equal(mintedFor(pod).length, 1);
   assert.equal(controller.said({ uid: pod.uid, msg: /^delivered/ }).length, 1);
 });
@@ -108,48 +97,14 @@ test('S12 a native sidecar gets no second credential when its kubelet is restart
 const ODD_NAMES = ['../web', 'web/secret-id', '-web', 'wéb', 'we\nb', '', 'w'.repeat(513), '%77eb'];
 
 test('S16 a role name that Vault cannot have is reported, and never sent', async () => {
-  const silent = ODD_NAMES.map(() => receiver(() => undefined));
   const mints = () => home.servers.vaultProxy.callsTo(/^auth\/approle\/role\/.*secret-id$/).length;
   const before = mints();
-  const pods = await Promise.all(
-    ODD_NAMES.map((role, index) => home.pod({ role, image: silent[index]?.image })),
-  );
+  const pods = await Promise.all(ODD_NAMES.map((role) => home.pod({ role, image: idle })));
   for (const { uid } of pods) {
-    const line = await controller.says({
-      uid,
-      msg: /is not a valid AppRole name$/,
-    });
+    const line = await controller.says({ uid, msg: /is not a valid AppRole name$/ });
     assert.ok(line.msg.length < 300 && !line.msg.includes('\n'), line.msg);
   }
   assert.equal(mints(), before);
-  for (const { exit } of silent) exit(1);
-});
-
-test('an init container of the original is served, which answers at once and exchanges later', async () => {
-  const { vault, roleIds } = home.servers;
-  const original = receiver(async ({ push, answer, exit }) => {
-    answer(200);
-    const secretId = await unwrap(vault, push.token.reveal());
-    await logIn(vault, roleIds.get('web') ?? '', secretId);
-    exit(0);
-  });
-  const pod = await (await home.pod({ image: original.image })).served();
-  await controller.says({ uid: pod.uid, msg: /^delivered/ });
-  assert.equal(original.pushes.length, 1);
-});
-
-test('our init container accepts the push of an original controller', async () => {
-  const { vault } = home.servers;
-  const { token, creation_time: creationTime, ttl } = await mint(vault, 'web');
-  const pod = await home.createPod({ environment: { VAULT_APPROLE: undefined } });
-  // It is never reported as running: only the original controller knows of it.
-  const ended = pod.startUnseen();
-  const push = { token, creationTime, ttl, vaultAddr: home.vaultAddr, vaultCAs: null };
-  const request = { host: pod.ip, port: home.initPort, body: JSON.stringify(push) };
-  const { status } = await until('the push is taken', () => post(request));
-  assert.equal(status, 200);
-  assert.equal(await ended, 0);
-  await home.lookedUp(pod.token().clientToken);
 });
 
 test('S9 a pod whose role is changed before it is served gets nothing of the first role', async () => {

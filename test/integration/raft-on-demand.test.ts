@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import type { Cluster } from '../../demo/cluster.ts';
-import { embeddedCluster } from '../../demo/embedded-cluster.ts';
-import { type ConfigChange, configText } from '../support/installation/config.ts';
-import { Controller } from '../support/installation/controller.ts';
-import { freePort } from '../support/real/process/free-port.ts';
-import { ScratchFolder } from '../support/real/scratch-folder.ts';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { type ElectionConfig, electionByRaft } from '../support/installation/fleet.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 
 /** Prints the name of each file that the program loads. */
 const TELL = `
@@ -14,32 +10,13 @@ const TELL = `
   registerHooks({ load(url, context, next) { console.log('LOADED ' + url); return next(url, context); } });`;
 const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(TELL)}`;
 
-const folder = new ScratchFolder('raft-on-demand');
-let cluster: Cluster;
-before(async () => {
-  cluster = await embeddedCluster(['web'], ['apps']);
-});
-after(async () => {
-  await cluster.stop();
-  folder.remove();
-});
+const home = await sharedInstallation();
 
 /** The files that a controller has loaded when it leads. */
-async function filesOfLeader(election: NonNullable<ConfigChange['election']>): Promise<string[]> {
-  const { vaultAddr, vaultCaFile, vaultToken: token, home } = cluster;
-  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
-  const scope = { podNamespaces: ['apps'], roles: ['web'] };
-  const raftDir = folder.file(election.election);
-  const input = { vaultAddr, vaultCaFile, token, home, ...scope, ports, raftDir };
-  const config = folder.file(`${election.election}.yml`);
-  writeFileSync(config, configText(input, { election }), { mode: 0o600 });
-  const own = { HOSTNAME: 'kubernetes-vault-0', POD_IP: '127.0.0.1', NODE_OPTIONS };
-  const controller = new Controller({ ...cluster.controllerEnvironment, ...own }, config);
-  try {
-    await controller.says({ msg: /^this controller became the leader/ });
-  } finally {
-    await controller.stop();
-  }
+async function filesOfLeader(election: ElectionConfig): Promise<string[]> {
+  const environment = { HOSTNAME: 'kubernetes-vault-0', POD_IP: '127.0.0.1', NODE_OPTIONS };
+  await using controller = await home.startController({ election }, { environment });
+  await controller.says({ msg: /^this controller became the leader/ });
   return [...controller.printed.matchAll(/^LOADED file:\/\/(.*)$/gm)].map(([, file = '']) => file);
 }
 
@@ -53,7 +30,6 @@ test('a controller that elects by the Lease does not load the election by Raft',
 });
 
 test('a controller that elects by Raft loads it', async () => {
-  const ports = { gossipPort: await freePort(), raftPort: await freePort() };
-  const files = await filesOfLeader({ election: 'raft', cluster: { insecure: true, ...ports } });
+  const files = await filesOfLeader(await electionByRaft({ insecure: true }));
   assert.equal(files.filter(hasRaft).length, 1);
 });

@@ -1,26 +1,18 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { encodePush } from '../../src/wire/push.ts';
-import type { Controller } from '../support/installation/controller.ts';
 import { initProcess } from '../support/installation/image.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
-import { EXCHANGED, receiver } from '../support/installation/receiver.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
+import { receiver } from '../support/installation/receiver.ts';
 import { leaks } from '../support/installation/secrets.ts';
-import type { VaultCall } from '../support/installation/servers/vault-proxy.ts';
+import type { Call } from '../support/servers/faulty-proxy.ts';
 import { scrape } from '../support/telemetry/scrape.ts';
 import { until } from '../support/until.ts';
 
-let home: Installation;
-let controller: Controller;
-
-before(async () => {
-  home = await startInstallation({ proxied: true });
-  controller = await home.controller();
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ proxied: true });
+const controller = await home.controller();
 
 const MINT = 'auth/approle/role/web/secret-id';
 
@@ -46,7 +38,7 @@ function echoOf(secrets: readonly string[]): string {
   return forms.map((form) => `echo: ${form}`).join(' ');
 }
 
-function secretsOf({ headers, body }: VaultCall): string[] {
+function secretsOf({ headers, body }: Call): string[] {
   const token = headers['x-vault-token'];
   return [...(token === undefined ? [] : [token]), ...longTexts(body)];
 }
@@ -66,7 +58,7 @@ for (const [path, status] of REFUSALS) {
       repeated = errors.join().length;
       return { status, body: JSON.stringify({ errors }) };
     });
-    await (await home.pod({ image: initProcess })).served();
+    await home.servedPod({ image: initProcess });
     assert.ok(repeated > 100);
     assert.deepEqual(home.leaks(), []);
   });
@@ -91,7 +83,7 @@ for (const [path, body] of MALFORMED) {
         ? { status: 200, body }
         : undefined,
     );
-    await (await home.pod({ image: initProcess })).served();
+    await home.servedPod({ image: initProcess });
     assert.ok(vaultProxy.callsTo(path).length > length + 1);
     assert.deepEqual(leaks([NEW_SECRET], home.printed.all()), []);
   });
@@ -107,11 +99,10 @@ const ANSWERS: readonly [number, (echo: string) => object | string][] = [
 
 test('S18 the controller prints nothing of a push that init containers repeat', async () => {
   const echoing = ANSWERS.map(([status, body]) =>
-    receiver(({ push, before, answer, exit }) => {
+    receiver(({ push, before, answer, succeed }) => {
       if (before === 0)
         return answer(status, body(echoOf([push.token.reveal(), encodePush(push)])));
-      answer(200, EXCHANGED);
-      exit(0);
+      succeed();
     }),
   );
   const pods = await Promise.all(echoing.map(({ image }) => home.pod({ image })));

@@ -1,27 +1,15 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
-import type { Controller } from '../support/installation/controller.ts';
-import {
-  type Installation,
-  type PodWish,
-  startInstallation,
-} from '../support/installation/installation.ts';
+import { type PodWish, sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { EXCHANGED, exchanging, receiver } from '../support/installation/receiver.ts';
 import { isWatch } from '../support/servers/faulty-proxy.ts';
 import { until } from '../support/until.ts';
 
-let home: Installation;
-let controller: Controller;
-
-before(async () => {
-  const podNamespaces = ['shop', 'shop-2', 'elsewhere'];
-  home = await startInstallation({ roles: ['web', 'office'], podNamespaces, proxied: true });
-  controller = await home.controller({ kubernetes: { watchNamespace: '~^shop' } });
-});
-
-after(() => home[Symbol.asyncDispose]());
+const podNamespaces = ['shop', 'shop-2', 'elsewhere'];
+const home = await sharedInstallation({ roles: ['web', 'office'], podNamespaces, proxied: true });
+const controller = await home.controller({ kubernetes: { watchNamespace: '~^shop' } });
 
 function mintsFor(pod: Pod): number {
   return controller.said({ msg: /^minted/, uid: pod.uid }).length;
@@ -29,22 +17,22 @@ function mintsFor(pod: Pod): number {
 
 /** Serves a pod. After that, the controller has processed all earlier events. */
 async function serveAnother(): Promise<void> {
-  await (await home.pod()).served();
+  await home.servedPod();
 }
 
 test('S1 pods are served one after another, over one watch', async () => {
   const { kubeProxy } = home.servers;
-  const before = kubeProxy.podRequests();
+  const before = kubeProxy.callsTo(/\/pods\?/);
   for (let count = 0; count < 10; count++) await serveAnother();
-  assert.deepEqual(kubeProxy.podRequests(), before);
+  assert.deepEqual(kubeProxy.callsTo(/\/pods\?/), before);
   assert.equal(before.filter(isWatch).length, 1);
 });
 
 test('S4 pods with the same name in two namespaces, and a recreated pod, are served separately', async () => {
-  const first = await (await home.pod({ name: 'twin', namespace: 'shop' })).served();
-  const second = await (await home.pod({ name: 'twin', namespace: 'shop-2' })).served();
+  const first = await home.servedPod({ name: 'twin', namespace: 'shop' });
+  const second = await home.servedPod({ name: 'twin', namespace: 'shop-2' });
   await home.users.remove(first.builder);
-  const recreated = await (await home.pod({ name: 'twin', namespace: 'shop' })).served();
+  const recreated = await home.servedPod({ name: 'twin', namespace: 'shop' });
   const pods = [first, second, recreated];
   assert.equal(new Set(pods.map((pod) => pod.uid)).size, 3);
   assert.equal(new Set(pods.map((pod) => pod.token().clientToken)).size, 3);
@@ -119,7 +107,7 @@ test('S6 a pod with the former IP address of a waiting pod gets nothing that was
 });
 
 test('S8 an init container that runs again while the phase stays Running is served again', async () => {
-  const pod = await (await home.pod()).served();
+  const pod = await home.servedPod();
   const { clientToken } = pod.token();
   await pod.start();
   assert.equal(pod.builder.build().status['phase'], 'Running');

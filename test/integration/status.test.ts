@@ -1,27 +1,20 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import type { Status } from '../../src/status/status.ts';
-import { initProcess } from '../support/installation/image.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { freePorts } from '../support/installation/config.ts';
+import { idle, initProcess } from '../support/installation/image.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import { leaks } from '../support/installation/secrets.ts';
 import { pageOf, statusCommand } from '../support/installation/status.ts';
 import { freePort } from '../support/real/process/free-port.ts';
 import { call } from '../support/servers/http-client.ts';
 import { until, within } from '../support/until.ts';
 
-let home: Installation;
-let port: number;
-let url: string;
-
-before(async () => {
-  home = await startInstallation({ proxied: true, roles: ['web', 'brief'] });
-  port = await freePort();
-  url = `http://127.0.0.1:${port}`;
-  await home.controller({ status: { port } }, { environment: { HOSTNAME: 'kv-0' } });
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ proxied: true, roles: ['web', 'brief'] });
+const port = await freePort();
+const url = `http://127.0.0.1:${port}`;
+await home.controller({ status: { port } }, { environment: { HOSTNAME: 'kv-0' } });
 
 const get = (path: string, headers = {}) => call({ url, headers }, 'GET', path);
 
@@ -39,13 +32,9 @@ test('the command shows what waits, what expires and what was delivered, and no 
   vaultProxy.insteadOf(({ url }) =>
     /renew-self/.test(url) ? { status: 503, body: '' } : undefined,
   );
-  await home.pod({
-    name: 'stranger',
-    role: 'admin',
-    image: () => ({ ended: new Promise(() => {}) }),
-  });
+  await home.pod({ name: 'stranger', role: 'admin', image: idle });
   const environment = { VAULT_SECRETS: 'child.json = auth/token/create ttl=10m' };
-  const once = await (await home.pod({ name: 'once', environment })).served();
+  const once = await home.servedPod({ name: 'once', environment });
   const finishedAt = new Date(Date.now() - 480_000).toISOString();
   const status = JSON.parse(JSON.stringify(once.builder.build().status), (key, value) =>
     key === 'finishedAt' ? finishedAt : value,
@@ -61,7 +50,7 @@ test('the command shows what waits, what expires and what was delivered, and no 
   });
   await until('it has its token', () => sidecar.token());
   await sidecar.report((pod) => pod.sidecarStarted().running());
-  await until('it expires', () => home.printed.all().get(sidecar.name)?.includes('has expired'));
+  await until('it expires', () => sidecar.printed.includes('has expired'));
 
   const { code, printed } = await run(['--url', url]);
   assert.equal(code, 0);
@@ -108,7 +97,7 @@ test('the page is served only on 127.0.0.1, and only under the names of that add
 });
 
 test('a controller does not start if the status.port that it was given is in use', async () => {
-  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
+  const ports = await freePorts();
   const second = await home.startController({ ports, status: { port } });
   await until('it says why', () => /fatal.*is in use: set status.port/.test(second.printed));
 });

@@ -1,31 +1,20 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { initProcess } from '../support/installation/image.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
+import { shared } from '../support/installation/shared.ts';
 import { createTestCa } from '../support/real/test-ca.ts';
-import { type WebProxy, webProxyTo } from '../support/servers/web-proxy.ts';
+import { webProxyTo } from '../support/servers/web-proxy.ts';
 import { until } from '../support/until.ts';
 
 /** Only the proxy knows this name. The certificate is for `*.vault`. */
 const HOST = 'vault.vault.';
 const ADDRESS = `https://${HOST}:8200`;
 
-let home: Installation;
-let proxy: WebProxy;
-let variables: Record<string, string>;
-
-before(async () => {
-  home = await startInstallation({ tls: true });
-  proxy = await webProxyTo(home.servers.vault.strict.addr);
-  // Node itself uses these variables only on request.
-  variables = { HTTPS_PROXY: `http://me:password@${proxy.host}`, NODE_USE_ENV_PROXY: '1' };
-});
-
-after(async () => {
-  await home[Symbol.asyncDispose]();
-  await proxy[Symbol.asyncDispose]();
-});
+const home = await sharedInstallation({ tls: true });
+const proxy = await shared(webProxyTo(home.servers.vault.strict.addr));
+// Node itself uses these variables only on request.
+const variables = { HTTPS_PROXY: `http://me:password@${proxy.host}`, NODE_USE_ENV_PROXY: '1' };
 
 test('behind a proxy, and with client certificates for Vault, the controller and the init container work', async () => {
   const { caFile, strict } = home.servers.vault;
@@ -48,7 +37,7 @@ test('behind a proxy, and with client certificates for Vault, the controller and
     VAULT_CLIENT_CERT: clientCert,
     VAULT_CLIENT_KEY: clientKey,
   };
-  const pod = await (await home.pod({ image: initProcess, environment })).served();
+  const pod = await home.servedPod({ image: initProcess, environment });
   await home.lookedUp(pod.token().clientToken);
   assert.ok(proxy.asked.length > asked, 'the init container went past the proxy');
   const own = home.printed.all();
@@ -61,8 +50,7 @@ test('behind a proxy, and with client certificates for Vault, the controller and
 
 test('an init container that cannot verify Vault reports that when it gives up, and so does the Event', async () => {
   const { caPem } = await createTestCa('another');
-  const VAULT_CACERT = home.file('another.crt');
-  writeFileSync(VAULT_CACERT, caPem);
+  const VAULT_CACERT = home.write('another.crt', caPem);
   const environment = { VAULT_CACERT, TIMEOUT: '2s' };
   const pod = await home.pod({ image: initProcess, environment });
   const why = /the certificate of https:\S+ was not issued by a CA that is trusted here; check/;
@@ -76,7 +64,7 @@ test('an init container that cannot verify Vault reports that when it gives up, 
   });
   assert.match(event.message, /^The init container answered vault-unreachable: the pod says/);
   await until('it has given up', () => {
-    const lines = home.printed.all().get(pod.name)?.split('\n') ?? [];
+    const lines = pod.printed.split('\n') ?? [];
     return lines.some(
       (line) => /"level":"error".*no credential after 2s/.test(line) && why.test(line),
     );

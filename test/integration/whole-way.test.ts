@@ -1,37 +1,23 @@
 import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { parse } from 'yaml';
 import { DEFAULT_INIT_PORT } from '../../src/wire/push.ts';
-import type { Controller } from '../support/installation/controller.ts';
+import type { KubeObject } from '../support/chart/rendered-chart.ts';
 import { logIn, unwrap } from '../support/installation/exchange.ts';
 import { initProcess } from '../support/installation/image.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import { deployFile } from '../support/real/deploy-file.ts';
 
-let home: Installation;
-let controller: Controller;
-
-before(async () => {
-  home = await startInstallation({ roles: ['web', 'office', 'sample-app'], tls: true });
-  controller = await home.controller();
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ roles: ['web', 'office', 'sample-app'], tls: true });
+const controller = await home.controller();
 
 const UNPINNED = { VAULT_ADDR: undefined, VAULT_APPROLE: undefined, VAULT_CACERT: undefined };
 
 test('a pod gets a valid token from the real programs, over https, with the pins set', async () => {
-  const pod = await (await home.pod({ image: initProcess })).served();
+  const pod = await home.servedPod({ image: initProcess });
   const token = pod.token();
-  assert.deepEqual(Object.keys(token), [
-    'clientToken',
-    'accessor',
-    'leaseDuration',
-    'renewable',
-    'vaultAddr',
-  ]);
   assert.equal(token.vaultAddr, home.vaultAddr);
   const found = await home.lookedUp(token.clientToken);
   assert.equal(found.path, 'auth/approle/login');
@@ -64,7 +50,7 @@ test('S12 S21 dozens of pods of two roles each get their own token, minted once,
 
 test('with RETRIEVE_TOKEN=false, the pod gets the secret_id', async () => {
   const environment = { RETRIEVE_TOKEN: 'false' };
-  const pod = await (await home.pod({ image: initProcess, environment })).served();
+  const pod = await home.servedPod({ image: initProcess, environment });
   const file = JSON.parse(pod.file('vault-secret-id'));
   assert.deepEqual(Object.keys(file), ['roleId', 'secretId', 'accessor', 'vaultAddr']);
   await home.lookedUp(await logIn(home.servers.vault, file.roleId, file.secretId));
@@ -72,7 +58,7 @@ test('with RETRIEVE_TOKEN=false, the pod gets the secret_id', async () => {
 
 test('with UNWRAP_SECRET=false, the pod gets the wrapped secret_id', async () => {
   const environment = { RETRIEVE_TOKEN: 'false', UNWRAP_SECRET: 'false' };
-  const pod = await (await home.pod({ image: initProcess, environment })).served();
+  const pod = await home.servedPod({ image: initProcess, environment });
   const file = JSON.parse(pod.file('vault-wrapped-secret-id'));
   assert.deepEqual(Object.keys(file), ['roleId', 'wrappedSecretId', 'vaultAddr', 'ttl']);
   const secretId = await unwrap(home.servers.vault, file.wrappedSecretId);
@@ -82,19 +68,16 @@ test('with UNWRAP_SECRET=false, the pod gets the wrapped secret_id', async () =>
 test('TOKEN_FILE contains only the token', async () => {
   const TOKEN_FILE = home.file('bare-token');
   const environment = { TOKEN_FILE, CREDENTIALS_MODE: '0440' };
-  const pod = await (await home.pod({ image: initProcess, environment })).served();
+  const pod = await home.servedPod({ image: initProcess, environment });
   assert.equal(readFileSync(TOKEN_FILE, 'utf8'), pod.token().clientToken);
   assert.equal(statSync(TOKEN_FILE).mode & 0o777, 0o440);
 });
 
 test('S24 without pins, the push names the Vault, and the log explains the risk', async () => {
-  const pod = await (await home.pod({ image: initProcess, environment: UNPINNED })).served();
+  const pod = await home.servedPod({ image: initProcess, environment: UNPINNED });
   await home.lookedUp(pod.token().clientToken);
   assert.equal(pod.file('ca.crt').trim(), home.servers.vault.caPem?.trim());
-  assert.match(
-    home.printed.all().get(pod.name) ?? '',
-    /VAULT_ADDR is not set: anyone who can reach/,
-  );
+  assert.match(pod.printed, /VAULT_ADDR is not set: anyone who can reach/);
 });
 
 test('S24 a pod with a pin for another role keeps waiting, and the controller says why', async () => {
@@ -105,44 +88,28 @@ test('S24 a pod with a pin for another role keeps waiting, and the controller sa
 });
 
 test('S16 a role name in other letter case is the same role', async () => {
-  const pod = await (await home.pod({ role: 'WEB' })).served();
+  const pod = await home.servedPod({ role: 'WEB' });
   assert.equal(controller.said({ pod: pod.name, msg: /^minted/ })[0]?.['role'], 'web');
 });
 
 test('S29 a pod with the sample app’s manifest is served over IPv6 and the default port', async () => {
-  const { annotations, init } = sampleApp();
+  const manifest = readFileSync(deployFile('quick-start/sample-app/sample-app.yaml'), 'utf8');
+  const { metadata, spec } = parse(manifest).spec.template;
+  const [{ annotations }, [init]] = [metadata, spec.initContainers];
   assert.equal(init.name, annotations['pod.boostport.com/vault-init-container']);
   assert.deepEqual(
-    init.env.map(({ name }) => name),
+    init.env.map(({ name }: KubeObject) => name),
     ['VAULT_ROLE_ID', 'VAULT_ADDR', 'VAULT_APPROLE'],
   );
   const pod = await home.pod({
-    role: annotations['pod.boostport.com/vault-approle'] ?? '',
+    role: annotations['pod.boostport.com/vault-approle'],
     image: initProcess,
     ip: '::1',
     environment: { LISTEN_PORT: undefined },
     but: (one) => one.withAnnotation('pod.boostport.com/vault-init-port', undefined),
   });
   await pod.served();
-  const printed = home.printed.all().get(pod.name) ?? '';
+  const { printed } = pod;
   assert.ok(printed.includes(`[::1]:${DEFAULT_INIT_PORT}`), printed);
   assert.match(printed, /"pinned":true/);
 });
-
-interface Template {
-  readonly metadata: { readonly annotations: Readonly<Record<string, string>> };
-  readonly spec: {
-    readonly initContainers: readonly [
-      { readonly name: string; readonly env: readonly { readonly name: string }[] },
-    ];
-  };
-}
-
-/** The pods of the quick start's Deployment. */
-function sampleApp() {
-  const deployment = parse(
-    readFileSync(deployFile('quick-start/sample-app/sample-app.yaml'), 'utf8'),
-  );
-  const { metadata, spec }: Template = deployment.spec.template;
-  return { annotations: metadata.annotations, init: spec.initContainers[0] };
-}

@@ -1,21 +1,13 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import type { Fault } from '../embedded/faults.ts';
-import type { Controller } from '../support/installation/controller.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
-import { isWatch } from '../support/servers/faulty-proxy.ts';
+import { type FaultyProxy, isWatch } from '../support/servers/faulty-proxy.ts';
 
-let home: Installation;
-let controller: Controller;
-
-before(async () => {
-  home = await startInstallation({ plane: startControlPlane(), proxied: true });
-  controller = await home.controller();
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ plane: startControlPlane(), proxied: true });
+const controller = await home.controller();
 
 function assertMintedOnce(pods: readonly Pod[]): void {
   for (const { uid, name } of pods) {
@@ -27,49 +19,48 @@ const EXPIRED = { kind: 'Status', code: 410, reason: 'Expired', message: 'too ol
 const INTERNAL = { kind: 'Status', code: 500, message: 'etcdserver: no leader' };
 
 /** The faults of the watch, and of the next request. */
-const TROUBLES: readonly [string, (proxy: Installation['servers']['kubeProxy']) => void, Fault?][] =
+const TROUBLES: readonly [string, (proxy: FaultyProxy) => void, Fault?][] = [
+  ['ends', (proxy) => proxy.endWatches()],
+  ['is reset', (proxy) => proxy.cutConnections()],
+  ['ends with 410', (proxy) => proxy.endWatches({ type: 'ERROR', object: EXPIRED })],
   [
-    ['ends', (proxy) => proxy.endWatches()],
-    ['is reset', (proxy) => proxy.cutConnections()],
-    ['ends with 410', (proxy) => proxy.endWatches({ type: 'ERROR', object: EXPIRED })],
-    [
-      'ends, and cannot be resumed for 410',
-      (proxy) => proxy.endWatches(),
-      { kind: 'answer', status: 410, body: JSON.stringify(EXPIRED) },
-    ],
-    [
-      'is reset, and the next request meets 500',
-      (proxy) => proxy.cutConnections(),
-      { kind: 'answer', status: 500, body: JSON.stringify(INTERNAL) },
-    ],
-    [
-      'is reset, and the next answer is cut',
-      (proxy) => proxy.cutConnections(),
-      { kind: 'cut', atByte: 300 },
-    ],
-  ];
+    'ends, and cannot be resumed for 410',
+    (proxy) => proxy.endWatches(),
+    { kind: 'answer', status: 410, body: JSON.stringify(EXPIRED) },
+  ],
+  [
+    'is reset, and the next request meets 500',
+    (proxy) => proxy.cutConnections(),
+    { kind: 'answer', status: 500, body: JSON.stringify(INTERNAL) },
+  ],
+  [
+    'is reset, and the next answer is cut',
+    (proxy) => proxy.cutConnections(),
+    { kind: 'cut', atByte: 300 },
+  ],
+];
 
 for (const [what, trouble, next] of TROUBLES) {
   test(`S2 while the watch ${what}, every pod is served once, with few requests`, async () => {
     const proxy = home.servers.kubeProxy;
-    const before = proxy.podRequests().length;
+    const before = proxy.callsTo(/\/pods\?/).length;
     const started = home.pods(5);
     if (next !== undefined) proxy.faults.order({ fault: next, url: /\/pods\b/, times: 1 });
     trouble(proxy);
     const pods = [...(await started), ...(await home.pods(5))];
     await Promise.all(pods.map((pod) => pod.served()));
     assertMintedOnce(pods);
-    const asked = proxy.podRequests().length - before;
+    const asked = proxy.callsTo(/\/pods\?/).length - before;
     assert.ok(asked <= 8, `${asked} requests`);
   });
 }
 
 test('S2 the watch is resumed where it ended, and all pods are listed again only after 410', async () => {
   const { kubeProxy } = home.servers;
-  const lists = () => kubeProxy.podRequests().filter((url) => !isWatch(url)).length;
+  const lists = () => kubeProxy.callsTo(/\/pods\?/).filter((call) => !isWatch(call)).length;
   const before = lists();
   kubeProxy.endWatches();
-  await (await home.pod()).served();
+  await home.servedPod();
   assert.equal(lists(), before);
 });
 
@@ -97,4 +88,38 @@ test('S7 after a killed API server is back, waiting pods and new ones are served
   const others = await home.pods(10);
   await Promise.all([...waiting, ...others].map((pod) => pod.served()));
   assert.ok(controller.said({ msg: /^cannot (list|watch) pods/ }).length > failures);
+});
+
+const BINDING = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
+
+/** Removes the binding of the controller's ClusterRole, and returns a function that restores it. */
+async function withdrawRights(): Promise<() => Promise<void>> {
+  const { plane } = home.servers;
+  const path = `${BINDING}/kubernetes-vault-pods`;
+  type Binding = { roleRef: object; subjects: object[] };
+  const { roleRef, subjects } = await plane.request<Binding>('GET', path);
+  await plane.request('DELETE', path);
+  return async () => {
+    const metadata = { name: 'kubernetes-vault-pods' };
+    await plane.request('POST', BINDING, { metadata, roleRef, subjects });
+  };
+}
+
+test('a right that is missing at the start or removed later is named with its rule, and waited for', async () => {
+  await controller.stop();
+  const grant = await withdrawRights();
+  const next = await home.startController();
+  const line = await next.says({ level: 'error' });
+  assert.match(line.msg, /cannot list resource "pods".*ClusterRole.*resources.*\[pods\]/s);
+  const early = await home.pod();
+  await grant();
+  await early.served();
+  await next.says({ msg: /^can list pods again/ });
+
+  const grantAgain = await withdrawRights();
+  home.servers.kubeProxy.endWatches();
+  await next.says({ level: 'error', msg: /cannot watch resource "pods"/ });
+  const late = await home.pod();
+  await grantAgain();
+  await late.served();
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appRoleOn } from '../support/init/app-role.ts';
 import { InitContainer } from '../support/init/init-container.ts';
+import { shared } from '../support/installation/shared.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
 import { type Login, type Postgres, startPostgres } from '../support/real/postgres.ts';
 import { until } from '../support/until.ts';
@@ -36,20 +37,26 @@ async function makeUsers(vault: OpenBao, { port, admin, run }: Postgres): Promis
   await vault.request('POST', 'sys/policies/acl/shop', { policy: POLICY });
 }
 
-test('while a database password is replaced three times, only connections that outlive their user fail', async () => {
-  await using database = await startPostgres();
-  await using vault = await startOpenBao();
-  await makeUsers(vault, database);
-  const approle = await appRoleOn(vault, { roles: ['shop'] });
-  await vault.request('POST', 'auth/approle/role/shop', { token_policies: ['default', 'shop'] });
-  await using container = await InitContainer.listening({
-    environment: {
-      VAULT_ROLE_ID: approle.roleId('shop'),
-      VAULT_SECRETS: 'db.json = database/creds/shop\nlasting.json = database/creds/lasting',
-      KEEP_RENEWING: 'true',
-    },
-  });
+const [database, vault] = await Promise.all([shared(startPostgres()), shared(startOpenBao())]);
+await makeUsers(vault, database);
+const approle = await appRoleOn(vault, { roles: ['shop'] });
+await vault.request('POST', 'auth/approle/role/shop', { token_policies: ['default', 'shop'] });
+
+async function sidecarWith(VAULT_SECRETS: string): Promise<InitContainer> {
+  const environment = {
+    VAULT_ROLE_ID: approle.roleId('shop'),
+    VAULT_SECRETS,
+    KEEP_RENEWING: 'true',
+  };
+  const container = await InitContainer.listening({ environment });
   await container.push(await approle.push('shop'));
+  return container;
+}
+
+test('while a database password is replaced three times, only connections that outlive their user fail', async () => {
+  await using container = await sidecarWith(
+    'db.json = database/creds/shop\nlasting.json = database/creds/lasting',
+  );
   const login = (file: string) => JSON.parse(container.file(file)) as Login;
   const longer = TTL_SECONDS * 2;
   const [ofUser, ofOwner] = await Promise.allSettled([
@@ -80,22 +87,10 @@ test('while a database password is replaced three times, only connections that o
 });
 
 test('the password of a static role follows its rotation, long before SECRETS_REFRESH', async () => {
-  await using database = await startPostgres();
-  await using vault = await startOpenBao();
-  await makeUsers(vault, database);
   await database.run("CREATE ROLE fixed LOGIN PASSWORD 'x';");
   const role = { db_name: 'shop', username: 'fixed', rotation_period: '6s' };
   await vault.request('POST', 'database/static-roles/fixed', role);
-  const approle = await appRoleOn(vault, { roles: ['shop'] });
-  await vault.request('POST', 'auth/approle/role/shop', { token_policies: ['default', 'shop'] });
-  await using container = await InitContainer.listening({
-    environment: {
-      VAULT_ROLE_ID: approle.roleId('shop'),
-      VAULT_SECRETS: 'db.json = database/static-creds/fixed',
-      KEEP_RENEWING: 'true',
-    },
-  });
-  await container.push(await approle.push('shop'));
+  await using container = await sidecarWith('db.json = database/static-creds/fixed');
   const first = container.file('db.json');
   await until('the file changes', () => container.file('db.json') !== first);
   const login: Login = JSON.parse(container.file('db.json'));

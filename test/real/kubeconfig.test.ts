@@ -1,38 +1,27 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { after, test } from 'node:test';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
 import { systemClock } from '../../src/base/clock.ts';
 import { fields, fieldsIn } from '../../src/base/json.ts';
 import { examineApiServer } from '../../src/doctor/kubernetes/api-server.ts';
 import { findCredentials } from '../../src/kube/api/credentials.ts';
 import { createKubeClient } from '../../src/kube/api/kube-client.ts';
+import { shared } from '../support/installation/shared.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 import { webProxyTo } from '../support/servers/web-proxy.ts';
 import { kubectl } from './manifests/kubectl.ts';
 
-const running = new AsyncDisposableStack();
-after(() => running.disposeAsync());
-const plane = running.use(await startControlPlane());
-const proxy = running.use(await webProxyTo(plane.url));
-const folder = running.adopt(new ScratchFolder('kubeconfig'), (made) => made.remove());
-const environment = { KUBECONFIG: folder.file('config') };
+const plane = await shared(startControlPlane());
+const proxy = await shared(webProxyTo(plane.url));
+const folder = new ScratchFolder('kubeconfig');
+let environment = plane.laptop();
 const credentials = () => findCredentials(environment, folder.path, systemClock);
 const token = plane.adminToken;
 const PLUGIN = { apiVersion: 'client.authentication.k8s.io/v1', interactiveMode: 'Never' };
 
-function configure(user: object, more: object = {}): void {
-  const cluster = { server: plane.url, 'certificate-authority': plane.caFile, ...more };
-  const config = {
-    'current-context': 'c',
-    contexts: [{ name: 'c', context: { cluster: 'k', user: 'u' } }],
-    clusters: [{ name: 'k', cluster }],
-    users: [{ name: 'u', user }],
-  };
-  writeFileSync(environment.KUBECONFIG, JSON.stringify(config));
-}
-
 async function ourIdentity(): Promise<unknown> {
+  using running = new DisposableStack();
   const client = running.adopt(createKubeClient(credentials(), systemClock), (it) => it.close());
   const review = await client.json({
     name: 'look up the current user',
@@ -56,7 +45,7 @@ test('through a proxy-url and with impersonation, we are the same user as kubect
     'as-groups': ['a', 'b'],
     'as-user-extra': { 'a.test/b': ['c'] },
   };
-  configure({ token, ...as }, { 'proxy-url': `http://${proxy.host}` });
+  environment = plane.laptop({ token, ...as }, { 'proxy-url': `http://${proxy.host}` });
   const [api] = await examineApiServer(credentials(), systemClock);
   const ours = await ourIdentity();
   assert.deepEqual([api?.result, proxy.asked.length], ['ok', 2]);
@@ -74,13 +63,15 @@ test('a login plugin gets the same request as from kubectl', async () => {
     provideClusterInfo: true,
   };
   const extension = { name: 'client.authentication.k8s.io/exec', extension: { audience: 'a' } };
-  configure({ exec }, { extensions: [extension] });
+  environment = plane.laptop({ exec }, { extensions: [extension] });
   const request = () => fieldsIn(readFileSync(file, 'utf8'));
   assert.deepEqual([await ourIdentity(), request()], [await kubectlIdentity(), request()]);
 });
 
 test('without its login plugin, the doctor fails with the installHint, as kubectl does', async () => {
-  configure({ exec: { ...PLUGIN, command: 'no-such-plugin', installHint: 'See the wiki' } });
+  environment = plane.laptop({
+    exec: { ...PLUGIN, command: 'no-such-plugin', installHint: 'See the wiki' },
+  });
   await assert.rejects(kubectlIdentity(), /See the wiki/);
   assert.deepEqual(await examineApiServer(credentials(), systemClock), [
     {

@@ -1,30 +1,21 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import {
-  clusterKey,
   createFleet,
-  type ElectionConfig,
   electionByRaft,
   type FleetMember,
+  keyedRaft,
   membersPrinted,
   startFleet,
   wholeCluster,
-  writeKeys,
 } from '../support/installation/fleet.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation({ plane: startControlPlane() });
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ plane: startControlPlane() });
 
 test('S46 three controllers form one cluster with one leader, and each of them lists all', async () => {
-  await using fleet = await startFleet(home, 3, { election: await keyed() });
+  await using fleet = await startFleet(home, 3, { election: await keyedRaft(home) });
   const [asked] = fleet.members as [FleetMember];
   const { cluster, epoch, members } = await wholeCluster(asked);
   const names = fleet.members.map(({ name }) => name);
@@ -43,7 +34,7 @@ test('S46 three controllers form one cluster with one leader, and each of them l
     for (const name of names) assert.ok(table.includes(name), table);
     assert.match(table, new RegExp(`^${leader?.pod} .*leader, active `, 'm'));
   }
-  const pod = await (await home.pod()).served();
+  const pod = await home.servedPod();
   for (const { name, controller } of fleet.members) {
     const minted = controller.said({ uid: pod.uid, msg: /^minted/ });
     assert.equal(minted.length, Number(name === leader?.pod));
@@ -57,12 +48,12 @@ test('S46 without a key, if the configuration allows that, controllers form a cl
     await controller.says({ level: 'warn', key: 'cluster.insecure' });
   }
   await wholeCluster(fleet.members[0] as FleetMember);
-  await (await home.pod()).served();
+  await home.servedPod();
 });
 
 test('S40 a second process with the same raftDir exits with 1 and names it, and the first one continues', async () => {
   await using fleet = createFleet(home);
-  const election = await keyed();
+  const election = await keyedRaft(home);
   const first = await fleet.start({ election });
   await first.ready();
   const second = await fleet.start({ election, raftDir: first.raftDir });
@@ -77,9 +68,8 @@ test('S40 a second process with the same raftDir exits with 1 and names it, and 
 
 test('S40 if raftDir cannot be created, the controller exits with 1, and says why', async () => {
   await using fleet = createFleet(home);
-  const file = home.file('a-file');
-  writeFileSync(file, '');
-  const election = await keyed();
+  const file = home.write('a-file', '');
+  const election = await keyedRaft(home);
   for (const raftDir of [file, `${file}/raft`]) {
     const member = await fleet.start({ election, raftDir });
     assert.equal(await member.controller.ended, 1);
@@ -88,12 +78,6 @@ test('S40 if raftDir cannot be created, the controller exits with 1, and says wh
     assert.match(words, /a file has the name of the folder/);
   }
 });
-
-async function keyed(): Promise<ElectionConfig> {
-  const keyFile = home.file('cluster.key');
-  writeKeys(keyFile, [clusterKey()]);
-  return await electionByRaft({ keyFile });
-}
 
 function lastErrorOf({ controller }: FleetMember): string {
   const last = controller.said({ level: 'error' }).at(-1);

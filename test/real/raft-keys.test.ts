@@ -1,21 +1,19 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import type { MembersView, MemberView } from '../../src/raft/members/members-view.ts';
 import {
   clusterKey,
   clusterSeen,
-  type ElectionConfig,
   electionByRaft,
   type Fleet,
   type FleetMember,
   membersPrinted,
   startFleet,
   wholeCluster,
-  writeKeys,
 } from '../support/installation/fleet.ts';
-import { type Installation, startInstallation } from '../support/installation/installation.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
 import { leaks } from '../support/installation/secrets.ts';
-import { startControlPlane } from '../support/real/control-plane.ts';
+import { replaceFile } from '../support/real/scratch-folder.ts';
 import { sampleOf } from '../support/telemetry/read-metrics.ts';
 import { until } from '../support/until.ts';
 
@@ -28,17 +26,9 @@ const DROPS = [
 ] as const;
 const OBJECTS = /^another controller considers this Raft cluster lost/;
 
-let home: Installation;
-let keyFile: string;
-let election: ElectionConfig;
-
-before(async () => {
-  home = await startInstallation({ plane: startControlPlane() });
-  keyFile = home.file('cluster.key');
-  election = await electionByRaft({ keyFile });
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation();
+const keyFile = home.file('cluster.key');
+const election = await electionByRaft({ keyFile });
 
 test('S46 keys are rotated while all controllers run: the leader stays, no controller is rejected, and one with only the new key can join', async () => {
   await using fleet = await aCluster();
@@ -59,9 +49,7 @@ test('S40 S46 a controller with another key cannot join, is counted, and cannot 
   await using fleet = await aCluster();
   const before = await whole(fleet);
   const members = [...fleet.members];
-  const foreign = home.file('foreign.key');
-  writeKeys(foreign, [FOREIGN]);
-  const cluster = { ...election.cluster, keyFile: foreign };
+  const cluster = { ...election.cluster, keyFile: home.write('foreign.key', FOREIGN) };
   const stranger = await fleet.start({ election: { ...election, cluster } });
   for (const member of members) {
     await until(`${member.name} drops what it says`, async () => (await drops(member)) > 0);
@@ -78,7 +66,7 @@ test('S40 S46 a controller with another key cannot join, is counted, and cannot 
     alone.members.map(({ pod, role, acts }) => ({ pod, role, acts })),
     [{ pod: stranger.name, role: 'joining', acts: false }],
   );
-  const pod = await (await home.pod()).served();
+  const pod = await home.servedPod();
   assert.deepEqual(stranger.controller.said({ uid: pod.uid, msg: /^minted/ }), []);
 });
 
@@ -87,7 +75,7 @@ test('S41 the leader is killed, and another controller of the cluster serves the
   const killed = leaderOf(await whole(fleet))?.pod;
   const others = fleet.members.filter(({ name }) => name !== killed);
   await fleet.members.find(({ name }) => name === killed)?.controller.kill();
-  const pod = await (await home.pod()).served();
+  const pod = await home.servedPod();
   const minted = others.flatMap(({ controller }) =>
     controller.said({ uid: pod.uid, msg: /^minted/ }),
   );
@@ -99,7 +87,7 @@ test('no program printed a key', () => {
 });
 
 async function aCluster(): Promise<Fleet> {
-  writeKeys(keyFile, [OLD]);
+  replaceFile(keyFile, OLD);
   return await startFleet(home, 3, { election });
 }
 
@@ -126,7 +114,7 @@ async function rotate({ members }: Fleet, keys: readonly string[]): Promise<void
       ({ controller }) => controller.said({ msg: /^loaded the new cluster keys/ }).length,
     );
   const before = readings();
-  writeKeys(keyFile, keys);
+  replaceFile(keyFile, keys.join('\n'));
   await until('all have read the keys', () =>
     readings().every((now, at) => now > Number(before[at])),
   );

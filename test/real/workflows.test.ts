@@ -10,12 +10,7 @@ const workflows = globSync('.github/workflows/*.yml', { cwd: ROOT });
 
 test('actionlint finds nothing wrong with the workflows', async () => {
   assert.ok(workflows.length > 1);
-  const checking = execute(findBinary('actionlint'), workflows, { cwd: ROOT });
-  const said = await checking.then(
-    ({ stdout }) => stdout,
-    ({ stdout, message }) => stdout || message,
-  );
-  assert.equal(said, '');
+  await execute(findBinary('actionlint'), workflows, { cwd: ROOT });
 });
 
 test('the workflows pin each action by its commit, and name its version', () => {

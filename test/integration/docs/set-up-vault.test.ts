@@ -1,21 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { commandsIn, sectionOf } from '../../support/docs/markdown.ts';
 import { execute } from '../../support/execute.ts';
-import { type OpenBao, startOpenBao } from '../../support/real/openbao.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { startOpenBao } from '../../support/real/openbao.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const page = readFileSync(join(ROOT, 'docs/guide/vault-access.md'), 'utf8');
 
-let vault: OpenBao;
-
-before(async () => {
-  vault = await startOpenBao();
-});
-after(() => vault[Symbol.asyncDispose]());
+const vault = await shared(startOpenBao());
 
 /** Runs commands like a reader in the project's folder, and returns the output. */
 async function run(commands: string, token = vault.rootToken): Promise<string> {

@@ -2,23 +2,20 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { injected, policyWith, prepareInitContainer } from '../../support/inject/inject.ts';
 import { APP, agentPod, ourPod } from '../../support/inject/pods.ts';
+import { shared } from '../../support/installation/shared.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { answeringServer } from '../../support/servers/answering-server.ts';
 import { until } from '../../support/until.ts';
 
-const it = await secretsVault();
+const it = await shared(secretsVault());
 const folder = new ScratchFolder('annotations');
-after(async () => {
-  await it[Symbol.asyncDispose]();
-  folder.remove();
-});
 await it.put('shop/db', { password: 'a "b" $c\\', key: 'one\ntwo\n', quoted: "it's secret" });
 
 const policy = policyWith({

@@ -1,22 +1,18 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { Secret } from '../../../src/base/secret.ts';
 import { encodePush, type Push } from '../../../src/wire/push.ts';
-import { type AppRole, appRoleOn } from '../../support/init/app-role.ts';
+import { appRoleOn } from '../../support/init/app-role.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
-import { type OpenBao, startOpenBao } from '../../support/real/openbao.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { startOpenBao } from '../../support/real/openbao.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { createTestCa } from '../../support/real/test-ca.ts';
 
-let vault: OpenBao;
-let approle: AppRole;
-
-before(async () => {
-  vault = await startOpenBao({ tls: true });
-  approle = await appRoleOn(vault, { roles: ['web', 'other'] });
-});
-
-after(() => vault[Symbol.asyncDispose]());
+const vault = await shared(startOpenBao({ tls: true }));
+const approle = await appRoleOn(vault, { roles: ['web', 'other'] });
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -40,6 +36,13 @@ function asTheOriginal(push: Push): string {
 async function resultOf(reply: ReturnType<InitContainer['push']>): Promise<unknown[]> {
   const answer = await reply;
   return answer.kind === 'answered' ? [answer.result, answer.tokenUsed] : [answer.kind];
+}
+
+/** The container exchanges this push, or a valid one, and succeeds. */
+async function assertServed(container: InitContainer, push?: Push): Promise<void> {
+  const reply = container.push(push ?? (await approle.push('web')));
+  assert.deepEqual(await resultOf(reply), ['exchanged', true]);
+  assert.equal(await container.ended(), 0);
 }
 
 interface Looked {
@@ -66,8 +69,11 @@ test('S21 S24 S27 a container with pins exchanges the token, answers, and writes
     'renewable',
     'vaultAddr',
   ]);
-  const own = { 'x-vault-token': token.clientToken };
-  const { data } = await vault.request<Looked>('GET', 'auth/token/lookup-self', undefined, own);
+  const { data } = await vault.requestAs<Looked>(
+    token.clientToken,
+    'GET',
+    'auth/token/lookup-self',
+  );
   assert.deepEqual([data.accessor, data.path], [token.accessor, 'auth/approle/login']);
   const { leaseDuration, renewable, vaultAddr } = token;
   assert.deepEqual([leaseDuration, renewable, vaultAddr], [1_200, true, vault.addr]);
@@ -77,8 +83,7 @@ test('S21 S24 S27 a container with pins exchanges the token, answers, and writes
 
 test('with RETRIEVE_TOKEN=false, it writes a secret_id that can log in', async () => {
   await using container = await pinned({ RETRIEVE_TOKEN: 'false' });
-  assert.deepEqual(await resultOf(container.push(await approle.push('web'))), ['exchanged', true]);
-  assert.equal(await container.ended(), 0);
+  await assertServed(container);
   assert.deepEqual(container.files(), ['ca.crt', 'vault-secret-id']);
   const { roleId, secretId } = JSON.parse(container.file('vault-secret-id'));
   await vault.request('POST', 'auth/approle/login', { role_id: roleId, secret_id: secretId });
@@ -94,8 +99,7 @@ test('S23 with UNWRAP_SECRET=false, it writes a wrapping token that it has check
   assert.equal(await container.ended(), 0);
   const handedOn = JSON.parse(container.file('vault-wrapped-secret-id'));
   assert.deepEqual([handedOn.roleId, handedOn.ttl], [approle.roleId('web'), 60]);
-  const own = { 'x-vault-token': handedOn.wrappedSecretId };
-  await vault.request('POST', 'sys/wrapping/unwrap', undefined, own);
+  await vault.requestAs(handedOn.wrappedSecretId, 'POST', 'sys/wrapping/unwrap');
 });
 
 test('S24 without pins, it uses the Vault in the push, as in the original', async () => {
@@ -111,11 +115,7 @@ test('S24 without pins, it uses the Vault in the push, as in the original', asyn
 test('S24 without pins, it uses the mount in the push', async () => {
   const elsewhere = await appRoleOn(vault, { mount: 'team/approle', roles: ['web'] });
   await using container = await listening({ VAULT_ROLE_ID: elsewhere.roleId('web') });
-  assert.deepEqual(await resultOf(container.push(await elsewhere.push('web'))), [
-    'exchanged',
-    true,
-  ]);
-  assert.equal(await container.ended(), 0);
+  await assertServed(container, await elsewhere.push('web'));
 });
 
 test('S24 it uses the pinned namespace, mount and role, whatever the push says', async (t) => {
@@ -130,13 +130,12 @@ test('S24 it uses the pinned namespace, mount and role, whatever the push says',
   });
   const push = await team.push('web');
   const lies = { appRoleMount: 'approle', vaultNamespace: 'nowhere', role: 'other' };
-  assert.deepEqual(await resultOf(container.push({ ...push, ...lies })), ['exchanged', true]);
-  assert.equal(await container.ended(), 0);
+  await assertServed(container, { ...push, ...lies });
 });
 
 test('S24 it sends no login to a Vault whose certificate the pinned CA did not sign', async () => {
-  await using other = await startOpenBao({ tls: true });
-  await using container = await pinned({ VAULT_CACERT: other.caFile });
+  const otherCa = new ScratchFolder('ca').write('ca.crt', (await createTestCa()).caPem);
+  await using container = await pinned({ VAULT_CACERT: otherCa });
   const push = await approle.push('web', { wrappingTtlSeconds: 2 });
   const reply = await container.push(push);
   assert.ok(reply.kind === 'answered' && reply.result === 'vault-unreachable');
@@ -162,22 +161,19 @@ test('S23 it refuses tokens of another role or purpose without using them, and t
     await vault.request('POST', 'sys/wrapping/lookup', { token: token.reveal() });
   }
   assert.deepEqual(container.files(), []);
-  assert.deepEqual(await resultOf(container.push(await approle.push('web'))), ['exchanged', true]);
-  assert.equal(await container.ended(), 0);
+  await assertServed(container);
 });
 
 test('S23 it recognises a used, an expired and an invented token, and then serves a valid push', async () => {
   await using container = await pinned();
   const used = await approle.push('web');
-  const own = { 'x-vault-token': used.token.reveal() };
-  await vault.request('POST', 'sys/wrapping/unwrap', undefined, own);
+  await vault.requestAs(used.token.reveal(), 'POST', 'sys/wrapping/unwrap');
   const revoked = await approle.push('web');
   await vault.request('POST', 'auth/token/revoke', { token: revoked.token.reveal() });
   const invented = { ...used, token: new Secret('hvs.CAESIInventedByNobody') };
   const pushes = [used, revoked, invented].map((push) => resultOf(container.push(push)));
   for (const answer of await Promise.all(pushes)) assert.deepEqual(answer, ['token-gone', false]);
-  assert.deepEqual(await resultOf(container.push(await approle.push('web'))), ['exchanged', true]);
-  assert.equal(await container.ended(), 0);
+  await assertServed(container);
 });
 
 for (const hours of [-1, 1]) {
@@ -185,11 +181,7 @@ for (const hours of [-1, 1]) {
     await using container = await pinned();
     const push = await approle.push('web');
     const creationTime = new Date(Date.parse(push.creationTime) + hours * 3_600_000).toISOString();
-    assert.deepEqual(await resultOf(container.push({ ...push, creationTime })), [
-      'exchanged',
-      true,
-    ]);
-    assert.equal(await container.ended(), 0);
+    await assertServed(container, { ...push, creationTime });
   });
 }
 
@@ -207,14 +199,12 @@ test('S21 it reports a refused login with Vault’s reason, and waits for anothe
 
 test('S27 it replaces an earlier credential, writes TOKEN_FILE, and keeps CREDENTIALS_MODE', async () => {
   await using container = await pinned({ CREDENTIALS_MODE: '0440' });
-  assert.deepEqual(await resultOf(container.push(await approle.push('web'))), ['exchanged', true]);
-  assert.equal(await container.ended(), 0);
+  await assertServed(container);
   const before = container.file('vault-token');
   const path = container.credentials;
   const tokenFile = join(path, 'token');
   await using again = await pinned({ CREDENTIALS_PATH: path, TOKEN_FILE: tokenFile });
-  assert.deepEqual(await resultOf(again.push(await approle.push('web'))), ['exchanged', true]);
-  assert.equal(await again.ended(), 0);
+  await assertServed(again);
   assert.notEqual(container.file('vault-token'), before);
   assert.equal(container.file('token'), JSON.parse(container.file('vault-token')).clientToken);
   assert.equal(statSync(tokenFile).mode & 0o777, 0o444);

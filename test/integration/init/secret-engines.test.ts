@@ -1,27 +1,22 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { InitContainer } from '../../support/init/init-container.ts';
-import { type SecretsVault, secretsVault } from '../../support/init/secrets-vault.ts';
-import { startVaultProxy } from '../../support/installation/servers/vault-proxy.ts';
+import { secretsVault } from '../../support/init/secrets-vault.ts';
+import { shared } from '../../support/installation/shared.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { until } from '../../support/until.ts';
 
 const SIDECAR = { KEEP_RENEWING: 'true' };
 const CERTIFICATE = 'a = pki/issue/web#certificate common_name=a.test';
 const STORED = { password: 'p', expiration: 1 };
 
-let it: SecretsVault;
-
-before(async () => {
-  it = await secretsVault();
-  const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
-  await it.vault.request('POST', 'sys/policies/acl/shop', { policy });
-  await it.vault.request('POST', 'old/db', STORED);
-});
-
-after(() => it[Symbol.asyncDispose]());
+const it = await shared(secretsVault());
+const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
+await it.vault.request('POST', 'sys/policies/acl/shop', { policy });
+await it.vault.request('POST', 'old/db', STORED);
 
 /** An init container after its push, whose policy allows everything. */
 async function served(lines: string, environment = {}, role = {}): Promise<InitContainer> {
@@ -50,7 +45,7 @@ test('neither a line nor a template writes to a KV engine', async () => {
 });
 
 test('nothing is written to an engine of an unknown type', async () => {
-  await using proxy = await startVaultProxy(it.vault.addr);
+  await using proxy = await faultyProxy(it.vault.addr);
   const fault = { kind: 'answer', status: 404, body: '{"errors":[]}' } as const;
   proxy.faults.order({ url: /ui\/mounts/, fault });
   assert.match(await failure('a = old/db b=c', { VAULT_ADDR: proxy.url }), /engine is unknown/);
@@ -133,11 +128,10 @@ test('a token that is used up, or a batch token, is named instead of the policy'
   await until('the sidecar warns', () => sidecar.says(/keep restarting, .* batch tokens/));
 });
 
-test('templates from Windows are decoded, keep their line ends, and read variables', async (t) => {
+test('templates from Windows are decoded, keep their line ends, and read variables', async () => {
   const folder = new ScratchFolder('templates');
-  t.after(() => folder.remove());
   const text = '\uFEFFé {{(secret (env "WHICH")).Data.password}}\r\n';
-  writeFileSync(folder.file('a'), text);
+  folder.write('a', text);
   writeFileSync(folder.file('b'), text, 'utf16le');
   await using container = await served('', { TEMPLATES_PATH: folder.path, WHICH: 'old/db' });
   assert.deepEqual([container.file('a'), container.file('b')], ['é p\r\n', 'é p\r\n']);

@@ -5,23 +5,21 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
-import { type SecretsVault, secretsVault } from '../../support/init/secrets-vault.ts';
-import { startVaultProxy } from '../../support/installation/servers/vault-proxy.ts';
+import { secretsVault } from '../../support/init/secrets-vault.ts';
+import { shared } from '../../support/installation/shared.ts';
 import { answeringServer } from '../../support/servers/answering-server.ts';
+import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { until } from '../../support/until.ts';
 
-function containerFor(
-  { approle }: SecretsVault,
-  secrets: string,
-  environment: Readonly<Record<string, string>> = {},
-): Promise<InitContainer> {
-  return InitContainer.listening({
-    environment: { VAULT_ROLE_ID: approle.roleId('shop'), VAULT_SECRETS: secrets, ...environment },
-  });
+const it = await shared(secretsVault());
+const ONE_SECRET = 'a = secret/data/shop/app#a';
+
+function containerFor(VAULT_SECRETS: string, more = {}): Promise<InitContainer> {
+  const environment = { VAULT_ROLE_ID: it.approle.roleId('shop'), VAULT_SECRETS, ...more };
+  return InitContainer.listening({ environment });
 }
 
 test('it writes all kinds of secrets to files, but not the token', async () => {
-  await using it = await secretsVault();
   await it.put('shop/app', { KEY: 'a b', PORT: 80 });
   await it.put('shop/api', { key: 'old' });
   await it.put('shop/api', { key: 'new' });
@@ -37,7 +35,7 @@ test('it writes all kinds of secrets to files, but not the token', async () => {
     tls.key [0400] = pki/issue/web#private_key common_name=a.test
     beta [optional] = secret/data/shop/beta
     url = {{with secret "secret/data/shop/app"}}http://host:{{.Data.data.PORT}}{{end}}`;
-  await using container = await containerFor(it, lines);
+  await using container = await containerFor(lines);
   const reply = await container.push(await it.approle.push('shop'));
   assert.deepEqual(reply, { kind: 'answered', result: 'exchanged', reason: '', tokenUsed: true });
   assert.equal(await container.ended(), 0);
@@ -57,13 +55,9 @@ test('it writes all kinds of secrets to files, but not the token', async () => {
 });
 
 test('if a path is denied, it names the line for the policy, revokes the token, and exits with 1', async () => {
-  await using it = await secretsVault();
   await it.put('shop/app', { a: 1 });
   const before = await it.tokens();
-  await using container = await containerFor(
-    it,
-    'a = secret/data/shop/app\nb = secret/data/other#x',
-  );
+  await using container = await containerFor('a = secret/data/shop/app\nb = secret/data/other#x');
   const reply = await container.push(await it.approle.push('shop'));
   assert.equal(reply.kind === 'answered' && reply.result, 'write-failed');
   const reason =
@@ -75,23 +69,18 @@ test('if a path is denied, it names the line for the policy, revokes the token, 
 });
 
 /** Vault answers the login, and is then unavailable for the secrets. */
-async function awayForSecrets(it: SecretsVault) {
-  const proxy = await startVaultProxy(it.vault.addr);
+async function awayForSecrets() {
+  const proxy = await faultyProxy(it.vault.addr);
   const body = '{"errors":["Vault is sealed"]}';
-  const back = proxy.faults.order({
-    url: /\/secret\//,
-    fault: { kind: 'answer', status: 503, body },
-  });
-  return { proxy, back };
+  proxy.faults.order({ url: /\/secret\//, fault: { kind: 'answer', status: 503, body } });
+  return proxy;
 }
 
 test('it keeps asking a Vault that is unavailable for longer than a push can wait', async () => {
-  await using it = await secretsVault();
   await it.put('shop/app', { a: 1 });
-  const { proxy, back } = await awayForSecrets(it);
-  await using _ = proxy;
+  await using proxy = await awayForSecrets();
   const environment = { VAULT_ADDR: proxy.url };
-  await using container = await containerFor(it, 'a = secret/data/shop/app#a', environment);
+  await using container = await containerFor(ONE_SECRET, environment);
   const reply = await container.push(await it.approle.push('shop', { wrappingTtlSeconds: 1 }));
   assert.deepEqual(reply, {
     kind: 'answered',
@@ -102,18 +91,16 @@ test('it keeps asking a Vault that is unavailable for longer than a push can wai
   });
   const second = await container.push(await it.approle.push('shop'));
   assert.equal(second.kind === 'answered' && second.result, 'busy');
-  back();
+  proxy.faults.clear();
   assert.equal(await container.ended(), 0);
   assert.equal(container.file('a'), '1');
 });
 
 test('if Vault is unavailable until TIMEOUT, it exits with 1, and no token stays valid', async () => {
-  await using it = await secretsVault();
   const before = await it.tokens();
-  const { proxy } = await awayForSecrets(it);
-  await using _ = proxy;
+  await using proxy = await awayForSecrets();
   const environment = { VAULT_ADDR: proxy.url, TIMEOUT: '2s' };
-  await using container = await containerFor(it, 'a = secret/data/shop/app#a', environment);
+  await using container = await containerFor(ONE_SECRET, environment);
   const reply = await container.push(await it.approle.push('shop'));
   assert.match(reply.kind === 'answered' ? reply.reason : '', /did not deliver secret\/data\/shop/);
   assert.equal(await container.ended(), 1);
@@ -121,13 +108,9 @@ test('if Vault is unavailable until TIMEOUT, it exits with 1, and no token stays
 });
 
 test('after SIGTERM while it reads secrets, it exits with 143, and no token stays valid', async () => {
-  await using it = await secretsVault();
   const before = await it.tokens();
-  const { proxy } = await awayForSecrets(it);
-  await using _ = proxy;
-  await using container = await containerFor(it, 'a = secret/data/shop/app#a', {
-    VAULT_ADDR: proxy.url,
-  });
+  await using proxy = await awayForSecrets();
+  await using container = await containerFor(ONE_SECRET, { VAULT_ADDR: proxy.url });
   const push = await it.approle.push('shop');
   const reply = container.push(push).catch(() => 'no answer');
   await until('it reads the secrets', () => proxy.callsTo('secret/data/shop/app').length > 0);
@@ -140,10 +123,9 @@ test('after SIGTERM while it reads secrets, it exits with 143, and no token stay
 });
 
 test('the sidecar replaces a file when its secret changes, and keeps it while Vault is unavailable', async () => {
-  await using it = await secretsVault();
   await it.put('shop/app', { a: 'one' });
-  await using proxy = await startVaultProxy(it.vault.addr);
-  await using container = await containerFor(it, 'a = secret/data/shop/app#a', {
+  await using proxy = await faultyProxy(it.vault.addr);
+  await using container = await containerFor(ONE_SECRET, {
     VAULT_ADDR: proxy.url,
     KEEP_RENEWING: 'true',
     SECRETS_REFRESH: '1s',
@@ -153,31 +135,29 @@ test('the sidecar replaces a file when its secret changes, and keeps it while Va
   await it.put('shop/app', { a: 'two' });
   await until('the file is replaced', () => container.file('a') === 'two');
 
-  await proxy.http.stop();
+  await proxy.stop();
   await it.put('shop/app', { a: 'three' });
   await until('the sidecar notices', () => container.says(/^could not renew a secret/));
   const { host, port } = container;
   const probe = () => post({ host, port, path: '/readyz', method: 'GET' });
   assert.deepEqual([container.file('a'), (await probe()).status], ['two', 200]);
-  await proxy.http.start();
+  await proxy.start();
   await until('the file is replaced again', () => container.file('a') === 'three');
   container.signal('SIGTERM');
   assert.equal(await container.ended(), 0);
 });
 
 test('after a restart, the sidecar tells the app about files that have changed', async () => {
-  await using it = await secretsVault();
   await using app = await answeringServer(() => ({ status: 200 }));
-  const line = 'a = secret/data/shop/app#a';
   const environment = { KEEP_RENEWING: 'true', NOTIFY_URL: `${app.origin}/reload` };
   await it.put('shop/app', { a: 'one' });
-  await using first = await containerFor(it, line, environment);
+  await using first = await containerFor(ONE_SECRET, environment);
   await first.push(await it.approle.push('shop'));
   first.signal('SIGKILL');
 
   await it.put('shop/app', { a: 'two' });
   const same = { ...environment, CREDENTIALS_PATH: first.credentials };
-  await using second = await containerFor(it, line, same);
+  await using second = await containerFor(ONE_SECRET, same);
   assert.deepEqual([first.file('a'), app.requests.length], ['one', 0]);
   await second.push(await it.approle.push('shop'));
   assert.equal(first.file('a'), 'two');
@@ -185,9 +165,8 @@ test('after a restart, the sidecar tells the app about files that have changed',
 });
 
 test('a sidecar whose token was revoked exits with 3, to get another one', async () => {
-  await using it = await secretsVault();
   await it.put('shop/app', { a: 1 });
-  await using container = await containerFor(it, 'a = secret/data/shop/app#a', {
+  await using container = await containerFor(ONE_SECRET, {
     KEEP_RENEWING: 'true',
     SECRETS_REFRESH: '1s',
   });

@@ -3,13 +3,9 @@ import { test } from 'node:test';
 import { type AppRole, appRoleOn } from '../../support/init/app-role.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
+import type { TokenFile } from '../../support/installation/pod.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
 import { until } from '../../support/until.ts';
-
-interface TokenFile {
-  readonly clientToken: string;
-  readonly leaseDuration: number;
-}
 
 /** A native sidecar beside a real Vault that has given it its token. */
 async function aSidecar(tokens: { readonly tokenTtl: string; readonly tokenMaxTtl?: string }) {
@@ -21,7 +17,8 @@ async function aSidecar(tokens: { readonly tokenTtl: string; readonly tokenMaxTt
       environment: { VAULT_ROLE_ID: approle.roleId('web'), KEEP_RENEWING: 'true' },
     }),
   );
-  const ready = () => post({ ...addressOf(container), path: '/readyz', method: 'GET' });
+  const { host, port } = container;
+  const ready = () => post({ host, port, path: '/readyz', method: 'GET' });
   assert.deepEqual(await ready(), { status: 503, body: 'waiting for a push' });
   assert.equal(await resultOf(container, approle), 'exchanged');
   const file = () => JSON.parse(container.file('vault-token')) as TokenFile;
@@ -33,22 +30,10 @@ async function aSidecar(tokens: { readonly tokenTtl: string; readonly tokenMaxTt
     container,
     ready,
     file,
-    isGood: async () => {
-      const path = 'auth/token/lookup-self';
-      const asked = await vault
-        .request('GET', path, undefined, { 'x-vault-token': clientToken })
-        .then(
-          () => true,
-          () => false,
-        );
-      return asked;
-    },
+    isGood: () =>
+      vault.requestAs(clientToken, 'GET', 'auth/token/lookup-self').then(Boolean, () => false),
     [Symbol.asyncDispose]: () => started.disposeAsync(),
   };
-}
-
-function addressOf({ host, port }: InitContainer) {
-  return { host, port };
 }
 
 async function resultOf(container: InitContainer, approle: AppRole): Promise<string> {

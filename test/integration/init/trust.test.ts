@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { appRoleOn } from '../../support/init/app-role.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
+import { shared } from '../../support/installation/shared.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
@@ -10,15 +11,14 @@ import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { webProxyTo } from '../../support/servers/web-proxy.ts';
 import { until } from '../../support/until.ts';
 
-const vault = await startOpenBao();
-after(() => vault[Symbol.asyncDispose]());
+const vault = await shared(startOpenBao());
 const approle = await appRoleOn(vault, { roles: ['web'], tokenTtl: '8s' });
 
 /** Vault behind a certificate for `name`, from a CA of its own. */
 async function vaultAs(name: string, port = 0) {
   const ca = await createTestCa();
   const { certPem: cert, keyPem: key } = await ca.issue('vault', [name]);
-  const front = await faultyProxy({ url: vault.addr, ca: '' }, { port, tls: { cert, key } });
+  const front = await faultyProxy(vault.addr, undefined, { port, tls: { cert, key } });
   return { ...front, caPem: ca.caPem };
 }
 
@@ -45,9 +45,8 @@ for (const name of ['vault.corp.test', '127.0.0.9']) {
   });
 }
 
-test('a sidecar keeps its CA while VAULT_CACERT is damaged, then follows the new one and gives it to the app', async (t) => {
+test('a sidecar keeps its CA while VAULT_CACERT is damaged, then follows the new one and gives it to the app', async () => {
   const folder = new ScratchFolder('ca');
-  t.after(() => folder.remove());
   const file = folder.file('ca.crt');
   await using first = await vaultAs('127.0.0.1');
   writeFileSync(file, first.caPem);

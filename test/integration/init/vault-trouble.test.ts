@@ -1,31 +1,17 @@
 import assert from 'node:assert/strict';
-import { after, before, beforeEach, test } from 'node:test';
-import { type AppRole, appRoleOn } from '../../support/init/app-role.ts';
+import { beforeEach, test } from 'node:test';
+import { appRoleOn } from '../../support/init/app-role.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { leaks, secretsIn } from '../../support/installation/secrets.ts';
-import {
-  startVaultProxy,
-  type VaultCall,
-  type VaultProxy,
-} from '../../support/installation/servers/vault-proxy.ts';
-import { type OpenBao, startOpenBao } from '../../support/real/openbao.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { startOpenBao } from '../../support/real/openbao.ts';
+import { type Call, faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { until } from '../../support/until.ts';
 
-let vault: OpenBao;
-let approle: AppRole;
-let proxy: VaultProxy;
-
-before(async () => {
-  vault = await startOpenBao();
-  // A login without an answer is repeated only if the secret_id allows another one.
-  approle = await appRoleOn(vault, { roles: ['web'], logins: 0 });
-  proxy = await startVaultProxy(vault.addr);
-});
-
-after(async () => {
-  await proxy[Symbol.asyncDispose]();
-  await vault[Symbol.asyncDispose]();
-});
+const vault = await shared(startOpenBao());
+// A login without an answer is repeated only if the secret_id allows another one.
+const approle = await appRoleOn(vault, { roles: ['web'], logins: 0 });
+const proxy = await shared(faultyProxy(vault.addr));
 
 beforeEach(() => {
   proxy.faults.clear();
@@ -73,10 +59,10 @@ for (const url of [LOOK_UP, UNWRAP, LOGIN]) {
 test('S26 a push is served when Vault comes back', async () => {
   await using container = await listening();
   const push = await approle.push('web');
-  await proxy.http.stop();
+  await proxy.stop();
   const reply = container.push(push);
   await until('it has found Vault away', () => container.says(/^could not look up a token/));
-  await proxy.http.start();
+  await proxy.start();
   const answer = await reply;
   assert.equal(answer.kind === 'answered' && answer.result, 'exchanged');
   assert.equal(await container.ended(), 0);
@@ -85,9 +71,9 @@ test('S26 a push is served when Vault comes back', async () => {
 test('S26 when the TTL is over, it reports the address of the Vault that did not answer', async () => {
   await using container = await listening();
   const push = await approle.push('web', { wrappingTtlSeconds: 1 });
-  await proxy.http.stop();
+  await proxy.stop();
   const reply = await container.push(push);
-  await proxy.http.start();
+  await proxy.start();
   assert.ok(reply.kind === 'answered' && reply.result === 'vault-unreachable');
   assert.ok(reply.reason.includes(proxy.url), reply.reason);
   assert.equal(reply.tokenUsed, false);
@@ -124,7 +110,7 @@ test('S23 it reports that a Vault without token lookups cannot be pinned to a ro
   await exchanged(container);
 });
 
-function echo({ headers, body, answer }: VaultCall): string {
+function echo({ headers, body, answer }: Call): string {
   return `${headers['x-vault-token']} ${body} ${answer}`;
 }
 

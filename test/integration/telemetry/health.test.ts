@@ -1,18 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { after, before, test } from 'node:test';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
+import { test } from 'node:test';
+import { sharedInstallation } from '../../support/installation/installation.ts';
 import { scrape } from '../../support/telemetry/scrape.ts';
 import { until } from '../../support/until.ts';
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation();
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation();
 
 async function takePort(url: string): Promise<Disposable> {
   const server = createServer().listen(Number(new URL(url).port));
@@ -52,6 +46,6 @@ test('S7 the controller is ready once pods are listed, not while they cannot be 
   assert.equal((await scrape(`${health}/healthz`)).status, 200);
 
   await plane.startApiServer();
-  await (await home.pod()).served();
+  await home.servedPod();
   await until('it is ready again', async () => (await scrape(`${health}/readyz`)).status === 200);
 });

@@ -1,50 +1,35 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { hostname } from 'node:os';
-import { after, before, test } from 'node:test';
-import type { Controller } from '../../support/installation/controller.ts';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
-import { allowIssuing, type Pki, startPki } from '../../support/real/pki.ts';
+import { test } from 'node:test';
+import { sharedInstallation } from '../../support/installation/installation.ts';
+import { startPki } from '../../support/real/pki.ts';
+import { addToPolicy } from '../../support/real/provision-vault.ts';
 import { sampleOf } from '../../support/telemetry/read-metrics.ts';
-import { type Scraper, scrape } from '../../support/telemetry/scrape.ts';
+import { scrape } from '../../support/telemetry/scrape.ts';
 import { until } from '../../support/until.ts';
 
 const ROLE = 'kubernetes-vault';
 /** Half of this is one second more than the shortest time between two renewals. */
 const TTL = '12s';
 
-let home: Installation;
-let pki: Pki;
-let clients: Pki;
-let controller: Controller;
-let scraper: Scraper;
-let url: string;
-
-before(async () => {
-  home = await startInstallation({ proxied: true });
-  const { vault } = home.servers;
-  [pki, clients] = [await startPki(vault, 'metrics/ca'), await startPki(vault, 'clients')];
-  await allowIssuing(vault, pki.mount, ROLE);
-  await clients.makeRole('prometheus', '1h');
-  const tls = {
-    vaultCertBackend: pki.mount,
-    vaultCertRole: ROLE,
-    vaultCABackends: [clients.mount],
-  };
-  controller = await home.controller({ prometheus: { tls } });
-  const { cert, key } = await clients.issue('prometheus', 'prometheus');
-  scraper = { ca: pki.caPem, cert, key, servername: 'kubernetes-vault' };
-  url = home.endpoints.secureMetrics;
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ proxied: true });
+const { vault } = home.servers;
+const [pki, clients] = [await startPki(vault, 'metrics/ca'), await startPki(vault, 'clients')];
+await addToPolicy(vault, `path "${pki.mount}/issue/${ROLE}" { capabilities = ["update"] }`);
+await clients.makeRole('prometheus', '1h');
+const tls = { vaultCertBackend: pki.mount, vaultCertRole: ROLE, vaultCABackends: [clients.mount] };
+const controller = await home.controller({ prometheus: { tls } });
+const { cert, key } = await clients.issue('prometheus', 'prometheus');
+const scraper = { ca: pki.caPem, cert, key, servername: 'kubernetes-vault' };
+const url = home.endpoints.secureMetrics;
 
 test('S33 pods are served before the first certificate, which is requested until Vault issues it', async () => {
   await controller.says({
     msg: /^there is no certificate for the metrics server yet/,
     level: 'error',
   });
-  await (await home.pod()).served();
+  await home.servedPod();
   await assert.rejects(scrape(url, scraper));
   await pki.makeRole(ROLE, TTL);
   const { status, text } = await until('the metrics are served', () => scrape(url, scraper));

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parseAllDocuments } from 'yaml';
 import { loadSettings } from '../../../src/config/load-settings.ts';
 import {
   configText,
@@ -9,10 +8,11 @@ import {
   renderedObjects,
   theOnly,
 } from '../../support/chart/rendered-chart.ts';
+import { objectsIn } from '../../support/real/kube-objects.ts';
 
-const base: KubeObject[] = globSync('deploy/base/*.yaml')
-  .flatMap((file) => parseAllDocuments(readFileSync(file, 'utf8'), { merge: true }))
-  .map((document) => document.toJS());
+const base = globSync('deploy/base/*.yaml').flatMap((file) =>
+  objectsIn(readFileSync(file, 'utf8')),
+);
 const CALLED_ALIKE = ['--set', 'fullnameOverride=kubernetes-vault'];
 const chart = await renderedObjects('token', ...CALLED_ALIKE);
 const watchingMany = await renderedObjects('kubernetes-regex', ...CALLED_ALIKE);

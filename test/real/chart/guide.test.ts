@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { after, test } from 'node:test';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { CHART, helm, helmSucceeds } from '../../support/chart/helm.ts';
 import { type KubeObject, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
@@ -10,8 +10,6 @@ import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 const read = (name: string) => readFileSync(`docs/guide/${name}.md`, 'utf8');
 const folder = new ScratchFolder('chart-guide');
 
-after(() => folder.remove());
-
 const pages = [read('helm'), read('vault-access'), sectionOf(read('metrics'), 'https')];
 
 for (const [index, text] of pages.flatMap((page) => blocksIn(page, 'yaml')).entries()) {
@@ -20,8 +18,8 @@ for (const [index, text] of pages.flatMap((page) => blocksIn(page, 'yaml')).entr
     const values: KubeObject = parse(text);
     const rest: KubeObject = parse(readFileSync(VALUES_FILES.get('token') ?? '', 'utf8'));
     if (values.vault?.auth !== undefined) delete rest.vault.auth;
-    writeFileSync(folder.file('rest.yaml'), stringify(rest));
-    writeFileSync(folder.file('block.yaml'), text);
+    folder.write('rest.yaml', stringify(rest));
+    folder.write('block.yaml', text);
     const files = ['rest.yaml', 'block.yaml'].flatMap((name) => ['--values', folder.file(name)]);
     await helmSucceeds('template', 'kv', CHART, ...files);
   });

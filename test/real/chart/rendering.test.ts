@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
 import { loadSettings } from '../../../src/config/load-settings.ts';
 import type { Path } from '../../../src/config/problem.ts';
 import { keyPath } from '../../../src/config/problem.ts';
@@ -20,6 +20,7 @@ import {
   theOnly,
   VALUES_FILES,
 } from '../../support/chart/rendered-chart.ts';
+import { objectsIn } from '../../support/real/kube-objects.ts';
 import { monitoringFile } from '../../support/telemetry/monitoring-files.ts';
 
 const ENVIRONMENT = {
@@ -30,14 +31,18 @@ const ENVIRONMENT = {
 };
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 
+const rendered = new Map<string, KubeObject[]>();
+for (const name of VALUES_FILES.keys()) rendered.set(name, await renderedObjects(name));
+const objectsOf = (name: string) => rendered.get(name) ?? [];
+
 for (const [name, file] of VALUES_FILES) {
   test(`values ${name}: helm lint --strict finds nothing`, async () => {
     const said = await helmSucceeds('lint', '--strict', CHART, '--values', file);
     assert.doesNotMatch(said, /WARNING|ERROR|Fail/);
   });
 
-  test(`values ${name}: the controllers and the doctor accept their configuration, and its files are mounted`, async () => {
-    const objects = await renderedObjects(name);
+  test(`values ${name}: the controllers and the doctor accept their configuration, and its files are mounted`, () => {
+    const objects = objectsOf(name);
     const pods = [theOnly('Deployment', objects).spec.template.spec, theOnly('Pod', objects).spec];
     for (const pod of pods) {
       const loaded = loadSettings(configText(objects), ENVIRONMENT, mountedFiles(pod));
@@ -89,19 +94,15 @@ test('names that look like numbers stay text', async () => {
     ...named.map((value) => `--set-string=${value}=${name}`),
     ...monitoring.map((part) => `--set=metrics.${part}.enabled=true`),
   ];
-  const documents = parseAllDocuments(await helmSucceeds('template', name, CHART, ...args));
-  const objects: KubeObject[] = documents.map((document) => document.toJS());
+  const objects = objectsIn(await helmSucceeds('template', name, CHART, ...args));
   assert.deepEqual(JSON.stringify(objects).match(/.{30}[:,[]20240601[,\]}]/g), null);
   const watching = objects.find(({ metadata }) => metadata.name.endsWith('-pods'));
   assert.deepEqual([watching.kind, watching.metadata.namespace], ['Role', name]);
   assert.match(configText(objects), /watchNamespace: 20240601$/m);
 });
 
-test('every key of the configuration can be set by values', async () => {
-  const names = [...VALUES_FILES.keys()];
-  const configs = await Promise.all(
-    names.map(async (name) => configOf(await renderedObjects(name))),
-  );
+test('every key of the configuration can be set by values', () => {
+  const configs = [...rendered.values()].map(configOf);
   const missing = documentedKeys().filter(
     ({ path }) => !configs.some((config) => has(config, path)),
   );
@@ -119,8 +120,8 @@ function has(object: KubeObject, path: Path): boolean {
   return valueIn(object, path) !== undefined;
 }
 
-test('S9 without rules, the list of rules is empty, so every pod is refused', async () => {
-  const config = configOf(await renderedObjects('token'));
+test('S9 without rules, the list of rules is empty, so every pod is refused', () => {
+  const config = configOf(objectsOf('token'));
   assert.deepEqual(config.authorization, { rules: [] });
 });
 
@@ -134,8 +135,8 @@ test('another configuration changes the pods, and the same one does not', async 
   assert.notEqual(await checksum('--set', 'config.vault.wrappingTTL=2m'), before);
 });
 
-test('the alerts are those of deploy/monitoring, without the disabled ones', async () => {
-  const { spec, metadata } = theOnly('PrometheusRule', await renderedObjects('monitoring'));
+test('the alerts are those of deploy/monitoring, without the disabled ones', () => {
+  const { spec, metadata } = theOnly('PrometheusRule', objectsOf('monitoring'));
   const unwanted = ['KubernetesVaultPodsRefused', 'KubernetesVaultWatchBroken'];
   const { groups } = parse(readFileSync(monitoringFile('alerts.yaml'), 'utf8'));
   for (const group of groups) {
@@ -145,8 +146,8 @@ test('the alerts are those of deploy/monitoring, without the disabled ones', asy
   assert.deepEqual([metadata.namespace, metadata.labels.release], ['monitoring', 'prometheus']);
 });
 
-test('the dashboard is that of deploy/monitoring, for the sidecar of Grafana', async () => {
-  const objects = await renderedObjects('monitoring');
+test('the dashboard is that of deploy/monitoring, for the sidecar of Grafana', () => {
+  const objects = objectsOf('monitoring');
   const { data, metadata } = objects.find((object) => object.metadata.labels.sidecar === 'vault');
   const given = JSON.parse(readFileSync(monitoringFile('dashboard.json'), 'utf8'));
   assert.deepEqual(JSON.parse(data['kubernetes-vault.json']), given);
@@ -169,7 +170,7 @@ test('clusters that do not know newer fields do not get them', async () => {
   assert.equal((await renderedText('token')).match(newer)?.length, 3);
 });
 
-test('each value has another value than its default in some test', async () => {
+test('each value has another value than its default in some test', () => {
   const files = [...VALUES_FILES.values()].map((file) => parse(readFileSync(file, 'utf8')));
   const values = describedValues(readFileSync(`${CHART}/values.yaml`, 'utf8'));
   const leaves = values.filter(({ path, fallback }) => !isGroup(fallback) && !isWithinAType(path));

@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
-import { after, test } from 'node:test';
-import { parseAllDocuments, stringify } from 'yaml';
+import { cpSync } from 'node:fs';
+import { test } from 'node:test';
+import { stringify } from 'yaml';
 import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
 import { theOnly } from '../../support/chart/rendered-chart.ts';
+import { objectsIn } from '../../support/real/kube-objects.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 const parent = new ScratchFolder('parent-chart');
-mkdirSync(parent.file('charts'));
 cpSync(CHART, parent.file('charts/kubernetes-vault'), { recursive: true });
 const condition = 'kubernetes-vault.enabled';
 const dependencies = [{ name: 'kubernetes-vault', version: '>=0-0', condition }];
 const about = { apiVersion: 'v2', name: 'platform', version: '1.0.0', dependencies };
-writeFileSync(parent.file('Chart.yaml'), stringify(about));
-
-after(() => parent.remove());
+parent.write('Chart.yaml', stringify(about));
 
 async function rendered(enabled: boolean): Promise<string> {
   const values = {
@@ -25,12 +23,12 @@ async function rendered(enabled: boolean): Promise<string> {
       watchNamespace: 'shop',
     },
   };
-  writeFileSync(parent.file('values.yaml'), stringify(values));
+  parent.write('values.yaml', stringify(values));
   return await helmSucceeds('template', 'platform', parent.path);
 }
 
 test('as a subchart, it uses the parent’s image registry, and a condition can disable it', async () => {
-  const objects = parseAllDocuments(await rendered(true)).map((document) => document.toJS());
+  const objects = objectsIn(await rendered(true));
   const { spec } = theOnly('Deployment', objects).spec.template;
   assert.match(spec.containers[0].image, /^registry\.example\/kubernetes-vault:/);
   assert.equal((await rendered(false)).trim(), '');

@@ -1,36 +1,26 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { helmOn, makeNamespaces } from '../../support/chart/chart-cluster.ts';
-import { configOf, type KubeObject, renderedObjects } from '../../support/chart/rendered-chart.ts';
+import { test } from 'node:test';
+import { helmOn } from '../../support/chart/chart-cluster.ts';
+import { configOf, renderedObjects } from '../../support/chart/rendered-chart.ts';
 import { examined } from '../../support/installation/doctor.ts';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
+import { sharedInstallation } from '../../support/installation/installation.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { provisionVault } from '../../support/real/provision-vault.ts';
 
-const INSTALLED = 'kv-kubernetes-vault';
 const RULES = [{ approles: ['web'], namespaces: ['shop'] }];
-const VALUES = ['--set-json', `authorization.rules=${JSON.stringify(RULES)}`];
+const VALUES = [`--set-json=authorization.rules=${JSON.stringify(RULES)}`];
 
-let home: Installation;
-let config: { readonly kubernetes: KubeObject; readonly authorization: KubeObject };
-
-/** The chart's rights and configuration, with addresses, ports and files of this machine. */
-before(async () => {
-  const { kubernetes, authorization } = configOf(await renderedObjects('token', ...VALUES));
-  config = { kubernetes, authorization };
-  const plane = startControlPlane();
-  home = await startInstallation({
-    plane,
-    prepare: async (vault) => {
-      await makeNamespaces(await plane, {});
-      await helmOn(await plane).install('token', ...VALUES);
-      const provisioned = await provisionVault(vault, { roles: ['web'] });
-      return { serviceAccount: INSTALLED, service: INSTALLED, ...provisioned };
-    },
-  });
+const home = await sharedInstallation({
+  plane: startControlPlane(),
+  bare: { name: 'kv-kubernetes-vault' },
 });
-
-after(() => home[Symbol.asyncDispose]());
+const { plane, vault } = home.servers;
+await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
+await helmOn(plane).install('token', '--create-namespace', ...VALUES);
+const { token, roleIds } = await provisionVault(vault, { roles: ['web'] });
+const { kubernetes, authorization } = configOf(await renderedObjects('token', ...VALUES));
+/** The chart's configuration, with addresses, ports and files of this machine. */
+const config = { kubernetes, authorization, vault: { token } };
 
 test('what the chart installs is enough for the controllers: no check of the doctor fails', async () => {
   const { code, findings } = await examined(home, { config });
@@ -44,7 +34,7 @@ test('what the chart installs is enough for the controllers: no check of the doc
 
 test('S9 with the rights and the configuration of the chart, a controller serves a pod, but none that no rule allows', async () => {
   const controller = await home.controller(config);
-  await (await home.pod()).served();
+  await home.servedPod({ environment: { VAULT_ROLE_ID: roleIds.get('web') } });
   await home.pod({ role: 'billing', environment: { TIMEOUT: '5s' } });
   await controller.says({ msg: /no authorization rule lets this pod have the role "billing"/ });
 });

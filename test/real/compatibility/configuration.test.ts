@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadSettings } from '../../../src/config/load-settings.ts';
 import type { Settings } from '../../../src/config/settings.ts';
+import { load, problemsOf, settingsOf } from '../../support/config/load.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
-import { type OldManifest, objectOf, readManifest } from './manifest.ts';
-import { secretsOf, variablesOf } from './variables.ts';
+import { type OldManifest, podOf, readManifest } from './manifest.ts';
 
 const ca = await createTestCa();
 const { certPem, keyPem } = await ca.issue('kubernetes-vault', ['kubernetes-vault']);
@@ -14,19 +13,10 @@ const FILES: Readonly<Record<string, string>> = {
   '/certificates/cert.key': keyPem,
 };
 
-function readFile(path: string): string {
-  const text = FILES[path];
-  if (text === undefined) throw Object.assign(new Error(`ENOENT: ${path}`), { code: 'ENOENT' });
-  return text;
-}
-
 /** The configuration and the environment of a controller in an original manifest. */
 function startedWith(manifest: OldManifest) {
   const objects = readManifest(manifest, { token: 'hvs.of-the-original', roleId: '' });
-  const { metadata, spec } = objectOf(objects, 'Deployment', 'kubernetes-vault');
-  const namespace = metadata.namespace ?? '';
-  const [container] = spec?.template.spec.containers ?? [];
-  const environment = variablesOf(container?.env, { namespace, secrets: secretsOf(objects) });
+  const { environment } = podOf(objects, 'kubernetes-vault');
   const mounted = objects.find(({ kind }) => kind === 'ConfigMap')?.data?.['kubernetes-vault.yml'];
   return { text: mounted ?? environment['KUBERNETES_VAULT_LOCAL_CONFIG'] ?? '', environment };
 }
@@ -87,7 +77,7 @@ const EXPECTED: readonly Expected[] = [
 for (const { manifest, prometheus, vault, kubernetes, warnings } of EXPECTED) {
   test(`the configuration of ${manifest} still has its meaning, with the original's ports`, () => {
     const { text, environment } = startedWith(manifest);
-    const loaded = loadSettings(text, environment, readFile);
+    const loaded = load(text, environment, FILES);
     if (!loaded.ok) assert.fail(JSON.stringify(loaded.problems));
     const { settings } = loaded;
     assert.deepEqual(settings.prometheus, prometheus);
@@ -107,22 +97,20 @@ for (const { manifest, prometheus, vault, kubernetes, warnings } of EXPECTED) {
 test('without prometheus, metrics are on port 80, as in the original', () => {
   const { text, environment } = startedWith('quick-start');
   const plain = text.slice(0, text.indexOf('prometheus:'));
-  const loaded = loadSettings(plain, environment, readFile);
-  assert.ok(loaded.ok);
-  assert.equal(loaded.settings.prometheus.port, 80);
+  assert.equal(settingsOf(plain, environment, FILES).prometheus.port, 80);
 });
 
 /** What the original accepted and ours refuses, as listed in docs/guide/migrating.md. */
 const REFUSED: readonly [what: string, line: RegExp, instead: string, problem: RegExp][] = [
-  ['a key in other letters', /addr:/, 'Addr:', /vault\.Addr is not a known key.*`addr`/],
-  ['an unknown key', /^/, 'verbose: 1\n', /verbose is not a known key/],
+  ['a key in other letters', /addr:/, 'Addr:', /vault\.Addr: is not a known key.*`addr`/],
+  ['an unknown key', /^/, 'verbose: 1\n', /verbose: is not a known key/],
   [
     'a variable that is not set',
     /watchNamespace: .*/,
     'watchNamespace: $NAMESPACE',
     /NAMESPACE is not set/,
   ],
-  ['a TTL in days', /addr:/, 'wrappingTTL: 1d\n  addr:', /wrappingTTL "1d" is not a duration/],
+  ['a TTL in days', /addr:/, 'wrappingTTL: 1d\n  addr:', /wrappingTTL: "1d" is not a duration/],
   ['an address without its scheme', /http:\/\/vault/, 'vault', /is not a URL that starts with/],
   [
     'a character class of Go',
@@ -134,7 +122,7 @@ const REFUSED: readonly [what: string, line: RegExp, instead: string, problem: R
     'a key that is there twice',
     /addr:/,
     'addr: http://v\n  addr:',
-    /vault\.addr is set a second time/,
+    /vault\.addr: is set a second time/,
   ],
 ];
 
@@ -143,9 +131,6 @@ for (const [what, line, instead, problem] of REFUSED) {
     const { text, environment } = startedWith('quick-start');
     assert.match(text, line);
     const changed = text.replace(line, () => instead);
-    const loaded = loadSettings(changed, environment, readFile);
-    assert.ok(!loaded.ok);
-    const told = loaded.problems.map(({ key, wrong, write }) => `${key} ${wrong}; ${write}`);
-    assert.match(told.join('\n'), problem);
+    assert.match(problemsOf(changed, environment, FILES).join('\n'), problem);
   });
 }

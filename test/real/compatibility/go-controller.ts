@@ -1,17 +1,8 @@
 import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
-import { mint } from '../../support/installation/exchange.ts';
-import type { ControlPlane } from '../../support/real/control-plane.ts';
-import type { OpenBao } from '../../support/real/openbao.ts';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { until } from '../../support/until.ts';
-import { pushAsGo } from './go-push.ts';
-import { OLD_PORT } from './node.ts';
-
-export interface GoControllerParts {
-  readonly plane: Pick<ControlPlane, 'request'>;
-  readonly vault: Pick<OpenBao, 'request' | 'addr'>;
-  /** Its own token of Vault. */
-  readonly token: string;
-}
+import { mintAsGo, OLD_PORT, pushAsGo } from './go-push.ts';
+import type { OldInstallation } from './old-installation.ts';
 
 /** A leading controller of the original, which lists pods again and again, and serves the waiting ones. */
 export interface GoController {
@@ -21,31 +12,17 @@ export interface GoController {
   stop(): Promise<void>;
 }
 
-interface SeenPod {
-  readonly metadata: {
-    readonly name: string;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
-  readonly status: {
-    readonly podIP?: string;
-    readonly initContainerStatuses?: readonly {
-      readonly name: string;
-      readonly state: { readonly running?: object };
-    }[];
-  };
-}
-
 /** Starts one, which does not know what others have done before. */
-export function startGoController(parts: GoControllerParts): GoController {
+export function startGoController(old: OldInstallation): GoController {
   const minted: string[] = [];
   let isOver = false;
   const done = until(
     'it is stopped',
     async () => {
-      const waiting = await waitingPods(parts);
+      const waiting = await waitingPods(old);
       const news = waiting.filter(({ metadata }) => !minted.includes(metadata.name));
       minted.push(...news.map(({ metadata }) => metadata.name));
-      await Promise.all(news.map((pod) => serve(pod, parts)));
+      await Promise.all(news.map((pod) => serve(pod, old)));
       return isOver;
     },
     60_000,
@@ -61,24 +38,18 @@ export function startGoController(parts: GoControllerParts): GoController {
 }
 
 /** The pods whose named init container runs. */
-async function waitingPods({ plane }: GoControllerParts): Promise<readonly SeenPod[]> {
-  type List = { readonly items: readonly SeenPod[] };
+async function waitingPods({ plane }: OldInstallation): Promise<readonly KubeObject[]> {
+  type List = { readonly items: readonly KubeObject[] };
   const { items } = await plane.request<List>('GET', '/api/v1/namespaces/default/pods');
   return items.filter(({ metadata, status }) => {
     const init = metadata.annotations?.[ANNOTATION.initContainer];
     const { initContainerStatuses: all = [] } = status;
-    return all.some(({ name, state }) => name === init && state.running !== undefined);
+    return all.some(({ name, state }: KubeObject) => name === init && state.running !== undefined);
   });
 }
 
-async function serve({ metadata, status }: SeenPod, parts: GoControllerParts): Promise<void> {
-  const { vault, token: own } = parts;
-  const role = metadata.annotations?.[ANNOTATION.approle] ?? '';
-  const asItself: typeof vault.request = (method, path, body, headers) =>
-    vault.request(method, path, body, { ...headers, 'x-vault-token': own });
-  const { token, creation_time: creationTime, ttl } = await mint({ request: asItself }, role);
-  const push = { token, creationTime, ttl, vaultAddr: vault.addr };
-  const what = `${metadata.name} is pushed to`;
-  const { podIP = '' } = status;
-  await until(what, async () => (await pushAsGo(podIP, OLD_PORT, push)).head !== '');
+async function serve({ metadata, status }: KubeObject, old: OldInstallation): Promise<void> {
+  const push = await mintAsGo(old.vault, old.oldVault.token);
+  const isAnswered = async () => (await pushAsGo(status.podIP, OLD_PORT, push)) !== '';
+  await until(`${metadata.name} is pushed to`, isAnswered);
 }

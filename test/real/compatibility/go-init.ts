@@ -6,6 +6,7 @@ import { createServer, type TLSSocket } from 'node:tls';
 import { logIn, unwrap } from '../../support/installation/exchange.ts';
 import type { Image, Place } from '../../support/installation/image.ts';
 import type { OpenBao } from '../../support/real/openbao.ts';
+import { isWhole } from '../../support/servers/tls-peer.ts';
 import { goCertificate } from './go-certificate.ts';
 
 /** A push as Go decodes it, without unknown fields. */
@@ -25,7 +26,7 @@ export interface GoInit {
 }
 
 export interface GoInitOptions {
-  readonly vault: Pick<OpenBao, 'request'>;
+  readonly vault: OpenBao;
   /** What it waits for after its answer, and before it exchanges the token. */
   readonly held?: Promise<void>;
 }
@@ -72,20 +73,15 @@ async function serve(place: Place, options: GoInitOptions, pushes: Decoded[]): P
 }
 
 async function readPush(socket: TLSSocket): Promise<Decoded> {
-  const { promise, resolve, reject } = Promise.withResolvers<Decoded>();
-  let read = '';
-  socket.setEncoding('utf8').on('data', (part: string) => {
-    read += part;
-    const [head = '', body = ''] = read.split('\r\n\r\n', 2);
-    const length = /\r\ncontent-length: (\d+)/i.exec(head)?.[1];
-    if (length === undefined || Buffer.byteLength(body) < Number(length)) return;
-    try {
-      resolve(decode(head, body));
-    } catch (error) {
-      reject(error);
-    }
+  const request = await new Promise<string>((resolve) => {
+    let read = '';
+    socket.setEncoding('utf8').on('data', (part: string) => {
+      read += part;
+      if (isWhole(read)) resolve(read);
+    });
   });
-  return await promise;
+  const [head = '', body = ''] = request.split('\r\n\r\n', 2);
+  return decode(head, body);
 }
 
 /** @throws Error where Go's decoder, or the rules of the original, have refused the push */

@@ -1,6 +1,10 @@
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import { hostPort } from '../../../src/base/ip.ts';
+import type { OpenBao } from '../../support/real/openbao.ts';
+
+/** The original's init containers listen there, although its manifests do not say so. */
+export const OLD_PORT = 50_000;
 
 /** The push of an original controller. `creationTime` is as in Vault's answer, and the CAs are PEM. */
 export interface GoPush {
@@ -9,6 +13,16 @@ export interface GoPush {
   readonly ttl: number;
   readonly vaultAddr: string;
   readonly vaultCas?: string | undefined;
+}
+
+/** Mints a wrapped secret_id for the sample app. */
+export async function mintAsGo(vault: OpenBao, ownToken = vault.rootToken): Promise<GoPush> {
+  type Minted = { wrap_info: { token: string; creation_time: string; ttl: number } };
+  const headers = { 'x-vault-wrap-ttl': '60s', 'x-vault-token': ownToken };
+  const path = 'auth/approle/role/sample-app/secret-id';
+  const { wrap_info } = await vault.request<Minted>('POST', path, {}, headers);
+  const { token, creation_time: creationTime, ttl } = wrap_info;
+  return { token, creationTime, ttl, vaultAddr: vault.addr };
 }
 
 /**
@@ -29,17 +43,11 @@ export function goJson({ token, creationTime, ttl, vaultAddr, vaultCas }: GoPush
   );
 }
 
-/** The head and the body of an answer. */
-export interface GoAnswer {
-  readonly head: string;
-  readonly body: string;
-}
-
 /**
  * Pushes the same bytes as Go's client: HTTP/1.1 on a connection without ALPN and without a server name,
- * which it would reuse. No certificate is verified.
+ * which it would reuse. No certificate is verified. Returns the whole answer.
  */
-export async function pushAsGo(ip: string, port: number, push: GoPush): Promise<GoAnswer> {
+export async function pushAsGo(ip: string, port: number, push: GoPush): Promise<string> {
   const body = goJson(push);
   const head = [
     'POST / HTTP/1.1',
@@ -51,7 +59,5 @@ export async function pushAsGo(ip: string, port: number, push: GoPush): Promise<
   ];
   const socket = connect({ host: ip, port, rejectUnauthorized: false });
   socket.write(`${head.join('\r\n')}\r\n\r\n${body}`);
-  const answer = await text(socket);
-  const end = answer.indexOf('\r\n\r\n');
-  return { head: answer.slice(0, end), body: answer.slice(end + 4) };
+  return await text(socket);
 }

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { InitContainer } from '../../support/init/init-container.ts';
-import { logIn, mint, unwrap } from '../../support/installation/exchange.ts';
+import { logIn, unwrap } from '../../support/installation/exchange.ts';
+import { shared } from '../../support/installation/shared.ts';
 import { type OpenBao, startOpenBao } from '../../support/real/openbao.ts';
-import { type GoPush, goJson, pushAsGo } from './go-push.ts';
+import { type GoPush, goJson, mintAsGo, pushAsGo } from './go-push.ts';
 import { type OldVault, setUpVault } from './old-vault.ts';
 import { readAsSidekick } from './vault-sidekick.ts';
 
@@ -13,23 +14,11 @@ interface Vault extends OldVault {
   readonly bao: OpenBao;
 }
 
-let plain: Vault;
-let secure: Vault;
+const [plain, secure] = await Promise.all([startVault(false), startVault(true)]);
 
-before(async () => {
-  const [http, https] = await Promise.all([startOpenBao(), startOpenBao({ tls: true })]);
-  plain = { bao: http, ...(await setUpVault(http)) };
-  secure = { bao: https, ...(await setUpVault(https)) };
-});
-
-after(async () => {
-  for (const { bao } of [plain, secure]) await bao[Symbol.asyncDispose]();
-});
-
-/** The data of an original controller after a mint. */
-async function minted({ bao }: Vault): Promise<GoPush> {
-  const { token, creation_time: creationTime, ttl } = await mint(bao, 'sample-app');
-  return { token, creationTime, ttl, vaultAddr: bao.addr };
+async function startVault(tls: boolean): Promise<Vault> {
+  const bao = await shared(startOpenBao({ tls }));
+  return { bao, ...(await setUpVault(bao)) };
 }
 
 /** Our init container, with the environment of the original's manifests. */
@@ -38,8 +27,8 @@ function listening({ roleId }: Vault, more: Readonly<Record<string, string>> = {
 }
 
 async function take(container: InitContainer, push: GoPush): Promise<void> {
-  const { head } = await pushAsGo(container.host, container.port, push);
-  assert.match(head, /^HTTP\/1\.1 200 OK\r\n/);
+  const answer = await pushAsGo(container.host, container.port, push);
+  assert.match(answer, /^HTTP\/1\.1 200 OK\r\n/);
   assert.equal(await container.ended(), 0);
 }
 
@@ -78,7 +67,7 @@ test('the pushes of these tests are those of the Go program', () => {
 
 test('without CAs: the token is written to the file that vault-sidekick reads', async () => {
   await using container = await listening(plain);
-  await take(container, await minted(plain));
+  await take(container, await mintAsGo(plain.bao));
   const file = container.file('vault-token');
   assert.deepEqual(Object.keys(JSON.parse(file)), [
     'clientToken',
@@ -89,8 +78,7 @@ test('without CAs: the token is written to the file that vault-sidekick reads', 
   ]);
   const { method, token = '', vaultUrl } = readAsSidekick(file);
   assert.deepEqual([method, vaultUrl], ['token', plain.bao.addr]);
-  const own = { 'x-vault-token': token };
-  await plain.bao.request('POST', 'auth/token/renew-self', {}, own);
+  await plain.bao.requestAs(token, 'POST', 'auth/token/renew-self');
   assert.equal(statSync(join(container.credentials, 'vault-token')).mode & 0o777, 0o444);
   assert.deepEqual(container.files(), ['vault-token']);
 });
@@ -98,7 +86,7 @@ test('without CAs: the token is written to the file that vault-sidekick reads', 
 test('with CAs, as the original collects them for vaultCABackends: they verify Vault, and are written', async () => {
   await using container = await listening(secure);
   const vaultCas = `\n${secure.rootCaPem}\n${secure.bao.caPem}`;
-  await take(container, { ...(await minted(secure)), vaultCas });
+  await take(container, { ...(await mintAsGo(secure.bao)), vaultCas });
   assert.equal(readAsSidekick(container.file('vault-token')).vaultUrl, secure.bao.addr);
   assert.deepEqual(container.files(), ['ca.crt', 'vault-token']);
   assert.equal(container.file('ca.crt').trim(), vaultCas.trim());
@@ -107,13 +95,19 @@ test('with CAs, as the original collects them for vaultCABackends: they verify V
 test('with pins that old pushes do not contain: the token is written', async () => {
   const pins = { VAULT_ADDR: plain.bao.addr, VAULT_APPROLE: 'sample-app' };
   await using container = await listening(plain, pins);
-  await take(container, { ...(await minted(plain)), vaultAddr: 'http://vault.elsewhere:8200' });
+  await take(container, {
+    ...(await mintAsGo(plain.bao)),
+    vaultAddr: 'http://vault.elsewhere:8200',
+  });
   assert.equal(readAsSidekick(container.file('vault-token')).vaultUrl, plain.bao.addr);
 });
 
 test('RETRIEVE_TOKEN=FALSE and a time in another zone: the secret_id is written with each key', async () => {
   await using container = await listening(plain, { RETRIEVE_TOKEN: 'FALSE' });
-  await take(container, { ...(await minted(plain)), creationTime: '2026-11-23T22:00:00.5+01:00' });
+  await take(container, {
+    ...(await mintAsGo(plain.bao)),
+    creationTime: '2026-11-23T22:00:00.5+01:00',
+  });
   const file = JSON.parse(container.file('vault-secret-id'));
   assert.deepEqual(Object.keys(file), ['roleId', 'secretId', 'accessor', 'vaultAddr']);
   assert.deepEqual([file.roleId, file.vaultAddr], [plain.roleId, plain.bao.addr]);
@@ -126,7 +120,7 @@ test('RETRIEVE_TOKEN=FALSE and a time in another zone: the secret_id is written 
 test('UNWRAP_SECRET=False and a time without a fraction: the wrapped secret_id is written with each key', async () => {
   const environment = { RETRIEVE_TOKEN: 'false', UNWRAP_SECRET: 'False' };
   await using container = await listening(plain, environment);
-  const push = await minted(plain);
+  const push = await mintAsGo(plain.bao);
   await take(container, { ...push, creationTime: '2026-11-23T21:00:00Z' });
   const file = JSON.parse(container.file('vault-wrapped-secret-id'));
   assert.deepEqual(Object.keys(file), ['roleId', 'wrappedSecretId', 'vaultAddr', 'ttl']);

@@ -1,46 +1,37 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 import type { Finding } from '../../../src/doctor/finding.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { initProcess } from '../../support/installation/image.ts';
-import type { Program } from '../../support/program.ts';
+import type { Pod } from '../../support/installation/pod.ts';
+import { named } from '../../support/real/kube-objects.ts';
 import { startPrometheus } from '../../support/real/prometheus.ts';
 import { readSamples, sampleOf } from '../../support/telemetry/read-metrics.ts';
 import { scrape } from '../../support/telemetry/scrape.ts';
 import { until } from '../../support/until.ts';
-import { rulesOfTheGuide } from './guide-rules.ts';
-import { createAll, objectOf } from './manifest.ts';
-import type { OldPod } from './node.ts';
-import { isReady, type OldInstallation, startOldInstallation } from './old-installation.ts';
+import { goInit } from './go-init.ts';
+import { mintAsGo, OLD_PORT, pushAsGo } from './go-push.ts';
+import { oldInstallation } from './old-installation.ts';
 import { readAsSidekick } from './vault-sidekick.ts';
 
-let home: OldInstallation;
-let controller: Program;
-let waiting: OldPod;
-
-before(async () => {
-  home = await startOldInstallation({ manifest: 'quick-start', vaultAddr: 'http://vault:8200' });
-  await home.plane.request('POST', '/api/v1/namespaces/default/endpoints', {
-    metadata: { name: 'kubernetes-vault' },
-    subsets: [
-      {
-        addresses: [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }],
-        notReadyAddresses: [{ ip: '10.0.0.3' }],
-        ports: [{ port: 80 }],
-      },
-    ],
-  });
-  controller = await home.start();
-  waiting = await home.pod();
-  await waiting.start(initProcess);
+const old = await oldInstallation('quick-start');
+await old.plane.request('POST', '/api/v1/namespaces/default/endpoints', {
+  metadata: { name: 'kubernetes-vault' },
+  subsets: [
+    {
+      addresses: [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }],
+      notReadyAddresses: [{ ip: '10.0.0.3' }],
+      ports: [{ port: 80 }],
+    },
+  ],
 });
-
-after(() => home[Symbol.asyncDispose]());
+let controller = await old.start();
+const waiting = await old.pod();
 
 /** Its metrics over https, with the certificate from the intermediate CA. */
 async function metrics(): Promise<string> {
-  const ca = home.oldVault.rootCaPem;
-  return (await scrape(home.metricsUrl, { ca })).text;
+  const ca = old.oldVault.rootCaPem;
+  return (await scrape(old.home.endpoints.secureMetrics, { ca })).text;
 }
 
 const LEASES =
@@ -48,7 +39,7 @@ const LEASES =
 
 test('with only the original’s rights, it serves no pod, and its log and readiness name the missing rule', async () => {
   await until('it says which rule', async () => {
-    const readiness = await home.readiness();
+    const readiness = await old.readiness();
     const others = ['config', 'vault-token', 'pods'].map((name) => `[+]${name} ok\n`);
     if (readiness.startsWith(`${others.join('')}[-]election failed: `)) {
       return LEASES.test(readiness);
@@ -63,7 +54,7 @@ test('with only the original’s rights, it serves no pod, and its log and readi
 });
 
 test('with only the original’s rights, the doctor reports the Lease as a failure, and the rest as warnings', async () => {
-  const doctor = await home.start('doctor', '--output', 'json');
+  const doctor = await old.start('doctor', '--output', 'json');
   assert.equal(await doctor.ended, 1);
   const { findings } = JSON.parse(doctor.printed) as { findings: readonly Finding[] };
   const failed = findings.filter(({ result }) => result === 'failed').map(inShort);
@@ -90,20 +81,17 @@ test('the original’s right to get Endpoints is enough to count the controllers
 });
 
 test('once the guide’s rules are added, it serves all pods without a restart, in the form that vault-sidekick reads', async () => {
-  await createAll(home.plane, rulesOfTheGuide('default'));
-  await isReady(home);
+  await old.addRulesOfTheGuide();
+  await old.isReady();
   assert.equal(await waiting.ended(), 0);
-  const replicas = objectOf(home.objects, 'Deployment', 'sample-app').spec?.replicas ?? 0;
+  const replicas = named(old.objects, 'Deployment', 'sample-app').spec.replicas;
   const pods = [waiting];
-  while (pods.length < replicas) pods.push(await home.pod());
-  const later = pods.slice(1);
-  await Promise.all(later.map((pod) => pod.start(initProcess)));
-  assert.deepEqual(await Promise.all(later.map((pod) => pod.ended())), [0, 0, 0, 0]);
+  while (pods.length < replicas) pods.push(await old.pod());
+  await Promise.all(pods.map((pod) => pod.served()));
   const tokens = pods.map((pod) => readAsSidekick(pod.file('vault-token')));
   for (const { method, token = '', vaultUrl } of tokens) {
-    assert.deepEqual([method, vaultUrl], ['token', home.vault.addr]);
-    const own = { 'x-vault-token': token };
-    await home.vault.request('GET', 'auth/token/lookup-self', undefined, own);
+    assert.deepEqual([method, vaultUrl], ['token', old.vault.addr]);
+    await old.vault.requestAs(token, 'GET', 'auth/token/lookup-self');
   }
   assert.equal(new Set(tokens.map(({ token }) => token)).size, replicas);
   assert.doesNotMatch(controller.printed, /"level":"error".*(?:destroy|fatal error)/);
@@ -144,8 +132,8 @@ const ASKED: readonly [query: string, series: number][] = [
 ];
 
 test('a real Prometheus answers the queries of the original’s dashboards', async () => {
-  const ca = home.scratch('root-ca.pem', home.oldVault.rootCaPem);
-  const targets = [new URL(home.metricsUrl).host];
+  const ca = old.home.write('root-ca.pem', old.oldVault.rootCaPem);
+  const targets = [new URL(old.home.endpoints.secureMetrics).host];
   const common = { scheme: 'https', static_configs: [{ targets }], tls_config: { ca_file: ca } };
   await using prometheus = await startPrometheus({
     global: { scrape_interval: '1s' },
@@ -160,8 +148,100 @@ test('a real Prometheus answers the queries of the original’s dashboards', asy
 test('SIGTERM ends it with 0, and its log contains no secret', async () => {
   controller.signal('SIGTERM');
   assert.equal(await controller.ended, 0);
-  const secrets = [home.oldVault.token, readAsSidekick(waiting.file('vault-token')).token ?? ''];
-  for (const [name, printed] of home.printed.all()) {
+  const secrets = [old.oldVault.token, readAsSidekick(waiting.file('vault-token')).token ?? ''];
+  for (const [name, printed] of old.home.printed.all()) {
     for (const secret of secrets) assert.ok(!printed.includes(secret), name);
   }
 });
+
+describe('with init containers of the original', () => {
+  before(async () => {
+    controller = await old.start();
+    await old.isReady();
+  });
+
+  test('S12 an empty 200 before the exchange counts as pushed, and the container gets no other push while it runs', async () => {
+    const { promise: held, resolve: release } = Promise.withResolvers<void>();
+    const slow = goInit({ vault: old.vault, held });
+    const pod = await old.pod(slow.image);
+    await saysOnce(pod, /^pushed$/);
+    assert.deepEqual(await pushes(), { all: 1, failed: 0 });
+    assert.equal(said(pod.name, /^delivered/).length, 0);
+
+    await old.home.users.change(pod.builder, {
+      annotations: { note: 'it changes, and still runs' },
+    });
+    const quick = goInit({ vault: old.vault });
+    const other = await old.pod(quick.image);
+    assert.equal(await other.ended(), 0);
+    await saysOnce(other, /^delivered/);
+    assert.equal(slow.pushes.length, 1);
+
+    release();
+    assert.equal(await pod.ended(), 0);
+    await saysOnce(pod, /^delivered/);
+    assert.deepEqual([slow.pushes.length, quick.pushes.length], [1, 1]);
+    assert.deepEqual(await pushes(), { all: 2, failed: 0 });
+    assert.equal(slow.pushes[0]?.vaultCAs, null);
+  });
+
+  test('S12 if it accepted a push and then failed, that is reported, and its next start gets another secret_id', async () => {
+    const { promise: held, reject: fail } = Promise.withResolvers<void>();
+    const bad = goInit({ vault: old.vault, held });
+    const pod = await old.pod(bad.image);
+    await saysOnce(pod, /^pushed$/);
+    fail(new Error('it cannot log in'));
+    assert.equal(await pod.ended(), 1);
+    await until('its end is told', () => said(pod.name, /exit code 1/).length > 0);
+
+    const good = goInit({ vault: old.vault });
+    await pod.start(good.image);
+    assert.equal(await pod.ended(), 0);
+    await saysOnce(pod, /^delivered/);
+    assert.notEqual(good.pushes[0]?.token, bad.pushes[0]?.token);
+    assert.deepEqual([bad.pushes.length, good.pushes.length], [1, 1]);
+  });
+
+  test('S22 while a controller of the original pushes, too, all pods are served, and no interception is reported', async () => {
+    const images = [initProcess, initProcess, goInit(old).image, goInit(old).image];
+    const pods = await Promise.all(images.map(() => old.createPod()));
+    const codes = pods.map(async (pod, index) => {
+      const started = pod.start(images[index]);
+      const ended = started.then(() => pod.ended());
+      await Promise.all([pushToo(pod, ended), ended]);
+      return await ended;
+    });
+    assert.deepEqual(await Promise.all(codes), [0, 0, 0, 0]);
+    assert.doesNotMatch(controller.printed, /"level":"error"/);
+  });
+});
+
+/** The controller's log about a pod. */
+function said(pod: string, msg: RegExp): string[] {
+  const lines = controller.printed.split('\n').filter((line) => line.includes(`"pod":"${pod}"`));
+  return lines.filter((line) => msg.test(JSON.parse(line).msg));
+}
+
+async function pushes(): Promise<{ all: number | undefined; failed: number | undefined }> {
+  const text = await metrics();
+  const role = { approle: 'sample-app' };
+  const all = sampleOf(text, 'server_secret_pushes_total', role);
+  return { all, failed: sampleOf(text, 'server_secret_push_failures_total', role) ?? 0 };
+}
+
+async function saysOnce({ name }: Pod, msg: RegExp): Promise<void> {
+  await until(`the log of ${name} has ${msg}`, () => said(name, msg).length === 1);
+}
+
+/** Pushes to the pod like an original controller that runs, too, until the pod has been served. */
+async function pushToo({ ip }: Pod, ended: Promise<number>): Promise<void> {
+  const push = await mintAsGo(old.vault);
+  let isOver = false;
+  void ended.then(() => {
+    isOver = true;
+  });
+  await until('it is pushed to', async () => {
+    if (!isOver) await pushAsGo(ip, OLD_PORT, push);
+    return true;
+  });
+}

@@ -1,46 +1,76 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import { blocksIn } from '../../support/docs/markdown.ts';
-import { initProcess } from '../../support/installation/image.ts';
-import { writeKubeconfig } from '../../support/installation/kubeconfig.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { after, test } from 'node:test';
+import { version } from '../../../src/base/version.ts';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
+import type { Pod } from '../../support/installation/pod.ts';
 import { kubectl } from '../manifests/kubectl.ts';
+import { startGoController } from './go-controller.ts';
 import { goInit } from './go-init.ts';
-import { rulesOfTheGuide } from './guide-rules.ts';
-import { createAll } from './manifest.ts';
-import type { OldPod } from './node.ts';
-import { type OldInstallation, startOldInstallation } from './old-installation.ts';
-import { type ReplacedDeployment, replacedDeployment } from './replaced-deployment.ts';
+import { oldInstallation } from './old-installation.ts';
 
-const folder = new ScratchFolder('replacement');
-let home: OldInstallation;
-let controllers: ReplacedDeployment;
-let admin: { readonly KUBECONFIG: string };
+const DEPLOYMENT = '/apis/apps/v1/namespaces/default/deployments/kubernetes-vault';
+const PODS = '/api/v1/namespaces/default/pods';
 
-before(async () => {
-  home = await startOldInstallation({ manifest: 'quick-start', vaultAddr: 'http://vault:8200' });
-  await createAll(home.plane, rulesOfTheGuide('default'));
-  admin = writeKubeconfig(folder.file('kubeconfig'), home.plane, home.plane.adminToken);
-  controllers = replacedDeployment(home);
-  await controllers.follow();
-});
+/** The one that leads among the Deployment's controllers. */
+interface Leader {
+  readonly kind: 'original' | 'ours';
+  mints(): number;
+  stop(): Promise<unknown>;
+}
 
-after(async () => {
-  await controllers[Symbol.asyncDispose]();
-  await home[Symbol.asyncDispose]();
-  folder.remove();
-});
+// This hook comes first, because a leader cannot be stopped without its servers.
+after(() => running?.stop());
+const old = await oldInstallation('quick-start');
+await old.addRulesOfTheGuide();
+const admin = old.plane.laptop();
+const leaders: Leader[] = [];
+let running: Leader | undefined;
+await follow();
+
+/** Applies the current Deployment, in place of Kubernetes and the nodes. */
+async function follow(): Promise<void> {
+  const { metadata, spec } = await old.plane.request<KubeObject>('GET', DEPLOYMENT);
+  const { replicas, template } = spec;
+  if (replicas === 0) {
+    await running?.stop();
+    running = undefined;
+    const pods = `${PODS}?labelSelector=run=kubernetes-vault`;
+    await old.plane.request('DELETE', pods, { gracePeriodSeconds: 0 });
+  } else if (running === undefined) {
+    const pod = { ...template, metadata: { ...template.metadata, generateName: 'controller-' } };
+    for (let count = 0; count < replicas; count++) await old.plane.request('POST', PODS, pod);
+    running = await started(template.spec.containers[0].image);
+    leaders.push(running);
+  }
+  const all = { replicas, updatedReplicas: replicas, readyReplicas: replicas };
+  const status = { ...all, availableReplicas: replicas, observedGeneration: metadata.generation };
+  await old.plane.request('PATCH', `${DEPLOYMENT}/status`, { status });
+}
+
+async function started(image: string): Promise<Leader> {
+  if (image !== `kubernetes-vault:${version()}`) {
+    const { minted, stop } = startGoController(old);
+    return { kind: 'original', mints: () => minted.length, stop };
+  }
+  const program = await old.start();
+  await old.isReady();
+  const stop = () => {
+    program.signal('SIGTERM');
+    return program.ended;
+  };
+  return { kind: 'ours', mints: () => program.printed.split('"msg":"minted').length - 1, stop };
+}
 
 /** The commands in a section of the guide. */
 function commandsOf(heading: string): string[] {
   const guide = readFileSync(new URL('../../../docs/guide/migrating.md', import.meta.url), 'utf8');
-  const [, rest = ''] = guide.split(`\n## ${heading}\n`);
-  const [block = ''] = blocksIn(rest.split('\n## ')[0] ?? '', 'sh');
+  const [block = ''] = blocksIn(sectionOf(guide, heading), 'sh');
   return block.trim().split('\n');
 }
 
-/** Runs them on the cluster. Returns which programs ran after each of them. */
+/** Runs them on the cluster. */
 async function carryOut(
   commands: readonly string[],
   between: (command: string) => Promise<void>,
@@ -50,32 +80,20 @@ async function carryOut(
     const [program, ...words] = command.replace('YOURS', '0.6.0').split(' ');
     assert.equal(program, 'kubectl');
     await kubectl(words, admin);
-    followed = followed.then(() => controllers.follow());
+    followed = followed.then(() => follow());
     followed.catch(() => undefined);
     await between(command);
   }
   await followed;
 }
 
-/** A pod of either program, both of whose init containers wait. */
-async function twoPods(): Promise<OldPod[]> {
-  const pods = [await home.pod(), await home.pod()];
-  const images = [initProcess, goInit({ vault: home.vault }).image];
-  await Promise.all(pods.map((pod, index) => pod.start(images[index] ?? initProcess)));
-  return pods;
+/** A waiting pod with each program's init container. */
+function twoPods(): Promise<Pod[]> {
+  return Promise.all([old.pod(), old.pod(goInit(old).image)]);
 }
 
-async function served(pods: readonly OldPod[]): Promise<void> {
+async function served(pods: readonly Pod[]): Promise<void> {
   assert.deepEqual(await Promise.all(pods.map((pod) => pod.ended())), [0, 0]);
-}
-
-/** The number of pods for which each of the controllers has minted, in order. */
-function mints(): number[] {
-  return controllers.all.map((one) =>
-    one.kind === 'original'
-      ? one.controller.minted.length
-      : (one.controller.printed.match(/"msg":"minted/g)?.length ?? 0),
-  );
 }
 
 for (const { heading, from, to, minted } of [
@@ -83,17 +101,20 @@ for (const { heading, from, to, minted } of [
   { heading: 'Going back', from: 'ours', to: 'original', minted: [2, 6, 4] },
 ] as const) {
   test(`with the commands under "${heading}", the two programs never deliver at the same time, and pods that start meanwhile are served once`, async () => {
-    assert.equal(controllers.runs, from);
+    assert.equal(running?.kind, from);
     await served(await twoPods());
-    const waiting: OldPod[] = [];
+    const waiting: Pod[] = [];
     await carryOut(commandsOf(heading), async (command) => {
       if (!command.startsWith('kubectl wait ')) return;
-      assert.equal(controllers.runs, undefined);
+      assert.equal(running?.kind, undefined);
       waiting.push(...(await twoPods()));
     });
-    assert.equal(controllers.runs, to);
+    assert.equal(running?.kind, to);
     await served(waiting);
     await served(await twoPods());
-    assert.deepEqual(mints(), minted);
+    assert.deepEqual(
+      leaders.map(({ mints }) => mints()),
+      minted,
+    );
   });
 }

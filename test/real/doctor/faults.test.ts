@@ -1,29 +1,23 @@
 import assert from 'node:assert/strict';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
-import { examined, type Visit } from '../../support/installation/doctor.ts';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
-import { receiver } from '../../support/installation/receiver.ts';
+import { assertFinds, examined, type Visit } from '../../support/installation/doctor.ts';
+import { idle } from '../../support/installation/image.ts';
+import { type PodWish, sharedInstallation } from '../../support/installation/installation.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { startPki } from '../../support/real/pki.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
+import { addToPolicy, makeRole, periodicToken } from '../../support/real/provision-vault.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
-import { allowAnyTokenRole, periodicToken, revoke } from '../own-token/tokens.ts';
 import { abandonedLease, assertLeftAlone, onlyRights, withoutOwn } from './examined-home.ts';
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation({
-    plane: startControlPlane(),
-    roles: ['web', 'office'],
-    tls: true,
-  });
+const home = await sharedInstallation({
+  plane: startControlPlane(),
+  roles: ['web', 'office'],
+  tls: true,
 });
-
-after(() => home[Symbol.asyncDispose]());
 
 /** A problem, and the one finding that must report it. */
 interface Fault {
@@ -35,11 +29,8 @@ interface Fault {
   readonly code?: number;
 }
 
-async function otherCaFile(): Promise<string> {
-  const file = home.file('other-ca.crt');
-  writeFileSync(file, (await createTestCa('another CA')).caPem);
-  return file;
-}
+const { vault } = home.servers;
+const otherCa = (await createTestCa('another CA')).caPem;
 
 /** The service account's folder, with another file in it. */
 async function serviceAccountWith(name: string, text: string): Promise<Visit> {
@@ -51,14 +42,9 @@ async function serviceAccountWith(name: string, text: string): Promise<Visit> {
 }
 
 /** A pod that exists during the test. */
-async function podWaiting(change: Parameters<Installation['pod']>[0]) {
-  const waits = receiver(() => undefined);
-  const pod = await home.pod({ ...change, image: waits.image });
-  const undo = async () => {
-    waits.exit(1);
-    await home.users.remove(pod.builder);
-  };
-  return { undo };
+async function podWaiting(change: PodWish) {
+  const pod = await home.pod({ ...change, image: idle });
+  return { undo: () => home.users.remove(pod.builder) };
 }
 
 const FAULTS: readonly Fault[] = [
@@ -75,7 +61,7 @@ const FAULTS: readonly Fault[] = [
   },
   {
     what: 'a CA that is not the API server’s',
-    plant: async () => serviceAccountWith('ca.crt', (await createTestCa('another CA')).caPem),
+    plant: () => serviceAccountWith('ca.crt', otherCa),
     finding: /^failed kubernetes\.certificate: it cannot be verified/,
   },
   {
@@ -147,7 +133,9 @@ const FAULTS: readonly Fault[] = [
   },
   {
     what: 'a CA that is not Vault’s',
-    plant: async () => ({ config: { vault: { tls: { caCert: await otherCaFile() } } } }),
+    plant: async () => ({
+      config: { vault: { tls: { caCert: home.write('other.crt', otherCa) } } },
+    }),
     finding: /^failed vault\.certificate: it cannot be verified with vault\.tls\.caCert/,
   },
   {
@@ -159,18 +147,16 @@ const FAULTS: readonly Fault[] = [
   {
     what: 'a sealed Vault',
     plant: async () => {
-      await home.servers.vault.seal();
-      return { undo: () => home.servers.vault.unseal() };
+      await vault.seal();
+      return { undo: () => vault.unseal() };
     },
     finding: /^failed vault\.sealed: it is sealed → unseal it/,
   },
   {
     what: 'a revoked token',
     plant: async () => {
-      const { vault } = home.servers;
-      await allowAnyTokenRole(vault);
-      const token = await periodicToken(vault, 'revoked');
-      await revoke(vault, token);
+      const token = await periodicToken(vault);
+      await vault.request('POST', 'auth/token/revoke', { token });
       return { config: { vault: { token } } };
     },
     finding:
@@ -178,14 +164,13 @@ const FAULTS: readonly Fault[] = [
   },
   {
     what: 'a root token',
-    plant: async () => ({ config: { vault: { token: home.servers.vault.rootToken } } }),
+    plant: async () => ({ config: { vault: { token: vault.rootToken } } }),
     finding: /^failed vault\.token: it is a root token/,
   },
   {
     what: 'an empty token file',
     plant: async () => {
-      const tokenFile = home.file('empty-token');
-      writeFileSync(tokenFile, '');
+      const tokenFile = home.write('empty-token', '');
       return { config: { vault: { token: undefined, tokenFile } } };
     },
     finding: /^failed vault\.token: vault\.tokenFile did not provide a token: .* is empty/,
@@ -199,26 +184,18 @@ const FAULTS: readonly Fault[] = [
   {
     what: 'an AppRole that does not exist, where that can be seen',
     plant: async () => {
-      const { vault } = home.servers;
-      const name = 'sys/policies/acl/kubernetes-vault';
-      const { data } = await vault.request<{ data: { policy: string } }>('GET', name);
       const rule = 'path "auth/approle/role/+" { capabilities = ["read"] }';
-      await vault.request('PUT', name, { policy: `${data.policy}\n${rule}` });
+      const withdraw = await addToPolicy(vault, rule);
       await vault.request('DELETE', 'auth/approle/role/office');
-      return {
-        args: ['--role', 'office'],
-        undo: async () => {
-          await vault.request('POST', 'auth/approle/role/office', {});
-          await vault.request('PUT', name, { policy: data.policy });
-        },
-      };
+      const undo = () => Promise.all([makeRole(vault, 'office'), withdraw()]);
+      return { args: ['--role', 'office'], undo };
     },
     finding: /^failed vault\.role office: Vault has no such AppRole → create it/,
   },
   {
     what: 'a PKI role without the right to use it',
     plant: async () => {
-      const { mount } = await startPki(home.servers.vault, 'metrics-pki');
+      const { mount } = await startPki(vault, 'metrics-pki');
       const tls = { vaultCertBackend: mount, vaultCertRole: 'metrics' };
       return { config: { prometheus: { tls } } };
     },
@@ -227,7 +204,7 @@ const FAULTS: readonly Fault[] = [
   {
     what: 'a mount that signs no clients’ certificates',
     plant: async () => {
-      const { mount } = await startPki(home.servers.vault, 'server-pki');
+      const { mount } = await startPki(vault, 'server-pki');
       const tls = { vaultCertBackend: mount, vaultCertRole: 'm', vaultCABackends: ['no-pki'] };
       return { config: { prometheus: { tls } } };
     },
@@ -253,15 +230,12 @@ const FAULTS: readonly Fault[] = [
 ];
 
 for (const { what, plant, finding, code: wanted = 1 } of FAULTS) {
-  test(`the doctor finds ${what}`, async () => {
-    const { undo = async () => {}, ...visit } = await plant();
-    try {
-      const { code, findings } = await examined(home, visit);
-      assert.equal(findings.filter((one) => finding.test(one)).length, 1, findings.join('\n'));
-      assert.equal(code, wanted);
-    } finally {
-      await undo();
-    }
+  test(`the doctor finds ${what}`, async (t) => {
+    const { undo, ...visit } = await plant();
+    t.after(() => undo?.());
+    const { code, findings } = await examined(home, visit);
+    assertFinds(findings, finding);
+    assert.equal(code, wanted);
   });
 }
 

@@ -1,26 +1,19 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import { examined, examinedAs } from '../../support/installation/doctor.ts';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
-import { laptopWith } from '../../support/installation/kubeconfig.ts';
+import { assertFinds, examined, examinedAsText } from '../../support/installation/doctor.ts';
+import { sharedInstallation } from '../../support/installation/installation.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { assertLeftAlone, onlyRights } from './examined-home.ts';
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation({
-    plane: startControlPlane(),
-    roles: ['web', 'office'],
-    tls: true,
-  });
-  const controller = await home.controller();
-  await controller.says({ msg: /^this controller became the leader/ });
+const home = await sharedInstallation({
+  plane: startControlPlane(),
+  roles: ['web', 'office'],
+  tls: true,
 });
-
-after(() => home[Symbol.asyncDispose]());
+const controller = await home.controller();
+await controller.says({ msg: /^this controller became the leader/ });
 
 test('the doctor finds nothing wrong with a new installation', async () => {
   const { code, findings } = await examined(home, { args: ['--role', 'web', '--role', 'office'] });
@@ -66,48 +59,37 @@ test('the doctor names the leader', async () => {
   assert.ok(found.includes(` ${hostname()} has been the leader`), findings.join('\n'));
 });
 
-test('from a laptop, the doctor checks the rights of the controller’s service account, or says that it cannot', async () => {
-  const environment = laptopWith(home, home.servers.plane.adminToken);
+test('from a laptop, the doctor checks the rights of the controller’s service account, or says that it cannot', async (t) => {
+  const environment = home.servers.plane.laptop();
   const { undo } = await onlyRights(home, 'events');
-  try {
-    const own = (await examined(home, { environment })).findings;
-    assert.ok(
-      own.some((one) => /^warning kubernetes\.identity: .*apply to admin, not/.test(one)),
-      own.join('\n'),
-    );
-    assert.ok(own.includes('ok kubernetes.rights list pods: allowed in all namespaces'));
-    const args = ['--as', home.servers.home.serviceAccount];
-    const its = (await examined(home, { environment, args })).findings;
-    const user = 'system:serviceaccount:kubernetes-vault:kubernetes-vault';
-    assert.ok(
-      its.includes(
-        `ok kubernetes.identity: the API server authenticates these requests as ${user}`,
-      ),
-      its.join('\n'),
-    );
-    assert.ok(its.some((one) => /^failed kubernetes\.rights list pods/.test(one)));
-  } finally {
-    await undo();
-  }
+  t.after(undo);
+  const own = (await examined(home, { environment })).findings;
+  assertFinds(own, /^warning kubernetes\.identity: .*apply to admin, not/);
+  assert.ok(own.includes('ok kubernetes.rights list pods: allowed in all namespaces'));
+  const args = ['--as', home.servers.home.serviceAccount];
+  const its = (await examined(home, { environment, args })).findings;
+  const user = 'system:serviceaccount:kubernetes-vault:kubernetes-vault';
+  assertFinds(
+    its,
+    new RegExp(`^ok kubernetes.identity: .* authenticates these requests as ${user}$`),
+  );
+  assert.ok(its.some((one) => /^failed kubernetes\.rights list pods/.test(one)));
 });
 
 test('users without the right to impersonate the service account are told so', async () => {
   const { plane, home: names } = home.servers;
   const token = await plane.serviceAccountToken(names.namespace, names.serviceAccount);
-  const environment = laptopWith(home, token);
+  const environment = plane.laptop({ token });
   const { code, findings } = await examined(home, {
     environment,
     args: ['--as', 'default/default'],
   });
   assert.equal(code, 1);
-  assert.ok(
-    findings.some((one) => /^failed kubernetes\.identity: .* cannot impersonate.*→ ask/.test(one)),
-    findings.join('\n'),
-  );
+  assertFinds(findings, /^failed kubernetes\.identity: .* cannot impersonate.*→ ask/);
 });
 
 test('before an installation, the doctor checks the rights of the installer', async () => {
-  const environment = laptopWith(home, home.servers.plane.adminToken);
+  const environment = home.servers.plane.laptop();
   const { code, findings } = await examined(home, {
     environment,
     args: ['--pre', '--role', 'web'],
@@ -123,9 +105,7 @@ test('before an installation, the doctor checks the rights of the installer', as
 });
 
 test('it prints a table, with colours only on a terminal', async () => {
-  const { code, printed } = await examinedAs(home, '--output', 'table', {
-    args: ['--role', 'nobodys'],
-  });
+  const { code, printed } = await examinedAsText(home, { args: ['--role', 'nobodys'] });
   assert.equal(code, 1);
   assert.match(printed, /^✓ config {2,}\S/);
   assert.match(

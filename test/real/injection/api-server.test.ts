@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { parse } from 'yaml';
 import { systemClock } from '../../../src/base/clock.ts';
 import { examineKubelets } from '../../../src/doctor/kubernetes/kubelets.ts';
@@ -28,20 +28,16 @@ import {
   withApp,
   workload,
 } from '../../support/inject/pods.ts';
-import { writeKubeconfig } from '../../support/installation/kubeconfig.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
+import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { until } from '../../support/until.ts';
 import { DEPLOY, kubectl } from '../manifests/kubectl.ts';
 
-const plane = await startControlPlane();
+const plane = await shared(startControlPlane());
 const folder = new ScratchFolder('injection');
-const admin = writeKubeconfig(folder.file('kubeconfig'), plane, plane.adminToken);
-after(async () => {
-  await plane[Symbol.asyncDispose]();
-  folder.remove();
-});
+const admin = plane.laptop();
 
 const NAMESPACES = {
   shop: { [AGENT_LABEL]: 'enabled' },
@@ -175,7 +171,7 @@ test("with the chart's rights, the doctor names the nodes whose kubelet is too o
     });
   }
   const token = await plane.serviceAccountToken('kubernetes-vault', 'kv-kubernetes-vault');
-  const environment = writeKubeconfig(folder.file('doctor'), plane, token);
+  const environment = plane.laptop({ token });
   const client = createKubeClient(findCredentials(environment, '', systemClock), systemClock);
   const [finding] = await examineKubelets(client).finally(() => client.close());
   assert.match(finding?.reason ?? '', /^1 of 2 .*: old \(v1.34.2-eks-1\)$/);
@@ -189,7 +185,7 @@ test('the component of the manifests installs the same policy with its settings'
   const component = join(DEPLOY, 'components/injection');
   copyFileSync(join(component, 'settings.yaml'), folder.file('settings.yaml'));
   const overlay = { resources: ['settings.yaml'], components: [relative(folder.path, component)] };
-  writeFileSync(folder.file('kustomization.yaml'), JSON.stringify(overlay));
+  folder.write('kustomization.yaml', JSON.stringify(overlay));
   await kubectl(['apply', '--kustomize', folder.path], admin);
   await inEffect('default');
   const { initContainers, volumes } = (await admitted(SERVED.token, 'default')).spec;

@@ -1,33 +1,25 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
+import { version } from '../../../src/base/version.ts';
 import { mountedFiles } from '../../support/chart/mounted-files.ts';
 import { configText, type KubeObject } from '../../support/chart/rendered-chart.ts';
 import { settingsOf } from '../../support/config/load.ts';
-import { writeKubeconfig } from '../../support/installation/kubeconfig.ts';
-import { type ControlPlane, startControlPlane } from '../../support/real/control-plane.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { blocksIn } from '../../support/docs/markdown.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { startControlPlane } from '../../support/real/control-plane.ts';
+import { named, objectsIn } from '../../support/real/kube-objects.ts';
 import { DEPLOY, kubectl, kustomized, OVERLAYS } from './kubectl.ts';
 
-const { version } = JSON.parse(
-  readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
-);
-const folder = new ScratchFolder('manifests');
-let plane: ControlPlane;
-let admin: { readonly KUBECONFIG: string };
+const plane = await shared(startControlPlane());
+const admin = plane.laptop();
 
-before(async () => {
-  plane = await startControlPlane();
-  admin = writeKubeconfig(folder.file('kubeconfig'), plane, plane.adminToken);
-});
+const rendered = await Promise.all(OVERLAYS.map(kustomized));
 
-after(async () => {
-  await plane[Symbol.asyncDispose]();
-  folder.remove();
-});
+for (const [index, overlay] of OVERLAYS.entries()) {
+  const objects = rendered[index] ?? [];
 
-for (const overlay of OVERLAYS) {
   test(`the API server accepts deploy/${overlay} without a warning, and applying it again changes nothing`, async () => {
     const apply = ['apply', '-k', `${DEPLOY}/${overlay}`];
     const first = await kubectl(apply, admin);
@@ -35,14 +27,14 @@ for (const overlay of OVERLAYS) {
     const again = await kubectl(apply, admin);
     assert.equal(again.stderr, '');
     const lines = again.stdout.trim().split('\n');
-    assert.equal(lines.length, (await kustomized(overlay)).length);
+    assert.equal(lines.length, objects.length);
     // kubectl always replaces a budget's whole selector, and reports that even if nothing changes.
     const changed = lines.filter((line) => !/ unchanged$|^poddisruptionbudget/.test(line));
     assert.deepEqual(changed, []);
   });
 
   test(`the pods of deploy/${overlay} can be created where restricted is enforced`, async () => {
-    const deployments = (await kustomized(overlay)).filter(({ kind }) => kind === 'Deployment');
+    const deployments = objects.filter(({ kind }) => kind === 'Deployment');
     for (const { metadata, spec } of deployments) {
       const { name, namespace } = metadata;
       const pod = { apiVersion: 'v1', kind: 'Pod', ...spec.template };
@@ -59,7 +51,6 @@ for (const overlay of OVERLAYS) {
   });
 
   test(`the controllers of deploy/${overlay} match their configuration, and find its files`, async () => {
-    const objects = await kustomized(overlay);
     const { spec } = named(objects, 'Deployment', 'kubernetes-vault').spec.template;
     const [container] = spec.containers;
     const environment = Object.fromEntries(
@@ -86,27 +77,30 @@ for (const overlay of OVERLAYS) {
   });
 
   test(`all of our images in deploy/${overlay} have this version`, async () => {
-    const images = (await kustomized(overlay))
+    const images = objects
       .filter(({ kind }) => kind === 'Deployment')
       .map(({ spec }) => spec.template.spec)
       .flatMap(({ containers, initContainers = [] }) => [...initContainers, ...containers])
       .map(({ image }: KubeObject): string => image)
       .filter((image) => image.startsWith('kubernetes-vault'));
     assert.ok(images.length > 0);
-    for (const image of images) assert.equal(image.split(':')[1], version);
+    for (const image of images) assert.equal(image.split(':')[1], version());
   });
 }
 
-for (const file of readdirSync(join(DEPLOY, 'examples'))) {
-  test(`the API server accepts deploy/examples/${file} beside the quick start without a warning`, async () => {
-    await kubectl(['apply', '-k', `${DEPLOY}/quick-start/sample-app`], admin);
-    const create = ['create', '--dry-run=server', '-f', join(DEPLOY, 'examples', file)];
-    assert.equal((await kubectl(create, admin)).stderr, '');
-  });
-}
+test('the API server accepts deploy/examples beside the quick start without a warning', async () => {
+  await kubectl(['apply', '-k', `${DEPLOY}/quick-start/sample-app`], admin);
+  const create = ['create', '--dry-run=server', '-f', join(DEPLOY, 'examples')];
+  assert.equal((await kubectl(create, admin)).stderr, '');
+});
 
-function named(objects: readonly KubeObject[], kind: string, name: string): KubeObject {
-  const found = objects.find((one) => one.kind === kind && one.metadata.name === name);
-  assert.ok(found, `${kind} ${name}`);
-  return found;
-}
+test('the API server accepts the complete objects in the documents, and knows all of their fields', async () => {
+  const items = ['README.md', ...globSync('{docs,deploy}/**/*.md')]
+    .flatMap((page) => blocksIn(readFileSync(page, 'utf8'), 'yaml'))
+    .filter((block) => /^apiVersion: (?!kustomize)/m.test(block))
+    .flatMap(objectsIn);
+  await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
+  const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
+  const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+  assert.equal((await kubectl(create, admin, list)).stderr, '');
+});

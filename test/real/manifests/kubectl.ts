@@ -1,7 +1,9 @@
+import { realpathSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { execute } from '../../support/execute.ts';
+import { execute, type Output } from '../../support/execute.ts';
+import { objectsIn } from '../../support/real/kube-objects.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
@@ -12,25 +14,18 @@ export const OVERLAYS: readonly Overlay[] = ['base', 'quick-start', 'secured-ext
 
 export const DEPLOY = fileURLToPath(new URL('../../../deploy', import.meta.url));
 
-let home: ScratchFolder | undefined;
-
-/** Its output. Warnings of the API server are in `stderr`. */
-export interface KubectlAnswer {
-  readonly stdout: string;
-  readonly stderr: string;
-}
+/** kubectl has its cache there, and finds none of the user's own files. */
+const home = new ScratchFolder('kubectl');
 
 /**
- * Runs kubectl, and waits for its end.
+ * Runs kubectl, and waits for its end. Warnings of the API server are in `stderr`.
  * @throws Error with its output if it fails
  */
 export async function kubectl(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
   input = '',
-): Promise<KubectlAnswer> {
-  // It has its cache there, and finds none of the user's own files.
-  home ??= new ScratchFolder('kubectl');
+): Promise<Output> {
   const env = { PATH: '/usr/bin:/bin', HOME: home.path, ...environment };
   return execute(findBinary('kubectl'), args, { env, input });
 }
@@ -38,5 +33,26 @@ export async function kubectl(
 /** The objects of a folder, as `kubectl kustomize` renders them. */
 export async function kustomized(overlay: Overlay): Promise<KubeObject[]> {
   const { stdout } = await kubectl(['kustomize', `${DEPLOY}/${overlay}`], {});
-  return parseAllDocuments(stdout).map((document) => document.toJS() as KubeObject);
+  return objectsIn(stdout);
+}
+
+/** The base with a component from deploy/, like a user's overlay, and optionally with a configuration. */
+export async function composed(component: string, config?: string): Promise<KubeObject[]> {
+  const folder = new ScratchFolder('composed');
+  const from = (name: string) => relative(realpathSync(folder.path), join(DEPLOY, name));
+  const generator = {
+    name: 'kubernetes-vault-config',
+    namespace: 'kubernetes-vault',
+    behavior: 'replace',
+    files: ['kubernetes-vault.yml'],
+  };
+  const overlay = {
+    resources: [from('base')],
+    components: [from(component)],
+    configMapGenerator: config === undefined ? [] : [generator],
+  };
+  folder.write('kubernetes-vault.yml', config ?? '');
+  folder.write('kustomization.yaml', JSON.stringify(overlay));
+  const { stdout } = await kubectl(['kustomize', folder.path], {});
+  return objectsIn(stdout);
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { type KubeObject, theOnly } from '../../support/chart/rendered-chart.ts';
 import { monitoringFile } from '../../support/telemetry/monitoring-files.ts';
-import { composed } from './composed.ts';
+import { composed } from './kubectl.ts';
 
 test('the component for the Prometheus Operator has the alerts, the dashboard, and the metrics port', async () => {
   const objects = await composed('monitoring');

@@ -1,125 +1,99 @@
-import { writeFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { configText, type KubeObject } from '../../support/chart/rendered-chart.ts';
-import { Controller } from '../../support/installation/controller.ts';
+import { blocksIn, commandsIn, sectionOf } from '../../support/docs/markdown.ts';
+import { execute } from '../../support/execute.ts';
+import type { Controller } from '../../support/installation/controller.ts';
 import {
   type Installation,
   type PodWish,
-  startInstallation,
+  sharedInstallation,
 } from '../../support/installation/installation.ts';
-import { writeKubeconfig } from '../../support/installation/kubeconfig.ts';
-import type { Pod } from '../../support/installation/pod.ts';
 import { type ControlPlane, startControlPlane } from '../../support/real/control-plane.ts';
-import type { OpenBao } from '../../support/real/openbao.ts';
-import { freePort } from '../../support/real/process/free-port.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
-import { kustomized, type Overlay } from './kubectl.ts';
-import { carryOut, type Instead, replaced } from './readme.ts';
+import { named } from '../../support/real/kube-objects.ts';
+import { findBinary } from '../../support/real/process/binaries.ts';
+import { DEPLOY, kustomized, type Overlay } from './kubectl.ts';
 
 const NAMESPACE = 'kubernetes-vault';
 /** The namespace, the AppRole, and the service account. */
 const APP = 'sample-app';
 
-/** Real servers after the commands of a README. */
-export interface OverlayHome extends AsyncDisposable {
-  readonly home: Installation;
-  readonly plane: ControlPlane;
-  readonly ports: { readonly metrics: number; readonly health: number; readonly peer: number };
-  /**
-   * Starts the controller with the folder's configuration and its service account, and no other rights.
-   * @param instead texts in the configuration, and their replacements on this machine
-   */
-  startController(instead: Instead): Promise<Controller>;
-  /** A pod of the sample app, whose init container has started. */
-  pod(wish?: PodWish): Promise<Pod>;
-}
+/** Texts, and their replacements on this machine. */
+export type Instead = Readonly<Record<string, string>>;
 
-export interface OverlayOptions {
-  readonly tls: boolean;
-  /** Replacements in the README's commands, because this machine is no cluster. */
-  readonly instead: (plane: ControlPlane) => Instead;
-}
+/** In a test, Vault's CLI runs without a pod, and no pod ever starts. */
+const KUBECTL = `kubectl() {
+  case "$1" in
+    exec) while [ "$1" != -- ]; do shift; done; shift 2; "$OPENBAO" "$@" ;;
+    rollout) ;;
+    *) "$KUBECTL" "$@" ;;
+  esac
+}`;
 
-export async function startOverlay(
-  overlay: Overlay,
-  options: OverlayOptions,
-): Promise<OverlayHome> {
-  const folder = new ScratchFolder(overlay);
-  const notHere = () => Promise.reject(new Error('only the README sets this Vault up'));
+const GUIDE = new URL('../../../docs/guide/quick-start.md', import.meta.url);
+
+/**
+ * Real servers after the commands that set up an overlay, run in a copy of deploy/.
+ * @param instead replacements in the commands, because this machine is no cluster
+ */
+export async function installOverlay(overlay: Overlay, instead?: (plane: ControlPlane) => Instead) {
   const starting = startControlPlane({ auditAccountsOf: NAMESPACE });
-  const prepare = async (vault: OpenBao) => {
-    const plane = await starting;
-    await install(overlay, folder, { plane, vault, instead: options.instead(plane) });
-    return {
-      serviceAccount: NAMESPACE,
-      service: NAMESPACE,
-      token: vault.rootToken,
-      roleIds: new Map([[APP, await roleIdIn(overlay)]]),
-      ...{ anotherToken: notHere, makeRole: notHere, allowRoles: notHere },
-    };
-  };
-  const { tls } = options;
-  const servers = { plane: starting, tls, audit: true };
-  const roles = { roles: [APP], podNamespaces: [APP] };
-  const home = await startInstallation({ ...roles, ...servers, prepare });
-  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
-  const controllers: Controller[] = [];
-  return {
-    home,
-    plane: await starting,
-    ports,
-    async startController(instead) {
-      const text = configText(await kustomized(overlay));
-      const file = home.file('kubernetes-vault.yml');
-      writeFileSync(file, [...instead, ...onPorts(ports)].reduce(replaced, text));
-      const environment = { KUBERNETES_NAMESPACE: NAMESPACE, POD_IP: '127.0.0.1' };
-      const all = { ...(await home.controllerEnvironment()), ...environment };
-      const controller = new Controller(all, file);
-      controllers.push(controller);
-      home.printed.add('controller', () => controller.printed);
-      return controller;
-    },
-    pod: (wish = {}) => home.pod({ role: APP, but: (pod) => pod.withServiceAccount(APP), ...wish }),
-    async [Symbol.asyncDispose]() {
-      await Promise.all(controllers.map((controller) => controller.kill()));
-      await home[Symbol.asyncDispose]();
-      folder.remove();
-    },
-  };
-}
-
-function onPorts({ metrics, health, peer }: OverlayHome['ports']): Instead {
-  const rest = `health: { port: ${health} }\npeerPort: ${peer}\nprometheus:`;
-  return new Map([
-    ['prometheus:', rest],
-    ['port: 9102', `address: 127.0.0.1\n  port: ${metrics}`],
-  ]);
-}
-
-/** The role_id that the README sets for the AppRole, and that is in the sample app's pods. */
-async function roleIdIn(overlay: Overlay): Promise<string> {
-  const objects = await kustomized(overlay);
-  const isApps = ({ kind, metadata }: KubeObject) => kind === 'Deployment' && metadata.name === APP;
-  const [{ env }] = objects.find(isApps).spec.template.spec.initContainers;
-  return env.find(({ name }: KubeObject) => name === 'VAULT_ROLE_ID').value;
-}
-
-interface Place {
-  readonly plane: ControlPlane;
-  readonly vault: OpenBao;
-  readonly instead: Instead;
-}
-
-async function install(overlay: Overlay, folder: ScratchFolder, place: Place): Promise<void> {
-  const { plane, vault, instead } = place;
+  const tls = overlay === 'secured-external-ca';
+  const home = await sharedInstallation({ plane: starting, tls, audit: true, bare: {} });
+  const [plane, { vault, roleIds }] = [await starting, home.servers];
   // The initial content of a Vault in development mode.
   await vault.request('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  const environment = {
-    ...writeKubeconfig(folder.file('kubeconfig'), plane, plane.adminToken),
-    ...{ VAULT_ADDR: vault.addr, VAULT_TOKEN: vault.rootToken },
-    ...(vault.caPem === undefined ? {} : { VAULT_CACERT: vault.caFile }),
-  };
-  await carryOut(overlay, folder.path, environment, instead);
+  await carryOut(replaced(commandsOf(overlay), instead?.(plane)), home);
   // The pods that tests write by hand have no security context; accepted.test.ts is about that.
   const labels = { 'pod-security.kubernetes.io/enforce': 'privileged' };
   await plane.request('PATCH', `/api/v1/namespaces/${APP}`, { metadata: { labels } });
+  const objects = await kustomized(overlay);
+  const [{ env }] = named(objects, 'Deployment', APP).spec.template.spec.initContainers;
+  roleIds.set(APP, env.find(({ name }: KubeObject) => name === 'VAULT_ROLE_ID').value);
+  return {
+    ...{ home, plane, vault, objects },
+    /** Starts the controller with the overlay's configuration and its service account, and no other rights. */
+    startController(instead: Instead): Promise<Controller> {
+      const { metrics, health, peer } = home.ports;
+      const config = replaced(configText(objects), {
+        ...instead,
+        'prometheus:': `health: { port: ${health} }\npeerPort: ${peer}\nprometheus:`,
+        'port: 9102': `address: 127.0.0.1\n  port: ${metrics}`,
+      });
+      const environment = { KUBERNETES_NAMESPACE: NAMESPACE, POD_IP: '127.0.0.1' };
+      return home.startWithFile(home.write('kubernetes-vault.yml', config), { environment });
+    },
+    /** A pod of the sample app, whose init container has started. */
+    pod: (wish?: PodWish) =>
+      home.pod({ role: APP, namespace: APP, but: (pod) => pod.withServiceAccount(APP), ...wish }),
+  };
+}
+
+/** The quick start's commands are in its guide, those of the other overlays in their READMEs. */
+function commandsOf(overlay: Overlay): string {
+  if (overlay !== 'quick-start') {
+    return commandsIn(readFileSync(join(DEPLOY, overlay, 'README.md'), 'utf8'));
+  }
+  const [commands = ''] = blocksIn(sectionOf(readFileSync(GUIDE, 'utf8'), 'By hand'), 'sh');
+  return commands;
+}
+
+async function carryOut(commands: string, home: Installation): Promise<void> {
+  const { plane, vault } = home.servers;
+  const cwd = home.file('checkout');
+  cpSync(DEPLOY, join(cwd, 'deploy'), { recursive: true });
+  const env = {
+    ...{ PATH: '/usr/bin:/bin', HOME: cwd, ...plane.laptop() },
+    ...{ KUBECTL: findBinary('kubectl'), OPENBAO: findBinary('openbao') },
+    ...{ VAULT_ADDR: vault.addr, VAULT_TOKEN: vault.rootToken },
+    VAULT_CACERT: vault.caPem && vault.caFile,
+  };
+  await execute('bash', ['-euo', 'pipefail', '-c', `${KUBECTL}\n${commands}`], { cwd, env });
+}
+
+function replaced(original: string, instead: Instead = {}): string {
+  return Object.entries(instead).reduce((text, [from, to]) => {
+    if (!text.includes(from)) throw new Error(`there is no "${from}" to replace`);
+    return text.replaceAll(from, to);
+  }, original);
 }

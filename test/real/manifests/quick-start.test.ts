@@ -1,75 +1,58 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import type { Controller } from '../../support/installation/controller.ts';
+import { writeFileSync } from 'node:fs';
+import { test } from 'node:test';
 import { leaks } from '../../support/installation/secrets.ts';
 import { RequestFailed } from '../../support/real/admin-client.ts';
 import { until } from '../../support/until.ts';
-import { DEPLOY, kustomized } from './kubectl.ts';
-import { type OverlayHome, startOverlay } from './overlay-home.ts';
-import { grantedRights, pathsOf, usedPaths, usedRights } from './rights.ts';
+import { installOverlay } from './overlay-home.ts';
+import { grantedRights, unusedPaths, usedRights } from './rights.ts';
 
-let overlay: OverlayHome;
-let controller: Controller;
-let token: string;
-
-before(async () => {
-  overlay = await startOverlay('quick-start', { tls: false, instead: () => new Map() });
-  const { plane } = overlay;
-  const secrets = '/api/v1/namespaces/kubernetes-vault/secrets';
-  type Secret = { data: { token: string } };
-  const { data } = await plane.request<Secret>('GET', `${secrets}/kubernetes-vault-token`);
-  token = Buffer.from(data.token, 'base64').toString();
-  const file = overlay.home.file('vault-token');
-  writeFileSync(file, token);
-  controller = await overlay.startController(
-    new Map([
-      ['http://vault.vault:8200', overlay.home.vaultAddr],
-      ['/var/run/secrets/kubernetes-vault/token', file],
-    ]),
-  );
+const overlay = await installOverlay('quick-start');
+const { home, plane, vault, objects } = overlay;
+const secrets = '/api/v1/namespaces/kubernetes-vault/secrets';
+type Secret = { data: { token: string } };
+const { data } = await plane.request<Secret>('GET', `${secrets}/kubernetes-vault-token`);
+const token = Buffer.from(data.token, 'base64').toString();
+const file = home.file('vault-token');
+writeFileSync(file, token);
+const controller = await overlay.startController({
+  'http://vault.vault:8200': home.vaultAddr,
+  '/var/run/secrets/kubernetes-vault/token': file,
 });
-
-after(() => overlay?.[Symbol.asyncDispose]());
 
 test('after the guide’s commands, the sample app gets a token that can read its secret, and nothing else', async () => {
   const pod = await (await overlay.pod()).served();
-  const asApp = as(pod.token().clientToken);
+  const { clientToken } = pod.token();
   type Secret = { data: { data: { greeting: string } } };
-  const { data } = (await asApp('GET', 'secret/data/sample-app')) as Secret;
+  const { data } = await vault.requestAs<Secret>(clientToken, 'GET', 'secret/data/sample-app');
   assert.equal(data.data.greeting, 'hello');
   for (const [method, path] of [
     ['GET', 'secret/data/another-app'],
     ['PUT', 'secret/data/sample-app'],
     ['POST', 'auth/approle/role/sample-app/secret-id'],
   ] as const) {
-    await assert.rejects(asApp(method, path), isForbidden, path);
+    await assert.rejects(vault.requestAs(clientToken, method, path), isForbidden, path);
   }
 });
 
 test("the controllers' token can neither read the app's secret, nor create an unwrapped secret_id", async () => {
-  const asController = as(token);
   for (const [method, path] of [
     ['GET', 'secret/data/sample-app'],
     ['POST', 'auth/approle/role/sample-app/secret-id'],
     ['GET', 'auth/approle/role/sample-app/role-id'],
+    ['GET', 'sys/policies/acl/kubernetes-vault'],
   ] as const) {
-    await assert.rejects(asController(method, path), isForbidden, path);
+    await assert.rejects(vault.requestAs(token, method, path), isForbidden, path);
   }
 });
 
 test('the controllers’ policy allows what they use, and nothing else', async () => {
   await aPodThatIsRefused();
-  const { vault } = overlay.home.servers;
-  const policy = readFileSync(`${DEPLOY}/quick-start/policies/controller.hcl`, 'utf8');
-  const used = () => usedPaths(vault, 'kubernetes-vault');
-  const unused = () => pathsOf(policy).filter((path) => !used().includes(path));
-  await until('every path has been used', () => unused().length === 0, 20_000);
+  await until('every path has been used', () => unusedPaths(vault, 'quick-start').length === 0);
 });
 
 test('the controllers have the rights that they use, and no others', async () => {
-  const { plane } = overlay;
-  const granted = grantedRights(await kustomized('quick-start'));
+  const granted = grantedRights(objects);
   assert.ok(granted.includes('list /pods sample-app'), granted.join('\n'));
   // The Lease is read every 15 s to keep a connection open, and after errors.
   const unused = () => granted.filter((right) => !usedRights(plane).used.includes(right));
@@ -80,7 +63,6 @@ test('the controllers have the rights that they use, and no others', async () =>
 });
 
 test('S18 no program has printed a secret', () => {
-  const { home } = overlay;
   assert.deepEqual(leaks([token, ...home.secrets()], home.printed.all()), []);
 });
 
@@ -94,11 +76,6 @@ async function aPodThatIsRefused(): Promise<void> {
     await pod.start();
     await pod.ended();
   }
-}
-
-function as(own: string) {
-  return (method: string, path: string) =>
-    overlay.home.servers.vault.request(method, path, undefined, { 'x-vault-token': own });
 }
 
 /** Vault answers 400 if the policy requires a wrapping and the request has none. */

@@ -4,8 +4,7 @@ import { test } from 'node:test';
 import { mountedFiles } from '../../support/chart/mounted-files.ts';
 import { configText, type KubeObject, theOnly } from '../../support/chart/rendered-chart.ts';
 import { settingsOf } from '../../support/config/load.ts';
-import { composed } from './composed.ts';
-import { DEPLOY } from './kubectl.ts';
+import { composed, DEPLOY } from './kubectl.ts';
 import { reaches } from './reach.ts';
 
 const component = readFileSync(`${DEPLOY}/components/raft/kustomization.yaml`, 'utf8');

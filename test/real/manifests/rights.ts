@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import type { ControlPlane } from '../../support/real/control-plane.ts';
 import type { OpenBao } from '../../support/real/openbao.ts';
+import { DEPLOY, type Overlay } from './kubectl.ts';
 
 const ACCOUNT = 'system:serviceaccount:kubernetes-vault:kubernetes-vault';
 
@@ -56,22 +57,18 @@ function rightsOf({ rules }: KubeObject, namespace: string): string[] {
 }
 
 interface VaultRequest {
-  readonly type: string;
   readonly auth?: { readonly token_policies?: readonly string[] };
   readonly request: { readonly path: string };
 }
 
-/** The paths that tokens with a policy have requested from Vault. */
-export function usedPaths(vault: OpenBao, policy: string): string[] {
-  const requests = jsonLines<VaultRequest>(vault.auditFile).filter(
-    ({ type, auth }) => type === 'request' && auth?.token_policies?.includes(policy),
-  );
-  return distinct(requests.map(({ request }) => request.path));
-}
-
-/** The paths of a policy in HCL. */
-export function pathsOf(policy: string): string[] {
-  return distinct([...policy.matchAll(/^path "([^"]+)"/gm)].map(([, path = '']) => path));
+/** The paths in the controllers' policy that no token with that policy has requested. */
+export function unusedPaths(vault: OpenBao, overlay: Overlay): string[] {
+  const policy = readFileSync(`${DEPLOY}/${overlay}/policies/controller.hcl`, 'utf8');
+  const used = jsonLines<VaultRequest>(vault.auditFile)
+    .filter(({ auth }) => auth?.token_policies?.includes('kubernetes-vault'))
+    .map(({ request }) => request.path);
+  const allowed = [...policy.matchAll(/^path "([^"]+)"/gm)].map(([, path = '']) => path);
+  return allowed.filter((path) => !used.includes(path));
 }
 
 function jsonLines<T>(file: string): T[] {

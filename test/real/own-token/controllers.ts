@@ -1,53 +1,30 @@
-import { writeFileSync } from 'node:fs';
-import { configText } from '../../support/installation/config.ts';
-import { Controller } from '../../support/installation/controller.ts';
+import assert from 'node:assert/strict';
+import { freePorts } from '../../support/installation/config.ts';
+import type { Controller } from '../../support/installation/controller.ts';
 import type { Installation } from '../../support/installation/installation.ts';
-import { freePort } from '../../support/real/process/free-port.ts';
+import { addToPolicy } from '../../support/real/provision-vault.ts';
 import { until } from '../../support/until.ts';
-
-export interface Readiness {
-  readonly status: number;
-  readonly text: string;
-}
 
 /** One of several controllers on the servers of one installation. Disposing ends it. */
 export interface OneController extends AsyncDisposable {
   readonly controller: Controller;
-  readiness(): Promise<Readiness>;
+  /** The status and the text of its answer to a probe. */
+  readiness(): Promise<string>;
   /** Waits until it is ready, or has a reason why it is not. */
-  isReady(withinMs?: number): Promise<void>;
-  isNotReady(because: RegExp, withinMs?: number): Promise<void>;
+  isReady(): Promise<unknown>;
+  isNotReady(because: RegExp, withinMs?: number): Promise<unknown>;
 }
 
-export type StartController = (
-  vault: object,
-  podNamespaces?: readonly string[],
-) => Promise<OneController>;
-
-/** Starts controllers side by side, each with its own configuration, ports and Lease. */
-export async function controllersOf(home: Installation): Promise<StartController> {
+/** Starts controllers side by side, each with its own configuration, ports, Lease and token role. */
+export async function controllersOf(home: Installation) {
   await allowAnyLease(home);
+  await addToPolicy(home.servers.vault, 'path "auth/token/roles/+" { capabilities = ["read"] }');
   let started = 0;
-  return async (vault, podNamespaces = ['nobody']) => {
+  return async (vault: object, watchNamespace = 'empty'): Promise<OneController> => {
     started += 1;
-    const file = home.file(`kubernetes-vault-${started}.yml`);
-    const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
-    const { servers, vaultAddr } = home;
-    const input = {
-      vaultAddr,
-      vaultCaFile: undefined,
-      token: servers.token,
-      home: servers.home,
-      podNamespaces,
-      roles: [...servers.roleIds.keys()],
-      ports,
-      raftDir: home.file('raft'),
-    };
-    const kubernetes = { service: `${servers.home.service}-${started}` };
-    writeFileSync(file, configText(input, { vault, kubernetes }), { mode: 0o600 });
-    const controller = new Controller({ ...(await home.controllerEnvironment()) }, file);
-    home.printed.add(`controller ${started}`, () => controller.printed);
-    return running(controller, ports.health);
+    const kubernetes = { watchNamespace, service: `${home.servers.home.service}-${started}` };
+    const ports = await freePorts();
+    return running(await home.startController({ vault, kubernetes, ports }), ports.health);
   };
 }
 
@@ -67,27 +44,20 @@ async function allowAnyLease({ servers: { plane, home } }: Installation): Promis
 function running(controller: Controller, healthPort: number): OneController {
   const readiness = async () => {
     const answer = await fetch(`http://127.0.0.1:${healthPort}/readyz?verbose`);
-    return { status: answer.status, text: await answer.text() };
+    return `${answer.status} ${await answer.text()}`;
+  };
+  const answers = (wanted: RegExp, withinMs?: number) => {
+    const probe = async () => {
+      assert.match(await readiness(), wanted);
+      return true;
+    };
+    return until(`its readiness is ${wanted}`, probe, withinMs);
   };
   return {
     controller,
     readiness,
-    async isReady(withinMs) {
-      const ready = async () => {
-        const { status, text } = await readiness();
-        if (status !== 200) throw new Error(text);
-        return true;
-      };
-      await until('it is ready', ready, withinMs);
-    },
-    async isNotReady(because, withinMs) {
-      const reasons = async () => {
-        const { status, text } = await readiness();
-        if (status !== 503 || !because.test(text)) throw new Error(text);
-        return true;
-      };
-      await until(`it is not ready, because ${because}`, reasons, withinMs);
-    },
+    isReady: () => answers(/^200 /),
+    isNotReady: ({ source }, withinMs) => answers(new RegExp(`^503 [^]*${source}`), withinMs),
     [Symbol.asyncDispose]: () => controller.kill(),
   };
 }

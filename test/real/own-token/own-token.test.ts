@@ -1,42 +1,23 @@
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
-import {
-  startVaultProxy,
-  type VaultProxy,
-} from '../../support/installation/servers/vault-proxy.ts';
+import { describe, test } from 'node:test';
+import { sharedInstallation } from '../../support/installation/installation.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
-import type { OpenBao } from '../../support/real/openbao.ts';
+import { periodicToken, roleToken } from '../../support/real/provision-vault.ts';
+import { replaceFile } from '../../support/real/scratch-folder.ts';
+import { type FaultyProxy, faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { until } from '../../support/until.ts';
-import { controllersOf, type StartController } from './controllers.ts';
-import {
-  allowAnyTokenRole,
-  createdToken,
-  periodicToken,
-  replaceFile,
-  revoke,
-  roleToken,
-  secondsLeft,
-} from './tokens.ts';
+import { controllersOf } from './controllers.ts';
 
-let home: Installation;
-let vault: OpenBao;
-let start: StartController;
-
-before(async () => {
-  home = await startInstallation({ plane: startControlPlane(), podNamespaces: ['shop', 'shop-2'] });
-  vault = home.servers.vault;
-  start = await controllersOf(home);
-  await allowAnyTokenRole(vault);
+const home = await sharedInstallation({
+  plane: startControlPlane(),
+  podNamespaces: ['shop', 'shop-2'],
 });
+const vault = home.servers.vault;
+const start = await controllersOf(home);
 
-after(() => home[Symbol.asyncDispose]());
+const revoke = (token: string) => vault.request('POST', 'auth/token/revoke', { token });
 
-/** A proxy for the installation's Vault, for one controller. */
-async function ownProxy(): Promise<VaultProxy> {
-  return await startVaultProxy(vault.addr);
-}
-
+const REFUSED = { level: 'error', msg: /^Vault has stopped accepting the controller's token/ };
 const RENEWED = { msg: /^renewed the controller's token for 20s$/ };
 
 // Most of their time is waiting, so they run at the same time.
@@ -53,45 +34,37 @@ describe("the controller's token", { concurrency: true }, () => {
       gaps.every((gap) => gap > 9_000),
       `half a TTL apart: ${gaps.join()}`,
     );
-    assert.ok(((await secondsLeft(vault, token)) ?? 0) > 8);
+    assert.ok((await home.lookedUp(token)).ttl > 8);
     assert.deepEqual(one.controller.said({ level: 'error' }), []);
     await one.isReady();
   });
 
   test('S30 a revoked token is noticed within 5 s, and with another one in its file the controller is ready again', async () => {
-    const file = home.file('token');
     const token = await periodicToken(vault, 'in-a-file');
-    replaceFile(file, `${token}\n`);
-    await using one = await start({ token: undefined, tokenFile: file }, ['shop']);
+    const file = home.write('token', `${token}\n`);
+    await using one = await start({ token: undefined, tokenFile: file }, 'shop');
     await one.isReady();
-    await (await home.pod({ namespace: 'shop' })).served();
-    await revoke(vault, token);
+    await home.servedPod({ namespace: 'shop' });
+    await revoke(token);
     await one.isNotReady(/\[-\]vault-token failed: invalid: .*403/, 5_000);
     const waiting = await home.pod({ namespace: 'shop' });
     replaceFile(file, await periodicToken(vault, 'in-a-file'));
     await one.isReady();
     await waiting.served();
-    await one.controller.says({
-      level: 'error',
-      msg: /^Vault has stopped accepting the controller's token/,
-    });
+    await one.controller.says(REFUSED);
     const accepted = () =>
       one.controller.said({ msg: /^the controller's token is valid for 2[34]h/ });
     await until('both tokens were accepted', () => accepted().length === 2);
   });
 
   test('S30 when a mint is refused, the token’s file is read again at once', async () => {
-    const file = home.file('token-2');
     const token = await periodicToken(vault, 'in-a-file-2');
-    replaceFile(file, token);
-    await using one = await start({ token: undefined, tokenFile: file }, ['shop-2']);
+    const file = home.write('token-2', token);
+    await using one = await start({ token: undefined, tokenFile: file }, 'shop-2');
     await one.isReady();
-    await revoke(vault, token);
+    await revoke(token);
     const waiting = await home.pod({ namespace: 'shop-2' });
-    await one.controller.says({
-      level: 'error',
-      msg: /^Vault has stopped accepting the controller's token/,
-    });
+    await one.controller.says(REFUSED);
     replaceFile(file, await periodicToken(vault, 'in-a-file-2'));
     await waiting.served();
   });
@@ -121,18 +94,18 @@ describe("the controller's token", { concurrency: true }, () => {
     assert.ok(commands.delete('vault token create -role=own'), [...commands].join('\n'));
     assert.equal(commands.size, 3, [...commands].join('\n'));
     for (const command of commands) await carryOut(command);
-    token = await createdToken(vault, 'own');
+    token = await roleToken(vault, 'own');
     await using one = await start({ token });
     await one.isReady();
   });
 
   test('S30 the controller waits if Vault is unavailable when it starts', async () => {
-    await using proxy = await ownProxy();
-    await proxy.http.stop();
+    await using proxy = await faultyProxy(vault.addr);
+    await proxy.stop();
     await using one = await start({ addr: proxy.url });
     await one.controller.watches();
     await one.isNotReady(/vault-token failed: not checked yet: .*ECONNREFUSED/);
-    await proxy.http.start();
+    await proxy.start();
     await one.isReady();
   });
 
@@ -148,28 +121,20 @@ describe("the controller's token", { concurrency: true }, () => {
     ],
   ] as const) {
     test(`S31 ${what} instead of the token is reported, and the file is read again`, async () => {
-      await using proxy = await ownProxy();
+      await using proxy = await faultyProxy(vault.addr);
       proxy.insteadOf(({ url }) => (url.endsWith('/lookup-self') ? { status, body } : undefined));
       await using one = await start({ addr: proxy.url });
       await one.isNotReady(words);
-      assert.match((await one.readiness()).text, /look up the token: /);
+      assert.match(await one.readiness(), /look up the token: /);
       proxy.insteadOf(undefined);
       await one.isReady();
     });
   }
 
   test('S30 with an AppRole of its own, it logs in again before its token ends', async () => {
-    const path = 'auth/approle/role/the-controller';
     const limits = { token_ttl: '4s', token_max_ttl: '8s', token_policies: ['kubernetes-vault'] };
-    await vault.request('POST', path, limits);
-    type RoleId = { data: { role_id: string } };
-    const { data } = await vault.request<RoleId>('GET', `${path}/role-id`);
-    type SecretId = { data: { secret_id: string } };
-    const secret = await vault.request<SecretId>('POST', `${path}/secret-id`, {});
-    const secretIdFile = home.file('secret-id');
-    replaceFile(secretIdFile, `${secret.data.secret_id}\n`);
-    await using proxy = await ownProxy();
-    const auth = { approle: { roleId: data.role_id, secretIdFile } };
+    const auth = await home.ownAppRole('the-controller', limits);
+    await using proxy = await faultyProxy(vault.addr);
     await using one = await start({ addr: proxy.url, token: undefined, auth });
     await one.isReady();
     const logins = () => proxy.callsTo('auth/approle/login').length;
@@ -193,11 +158,11 @@ describe("the controller's token", { concurrency: true }, () => {
       token_policies: ['kubernetes-vault'],
       token_period: '1h',
     });
-    await using proxy = await ownProxy();
+    await using proxy = await faultyProxy(vault.addr);
     const auth = { kubernetes: { role: 'kubernetes-vault' } };
     await using one = await start({ addr: proxy.url, token: undefined, auth });
     await one.isReady();
-    await revoke(vault, loggedIn(proxy));
+    await revoke(loggedIn(proxy));
     const logins = () => proxy.callsTo('auth/kubernetes/login').length;
     const doubted = async () => (await one.readiness()) && logins() > 1;
     await until('it has logged in again', doubted);
@@ -205,8 +170,7 @@ describe("the controller's token", { concurrency: true }, () => {
   });
 
   test('S30 after a refused login, the controller waits and says why', async () => {
-    const secretIdFile = home.file('wrong-secret-id');
-    replaceFile(secretIdFile, 'wrong');
+    const secretIdFile = home.write('wrong-secret-id', 'wrong');
     const auth = { approle: { roleId: 'wrong', secretIdFile } };
     await using one = await start({ token: undefined, auth });
     await one.controller.says({
@@ -223,7 +187,7 @@ test('S18 no token was printed', () => {
 });
 
 /** The token of the last login. */
-function loggedIn(proxy: VaultProxy): string {
+function loggedIn(proxy: FaultyProxy): string {
   const login = proxy.callsTo(/^auth\/\w+\/login$/).findLast(({ answer }) => answer !== '');
   return JSON.parse(login?.answer ?? '').auth.client_token;
 }

@@ -1,67 +1,28 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { connect } from 'node:tls';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import type { OpenBao } from '../../support/real/openbao.ts';
+import { test } from 'node:test';
+import { sharedInstallation } from '../../support/installation/installation.ts';
+import { startIntermediateCa } from '../../support/real/pki.ts';
+import { periodicToken } from '../../support/real/provision-vault.ts';
+import { replaceFile } from '../../support/real/scratch-folder.ts';
+import { scrape } from '../../support/telemetry/scrape.ts';
 import { until } from '../../support/until.ts';
-import { controllersOf, type OneController, type StartController } from './controllers.ts';
-import { allowAnyTokenRole, periodicToken, replaceFile } from './tokens.ts';
+import { controllersOf, type OneController } from './controllers.ts';
 
-let home: Installation;
-let vault: OpenBao;
-let start: StartController;
-/** The name of OpenBao's own intermediate CA. */
-let authority: X509Certificate;
-
-before(async () => {
-  home = await startInstallation({ plane: startControlPlane(), tls: true, persistent: true });
-  vault = home.servers.vault;
-  start = await controllersOf(home);
-  await allowAnyTokenRole(vault);
-  authority = new X509Certificate(await makePki());
-  for (const name of ['tls.crt', 'tls.key']) copyFileSync(file(name), file(`first-${name}`));
-  const { certificate, private_key, ca_chain } = await issueOwn();
-  replaceFile(file('own-tls.crt'), [certificate, ...ca_chain].join('\n'));
-  replaceFile(file('own-tls.key'), private_key);
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ tls: true, persistent: true });
+const vault = home.servers.vault;
+const start = await controllersOf(home);
+const authority = new X509Certificate((await startIntermediateCa(vault, 'vault')).intermediate);
+for (const name of ['tls.crt', 'tls.key']) copyFileSync(file(name), file(`first-${name}`));
+const { certificate, private_key, ca_chain } = await issueOwn();
+replaceFile(file('own-tls.crt'), [certificate, ...ca_chain].join('\n'));
+replaceFile(file('own-tls.key'), private_key);
 
 /** A file in OpenBao's start configuration. */
 function file(name: string): string {
   return join(dirname(vault.caFile), name);
-}
-
-/** A root CA and an intermediate CA. Returns the certificate of the latter. */
-async function makePki(): Promise<string> {
-  const ttl = { max_lease_ttl: '24h' };
-  for (const mount of ['root-ca', 'intermediate-ca']) {
-    await vault.request('POST', `sys/mounts/${mount}`, { type: 'pki', config: ttl });
-  }
-  type Data<T> = { data: T };
-  const named = (common_name: string) => ({ common_name, ttl: '12h' });
-  await vault.request('POST', 'root-ca/root/generate/internal', named('root of the test'));
-  const { csr } = (
-    await vault.request<Data<{ csr: string }>>(
-      'POST',
-      'intermediate-ca/intermediate/generate/internal',
-      named('intermediate of the test'),
-    )
-  ).data;
-  const signed = (
-    await vault.request<Data<{ certificate: string }>>('POST', 'root-ca/root/sign-intermediate', {
-      csr,
-      ...named('intermediate of the test'),
-    })
-  ).data;
-  await vault.request('POST', 'intermediate-ca/intermediate/set-signed', signed);
-  const role = { allow_any_name: true, allow_ip_sans: true, max_ttl: '6h' };
-  await vault.request('POST', 'intermediate-ca/roles/vault', role);
-  return signed.certificate;
 }
 
 async function issueOwn() {
@@ -75,25 +36,15 @@ async function issueOwn() {
 async function show(which: 'own' | 'first'): Promise<void> {
   for (const name of ['tls.crt', 'tls.key']) copyFileSync(file(`${which}-${name}`), file(name));
   process.kill(vault.pid, 'SIGHUP');
-  const isOwn = which === 'own';
+  const { serialNumber } = new X509Certificate(readFileSync(file('tls.crt')));
+  const shown = () => scrape(`${vault.addr}/v1/sys/health`, {}, { rejectUnauthorized: false });
   await until(
-    `it shows the ${which} certificate`,
-    async () => (await shownIssuer()).includes('intermediate') === isOwn,
+    `it shows the ${which} one`,
+    async () => (await shown()).serialNumber === serialNumber,
   );
 }
 
-function shownIssuer(): Promise<string> {
-  const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const { hostname: host, port } = new URL(vault.addr);
-  const socket = connect({ host, port: Number(port), rejectUnauthorized: false }, () => {
-    resolve(String(socket.getPeerCertificate().issuer.CN));
-    socket.end();
-  });
-  socket.once('error', reject);
-  return promise;
-}
-
-const FINGERPRINT = () => authority.fingerprint256.replaceAll(':', '').toLowerCase();
+const FINGERPRINT = authority.fingerprint256.replaceAll(':', '').toLowerCase();
 const BACKENDS = { vaultCABackends: ['intermediate-ca'] };
 
 /** With pins, the init container would ignore the pushed bundle. */
@@ -101,18 +52,18 @@ const UNPINNED = { VAULT_ADDR: undefined, VAULT_APPROLE: undefined, VAULT_CACERT
 
 test('S32 an intermediate CA from a mount verifies Vault, and is pushed', async () => {
   await show('own');
-  await using one = await start({ tls: BACKENDS }, ['shop']);
+  await using one = await start({ tls: BACKENDS }, 'shop');
   await one.isReady();
   const { remedy } = await one.controller.says({ level: 'warn', msg: /could not be verified$/ });
-  assert.ok(String(remedy).endsWith(`caSHA256: ["${FINGERPRINT()}"]`), String(remedy));
-  const pod = await (await home.pod({ environment: UNPINNED })).served();
+  assert.ok(String(remedy).endsWith(`caSHA256: ["${FINGERPRINT}"]`), String(remedy));
+  const pod = await home.servedPod({ environment: UNPINNED });
   assert.equal(pod.file('ca.crt').trim(), authority.toString().trim());
 });
 
 test('S32 with the log’s fingerprints in the configuration, the fetched CAs are verified, and others end the start', async () => {
   await show('own');
   {
-    await using one = await start({ tls: { ...BACKENDS, caSHA256: [FINGERPRINT()] } });
+    await using one = await start({ tls: { ...BACKENDS, caSHA256: [FINGERPRINT] } });
     await one.isReady();
     await one.controller.says({
       level: 'info',
@@ -121,7 +72,7 @@ test('S32 with the log’s fingerprints in the configuration, the fetched CAs ar
   }
   await using other = await start({ tls: { ...BACKENDS, caSHA256: ['3f'.repeat(32)] } });
   assert.equal(await other.controller.ended, 1);
-  await other.controller.says({ msg: new RegExp(`${FINGERPRINT()}.*not listed`) });
+  await other.controller.says({ msg: new RegExp(`${FINGERPRINT}.*not listed`) });
 });
 
 test('S32 CAs that do not verify Vault end the start', async () => {
@@ -146,9 +97,8 @@ test('S32 if Vault shows a certificate of another CA, it is refused and reported
 
 test('S32 a changed file of CAs is used without a restart', async () => {
   await show('first');
-  const caCert = home.file('ca.crt');
-  replaceFile(caCert, vault.caPem ?? '');
-  await using one = await start({ tls: { caCert } }, ['shop']);
+  const caCert = home.write('ca.crt', vault.caPem ?? '');
+  await using one = await start({ tls: { caCert } }, 'shop');
   await one.isReady();
   await servedWith(one, vault.caPem ?? '');
   replaceFile(caCert, authority.toString());

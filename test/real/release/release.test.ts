@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { parseAllDocuments } from 'yaml';
+import { test } from 'node:test';
 import { untar } from '../../../tools/images/engine/archive.ts';
 import { readLock } from '../../../tools/images/lock.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
@@ -10,8 +9,9 @@ import { releaseChart, releaseManifests } from '../../../tools/release/chart-and
 import { checksums, differences } from '../../../tools/release/checksums.ts';
 import { copySources } from '../../../tools/release/copied-checkout.ts';
 import { helmSucceeds } from '../../support/chart/helm.ts';
-import { type KubeObject, RELEASE, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
+import { RELEASE, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
 import { blocksIn } from '../../support/docs/markdown.ts';
+import { objectsIn } from '../../support/real/kube-objects.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { DEPLOY, kubectl, OVERLAYS } from '../manifests/kubectl.ts';
 
@@ -20,13 +20,8 @@ const { version } = readLock(CHECKOUT);
 const PREFIX = 'registry.example/team/';
 
 const folder = new ScratchFolder('release');
-let release: string;
 
-before(async () => {
-  release = await made('first', CHECKOUT);
-});
-
-after(() => folder.remove());
+const release = await made('first', CHECKOUT);
 
 /** Creates the files of a release except the images, under this name, and returns the folder. */
 async function made(name: string, checkout: string, prefix = ''): Promise<string> {
@@ -44,10 +39,6 @@ function fileOfTheGuide(name: string): string {
   const found = blocksIn(guide, 'yaml').find((block) => block.startsWith(`# ${name}\n`));
   assert.ok(found, name);
   return found;
-}
-
-function objectsIn(text: string): KubeObject[] {
-  return parseAllDocuments(text).map((document) => document.toJS() as KubeObject);
 }
 
 test('chart and manifests are the same, byte for byte, from another folder, and the check finds one changed byte', async () => {

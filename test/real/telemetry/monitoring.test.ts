@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { renameSync, writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { listedMetrics } from '../../../tools/docs/metrics-table.ts';
-import { type Installation, startInstallation } from '../../support/installation/installation.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { type Prometheus, promtool, startPrometheus } from '../../support/real/prometheus.ts';
+import { sharedInstallation } from '../../support/installation/installation.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { promtool, startPrometheus } from '../../support/real/prometheus.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import {
   ALERTS_TEST,
@@ -12,54 +11,38 @@ import {
   monitoringFile,
 } from '../../support/telemetry/monitoring-files.ts';
 import { readSamples } from '../../support/telemetry/read-metrics.ts';
-import { type Scraper, scrape } from '../../support/telemetry/scrape.ts';
+import { scrape } from '../../support/telemetry/scrape.ts';
 import { until } from '../../support/until.ts';
 
 const servers = await createTestCa('metrics');
 const clients = await createTestCa('clients');
 
-let home: Installation;
-let prometheus: Prometheus;
-let scraper: Scraper;
+const { certPem: cert, keyPem: key } = await clients.issue('prometheus', ['prometheus']);
+const scraper = { ca: servers.caPem, cert, key, servername: 'kubernetes-vault' };
 
-before(async () => {
-  home = await startInstallation({ plane: startControlPlane() });
-  await writeIdentity();
-  write('clients.crt', clients.caPem);
-  const [certFile, certKey] = [home.file('tls.crt'), home.file('tls.key')];
-  const tls = { certFile, certKey, caCert: home.file('clients.crt') };
-  const authorization = { rules: [{ approles: ['*'], namespaces: ['shop'] }] };
-  await home.controller({ prometheus: { tls }, authorization });
-  prometheus = await startPrometheus(await prometheusConfig());
-});
-
-after(async () => {
-  await prometheus?.[Symbol.asyncDispose]();
-  await home[Symbol.asyncDispose]();
-});
+const home = await sharedInstallation();
+await writeIdentity();
+const [certFile, certKey] = [home.file('tls.crt'), home.file('tls.key')];
+const tls = { certFile, certKey, caCert: home.write('clients.crt', clients.caPem) };
+const authorization = { rules: [{ approles: ['*'], namespaces: ['shop'] }] };
+await home.controller({ prometheus: { tls }, authorization });
+const prometheus = await shared(startPrometheus(prometheusConfig()));
 
 async function writeIdentity(): Promise<void> {
   const { certPem, keyPem } = await servers.issue('kubernetes-vault', ['kubernetes-vault']);
-  write('tls.crt', certPem);
-  write('tls.key', keyPem);
-}
-
-function write(name: string, text: string): void {
-  writeFileSync(home.file(`.${name}`), text, { mode: 0o600 });
-  renameSync(home.file(`.${name}`), home.file(name));
+  home.write('tls.crt', certPem);
+  home.write('tls.key', keyPem);
 }
 
 /** As in the guide, with another job that has no client certificate. */
-async function prometheusConfig(): Promise<object> {
-  const { certPem: cert, keyPem: key } = await clients.issue('prometheus', ['prometheus']);
-  scraper = { ca: servers.caPem, cert, key, servername: 'kubernetes-vault' };
-  write('ca.crt', servers.caPem);
-  write('client.crt', cert);
-  write('client.key', key);
+function prometheusConfig(): object {
   const targets = [new URL(home.endpoints.secureMetrics).host];
   const common = { scheme: 'https', static_configs: [{ targets }] };
-  const server = { ca_file: home.file('ca.crt'), server_name: 'kubernetes-vault' };
-  const client = { cert_file: home.file('client.crt'), key_file: home.file('client.key') };
+  const server = { ca_file: home.write('ca.crt', servers.caPem), server_name: 'kubernetes-vault' };
+  const client = {
+    cert_file: home.write('client.crt', cert),
+    key_file: home.write('client.key', key),
+  };
   return {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
     rule_files: [monitoringFile('alerts.yaml')],
@@ -88,7 +71,7 @@ test('S34 a real Prometheus can read the metrics over https only with its certif
 });
 
 test('the metrics have the names, types and labels of the guide', async () => {
-  await (await home.pod()).served();
+  await home.servedPod();
   const { text } = await scrape(home.endpoints.secureMetrics, scraper);
   const served = [...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, type]) => [name, type]);
   const listed = listedMetrics();
@@ -105,7 +88,7 @@ test('the metrics have the names, types and labels of the guide', async () => {
 });
 
 test('S16 Prometheus shows a delivery with its time, its parts, and its role', async () => {
-  await (await home.pod()).served();
+  await home.servedPod();
   const count = 'kubernetesvault_delivery_duration_seconds_count > 0';
   await until('it is counted', () => numberOf(count));
   const steps = await prometheus.query('kubernetesvault_delivery_step_duration_seconds_count > 0');

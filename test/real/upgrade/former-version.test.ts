@@ -1,34 +1,21 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { version } from '../../../src/base/version.ts';
 import { FORMER_VERSION, formerDist } from '../../support/former/former-dist.ts';
-import type { Controller } from '../../support/installation/controller.ts';
 import { logIn, unwrap } from '../../support/installation/exchange.ts';
 import { initProcessOf } from '../../support/installation/image.ts';
-import {
-  type Installation,
-  type ProgramChoice,
-  startInstallation,
-} from '../../support/installation/installation.ts';
+import { type ProgramChoice, sharedInstallation } from '../../support/installation/installation.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
 import { Program } from '../../support/program.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
 
 const FORMER: ProgramChoice = { dist: await formerDist() };
 const THIS: ProgramChoice = {};
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation({
-    plane: startControlPlane(),
-    roles: ['web', 'office'],
-    tls: true,
-  });
+const home = await sharedInstallation({
+  roles: ['web', 'office'],
+  tls: true,
 });
-
-after(() => home[Symbol.asyncDispose]());
 
 test('the former version is the last one in the changelog, and its programs have that version', async () => {
   const changelog = readFileSync(new URL('../../../CHANGELOG.md', import.meta.url), 'utf8');
@@ -58,7 +45,7 @@ for (const { names, controllerOf, initOf } of [
   const image = initProcessOf(initOf.dist);
 
   test(`${names}: each of the three files is written, and has a valid credential`, async () => {
-    await using controller = await started(controllerOf);
+    await using controller = await home.controller({}, controllerOf);
     const modes = [{}, { RETRIEVE_TOKEN: 'false' }, WRAPPED];
     const pods = await Promise.all(modes.map((environment) => home.pod({ image, environment })));
     const [token, secretId, wrapped] = await Promise.all(pods.map((pod) => pod.served()));
@@ -75,14 +62,14 @@ for (const { names, controllerOf, initOf } of [
   });
 
   test(`${names}: without pins, the push names the Vault, and the CA that verifies it`, async () => {
-    await using _controller = await started(controllerOf);
-    const pod = await (await home.pod({ image, environment: UNPINNED })).served();
+    await using _controller = await home.controller({}, controllerOf);
+    const pod = await home.servedPod({ image, environment: UNPINNED });
     await home.lookedUp(pod.token().clientToken);
     assert.equal(pod.file('ca.crt').trim(), home.servers.vault.caPem?.trim());
   });
 
   test(`${names}: the controller understands why a pod refuses, and says what to do`, async () => {
-    await using controller = await started(controllerOf);
+    await using controller = await home.controller({}, controllerOf);
     const environment = { VAULT_APPROLE: 'office', TIMEOUT: '2s' };
     const pod = await home.pod({ image, environment });
     const line = await controller.says({ pod: pod.name, reason: 'answered' });
@@ -93,10 +80,3 @@ for (const { names, controllerOf, initOf } of [
 
 const WRAPPED = { RETRIEVE_TOKEN: 'false', UNWRAP_SECRET: 'false' };
 const UNPINNED = { VAULT_ADDR: undefined, VAULT_APPROLE: undefined, VAULT_CACERT: undefined };
-
-/** A controller that ends with the test. */
-async function started(program: ProgramChoice): Promise<Controller & AsyncDisposable> {
-  const controller = await home.controller({}, program);
-  const stop = async () => void (await controller.stop());
-  return Object.assign(controller, { [Symbol.asyncDispose]: stop });
-}

@@ -1,20 +1,9 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { formerDist } from '../../support/former/former-dist.ts';
-import {
-  clusterKey,
-  createFleet,
-  type ElectionConfig,
-  electionByRaft,
-  type Fleet,
-  writeKeys,
-} from '../../support/installation/fleet.ts';
+import { createFleet, type Fleet, keyedRaft } from '../../support/installation/fleet.ts';
 import { type Image, initProcessOf, initWithin } from '../../support/installation/image.ts';
-import {
-  type Installation,
-  type ProgramChoice,
-  startInstallation,
-} from '../../support/installation/installation.ts';
+import { type ProgramChoice, sharedInstallation } from '../../support/installation/installation.ts';
 import type { Pod } from '../../support/installation/pod.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { until } from '../../support/until.ts';
@@ -24,32 +13,30 @@ const THIS: ProgramChoice = {};
 /** The programs of the init containers, which run side by side during a test. */
 const IMAGES: readonly Image[] = [initWithin, initProcessOf(FORMER.dist)];
 
-let home: Installation;
-
-before(async () => {
-  home = await startInstallation({ plane: startControlPlane() });
-});
-
-after(() => home[Symbol.asyncDispose]());
+const home = await sharedInstallation({ plane: startControlPlane() });
 
 /** The first controllers, and those that replace them, one after another. */
 const UPDATES = [
-  { engine: 'a Lease', election: byLease, first: 2, next: [THIS, THIS, FORMER, FORMER] },
-  { engine: 'Raft', election: keyed, first: 3, next: [THIS, THIS, THIS, FORMER] },
+  {
+    engine: 'a Lease',
+    election: { election: 'lease' },
+    first: 2,
+    next: [THIS, THIS, FORMER, FORMER],
+  },
+  { engine: 'Raft', election: await keyedRaft(home), first: 3, next: [THIS, THIS, THIS, FORMER] },
 ] as const;
 
 for (const { engine, election, first, next } of UPDATES) {
   test(`S45 controllers that elect by ${engine} are updated one by one from the former version to this one and back, and no pod is lost`, async () => {
     await using fleet = createFleet(home);
-    const wish = { election: await election() };
     const pods = startPods();
-    for (let count = 0; count < first; count++) await fleet.start({ ...wish, ...FORMER });
+    for (let count = 0; count < first; count++) await fleet.start({ election, ...FORMER });
     await pods.serve();
     const { uid } = await theLease();
     for (const version of next) {
       // Like a Deployment with maxSurge 1 and maxUnavailable 0.
       const oldest = fleet.members.at(-first);
-      await (await fleet.start({ ...wish, ...version })).ready();
+      await (await fleet.start({ election, ...version })).ready();
       assert.equal(await oldest?.controller.stop(), 0);
       await pods.serve();
       const lease = await theLease();
@@ -76,7 +63,7 @@ function startPods(): Pods {
   const served = IMAGES.map((): Pod[] => []);
   let isOver = false;
   const lane = async (image: Image, index: number) => {
-    while (!isOver) served[index]?.push(await (await home.pod({ image })).served());
+    while (!isOver) served[index]?.push(await home.servedPod({ image }));
   };
   const lanes = Promise.all(IMAGES.map(lane));
   lanes.catch(() => undefined);
@@ -119,14 +106,4 @@ async function theLease(): Promise<{ readonly uid: string; readonly holder: stri
   const path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${service}`;
   const { metadata, spec } = await home.servers.plane.request<Lease>('GET', path);
   return { uid: metadata.uid, holder: spec.holderIdentity };
-}
-
-async function byLease(): Promise<ElectionConfig> {
-  return { election: 'lease' };
-}
-
-async function keyed(): Promise<ElectionConfig> {
-  const keyFile = home.file('cluster.key');
-  writeKeys(keyFile, [clusterKey()]);
-  return await electionByRaft({ keyFile });
 }

@@ -1,6 +1,6 @@
-import { type ControlPlane, startControlPlane } from '../real/control-plane.ts';
+import type { Plane } from '../real/plane.ts';
 import { until } from '../until.ts';
-import { CHART, type HelmOutcome, helm, helmSucceeds } from './helm.ts';
+import { CHART, helm, helmSucceeds } from './helm.ts';
 import { type KubeObject, RELEASE, VALUES_FILES } from './rendered-chart.ts';
 
 const { name: NAME, namespace: NAMESPACE } = RELEASE;
@@ -8,23 +8,6 @@ const ENFORCED = { 'pod-security.kubernetes.io/enforce': 'restricted' };
 const NAMESPACES = [NAMESPACE, 'sample-app', 'shop', 'web', 'monitoring', 'grafana'];
 /** The Prometheus Operator's kinds, as far as the API server needs them to store objects. */
 export const OPERATOR_KINDS = ['ServiceMonitor', 'PrometheusRule'];
-
-/** helm for the tests' release on one API server. */
-export interface ReleaseHelm {
-  /** Runs `helm VERB kv …`, and returns its output if it succeeds. */
-  run(verb: string, ...args: readonly string[]): Promise<string>;
-  install(values: string, ...args: readonly string[]): Promise<string>;
-  uninstall(): Promise<string>;
-  /** `helm test`. */
-  test(): Promise<HelmOutcome>;
-}
-
-/** A real API server on which the chart can be installed. Its pods never run. */
-export interface ChartCluster extends AsyncDisposable, ReleaseHelm {
-  readonly kube: ControlPlane;
-  /** Whether a service account has that right. */
-  allows(account: string, right: Right): Promise<boolean>;
-}
 
 export interface Right {
   readonly verb: string;
@@ -34,8 +17,8 @@ export interface Right {
   readonly name?: string;
 }
 
-/** helm with the rights of the administrator of `kube`. */
-export function helmOn({ url, adminToken, caFile }: ControlPlane): ReleaseHelm {
+/** helm for the tests' release, as the administrator. `run` is `helm VERB kv …`. */
+export function helmOn({ url, adminToken, caFile }: Plane) {
   const access = [
     ...['--kube-apiserver', url, '--kube-token', adminToken, '--kube-ca-file', caFile],
     ...['--namespace', NAMESPACE],
@@ -44,31 +27,19 @@ export function helmOn({ url, adminToken, caFile }: ControlPlane): ReleaseHelm {
     helmSucceeds(verb, NAME, ...args, ...access);
   return {
     run,
-    install: (values, ...args) =>
+    install: (values: string, ...args: readonly string[]) =>
       run('install', CHART, '--values', VALUES_FILES.get(values) ?? '', ...args),
     uninstall: () => run('uninstall'),
     test: () => helm('test', NAME, '--timeout', '30s', ...access),
   };
 }
 
-/** Creates the namespaces in the files of values. */
-export async function makeNamespaces(kube: ControlPlane, labels: object): Promise<void> {
+/** Creates the kinds and the namespaces of the files of values. The namespaces enforce `restricted`. */
+export async function prepareForChart(kube: Plane): Promise<void> {
   for (const name of NAMESPACES) {
-    await kube.request('POST', '/api/v1/namespaces', { metadata: { name, labels } });
+    await kube.request('POST', '/api/v1/namespaces', { metadata: { name, labels: ENFORCED } });
   }
-}
-
-/** Starts one with the kinds and the namespaces of the files of values. The namespaces enforce `restricted`. */
-export async function startChartCluster(): Promise<ChartCluster> {
-  const kube = await startControlPlane();
-  await makeNamespaces(kube, ENFORCED);
   for (const kind of OPERATOR_KINDS) await defineKind(kube, kind);
-  return {
-    ...helmOn(kube),
-    kube,
-    allows: (account, right) => isAllowed(kube, account, right),
-    [Symbol.asyncDispose]: () => kube[Symbol.asyncDispose](),
-  };
 }
 
 /** The CustomResourceDefinition of one of the operator's kinds. */
@@ -91,7 +62,7 @@ export function definitionOf(kind: string): KubeObject {
   };
 }
 
-async function defineKind(kube: ControlPlane, kind: string): Promise<void> {
+async function defineKind(kube: Plane, kind: string): Promise<void> {
   const definition = definitionOf(kind);
   await kube.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition);
   const { group, names } = definition.spec;
@@ -99,23 +70,19 @@ async function defineKind(kube: ControlPlane, kind: string): Promise<void> {
   await until(`${kind} is served`, () => kube.request('GET', path));
 }
 
-async function isAllowed(kube: ControlPlane, account: string, right: Right): Promise<boolean> {
-  const review: KubeObject = await kube.request(
-    'POST',
-    '/apis/authorization.k8s.io/v1/subjectaccessreviews',
-    {
-      spec: {
-        user: `system:serviceaccount:${NAMESPACE}:${account}`,
-        groups: ['system:serviceaccounts', `system:serviceaccounts:${NAMESPACE}`],
-        resourceAttributes: right,
-      },
-    },
-  );
-  return review.status.allowed;
+/** Whether a service account in the release's namespace has that right. */
+export async function isAllowed(kube: Plane, account: string, right: Right): Promise<boolean> {
+  const spec = {
+    user: `system:serviceaccount:${NAMESPACE}:${account}`,
+    groups: ['system:serviceaccounts', `system:serviceaccounts:${NAMESPACE}`],
+    resourceAttributes: right,
+  };
+  const path = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+  return (await kube.request<KubeObject>('POST', path, { spec })).status.allowed;
 }
 
 /** The objects of the releases, each with its kind, namespace and name. */
-export async function objectsOfReleases(kube: ControlPlane): Promise<string[]> {
+export async function objectsOfReleases(kube: Plane): Promise<string[]> {
   const label = '?labelSelector=app.kubernetes.io/managed-by=Helm';
   const lists = await Promise.all(
     COLLECTIONS.map((path) => kube.request<KubeObject>('GET', path + label)),

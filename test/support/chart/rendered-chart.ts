@@ -1,7 +1,8 @@
 import { globSync } from 'node:fs';
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
+import { objectsIn } from '../real/kube-objects.ts';
 import { CHART, helmSucceeds } from './helm.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: assertions walk through objects of every kind.
@@ -34,9 +35,7 @@ export async function renderedObjects(
   values: string,
   ...args: readonly string[]
 ): Promise<KubeObject[]> {
-  return parseAllDocuments(await renderedText(values, ...args))
-    .map((document) => document.toJS() as KubeObject)
-    .filter((object) => object !== null);
+  return objectsIn(await renderedText(values, ...args));
 }
 
 /** The one object of that kind. */

@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { freePort } from '../real/process/free-port.ts';
 
 /** Sections of the controller's configuration, which are merged into those of the installation. */
 export interface ConfigChange {
@@ -10,6 +11,7 @@ export interface ConfigChange {
   readonly prometheus?: object;
   /** For a second controller. */
   readonly ports?: ConfigInput['ports'];
+  readonly raftDir?: string;
   /** How controllers elect the leader. */
   readonly election?: { readonly election: string; readonly cluster?: object };
 }
@@ -31,7 +33,7 @@ export function configText(input: ConfigInput, change: ConfigChange = {}): strin
   const { ports = input.ports } = change;
   const tls = input.vaultCaFile === undefined ? {} : { tls: { caCert: input.vaultCaFile } };
   return stringify({
-    raftDir: input.raftDir,
+    raftDir: change.raftDir ?? input.raftDir,
     vault: { addr: input.vaultAddr, token: input.token, ...tls, ...change.vault },
     kubernetes: {
       watchNamespace: `~^(${namespaces.join('|')})$`,
@@ -48,4 +50,8 @@ export function configText(input: ConfigInput, change: ConfigChange = {}): strin
     peerPort: ports.peer,
     ...change.election,
   });
+}
+
+export async function freePorts(): Promise<ConfigInput['ports']> {
+  return { metrics: await freePort(), health: await freePort(), peer: await freePort() };
 }

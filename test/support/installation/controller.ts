@@ -15,9 +15,7 @@ export interface Wanted {
 }
 
 /** A running controller: the built program, in its own process. */
-export class Controller {
-  readonly #program: Program;
-
+export class Controller extends Program implements AsyncDisposable {
   /**
    * @param enter arguments before the command, such as those that enter a machine of a network
    * @param dist the folder of another version's programs
@@ -29,16 +27,7 @@ export class Controller {
   ) {
     const file = builtProgram('kubernetes-vault', dist);
     const args = ['--config', config, '--log-level', 'debug'];
-    this.#program = new Program({ name: 'controller', file, args, environment, enter });
-  }
-
-  /** The exit code, when it has ended. */
-  get ended(): Promise<number> {
-    return this.#program.ended;
-  }
-
-  get printed(): string {
-    return this.#program.printed;
+    super({ name: 'controller', file, args, environment, enter });
   }
 
   /** The selected lines that it has logged so far. */
@@ -90,19 +79,18 @@ export class Controller {
 
   /** Stops it, and returns its exit code. */
   async stop(): Promise<number> {
-    this.#program.signal('SIGTERM');
+    this.signal('SIGTERM');
     return await this.ended;
-  }
-
-  /** Sends it a signal without waiting. */
-  signal(signal: NodeJS.Signals): void {
-    this.#program.signal(signal);
   }
 
   /** Kills it. */
   async kill(): Promise<void> {
-    this.#program.signal('SIGKILL');
+    this.signal('SIGKILL');
     await this.ended;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
   }
 }
 

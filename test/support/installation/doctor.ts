@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { Finding } from '../../../src/doctor/finding.ts';
 import { inShort } from '../doctor/findings.ts';
 import { Program } from '../program.ts';
@@ -23,25 +24,29 @@ export interface Diagnosis {
 
 /** Runs the built doctor on an installation, in its own process. */
 export async function examined(home: Installation, visit: Visit = {}): Promise<Diagnosis> {
-  const { code, printed } = await examinedAs(home, '--output', 'json', visit);
+  const { code, printed } = await examinedAsText(home, visit, 'json');
   const { findings } = JSON.parse(printed) as { findings: readonly Finding[] };
   return { code, findings: findings.map(inShort) };
 }
 
 /** The same as text. */
-export async function examinedAs(
+export async function examinedAsText(
   home: Installation,
-  option: string,
-  value: string,
   { args = [], config, environment = {} }: Visit,
+  output = 'table',
 ): Promise<{ readonly code: number; readonly printed: string }> {
   const program = new Program({
     name: 'doctor',
     file: builtProgram('kubernetes-vault'),
-    args: ['doctor', ...args, '--config', home.writeConfig(config), option, value],
+    args: ['doctor', ...args, '--config', home.writeConfig(config), '--output', output],
     environment: { ...(await home.controllerEnvironment()), ...environment },
   });
   home.printed.add('doctor', () => program.printed);
   const code = await program.ended;
   return { code, printed: program.printed };
+}
+
+/** Asserts that exactly one of the findings matches. */
+export function assertFinds(findings: readonly string[], finding: RegExp): void {
+  assert.equal(findings.filter((one) => finding.test(one)).length, 1, findings.join('\n'));
 }

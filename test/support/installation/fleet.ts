@@ -1,13 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import type { MembersView } from '../../../src/raft/members/members-view.ts';
 import { type ServicePod, serviceEndpoints } from '../kubelet/service-endpoints.ts';
 import { Program } from '../program.ts';
 import { freePort } from '../real/process/free-port.ts';
 import { scrape } from '../telemetry/scrape.ts';
 import { until } from '../until.ts';
-import { type ConfigChange, configText } from './config.ts';
-import { Controller } from './controller.ts';
+import { type ConfigChange, freePorts } from './config.ts';
+import type { Controller } from './controller.ts';
 import type { Installation, ProgramChoice } from './installation.ts';
 import { builtProgram } from './programs.ts';
 
@@ -37,10 +36,9 @@ export function clusterKey(): string {
   return randomBytes(32).toString('base64');
 }
 
-/** Writes the file with these keys in one step, like a mounted Secret. */
-export function writeKeys(file: string, keys: readonly string[]): void {
-  writeFileSync(`${file}.next`, keys.map((key) => `${key}\n`).join(''), { mode: 0o600 });
-  renameSync(`${file}.next`, file);
+/** Raft with a new key. */
+export function keyedRaft(home: Installation): Promise<ElectionConfig> {
+  return electionByRaft({ keyFile: home.write('cluster.key', `${clusterKey()}\n`) });
 }
 
 export interface MemberWish extends ProgramChoice {
@@ -96,16 +94,10 @@ async function startMember(
   pod: ServicePod,
   { election, raftDir = home.file(`raft-${pod.address}`), ...program }: MemberWish,
 ): Promise<FleetMember> {
-  const folder = home.file(`controller-${pod.address}`);
-  mkdirSync(folder);
-  const config = `${folder}/kubernetes-vault.yml`;
-  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
-  const text = configText({ ...home.configInput(), ports, raftDir }, { election });
-  writeFileSync(config, text, { mode: 0o600 });
-  const own = { HOSTNAME: pod.name, POD_IP: pod.address };
-  const environment = { ...(await home.controllerEnvironment()), ...own };
-  const controller = new Controller(environment, config, program);
-  home.printed.add(pod.name, () => controller.printed);
+  const ports = await freePorts();
+  const config = home.writeConfig({ election, ports, raftDir });
+  const environment = { HOSTNAME: pod.name, POD_IP: pod.address };
+  const controller = await home.startWithFile(config, { ...program, environment });
   const at = (port: number, path: string) => `http://127.0.0.1:${port}${path}`;
   return {
     ...pod,

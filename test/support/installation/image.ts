@@ -70,3 +70,6 @@ export const initWithin: Image = ({ name, environment }, printed) => {
 export function startingWhen(begin: Promise<void>, image: Image): Image {
   return (place, printed) => ({ ended: begin.then(() => image(place, printed).ended) });
 }
+
+/** A container that runs forever, and never listens. */
+export const idle: Image = () => ({ ended: new Promise(() => {}) });

@@ -1,19 +1,24 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync } from 'node:fs';
+import { DEFAULT_INIT_PORT } from '../../../src/wire/push.ts';
+import type { KubeObject } from '../chart/rendered-chart.ts';
 import { aPod, type PodBuilder } from '../kube/pods.ts';
 import { patientApi } from '../kubelet/patient-api.ts';
 import { PodOnNode } from '../kubelet/pod-on-node.ts';
 import { type PodWriter, podWriter } from '../kubelet/pod-writer.ts';
 import { freePort } from '../real/process/free-port.ts';
+import { makeRole } from '../real/provision-vault.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
 import { podAddresses } from './addresses.ts';
-import { type ConfigChange, type ConfigInput, configText } from './config.ts';
+import { type ConfigChange, type ConfigInput, configText, freePorts } from './config.ts';
 import { Controller } from './controller.ts';
-import { type Image, initWithin } from './image.ts';
+import { type Image, initProcess, initWithin } from './image.ts';
 import { initEnvironment } from './init-environment.ts';
-import { Pod } from './pod.ts';
+import { Pod, type PodSetup } from './pod.ts';
 import { collectPrinted, type Printed } from './printed.ts';
 import { leaks, secretsIn } from './secrets.ts';
 import { type ServerOptions, type Servers, startServers } from './servers/servers.ts';
+import { shared } from './shared.ts';
 
 export interface InstallationOptions extends Partial<ServerOptions> {
   /** The controller and the pods reach the servers through proxies, which can cause faults. */
@@ -55,16 +60,20 @@ const DEFAULTS: ServerOptions = {
 export async function startInstallation(options: InstallationOptions = {}): Promise<Installation> {
   const all = { ...DEFAULTS, ...options };
   const servers = await startServers(all);
-  const initPort = await freePort();
-  const ports = { metrics: await freePort(), health: await freePort(), peer: await freePort() };
+  const [initPort, ports] = [await freePort(), await freePorts()];
   return new Installation({ servers, options: all, initPort, ports });
+}
+
+/** One for all tests of a file. */
+export function sharedInstallation(options?: InstallationOptions): Promise<Installation> {
+  return shared(startInstallation(options));
 }
 
 interface Parts {
   readonly servers: Servers;
   readonly options: ServerOptions & InstallationOptions;
   readonly initPort: number;
-  readonly ports: { readonly metrics: number; readonly health: number; readonly peer: number };
+  readonly ports: ConfigInput['ports'];
 }
 
 /** Use `startInstallation`. */
@@ -73,6 +82,7 @@ export class Installation implements AsyncDisposable {
   readonly printed: Printed = collectPrinted();
   /** The port of the init containers, as in their annotations. */
   readonly initPort: number;
+  readonly ports: ConfigInput['ports'];
   /** Vault's address for the controller and the pods. */
   readonly vaultAddr: string;
   readonly #parts: Parts;
@@ -89,6 +99,7 @@ export class Installation implements AsyncDisposable {
     this.#parts = parts;
     this.servers = servers;
     this.initPort = initPort;
+    this.ports = parts.ports;
     this.vaultAddr = options.proxied ? servers.vaultProxy.url : servers.vault.addr;
     // A test can kill the API server without ending the pods.
     this.#writer = podWriter(patientApi(servers.plane, () => this.#isOver));
@@ -96,7 +107,7 @@ export class Installation implements AsyncDisposable {
 
   /** The addresses of the controller's health checks and metrics, by https if configured. */
   get endpoints() {
-    const { metrics, health } = this.#parts.ports;
+    const { metrics, health } = this.ports;
     const at = (port: number, scheme = 'http') => `${scheme}://127.0.0.1:${port}`;
     const secureMetrics = `${at(metrics, 'https')}/metrics`;
     return { health: at(health), metrics: `${at(metrics)}/metrics`, secureMetrics };
@@ -108,8 +119,12 @@ export class Installation implements AsyncDisposable {
   }
 
   /** Starts a controller. */
-  async startController(change?: ConfigChange, program: ProgramChoice = {}): Promise<Controller> {
-    const config = this.writeConfig(change);
+  startController(change?: ConfigChange, program?: ProgramChoice): Promise<Controller> {
+    return this.startWithFile(this.writeConfig(change), program);
+  }
+
+  /** Starts a controller with this configuration file. */
+  async startWithFile(config: string, program: ProgramChoice = {}): Promise<Controller> {
     const environment = { ...(await this.controllerEnvironment()), ...program.environment };
     const controller = new Controller(environment, config, program);
     this.#controllers.push(controller);
@@ -119,15 +134,8 @@ export class Installation implements AsyncDisposable {
 
   /** Writes a controller's configuration, and returns the path of its file. */
   writeConfig(change?: ConfigChange): string {
-    const config = this.file('kubernetes-vault.yml');
-    writeFileSync(config, configText(this.configInput(), change), { mode: 0o600 });
-    return config;
-  }
-
-  /** The parts of a controller's configuration that has the installation's ports. */
-  configInput(): ConfigInput {
     const { servers, options, ports } = this.#parts;
-    return {
+    const input = {
       vaultAddr: this.vaultAddr,
       vaultCaFile: this.#vaultCaFile(),
       token: servers.token,
@@ -137,6 +145,7 @@ export class Installation implements AsyncDisposable {
       ports,
       raftDir: this.file('raft'),
     };
+    return this.write(`${randomUUID()}/kubernetes-vault.yml`, configText(input, change));
   }
 
   /**
@@ -150,11 +159,11 @@ export class Installation implements AsyncDisposable {
 
   async #writeEnvironment(): Promise<Readonly<Record<string, string>>> {
     const { plane, kubeProxy, home } = this.servers;
-    const { address, port, caPem } = this.#parts.options.proxied ? kubeProxy : plane;
+    const { port, caPem } = this.#parts.options.proxied ? kubeProxy : plane;
     const directory = this.file('service-account');
     await plane.writeServiceAccountDir(home.namespace, home.serviceAccount, directory, caPem);
     return {
-      KUBERNETES_SERVICE_HOST: address,
+      KUBERNETES_SERVICE_HOST: plane.address,
       KUBERNETES_SERVICE_PORT: String(port),
       KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: directory,
       KUBERNETES_VAULT_ALLOW_LOOPBACK_PODS: 'true',
@@ -168,6 +177,11 @@ export class Installation implements AsyncDisposable {
     return pod;
   }
 
+  /** A pod whose init container has succeeded. */
+  async servedPod(wish?: PodWish): Promise<Pod> {
+    return await (await this.pod(wish)).served();
+  }
+
   /** Several pods, created and started at the same time. */
   pods(count: number, wish: Omit<PodWish, 'name'> = {}): Promise<Pod[]> {
     return Promise.all(Array.from({ length: count }, () => this.pod(wish)));
@@ -179,14 +193,10 @@ export class Installation implements AsyncDisposable {
     const { name = `pod-${this.#pods}`, role = 'web', image = initWithin } = wish;
     const { ip = this.anotherIp() } = wish;
     const namespace = wish.namespace ?? this.#parts.options.podNamespaces[0] ?? '';
-    const folder = this.file(`volumes/${this.#pods}`);
-    mkdirSync(folder, { recursive: true });
+    const folder = this.#volume();
     const plain = aPod({ name, namespace }).annotated(role, INIT_CONTAINER);
     const pod = (wish.but ?? same)(plain.withInitPort(this.initPort).withIp(ip));
     const uid = await this.#writer.create(pod);
-    const onNode = new PodOnNode(pod, this.#writer);
-    await onNode.report(same);
-    const place = { name: `${namespace}/${name}`, ip, port: this.initPort };
     const environment = initEnvironment({
       roleId: this.servers.roleIds.get(role.toLowerCase()),
       vaultAddr: this.vaultAddr,
@@ -194,9 +204,29 @@ export class Installation implements AsyncDisposable {
       ...{ role, ip, port: this.initPort, folder },
       more: wish.environment ?? {},
     });
-    const run = (other: Image | undefined) =>
-      (other ?? image)({ ...place, environment }, this.printed);
-    return new Pod({ uid, ip, folder, onNode, run, explain: () => this.#lastWords() });
+    return await this.#onNode(pod, { uid, ip, port: this.initPort, folder, environment, image });
+  }
+
+  /** The same from a manifest. Its init container gets only these variables, an address and a volume. */
+  async createPodFrom(manifest: KubeObject, variables: object): Promise<Pod> {
+    const { metadata, spec } = manifest;
+    const path = `/api/v1/namespaces/${metadata.namespace}/pods`;
+    const { uid } = (await this.servers.plane.request<KubeObject>('POST', path, manifest)).metadata;
+    const [ip, port, folder] = [this.anotherIp(), DEFAULT_INIT_PORT, this.#volume()];
+    const environment = { ...variables, CREDENTIALS_PATH: folder, LISTEN_ADDRESS: ip };
+    // Only its status is written.
+    const pod = aPod(metadata).annotated('', spec.initContainers[0].name).withIp(ip);
+    return await this.#onNode(pod, { uid, ip, port, folder, environment, image: initProcess });
+  }
+
+  async #onNode(pod: PodBuilder, setup: PodSetup): Promise<Pod> {
+    const onNode = new PodOnNode(pod, this.#writer);
+    await onNode.report(same);
+    return new Pod(setup, onNode, this.printed);
+  }
+
+  #volume(): string {
+    return mkdtempSync(this.file('volume-'));
   }
 
   /** A loopback address that no pod has had. */
@@ -214,12 +244,25 @@ export class Installation implements AsyncDisposable {
     return this.#folder.file(name);
   }
 
+  /** Writes a file there in one step, and returns its path. */
+  write(name: string, text: string): string {
+    return this.#folder.write(name, text);
+  }
+
   /** Vault's answer to a token that looks itself up. */
-  async lookedUp(token: string): Promise<{ readonly path: string; readonly accessor: string }> {
-    type Answer = { data: { path: string; accessor: string } };
-    const headers = { 'x-vault-token': token };
+  async lookedUp(token: string) {
+    type Answer = { data: { path: string; accessor: string; ttl: number } };
     const { vault } = this.servers;
-    return (await vault.request<Answer>('GET', 'auth/token/lookup-self', undefined, headers)).data;
+    return (await vault.requestAs<Answer>(token, 'GET', 'auth/token/lookup-self')).data;
+  }
+
+  /** Creates an AppRole for the controller's own login, and returns `vault.auth` of its configuration. */
+  async ownAppRole(role: string, settings: object): Promise<object> {
+    const { vault } = this.servers;
+    const roleId = await makeRole(vault, role, settings);
+    type Minted = { data: { secret_id: string } };
+    const { data } = await vault.request<Minted>('POST', `auth/approle/role/${role}/secret-id`);
+    return { approle: { roleId, secretIdFile: this.write('secret-id', `${data.secret_id}\n`) } };
   }
 
   /** All known secrets: those of the servers, and those in requests to Vault. */
@@ -244,14 +287,6 @@ export class Installation implements AsyncDisposable {
   #vaultCaFile(): string | undefined {
     const { servers, options } = this.#parts;
     return options.tls && !options.proxied ? servers.vault.caFile : undefined;
-  }
-
-  /** The last output of all programs, for the message of a failed test. */
-  #lastWords(): string {
-    const ends = [...this.printed.all()].map(
-      ([name, text]) => `== ${name}\n${text.trimEnd().split('\n').slice(-15).join('\n')}`,
-    );
-    return ends.slice(-4).join('\n');
   }
 }
 

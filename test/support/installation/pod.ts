@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PodBuilder } from '../kube/pods.ts';
-import type { Container, PodOnNode } from '../kubelet/pod-on-node.ts';
+import type { PodOnNode } from '../kubelet/pod-on-node.ts';
 import { within } from '../until.ts';
-import type { Image } from './image.ts';
+import type { Image, Place } from './image.ts';
+import type { Printed } from './printed.ts';
 
 /** The content of `vault-token`. */
 export interface TokenFile {
@@ -14,41 +15,39 @@ export interface TokenFile {
   readonly vaultAddr: string;
 }
 
-export interface PodParts {
+export interface PodSetup extends Omit<Place, 'name'> {
   readonly uid: string;
-  readonly ip: string;
   /** The folder of its credential files. */
   readonly folder: string;
-  readonly onNode: PodOnNode;
-  /** Starts the program of the pod's init container. */
-  readonly run: (image: Image | undefined) => Container;
-  /** The output of all programs, for the message when a pod is not served. */
-  readonly explain: () => string;
+  readonly image: Image;
 }
 
 /** A pod of the installation, and the volume that its containers share. */
 export class Pod {
-  readonly #parts: PodParts;
+  readonly uid: string;
+  readonly ip: string;
+  readonly folder: string;
+  readonly #setup: PodSetup;
+  readonly #onNode: PodOnNode;
+  readonly #printed: Printed;
 
-  constructor(parts: PodParts) {
-    this.#parts = parts;
+  constructor(setup: PodSetup, onNode: PodOnNode, printed: Printed) {
+    this.uid = setup.uid;
+    this.ip = setup.ip;
+    this.folder = setup.folder;
+    this.#setup = setup;
+    this.#onNode = onNode;
+    this.#printed = printed;
   }
 
-  get uid(): string {
-    return this.#parts.uid;
-  }
-
-  get ip(): string {
-    return this.#parts.ip;
-  }
-
-  get folder(): string {
-    return this.#parts.folder;
+  /** The output of its init container so far. */
+  get printed(): string {
+    return this.#printed.all().get(this.name) ?? '';
   }
 
   /** The pod as last reported. */
   get builder(): PodBuilder {
-    return this.#parts.onNode.builder;
+    return this.#onNode.builder;
   }
 
   get name(): string {
@@ -57,26 +56,21 @@ export class Pod {
   }
 
   /** Starts its init container, again if it ran before. Resolves when that has been reported. */
-  async start(image?: Image): Promise<void> {
-    await this.#parts.onNode.runs(this.#parts.run(image));
-  }
-
-  /** Starts its init container without reporting anything, and returns its exit code. */
-  async startUnseen(): Promise<number> {
-    return await this.#parts.run(undefined).ended;
+  async start(image = this.#setup.image): Promise<void> {
+    await this.#onNode.runs(image({ ...this.#setup, name: this.name }, this.#printed));
   }
 
   /** Reports a change of it, like its kubelet. */
   async report(change: (pod: PodBuilder) => PodBuilder): Promise<void> {
-    await this.#parts.onNode.report(change);
+    await this.#onNode.report(change);
   }
 
   /** Its init container's exit code. */
   async ended(withinMs = 30_000): Promise<number> {
     try {
-      return await within(`${this.name} has ended`, this.#parts.onNode.ended, withinMs);
+      return await within(`${this.name} has ended`, this.#onNode.ended, withinMs);
     } catch (cause) {
-      throw new Error(`${this.name} did not end.\n${this.#parts.explain()}`, { cause });
+      throw new Error(`${this.name} did not end.\n${this.#lastWords()}`, { cause });
     }
   }
 
@@ -84,7 +78,7 @@ export class Pod {
   async served(withinMs?: number): Promise<this> {
     const code = await this.ended(withinMs);
     if (code === 0) return this;
-    throw new Error(`${this.name} ended with ${code}.\n${this.#parts.explain()}`);
+    throw new Error(`${this.name} ended with ${code}.\n${this.#lastWords()}`);
   }
 
   /** The text of a file in its volume. */
@@ -94,5 +88,13 @@ export class Pod {
 
   token(): TokenFile {
     return JSON.parse(this.file('vault-token'));
+  }
+
+  /** The last output of all programs, for the message of a failed test. */
+  #lastWords(): string {
+    const ends = [...this.#printed.all()].map(
+      ([name, text]) => `== ${name}\n${text.trimEnd().split('\n').slice(-15).join('\n')}`,
+    );
+    return ends.slice(-4).join('\n');
   }
 }

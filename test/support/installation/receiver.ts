@@ -11,6 +11,8 @@ export interface PushReceived {
   /** The number of pushes before it. */
   readonly before: number;
   answer(status: number, body?: object | string): void;
+  /** Answers that it has exchanged the token, and exits with 0. */
+  succeed(): void;
   /** Breaks the connection. */
   hangUp(): void;
   /** Ends the receiver, with this exit code. */
@@ -39,7 +41,15 @@ export function receiver(react: Reaction): Receiver {
   const take = async (request: IncomingMessage, response: ServerResponse) => {
     const push = parsePush(await text(request));
     const before = pushes.push(push) - 1;
-    await react({ push, before, exit, ...answersOf(response) });
+    const answer: PushReceived['answer'] = (status, body = '') => {
+      const content = typeof body === 'string' ? body : JSON.stringify(body);
+      response.writeHead(status, { connection: 'close' }).end(content);
+    };
+    const succeed = () => {
+      answer(200, EXCHANGED);
+      exit(0);
+    };
+    await react({ push, before, answer, succeed, exit, hangUp: () => response.socket?.destroy() });
   };
   const server = createServer({ key, cert }, (request, response) => void take(request, response));
   const listen = (ip: string, port: number) => {
@@ -54,22 +64,8 @@ export function receiver(react: Reaction): Receiver {
   return { image, pushes, ended, listen, exit };
 }
 
-function answersOf(response: ServerResponse): Pick<PushReceived, 'answer' | 'hangUp'> {
-  return {
-    answer(status, body = '') {
-      const content = typeof body === 'string' ? body : JSON.stringify(body);
-      response.writeHead(status, { connection: 'close' }).end(content);
-    },
-    hangUp: () => void response.socket?.destroy(),
-  };
-}
-
-/** Answers that it has exchanged the token, and exits with 0. */
 export function exchanging(): Receiver {
-  return receiver(({ answer, exit }) => {
-    answer(200, EXCHANGED);
-    exit(0);
-  });
+  return receiver(({ succeed }) => succeed());
 }
 
 export const EXCHANGED = { result: 'exchanged', reason: '', tokenUsed: true };

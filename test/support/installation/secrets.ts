@@ -1,5 +1,5 @@
 import { fieldsIn } from '../../../src/base/json.ts';
-import type { VaultCall } from './servers/vault-proxy.ts';
+import type { Call } from '../servers/faulty-proxy.ts';
 
 /** The fields of Vault's requests and answers whose values are secrets. */
 const SECRET_FIELDS = new Set(['token', 'secret_id', 'client_token']);
@@ -26,7 +26,7 @@ function formsOf(secret: string): string[] {
 }
 
 /** All secrets in these calls. */
-export function secretsIn(calls: readonly VaultCall[]): string[] {
+export function secretsIn(calls: readonly Call[]): string[] {
   const found = new Set<string>();
   for (const { headers, body, answer } of calls) {
     const token = headers['x-vault-token'];

@@ -1,19 +1,25 @@
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { hostPort } from '../../../src/base/ip.ts';
-import { AdminClient } from './admin-client.ts';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { type Etcd, startEtcd } from './etcd.ts';
-import {
-  type ApiServerCredentials,
-  type ApiServerSetup,
-  auditFile,
-  spawnApiServer,
-  writeCredentials,
-} from './kube-apiserver.ts';
-import { findBinary } from './process/binaries.ts';
+import { Plane, type PlaneAccess } from './plane.ts';
 import { freePort, requireFree } from './process/free-port.ts';
-import type { ServerProcess } from './process/server-process.ts';
+import { ServerProcess } from './process/server-process.ts';
 import { ScratchFolder } from './scratch-folder.ts';
+import { createTestCa } from './test-ca.ts';
+
+const AUDIT_FILE = 'audit.log';
+const NAMES = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'localhost'];
+
+/**
+ * Only the endpoint reconciler `none` accepts a loopback address. The other options avoid work that the tests
+ * do not need.
+ */
+const TEST_FLAGS = [
+  '--endpoint-reconciler-type=none',
+  '--profiling=false',
+  '--etcd-compaction-interval=0',
+  '--etcd-count-metric-poll-period=0',
+  '--etcd-db-metric-poll-interval=0',
+];
 
 /** The settings of a control plane. */
 export interface ControlPlaneOptions {
@@ -30,86 +36,60 @@ export interface ControlPlaneOptions {
  * service account, and the namespaces `default` and `kube-system` exist.
  */
 export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
-  findBinary('etcd');
-  findBinary('kube-apiserver');
-  const { address = '127.0.0.1', auditLeasesOf, auditAccountsOf } = options;
+  const { address = '127.0.0.1' } = options;
   const folder = new ScratchFolder('control-plane');
-  let etcd: Etcd | undefined;
-  try {
-    etcd = await startEtcd(folder);
-    const port = await freePort(address);
-    const audits = { auditLeasesOf, auditAccountsOf };
-    const setup = { folder, address, port, etcdUrl: etcd.url, ...audits };
-    const plane = new ControlPlane(setup, await writeCredentials(folder, address), etcd);
-    await plane.startApiServer();
-    return plane;
-  } catch (error) {
-    folder.keep();
-    await etcd?.process.kill();
-    throw error;
-  }
+  const ca = await createTestCa('Kubernetes test CA');
+  const serving = await ca.issue('kube-apiserver', [address, ...NAMES]);
+  const adminToken = `admin-${randomBytes(16).toString('hex')}`;
+  const etcd = await startEtcd(folder);
+  const port = await freePort(address);
+  const flags = [
+    `--etcd-servers=${etcd.url}`,
+    `--bind-address=${address}`,
+    `--advertise-address=${address}`,
+    `--secure-port=${port}`,
+    `--tls-cert-file=${folder.write('tls.crt', serving.certPem)}`,
+    `--tls-private-key-file=${folder.write('tls.key', serving.keyPem)}`,
+    '--service-cluster-ip-range=10.96.0.0/16',
+    ...accessFlags(folder, adminToken),
+    ...auditFlags(folder, options),
+    ...TEST_FLAGS,
+  ];
+  const access = { address, port, caPem: ca.caPem, adminToken };
+  const plane = new ControlPlane(access, folder, etcd, flags);
+  await plane.startApiServer();
+  return plane;
 }
 
-/** A real Kubernetes API. Disposing ends it and removes its files. Use `startControlPlane`. */
-export class ControlPlane implements AsyncDisposable {
-  /** `https://ADDRESS:PORT`. */
-  readonly url: string;
-  readonly address: string;
-  readonly port: number;
-  readonly caPem: string;
-  readonly caFile: string;
-  /** For a user with all rights. */
-  readonly adminToken: string;
-  readonly #setup: ApiServerSetup;
+/** A real Kubernetes API. Use `startControlPlane`. */
+export class ControlPlane extends Plane {
   readonly #etcd: Etcd;
-  readonly #client: AdminClient;
+  readonly #flags: readonly string[];
   #apiServer: ServerProcess | undefined;
 
-  constructor(setup: ApiServerSetup, credentials: ApiServerCredentials, etcd: Etcd) {
-    const { caPem, caFile, adminToken } = credentials;
-    this.url = `https://${hostPort(setup.address, setup.port)}`;
-    this.address = setup.address;
-    this.port = setup.port;
-    this.caPem = caPem;
-    this.caFile = caFile;
-    this.adminToken = adminToken;
-    this.#setup = setup;
+  constructor(access: PlaneAccess, folder: ScratchFolder, etcd: Etcd, flags: readonly string[]) {
+    super(access, folder);
     this.#etcd = etcd;
-    this.#client = new AdminClient(this.url, { authorization: `Bearer ${adminToken}` }, caPem);
-  }
-
-  /** The file with all of kube-apiserver's output so far. */
-  get logFile(): string {
-    return this.#setup.folder.file('kube-apiserver.log');
+    this.#flags = flags;
   }
 
   /** The audit log, if there is one: a line of JSON (audit.k8s.io/v1) for each request. */
   get auditFile(): string {
-    return auditFile(this.#setup.folder);
+    return this.folder.file(AUDIT_FILE);
   }
 
-  /** Starts kube-apiserver again after `killApiServer`: same port, same data, same credentials. */
   async startApiServer(): Promise<void> {
     await requireFree(this.port, this.address);
-    const started = spawnApiServer(this.#setup);
-    this.#apiServer = started;
-    try {
-      await started.ready(async () => {
-        await this.request('GET', '/readyz');
-        await this.request('GET', '/api/v1/namespaces/kube-system');
-        await this.request('GET', '/api/v1/namespaces/default');
-      });
-    } catch (error) {
-      this.#setup.folder.keep();
-      await this.killApiServer();
-      throw error;
-    }
+    const probe = async () => {
+      await this.request('GET', '/readyz');
+      await this.request('GET', '/api/v1/namespaces/kube-system');
+      await this.request('GET', '/api/v1/namespaces/default');
+    };
+    this.#apiServer = await ServerProcess.start('kube-apiserver', this.#flags, this.folder, probe);
   }
 
-  /** Kills kube-apiserver, like a crash. */
   async killApiServer(): Promise<void> {
     await this.#apiServer?.kill();
-    this.#apiServer = undefined;
   }
 
   /** Pauses kube-apiserver (connections stay open, and there are no answers) until `resume…`. */
@@ -121,74 +101,62 @@ export class ControlPlane implements AsyncDisposable {
     this.#apiServer?.resume();
   }
 
-  /**
-   * Expires all earlier versions, so that requests for them get 410: etcd forgets its history, and
-   * kube-apiserver restarts with an empty watch cache.
-   */
+  /** etcd forgets its history, and kube-apiserver restarts with an empty watch cache. */
   async forgetHistory(): Promise<void> {
     await this.#etcd.compact();
     await this.killApiServer();
     await this.startApiServer();
   }
 
-  /** Ends both servers for good, so they can be killed. */
-  async stop(): Promise<void> {
-    await this.killApiServer();
-    await this.#etcd.process.kill();
-  }
-
-  /**
-   * A request as the administrator. `path` begins with `/api…`. A PATCH is a strategic merge patch, unless
-   * `contentType` says otherwise.
-   * @throws RequestFailed if the answer is not 2xx
-   */
-  request<T = unknown>(
-    method: string,
-    path: string,
-    body?: unknown,
-    contentType = method === 'PATCH'
-      ? 'application/strategic-merge-patch+json'
-      : 'application/json',
-  ): Promise<T> {
-    return this.#client.request(method, path, body, { 'content-type': contentType });
-  }
-
-  /** A token of an existing service account, by TokenRequest, valid for `seconds` (at least 600). */
-  async serviceAccountToken(namespace: string, name: string, seconds = 3600): Promise<string> {
+  async serviceAccountToken(namespace: string, name: string, spec: object = {}): Promise<string> {
     const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`;
-    type TokenRequest = { status: { token: string } };
-    const body = { spec: { expirationSeconds: seconds } };
-    return (await this.request<TokenRequest>('POST', path, body)).status.token;
+    return (await this.request<{ status: { token: string } }>('POST', path, { spec })).status.token;
   }
 
-  /**
-   * Writes the files that a kubelet mounts into a pod of that account: token, ca.crt and namespace. `caPem`
-   * is a proxy's CA if pods reach the API server through one.
-   */
-  async writeServiceAccountDir(
-    namespace: string,
-    name: string,
-    dir: string,
-    caPem = this.caPem,
-  ): Promise<void> {
-    const token = await this.serviceAccountToken(namespace, name);
-    writeServiceAccount(dir, { token, 'ca.crt': caPem, namespace });
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
-    this.#setup.folder.remove();
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.killApiServer(), this.#etcd.process.kill()]);
+    this.folder.remove();
   }
 }
 
-/** Writes the files of a service account, each in one step, so that programs never read incomplete ones. */
-export function writeServiceAccount(
-  folder: string,
-  files: Readonly<Record<'token' | 'ca.crt' | 'namespace', string>>,
-): void {
-  mkdirSync(folder, { recursive: true });
-  for (const [file, text] of Object.entries(files)) {
-    writeFileSync(join(folder, `.${file}`), text, { mode: 0o600 });
-    renameSync(join(folder, `.${file}`), join(folder, file));
-  }
+function accessFlags(folder: ScratchFolder, adminToken: string): string[] {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const signingKey = String(privateKey.export({ type: 'sec1', format: 'pem' }));
+  const keyFile = folder.write('service-accounts.key', signingKey);
+  const tokenFile = folder.write('tokens.csv', `${adminToken},admin,1,"system:masters"\n`);
+  return [
+    '--authorization-mode=RBAC',
+    `--token-auth-file=${tokenFile}`,
+    '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
+    `--service-account-key-file=${keyFile}`,
+    `--service-account-signing-key-file=${keyFile}`,
+    // No controller creates the account `default`, which this plugin would give to every pod.
+    '--disable-admission-plugins=ServiceAccount',
+    '--allow-privileged=true',
+  ];
+}
+
+function auditFlags(folder: ScratchFolder, options: ControlPlaneOptions): string[] {
+  const rules = [...leaseChanges(options.auditLeasesOf), ...requestsOf(options.auditAccountsOf)];
+  if (rules.length === 0) return [];
+  const policy = {
+    apiVersion: 'audit.k8s.io/v1',
+    kind: 'Policy',
+    omitStages: ['RequestReceived'],
+    rules: [...rules, { level: 'None' }],
+  };
+  const file = folder.write('audit-policy.json', JSON.stringify(policy));
+  return [`--audit-policy-file=${file}`, `--audit-log-path=${folder.file(AUDIT_FILE)}`];
+}
+
+function leaseChanges(namespace: string | undefined): object[] {
+  if (namespace === undefined) return [];
+  const leases = [{ group: 'coordination.k8s.io', resources: ['leases'] }];
+  const verbs = ['create', 'update', 'patch', 'delete'];
+  return [{ level: 'RequestResponse', namespaces: [namespace], resources: leases, verbs }];
+}
+
+function requestsOf(namespace: string | undefined): object[] {
+  if (namespace === undefined) return [];
+  return [{ level: 'Metadata', userGroups: [`system:serviceaccounts:${namespace}`] }];
 }

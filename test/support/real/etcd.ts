@@ -1,5 +1,4 @@
 import { AdminClient } from './admin-client.ts';
-import { findBinary } from './process/binaries.ts';
 import { freePort } from './process/free-port.ts';
 import { ServerProcess } from './process/server-process.ts';
 import type { ScratchFolder } from './scratch-folder.ts';
@@ -26,14 +25,9 @@ export async function startEtcd(folder: ScratchFolder): Promise<Etcd> {
     '--unsafe-no-fsync',
     '--log-level=warn',
   ];
-  const path = findBinary('etcd');
-  const log = folder.file('etcd.log');
-  const process = new ServerProcess({ name: 'etcd', path, args, cwd: folder.path, log });
   const client = new AdminClient(url, {});
-  await process.ready(async () => {
-    const health = await client.request<string>('GET', '/health');
-    return health.includes('"true"');
-  });
+  const isHealthy = async () => (await client.request<string>('GET', '/health')).includes('"true"');
+  const process = await ServerProcess.start('etcd', args, folder, isHealthy);
   return { url, process, compact: () => compact(client) };
 }
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { hostPort } from '../../../src/base/ip.ts';
 import { AdminClient, RequestFailed } from './admin-client.ts';
 import {
@@ -9,7 +9,6 @@ import {
   type OpenBaoSetup,
   openBaoConfig,
 } from './openbao-config.ts';
-import { findBinary } from './process/binaries.ts';
 import { freePort, requireFree } from './process/free-port.ts';
 import { ServerProcess } from './process/server-process.ts';
 import { ScratchFolder } from './scratch-folder.ts';
@@ -19,8 +18,6 @@ import { createTestCa } from './test-ca.ts';
 export interface OpenBaoOptions {
   /** The IP address that it listens on. 127.0.0.1 by default. */
   readonly address?: string;
-  /** A fixed port instead of a free one. */
-  readonly port?: number;
   /** Use https, with a certificate of a new CA. */
   readonly tls?: boolean;
   /** Record each request with its author: see `auditFile`. */
@@ -79,16 +76,15 @@ export class OpenBao implements AsyncDisposable {
 
   /** Use `startOpenBao` or `startOpenBaoPersistent`. */
   static async create(options: OpenBaoOptions, storage: 'inmem' | 'raft'): Promise<OpenBao> {
-    findBinary('openbao');
     const { address = '127.0.0.1', tls = false, audit = false } = options;
-    const port = options.port ?? (await freePort(address));
+    const port = await freePort(address);
     const folder = new ScratchFolder('openbao');
     const addr = `${tls ? 'https' : 'http'}://${hostPort(address, port)}`;
     const clusterPort = await freePort(address);
     const strictPort = await freePort(address);
     const setup = { address, port, clusterPort, strictPort, addr, storage, tls, audit };
     mkdirSync(folder.file('data'));
-    writeFileSync(folder.file('config.json'), openBaoConfig(setup, folder));
+    folder.write('config.json', openBaoConfig(setup, folder));
     const bao = new OpenBao(setup, folder, tls ? await writeTls(folder, address) : undefined);
     await bao.start();
     return bao;
@@ -97,11 +93,6 @@ export class OpenBao implements AsyncDisposable {
   /** The process id; 0 while it is stopped. */
   get pid(): number {
     return this.#process?.pid ?? 0;
-  }
-
-  /** The file with all its output so far. */
-  get logFile(): string {
-    return this.#folder.file('log');
   }
 
   /** The file of the audit device, if there is one: a line of JSON for each request and each answer. */
@@ -113,23 +104,10 @@ export class OpenBao implements AsyncDisposable {
   async start(): Promise<void> {
     await requireFree(this.#setup.port, this.#setup.address);
     const args = ['server', `-config=${this.#folder.file('config.json')}`];
-    const path = findBinary('openbao');
-    const cwd = this.#folder.path;
-    const started = new ServerProcess({ name: 'openbao', path, args, cwd, log: this.logFile });
-    this.#process = started;
-    try {
-      let initialized = false;
-      await started.ready(async () => {
-        ({ initialized } = await this.#call<{ initialized: boolean }>('GET', 'sys/init'));
-      });
-      if (!initialized) this.#unsealKey = await this.#initialize();
-      else await this.unseal();
-      if (this.#setup.audit) await this.#requireAudit();
-    } catch (error) {
-      this.#folder.keep();
-      await this.stop();
-      throw error;
-    }
+    const status = () => this.#client.request<{ initialized: boolean }>('GET', 'sys/init');
+    this.#process = await ServerProcess.start('openbao', args, this.#folder, status);
+    await ((await status()).initialized ? this.unseal() : this.#initialize());
+    if (this.#setup.audit) await this.#requireAudit();
   }
 
   /** Ends it normally. Its port, and with raft storage its state, are kept for `start`. */
@@ -166,7 +144,8 @@ export class OpenBao implements AsyncDisposable {
 
   /** Unseals it and waits until it is active. */
   async unseal(): Promise<void> {
-    await this.#unsealWith(this.#unsealKey);
+    await this.#client.request('PUT', 'sys/unseal', { key: this.#unsealKey });
+    await this.#process?.ready(() => this.#client.request('GET', 'sys/health'));
   }
 
   /**
@@ -179,7 +158,15 @@ export class OpenBao implements AsyncDisposable {
     body?: unknown,
     headers?: Headers,
   ): Promise<T> {
-    return this.#call(method, path, body, { 'x-vault-token': this.rootToken, ...headers });
+    return this.#client.request(method, path, body, {
+      'x-vault-token': this.rootToken,
+      ...headers,
+    });
+  }
+
+  /** A request without a body, with another token. */
+  requestAs<T = unknown>(token: string, method: string, path: string): Promise<T> {
+    return this.#client.request(method, path, undefined, { 'x-vault-token': token });
   }
 
   /** Whether it has namespaces: the community edition of HashiCorp's Vault has none. */
@@ -200,22 +187,16 @@ export class OpenBao implements AsyncDisposable {
     this.#folder.remove();
   }
 
-  #call<T>(method: string, path: string, body?: unknown, headers?: Headers): Promise<T> {
-    return this.#client.request<T>(method, path, body, headers);
-  }
-
-  async #initialize(): Promise<string> {
+  async #initialize(): Promise<void> {
     const shares = { secret_shares: 1, secret_threshold: 1 };
     type Initialized = { keys_base64: [string]; root_token: string };
-    const { keys_base64: keys, root_token: first } = await this.#call<Initialized>(
-      'PUT',
-      'sys/init',
-      shares,
-    );
-    await this.#unsealWith(keys[0]);
+    const first = await this.#client.request<Initialized>('PUT', 'sys/init', shares);
+    this.#unsealKey = first.keys_base64[0];
+    await this.unseal();
     const token = { id: this.rootToken, policies: ['root'], no_parent: true };
-    await this.#call('POST', 'auth/token/create', token, { 'x-vault-token': first });
-    return keys[0];
+    await this.#client.request('POST', 'auth/token/create', token, {
+      'x-vault-token': first.root_token,
+    });
   }
 
   /** OpenBao's configuration has the audit device. HashiCorp's Vault gets one through its API. */
@@ -225,24 +206,19 @@ export class OpenBao implements AsyncDisposable {
     const device = { type: 'file', ...auditDevice(this.#folder) };
     await this.request('POST', `sys/audit/${AUDIT_DEVICE}`, device);
   }
-
-  async #unsealWith(key: string): Promise<void> {
-    await this.#call('PUT', 'sys/unseal', { key });
-    await this.#process?.ready(() => this.#call('GET', 'sys/health'));
-  }
 }
 
 async function writeTls(folder: ScratchFolder, address: string): Promise<string> {
   const ca = await createTestCa('OpenBao test CA');
   const caPem = `${ca.caPem}\n`;
-  writeFileSync(folder.file('ca.crt'), caPem);
+  folder.write('ca.crt', caPem);
   for (const [file, names] of [
     ['tls', [address, 'localhost', '*.vault']],
     ['client', ['client']],
   ] as const) {
     const { certPem, keyPem } = await ca.issue(file, names);
-    writeFileSync(folder.file(`${file}.crt`), certPem);
-    writeFileSync(folder.file(`${file}.key`), keyPem, { mode: 0o600 });
+    folder.write(`${file}.crt`, certPem);
+    folder.write(`${file}.key`, keyPem);
   }
   return caPem;
 }

@@ -2,6 +2,8 @@ import type { OpenBao } from './openbao.ts';
 
 type Admin = Pick<OpenBao, 'request'>;
 
+const EC = { key_type: 'ec', key_bits: 256 };
+
 /** A certificate with its key, and the CA that signed it, all as PEM. */
 export interface Issued {
   readonly cert: string;
@@ -22,14 +24,14 @@ export interface Pki {
 export async function startPki(vault: Admin, mount: string): Promise<Pki> {
   await vault.request('POST', `sys/mounts/${mount}`, { type: 'pki' });
   type Root = { data: { certificate: string } };
-  const root = { common_name: `CA of ${mount}`, ttl: '24h', key_type: 'ec', key_bits: 256 };
+  const root = { common_name: `CA of ${mount}`, ttl: '24h', ...EC };
   const made = await vault.request<Root>('POST', `${mount}/root/generate/internal`, root);
   const caPem = made.data.certificate;
   return {
     mount,
     caPem,
     async makeRole(role, ttl) {
-      const settings = { allow_any_name: true, key_type: 'ec', key_bits: 256 };
+      const settings = { allow_any_name: true, ...EC };
       await vault.request('POST', `${mount}/roles/${role}`, { ...settings, ttl, max_ttl: ttl });
     },
     async issue(role, commonName, ttl) {
@@ -42,11 +44,17 @@ export async function startPki(vault: Admin, mount: string): Promise<Pki> {
   };
 }
 
-/** Adds the rights for certificates of that role to the controller's policy. */
-export async function allowIssuing(vault: Admin, mount: string, role: string): Promise<void> {
-  type Policy = { data: { policy: string } };
-  const path = 'sys/policies/acl/kubernetes-vault';
-  const { policy } = (await vault.request<Policy>('GET', path)).data;
-  const rule = `path "${mount}/issue/${role}" { capabilities = ["update"] }`;
-  await vault.request('PUT', path, { policy: `${policy}\n${rule}` });
+/** Mounts `root-ca`, and `intermediate-ca` with a role for any name. Returns both certificates as PEM. */
+export async function startIntermediateCa(vault: Admin, role: string) {
+  type Answer = { data: { certificate: string; csr: string } };
+  const post = (path: string, body: object) => vault.request<Answer>('POST', path, body);
+  const { caPem: root } = await startPki(vault, 'root-ca');
+  await post('sys/mounts/intermediate-ca', { type: 'pki' });
+  const subject = { common_name: 'intermediate CA', ttl: '12h' };
+  const { data } = await post('intermediate-ca/intermediate/generate/internal', subject);
+  const signed = await post('root-ca/root/sign-intermediate', { ...subject, csr: data.csr });
+  const { certificate } = signed.data;
+  await post('intermediate-ca/intermediate/set-signed', { certificate });
+  await post(`intermediate-ca/roles/${role}`, { allow_any_name: true, max_ttl: '6h', ...EC });
+  return { root, intermediate: certificate };
 }

@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { execute } from '../execute.ts';
 import { AdminClient } from './admin-client.ts';
@@ -32,25 +31,16 @@ export interface Prometheus extends AsyncDisposable {
 
 /** Starts a Prometheus on 127.0.0.1 with this configuration. */
 export async function startPrometheus(config: object): Promise<Prometheus> {
-  const path = findBinary('prometheus');
   const folder = new ScratchFolder('prometheus');
   const port = await freePort();
-  writeFileSync(folder.file('prometheus.yml'), stringify(config));
   const args = [
-    `--config.file=${folder.file('prometheus.yml')}`,
+    `--config.file=${folder.write('prometheus.yml', stringify(config))}`,
     `--storage.tsdb.path=${folder.file('data')}`,
     `--web.listen-address=127.0.0.1:${port}`,
   ];
-  const log = folder.file('log');
-  const process = new ServerProcess({ name: 'prometheus', path, args, cwd: folder.path, log });
   const client = new AdminClient(`http://127.0.0.1:${port}`, {});
-  try {
-    await process.ready(() => client.request('GET', '/-/ready'));
-  } catch (error) {
-    folder.keep();
-    await process.kill();
-    throw error;
-  }
+  const isReady = () => client.request('GET', '/-/ready');
+  const process = await ServerProcess.start('prometheus', args, folder, isReady);
   type Answer = { data: { result: { metric: Record<string, string>; value: [number, string] }[] } };
   type Rules = { data: { groups: { rules: LoadedRule[] }[] } };
   return {

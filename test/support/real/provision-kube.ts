@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { parseAllDocuments } from 'yaml';
+import type { KubeObject } from '../chart/rendered-chart.ts';
 import { RequestFailed } from './admin-client.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { deployFile } from './deploy-file.ts';
+import { createAll, objectsIn } from './kube-objects.ts';
 
 type Admin = Pick<ControlPlane, 'request'>;
 
@@ -20,22 +21,8 @@ export interface Installed {
   readonly service: string;
 }
 
-interface KubeObject {
-  readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace?: string };
-  readonly subjects?: readonly object[];
-}
-
-const RBAC = '/apis/rbac.authorization.k8s.io/v1';
-/** The kinds of objects that give a controller its identity, in the order of their creation. */
-const COLLECTION: Readonly<Record<string, (namespace: string) => string>> = {
-  ServiceAccount: (namespace) => `/api/v1/namespaces/${namespace}/serviceaccounts`,
-  Service: (namespace) => `/api/v1/namespaces/${namespace}/services`,
-  ClusterRole: () => `${RBAC}/clusterroles`,
-  ClusterRoleBinding: () => `${RBAC}/clusterrolebindings`,
-  Role: (namespace) => `${RBAC}/namespaces/${namespace}/roles`,
-  RoleBinding: (namespace) => `${RBAC}/namespaces/${namespace}/rolebindings`,
-};
+/** The kinds of objects that give a controller its identity. */
+const IDENTITY = /^(Service(Account)?|(Cluster)?Role(Binding)?)$/;
 
 /** For a controller that watches by a regular expression. */
 const MANIFESTS = [
@@ -54,19 +41,12 @@ export async function provisionKube(
   { namespace, podNamespaces }: KubeProvision,
 ): Promise<Installed> {
   for (const name of new Set([namespace, ...podNamespaces])) await ensureNamespace(kube, name);
-  const objects = MANIFESTS.flatMap(readObjects);
-  for (const [kind, collection] of Object.entries(COLLECTION)) {
-    for (const object of objects.filter((one) => one.kind === kind)) {
-      await kube.request('POST', collection(namespace), movedTo(namespace, object));
-    }
-  }
+  const objects = MANIFESTS.flatMap((file) => objectsIn(readFileSync(deployFile(file), 'utf8')))
+    .filter(({ kind }) => IDENTITY.test(kind))
+    .map((object) => movedTo(namespace, object));
+  await createAll(kube, objects);
   const named = (kind: string) => objects.find((one) => one.kind === kind)?.metadata.name ?? '';
   return { serviceAccount: named('ServiceAccount'), service: named('Service') };
-}
-
-function readObjects(file: string): KubeObject[] {
-  const documents = parseAllDocuments(readFileSync(deployFile(file), 'utf8'));
-  return documents.map((one) => one.toJS() as KubeObject);
 }
 
 function movedTo(namespace: string, object: KubeObject): KubeObject {
@@ -74,7 +54,7 @@ function movedTo(namespace: string, object: KubeObject): KubeObject {
   return {
     ...object,
     ...(metadata.namespace === undefined ? {} : { metadata: { ...metadata, namespace } }),
-    ...(subjects && { subjects: subjects.map((subject) => ({ ...subject, namespace })) }),
+    ...(subjects && { subjects: subjects.map((subject: object) => ({ ...subject, namespace })) }),
   };
 }
 

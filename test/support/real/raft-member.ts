@@ -1,5 +1,4 @@
 import { AdminClient } from './admin-client.ts';
-import { findBinary } from './process/binaries.ts';
 import { freePort } from './process/free-port.ts';
 import { ServerProcess } from './process/server-process.ts';
 import type { ScratchFolder } from './scratch-folder.ts';
@@ -55,16 +54,10 @@ export async function startRaftMember(
 ): Promise<RaftMember> {
   const address = `127.0.0.1:${await freePort()}`;
   const control = `127.0.0.1:${await freePort()}`;
-  const process = new ServerProcess({
-    name: program,
-    path: findBinary(program),
-    args: [id, address, control],
-    cwd: folder.path,
-    log: folder.file(`${id}.log`),
-  });
   const client = new AdminClient(`http://${control}`, {});
   const status = () => client.request<MemberStatus>('GET', '/status');
-  await process.ready(async () => (await status()).role === 'Follower');
+  const follows = async () => (await status()).role === 'Follower';
+  const process = await ServerProcess.start(program, [id, address, control], folder, follows);
   return {
     id,
     address,

@@ -1,6 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { atEnd } from './process/at-end.ts';
 
 const folders = new Set<ScratchFolder>();
@@ -23,6 +23,11 @@ export class ScratchFolder {
     return join(this.path, name);
   }
 
+  /** Writes a file in it, and returns the file's path. */
+  write(name: string, text: string): string {
+    return replaceFile(this.file(name), text);
+  }
+
   /** Keeps it, so that a person can look at it. */
   keep(): void {
     folders.delete(this);
@@ -33,4 +38,12 @@ export class ScratchFolder {
     // A server that was just killed may still be writing.
     rmSync(this.path, { recursive: true, force: true, maxRetries: 5 });
   }
+}
+
+/** Writes a file in one step, like a kubelet, so that no program reads half of it. Returns its path. */
+export function replaceFile(path: string, text: string): string {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(`${path}.next`, text, { mode: 0o600 });
+  renameSync(`${path}.next`, path);
+  return path;
 }

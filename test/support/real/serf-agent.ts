@@ -52,25 +52,14 @@ export async function startSerfAgent(options: SerfAgentOptions): Promise<SerfAge
   const folder = new ScratchFolder('serf');
   const rpc = `${LOOPBACK}:${await freePort()}`;
   const args = ['agent', ...agentArgs(options, { host: address, port }), `-rpc-addr=${rpc}`];
-  const log = folder.file('log');
-  const process = new ServerProcess({ name: 'serf', path, args, cwd: folder.path, log });
   const run = async (command: string, ...rest: readonly string[]) => {
     const words = [command, `-rpc-addr=${rpc}`, ...rest];
     return (await execute(path, words)).stdout;
   };
-  const members = async () => {
-    const { members: all } = JSON.parse(await run('members', '-format=json')) as {
-      members: AgentMember[];
-    };
-    return all;
-  };
-  try {
-    await process.ready(async () => (await members()).length > 0);
-  } catch (error) {
-    folder.keep();
-    await process.kill();
-    throw error;
-  }
+  const members = async (): Promise<AgentMember[]> =>
+    JSON.parse(await run('members', '-format=json')).members;
+  const isMember = async () => (await members()).length > 0;
+  const process = await ServerProcess.start('serf', args, folder, isMember);
   return {
     name,
     endpoint: { host: address, port },

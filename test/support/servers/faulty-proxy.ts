@@ -1,44 +1,62 @@
 import { systemClock } from '../../../src/base/clock.ts';
 import { systemRandom } from '../../../src/base/random.ts';
-import type { Responder } from '../../embedded/exchange.ts';
+import type { Responder, SimRequest } from '../../embedded/exchange.ts';
 import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
 import { type HttpOptions, type SimServer, serveHttp } from '../../embedded/http-server.ts';
 import { forwardTo } from './forward.ts';
 
-/** A proxy in front of a real API server, which can cause faults. */
-export interface FaultyProxy
-  extends AsyncDisposable,
-    Pick<SimServer, 'url' | 'port' | 'stop' | 'start' | 'cutConnections'> {
-  /** The faults of requests. */
+/** A request, and as much of its answer as was sent. */
+export interface Call extends SimRequest {
+  answer: string;
+}
+
+/** A replacement for the server's answer: status and body, or undefined for the server's own. */
+export type Substitute = (call: Call) => { status: number; body: string } | undefined;
+
+/** A proxy in front of a Vault or an API server that records requests, and can cause faults. */
+export interface FaultyProxy extends SimServer {
   readonly faults: FaultPlan;
-  /** The path and query of each request, in order. */
-  readonly requests: readonly string[];
+  readonly calls: readonly Call[];
+  /** The requests to this path, without the `/v1/` of Vault: `auth/approle/login`. */
+  callsTo(path: string | RegExp): Call[];
+  /** Replaces the server's answers by those of `answer`, if it returns any. Undefined ends that. */
+  insteadOf(answer: Substitute | undefined): void;
   /** Sends data over the running watches as if it came from the server, and then ends them. */
   endWatches(lastLine?: object): void;
 }
 
 /** Starts a proxy for the server at `url`. It uses https only with a certificate in `options`. */
 export async function faultyProxy(
-  { url, ca }: { readonly url: string; readonly ca: string },
+  url: string,
+  ca?: string,
   options: HttpOptions = {},
 ): Promise<FaultyProxy> {
   const forwarder = forwardTo(url, ca);
   const faults = faultPlan(systemRandom);
-  const requests: string[] = [];
+  const calls: Call[] = [];
+  let substitute: Substitute | undefined;
   const watches = new Set<Responder>();
   const faulty = withFaults(forwarder.handler, faults, systemClock);
   const server = await serveHttp((request, responder) => {
-    requests.push(request.url);
-    if (!isWatch(request.url)) return faulty(request, responder);
-    const watch = silentAfterEnd(responder);
-    watches.add(watch);
-    watch.onGone(() => watches.delete(watch));
-    faulty(request, watch);
+    const call = { ...request, answer: '' };
+    calls.push(call);
+    const answer = recording(call, responder);
+    if (isWatch(call)) watches.add(answer);
+    answer.onGone(() => watches.delete(answer));
+    const own = substitute?.(call);
+    if (own === undefined) return faulty(request, answer);
+    answer.start(own.status, { 'content-type': 'application/json' });
+    answer.write(Buffer.from(own.body));
+    answer.end();
   }, options);
   return {
     ...server,
     faults,
-    requests,
+    calls,
+    callsTo: (path) => calls.filter(({ url }) => isAt(url, path)),
+    insteadOf(answer) {
+      substitute = answer;
+    },
     endWatches(lastLine) {
       for (const watch of watches) {
         if (lastLine !== undefined) watch.write(Buffer.from(`${JSON.stringify(lastLine)}\n`));
@@ -52,19 +70,28 @@ export async function faultyProxy(
   };
 }
 
-export function isWatch(url: string): boolean {
+export function isWatch({ url }: Call): boolean {
   return new URL(url, 'http://proxy').searchParams.get('watch') === 'true';
 }
 
-/** After that, it forwards no more data from the server. */
-function silentAfterEnd(responder: Responder): Responder {
+/** After its end, it forwards no more data from the server. */
+function recording(call: Call, responder: Responder): Responder {
   let ended = false;
   return {
     ...responder,
-    write: (bytes) => ended || responder.write(bytes),
+    write(bytes) {
+      if (ended) return;
+      call.answer += bytes.toString('utf8');
+      responder.write(bytes);
+    },
     end() {
       if (!ended) responder.end();
       ended = true;
     },
   };
+}
+
+function isAt(url: string, path: string | RegExp): boolean {
+  const own = url.replace(/^\/v1\//, '');
+  return typeof path === 'string' ? own === path : path.test(own);
 }

@@ -99,7 +99,7 @@ async function listen(server: Server, host: string, received: string[]): Promise
   };
 }
 
-function isWhole(request: string): boolean {
+export function isWhole(request: string): boolean {
   const [head = '', body] = request.split('\r\n\r\n', 2);
   const length = /content-length: (\d+)/i.exec(head)?.[1];
   return body !== undefined && Buffer.byteLength(body) === Number(length ?? 0);

@@ -1,15 +1,11 @@
 import { type ControlPlane, startControlPlane } from '../../real/control-plane.ts';
-import {
-  type OpenBao,
-  type OpenBaoOptions,
-  startOpenBao,
-  startOpenBaoPersistent,
-} from '../../real/openbao.ts';
+import { type OpenBao, startOpenBao, startOpenBaoPersistent } from '../../real/openbao.ts';
+import type { Plane } from '../../real/plane.ts';
 import { type Installed, provisionKube } from '../../real/provision-kube.ts';
 import { type ProvisionedVault, provisionVault } from '../../real/provision-vault.ts';
-import { type Plane, startEmbeddedPlane } from './embedded-plane.ts';
-import { type KubeProxy, startKubeProxy } from './kube-proxy.ts';
-import { startVaultProxy, type VaultProxy } from './vault-proxy.ts';
+import { createTestCa } from '../../real/test-ca.ts';
+import { type FaultyProxy, faultyProxy } from '../../servers/faulty-proxy.ts';
+import { startEmbeddedPlane } from './embedded-plane.ts';
 
 export interface ServerOptions {
   /** AppRoles and namespaces to create. */
@@ -22,9 +18,9 @@ export interface ServerOptions {
   /** Uses kube-apiserver, which ends with the installation. By default the API server is embedded. */
   readonly plane?: Promise<ControlPlane>;
   /** Vault writes an audit log. */
-  readonly audit?: OpenBaoOptions['audit'];
-  /** Sets up the servers. By default they get the rights and the policy of the quick start. */
-  readonly prepare?: (vault: OpenBao) => Promise<Installed & ProvisionedVault>;
+  readonly audit?: boolean;
+  /** The test sets up the servers, with these names for the controller. By default they are as in the quick start. */
+  readonly bare?: { readonly namespace?: string; readonly name?: string };
 }
 
 /**
@@ -34,8 +30,8 @@ export interface ServerOptions {
 export interface Servers extends AsyncDisposable, ProvisionedVault {
   readonly plane: Plane;
   readonly vault: OpenBao;
-  readonly kubeProxy: KubeProxy;
-  readonly vaultProxy: VaultProxy;
+  readonly kubeProxy: FaultyProxy & { readonly caPem: string };
+  readonly vaultProxy: FaultyProxy;
   /** The controller's own namespace, service account and Service. */
   readonly home: {
     readonly namespace: string;
@@ -44,15 +40,15 @@ export interface Servers extends AsyncDisposable, ProvisionedVault {
   };
 }
 
-const NAMESPACE = 'kubernetes-vault';
+/** Of the controller's namespace and objects in all manifests. */
+const NAME = 'kubernetes-vault';
 
 export async function startServers(options: ServerOptions): Promise<Servers> {
-  const { tls, persistent, audit, prepare } = options;
-  const audited = audit === undefined ? {} : { audit };
+  const { tls, persistent, audit = false } = options;
   await using undo = new AsyncDisposableStack();
   const started = [
     options.plane ?? startPlane(),
-    persistent ? startOpenBaoPersistent({ tls, ...audited }) : startOpenBao({ tls, ...audited }),
+    persistent ? startOpenBaoPersistent({ tls, audit }) : startOpenBao({ tls, audit }),
   ] as const;
   // If one cannot be started, the other one must still be ended.
   for (const server of await Promise.allSettled(started)) {
@@ -60,9 +56,9 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
   }
   const [plane, vault] = await Promise.all(started);
   const [{ serviceAccount, service, ...provisioned }, kubeProxy, vaultProxy] = await Promise.all([
-    prepare?.(vault) ?? provision(plane, vault, options),
+    provision(plane, vault, options),
     startKubeProxy(plane),
-    startVaultProxy(vault.addr, vault.caPem),
+    faultyProxy(vault.addr, vault.caPem),
   ]);
   undo.use(kubeProxy);
   undo.use(vaultProxy);
@@ -72,7 +68,7 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
     vault,
     kubeProxy,
     vaultProxy,
-    home: { namespace: NAMESPACE, serviceAccount, service },
+    home: { namespace: options.bare?.namespace ?? NAME, serviceAccount, service },
     ...provisioned,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
@@ -86,11 +82,21 @@ function startPlane(): Promise<Plane> {
 async function provision(
   plane: Plane,
   vault: OpenBao,
-  { roles, podNamespaces }: ServerOptions,
+  { roles, podNamespaces, bare }: ServerOptions,
 ): Promise<Installed & ProvisionedVault> {
+  if (bare) {
+    const { name = NAME } = bare;
+    return { serviceAccount: name, service: name, token: vault.rootToken, roleIds: new Map() };
+  }
   const [installed, provisioned] = await Promise.all([
-    provisionKube(plane, { namespace: NAMESPACE, podNamespaces }),
+    provisionKube(plane, { namespace: NAME, podNamespaces }),
     provisionVault(vault, { roles }),
   ]);
   return { ...installed, ...provisioned };
+}
+
+async function startKubeProxy({ url, caPem, address }: Plane): Promise<Servers['kubeProxy']> {
+  const own = await createTestCa('proxy test CA');
+  const { certPem: cert, keyPem: key } = await own.issue('proxy', [address]);
+  return { ...(await faultyProxy(url, caPem, { tls: { cert, key } })), caPem: own.caPem };
 }

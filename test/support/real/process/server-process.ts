@@ -1,8 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
+import type { ServerName } from '../../../../tools/servers/table.ts';
 import { until } from '../../until.ts';
+import type { ScratchFolder } from '../scratch-folder.ts';
 import { atEnd } from './at-end.ts';
+import { findBinary } from './binaries.ts';
 import { dyingWithUs } from './dying-with-us.ts';
 
 const running = new Set<ServerProcess>();
@@ -40,6 +43,25 @@ export class ServerProcess {
     this.#exited = once(this.#child, 'exit').catch(() => undefined);
     this.#child.unref();
     running.add(this);
+  }
+
+  /** Starts a server in a folder, and waits for it. If that fails, the folder stays, with the log. */
+  static async start(
+    name: ServerName,
+    args: readonly string[],
+    folder: ScratchFolder,
+    probe: () => Promise<unknown>,
+  ): Promise<ServerProcess> {
+    const place = { cwd: folder.path, log: folder.file(`${name}.log`) };
+    const server = new ServerProcess({ name, path: findBinary(name), args, ...place });
+    try {
+      await server.ready(probe);
+      return server;
+    } catch (error) {
+      folder.keep();
+      await server.kill();
+      throw error;
+    }
   }
 
   /** Its process id; 0 if it could not be started. */

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { parseAllDocuments } from 'yaml';
+import type { KubeObject } from '../chart/rendered-chart.ts';
+import type { Plane } from './plane.ts';
+
+export function objectsIn(yaml: string): KubeObject[] {
+  return parseAllDocuments(yaml, { merge: true }).flatMap((document) => document.toJS() ?? []);
+}
+
+export function named(objects: readonly KubeObject[], kind: string, name: string): KubeObject {
+  const found = objects.find((one) => one.kind === kind && one.metadata.name === name);
+  return found ?? assert.fail(`there is no ${kind} ${name}`);
+}
+
+/** Creates these objects, in order. Those that live in a namespace must name it. */
+export async function createAll(plane: Pick<Plane, 'request'>, objects: readonly KubeObject[]) {
+  for (const object of objects) {
+    const { apiVersion, kind, metadata } = object;
+    const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
+    const scope = metadata.namespace ? `/namespaces/${metadata.namespace}` : '';
+    await plane.request('POST', `${group}${scope}/${kind.toLowerCase()}s`, object);
+  }
+}
