@@ -1,4 +1,4 @@
-import { after, before, describe } from 'node:test';
+import { describe } from 'node:test';
 import type { Plane } from '../support/real/plane.ts';
 import { ourClients } from './kube-clients.ts';
 import { electing } from './kube-electing.ts';
@@ -12,11 +12,9 @@ import { writing } from './kube-writing.ts';
  * The behaviour of every Kubernetes API server on which the controller, or a test in place of a kubelet,
  * relies.
  */
-export function kubeContract(name: string, start: () => Promise<Plane>): void {
+export function kubeContract(name: string, kube: Plane): void {
   describe(name, () => {
-    const on = new KubeFixture();
-    before(() => on.start(start));
-    after(() => on.stop());
+    const on = new KubeFixture(kube);
     describe('reading', () => reading(on));
     describe('writing', () => writing(on));
     describe('watching', () => watching(on));

@@ -14,22 +14,13 @@ export const STRATEGIC = { 'content-type': 'application/strategic-merge-patch+js
 export const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
 export const SLICES = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
 
-/** The common parts of the tests of a Kubernetes API. `before` starts the server. */
+/** The common parts of the tests of a Kubernetes API. */
 export class KubeFixture {
-  #kube: Plane | undefined;
+  readonly kube: Plane;
   #spaces = 0;
 
-  async start(start: () => Promise<Plane>): Promise<void> {
-    this.#kube = await start();
-  }
-
-  async stop(): Promise<void> {
-    await this.#kube?.[Symbol.asyncDispose]();
-  }
-
-  get kube(): Plane {
-    assert.ok(this.#kube, 'the server has not been started');
-    return this.#kube;
+  constructor(kube: Plane) {
+    this.kube = kube;
   }
 
   /** As its administrator, or as the user with `token`. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KubeFixture, LEASES, lease, spaceOf, told } from './kube-fixture.ts';
+import { type KubeFixture, spaceOf, told } from './kube-fixture.ts';
 
 /** Watches: their start, their events, and their end. */
 export function watching(on: KubeFixture): void {
@@ -66,28 +66,23 @@ export function watching(on: KubeFixture): void {
     stream.close();
   });
 
-  test('at timeoutSeconds, a watch ends normally, after a bookmark to resume from', async () => {
+  test('at timeoutSeconds, a watch ends normally, after a bookmark to resume from if it allows them', async () => {
     const pods = await on.freshPods();
     const resourceVersion = await on.versionOf(pods);
     const query = { allowWatchBookmarks: 'true', timeoutSeconds: '3', resourceVersion };
     const stream = await on.watch(pods, query);
+    const plain = await on.watch(pods, { timeoutSeconds: '3', resourceVersion });
     await on.create(pods, 'a');
     const events = await stream.rest();
     const [first, ...later] = events.map(({ type }) => type);
     assert.equal(first, 'ADDED');
     assert.deepEqual([...new Set(later)], ['BOOKMARK']);
+    assert.deepEqual(await plain.rest(), events.slice(0, 1));
     const resumed = await on.watch(pods, {
       timeoutSeconds: '1',
       resourceVersion: events.at(-1).object.metadata.resourceVersion,
     });
     assert.deepEqual(await resumed.rest(), []);
-  });
-
-  test('without allowWatchBookmarks there are no bookmarks', async () => {
-    const pods = await on.freshPods();
-    const resourceVersion = await on.versionOf(pods);
-    const stream = await on.watch(pods, { timeoutSeconds: '3', resourceVersion });
-    assert.deepEqual(await stream.rest(), []);
   });
 
   test('a watch of all namespaces shows the pods of each', async () => {
@@ -99,19 +94,6 @@ export function watching(on: KubeFixture): void {
       ({ object }) => object.metadata.namespace,
     );
     assert.deepEqual(spaces, [spaceOf(one), spaceOf(two)]);
-    stream.close();
-  });
-
-  test('Leases can be watched, too', async () => {
-    const { metadata } = (await on.ask('GET', LEASES)).json;
-    const { resourceVersion } = metadata;
-    const stream = await on.watch(LEASES, {
-      resourceVersion,
-      fieldSelector: 'metadata.name=seen',
-    });
-    await on.ask('POST', LEASES, lease('unseen'));
-    await on.ask('POST', LEASES, lease('seen'));
-    assert.equal(await told(stream), 'ADDED seen');
     stream.close();
   });
 

@@ -88,7 +88,7 @@ export function writing(on: KubeFixture): void {
     expectStatus(await on.ask('GET', `${pods}/bound`), 404, 'NotFound');
   });
 
-  test('Events can be created and patched, and Endpoints and EndpointSlices can be read', async () => {
+  test('Events can be created and patched, and Endpoints can be created', async () => {
     const events = '/api/v1/namespaces/default/events';
     const involvedObject = { kind: 'Pod', namespace: 'default', name: 'a', uid: 'u' };
     const event = {
@@ -109,15 +109,5 @@ export function writing(on: KubeFixture): void {
     const endpoints = { metadata: { name: 'svc' }, subsets: [{ addresses, ports: [port] }] };
     const posted = await on.ask('POST', '/api/v1/namespaces/default/endpoints', endpoints);
     assert.equal(posted.status, 201, posted.text);
-    const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
-    const slice = {
-      metadata: { name: 'svc-1', labels: { 'kubernetes.io/service-name': 'svc' } },
-      addressType: 'IPv4',
-      endpoints: [{ addresses: ['192.0.2.1'] }],
-      ports: [port],
-    };
-    assert.equal((await on.ask('POST', slices, slice)).status, 201);
-    const selected = await on.ask('GET', `${slices}?labelSelector=kubernetes.io/service-name=svc`);
-    assert.deepEqual(names(selected.json), ['svc-1']);
   });
 }

@@ -33,14 +33,8 @@ export function exchange(on: VaultFixture): void {
   });
 
   test('a lookup returns the creation_path, and does not use up the token', async () => {
-    const minted = await on.asRoot(
-      'POST',
-      'auth/approle/role/WEB/secret-id',
-      {},
-      {
-        'x-vault-wrap-ttl': '90',
-      },
-    );
+    const wrapped = { 'x-vault-wrap-ttl': '90' };
+    const minted = await on.asRoot('POST', 'auth/approle/role/WEB/secret-id', {}, wrapped);
     const { token } = minted.json.wrap_info;
     // OpenBao returns the role in lower case, HashiCorp's Vault as in the request.
     const path = on.isHashiCorps ? 'auth/approle/role/WEB/secret-id' : `${ROLE}/secret-id`;
@@ -68,25 +62,21 @@ export function exchange(on: VaultFixture): void {
     assert.deepEqual([auth.lease_duration, auth.renewable], [1200, true]);
     assert.deepEqual(auth.metadata, { role_name: 'web' });
     assert.match(auth.accessor, /^\w+$/);
-    const self = await on.ask('GET', 'auth/token/lookup-self', undefined, as(auth.client_token));
+    const self = await on.lookUp(auth.client_token);
     assert.equal(self.json.data.path, 'auth/approle/login');
     const revoked = await on.ask('POST', 'auth/token/revoke-self', {}, as(auth.client_token));
     assert.deepEqual([revoked.status, revoked.text], [204, '']);
-    const gone = await on.ask('GET', 'auth/token/lookup-self', undefined, as(auth.client_token));
+    const gone = await on.lookUp(auth.client_token);
     on.expectError(gone, 403, 'permission denied');
   });
 
   test('a wrapping token that was unwrapped, is invalid or is missing is refused', async () => {
     const token = await on.mintToken();
     await on.unwrap(token);
-    expectErrors(await on.unwrap(token), 400, NOT_VALID);
-    expectErrors(await on.unwrap('nonsense'), 400, NOT_VALID);
-    expectErrors(await on.ask('POST', 'sys/wrapping/lookup', { token }), 400, NOT_VALID);
-    expectErrors(
-      await on.ask('POST', 'sys/wrapping/lookup', { token: 'nonsense' }),
-      400,
-      NOT_VALID,
-    );
+    for (const invalid of [token, 'nonsense']) {
+      expectErrors(await on.unwrap(invalid), 400, NOT_VALID);
+      expectErrors(await on.ask('POST', 'sys/wrapping/lookup', { token: invalid }), 400, NOT_VALID);
+    }
     const empty = 'error validating wrapping token: token is empty';
     expectErrors(await on.ask('POST', 'sys/wrapping/lookup', {}), 403, empty);
     expectErrors(await on.ask('POST', 'sys/wrapping/unwrap', {}), 403, empty);
@@ -100,7 +90,7 @@ export function exchange(on: VaultFixture): void {
 
   test('any other use of a wrapping token uses it up', async () => {
     const token = await on.mintToken();
-    const misuse = await on.ask('GET', 'auth/token/lookup-self', undefined, as(token));
+    const misuse = await on.lookUp(token);
     expectErrors(misuse, 403, DENIED);
     expectErrors(await on.ask('POST', 'sys/wrapping/lookup', { token }), 400, NOT_VALID);
   });
@@ -117,12 +107,9 @@ export function exchange(on: VaultFixture): void {
   test('a secret_id that was destroyed by its accessor cannot be used, although its wrapping token can', async () => {
     const { token, wrapped_accessor } = (await on.mint()).json.wrap_info;
     const destroy = () =>
-      on.ask(
-        'POST',
-        `${ROLE}/secret-id-accessor/destroy`,
-        { secret_id_accessor: wrapped_accessor },
-        as(on.controller),
-      );
+      on.asController('POST', `${ROLE}/secret-id-accessor/destroy`, {
+        secret_id_accessor: wrapped_accessor,
+      });
     assert.equal((await destroy()).status, 204);
     const { secret_id } = (await on.unwrap(token)).json.data;
     expectErrors(await on.login(secret_id), 400, 'invalid role or secret ID');

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { type Answer, call, type Headers } from '../support/servers/http-client.ts';
 
 /** A Vault that the tests can change in any way. */
-export interface VaultUnderTest extends AsyncDisposable {
-  readonly url: string;
+export interface VaultUnderTest {
+  readonly addr: string;
   readonly rootToken: string;
   seal(): Promise<void>;
   unseal(): Promise<void>;
@@ -22,15 +22,18 @@ const POLICY = `
 
 /** A Vault with an AppRole `web`, and a controller's token that can mint for it, and nothing else. */
 export class VaultFixture {
-  #vault: VaultUnderTest | undefined;
+  readonly vault: VaultUnderTest;
   /** The controller's token. */
   controller = '';
   /** Whether it is HashiCorp's Vault, which has some other messages than OpenBao. */
   isHashiCorps = false;
   #roleId = '';
 
-  async start(start: () => Promise<VaultUnderTest>): Promise<void> {
-    this.#vault = await start();
+  constructor(vault: VaultUnderTest) {
+    this.vault = vault;
+  }
+
+  async setUp(): Promise<void> {
     // Only HashiCorp's Vault reports its edition.
     this.isHashiCorps = 'enterprise' in (await this.ask('GET', 'sys/health')).json;
     const mounted = await this.asRoot('POST', 'sys/auth/approle', { type: 'approle' });
@@ -46,18 +49,9 @@ export class VaultFixture {
     this.controller = made.json.auth.client_token;
   }
 
-  async stop(): Promise<void> {
-    await this.#vault?.[Symbol.asyncDispose]();
-  }
-
-  get vault(): VaultUnderTest {
-    assert.ok(this.#vault, 'the server has not been started');
-    return this.#vault;
-  }
-
   /** `path` follows `/v1/`. */
   ask(method: string, path: string, body?: unknown, headers: Headers = {}): Promise<Answer> {
-    const endpoint = { url: this.vault.url, headers: { 'x-vault-request': 'true' } };
+    const endpoint = { url: this.vault.addr, headers: { 'x-vault-request': 'true' } };
     return call(endpoint, method, `/v1/${path}`, body, headers);
   }
 
@@ -65,9 +59,21 @@ export class VaultFixture {
     return this.ask(method, path, body, as(this.vault.rootToken, headers));
   }
 
+  asController(method: string, path: string, body?: unknown, headers: Headers = {}) {
+    return this.ask(method, path, body, as(this.controller, headers));
+  }
+
+  lookUp(token: string): Promise<Answer> {
+    return this.ask('GET', 'auth/token/lookup-self', undefined, as(token));
+  }
+
+  async createToken(settings: object): Promise<string> {
+    return (await this.asRoot('POST', 'auth/token/create', settings)).json.auth.client_token;
+  }
+
   mint(headers: Headers = {}): Promise<Answer> {
     const wrapped = { 'x-vault-wrap-ttl': '60s', ...headers };
-    return this.ask('POST', `${ROLE}/secret-id`, {}, as(this.controller, wrapped));
+    return this.asController('POST', `${ROLE}/secret-id`, {}, wrapped);
   }
 
   async mintToken(): Promise<string> {

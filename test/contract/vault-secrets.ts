@@ -14,8 +14,7 @@ export function secrets(on: VaultFixture): void {
     const engine = { type: 'kv', options: { version: '2' } };
     assert.equal((await on.asRoot('POST', 'sys/mounts/secret', engine)).status, 204);
     await on.asRoot('PUT', 'sys/policies/acl/shop', { policy: POLICY });
-    const made = await on.asRoot('POST', 'auth/token/create', { policies: ['shop'] });
-    app = made.json.auth.client_token;
+    app = await on.createToken({ policies: ['shop'] });
   });
 
   const read = (path: string, token = app) => on.ask('GET', path, undefined, as(token));

@@ -8,12 +8,7 @@ export function standing(on: VaultFixture): void {
     const wrapped = { 'x-vault-wrap-ttl': '60s' };
     const unknown = await on.asRoot('POST', 'auth/approle/role/nope/secret-id', {}, wrapped);
     expectErrors(unknown, 404, 'role "nope" does not exist');
-    const deniedTo = await on.ask(
-      'POST',
-      'auth/approle/role/nope/secret-id',
-      {},
-      as(on.controller, wrapped),
-    );
+    const deniedTo = await on.asController('POST', 'auth/approle/role/nope/secret-id', {}, wrapped);
     expectErrors(deniedTo, 403, DENIED);
     for (const path of ['auth/approle/role/-web/secret-id', 'auth/approle/role/a%20b/secret-id']) {
       expectErrors(
@@ -36,8 +31,7 @@ export function standing(on: VaultFixture): void {
     const limits = 'min_wrapping_ttl = "30s" max_wrapping_ttl = "2m"';
     const policy = `path "${ROLE}/secret-id" { capabilities = ["update"] ${limits} }`;
     await on.asRoot('PUT', 'sys/policies/acl/limited', { policy });
-    const made = await on.asRoot('POST', 'auth/token/create', { policies: ['limited'] });
-    const token = made.json.auth.client_token;
+    const token = await on.createToken({ policies: ['limited'] });
     const mint = (ttl: string) =>
       on.ask('POST', `${ROLE}/secret-id`, {}, as(token, { 'x-vault-wrap-ttl': ttl }));
     for (const ttl of ['29s', '121s']) expectErrors(await mint(ttl), 403, DENIED);
@@ -77,16 +71,14 @@ export function standing(on: VaultFixture): void {
   });
 
   test('a periodic token of a token role can look up itself and its role, and renew itself', async () => {
-    const self = (await on.ask('GET', 'auth/token/lookup-self', undefined, as(on.controller))).json
-      .data;
+    const self = (await on.lookUp(on.controller)).json.data;
     assert.deepEqual([self.role, self.renewable, self.creation_ttl], ['controller', true, 3600]);
     assert.deepEqual(self.policies, ['controller', 'default']);
     assert.ok(self.ttl > 3_000 && self.ttl <= 3_600);
-    const role = (await on.ask('GET', 'auth/token/roles/controller', undefined, as(on.controller)))
-      .json.data;
+    const role = (await on.asController('GET', 'auth/token/roles/controller')).json.data;
     assert.deepEqual([role.renewable, role.period, role.token_period], [true, 3600, 3600]);
     assert.deepEqual([role.explicit_max_ttl, role.orphan], [0, true]);
-    const renewed = await on.ask('POST', 'auth/token/renew-self', {}, as(on.controller));
+    const renewed = await on.asController('POST', 'auth/token/renew-self', {});
     assert.deepEqual([renewed.json.auth.lease_duration, renewed.json.auth.renewable], [3600, true]);
   });
 
@@ -100,8 +92,7 @@ export function standing(on: VaultFixture): void {
       400,
       'lease is not renewable',
     );
-    const made = await on.asRoot('POST', 'auth/token/create', { ttl: '1h', renewable: false });
-    const token = made.json.auth.client_token;
+    const token = await on.createToken({ ttl: '1h', renewable: false });
     const refused = await on.ask('POST', 'auth/token/renew-self', {}, as(token));
     expectErrors(refused, 400, 'lease is not renewable');
     const missing = await on.asRoot('GET', 'auth/token/roles/nope');
@@ -109,15 +100,10 @@ export function standing(on: VaultFixture): void {
   });
 
   test('a token with two uses is gone after the second one', async () => {
-    const made = await on.asRoot('POST', 'auth/token/create', {
-      ttl: '1h',
-      num_uses: 2,
-      policies: ['web'],
-    });
-    const token = as(made.json.auth.client_token);
-    const twice = [1, 2].map(() => on.ask('GET', 'auth/token/lookup-self', undefined, token));
+    const token = await on.createToken({ ttl: '1h', num_uses: 2, policies: ['web'] });
+    const twice = [1, 2].map(() => on.lookUp(token));
     for (const answer of await Promise.all(twice)) assert.equal(answer.status, 200);
-    const third = await on.ask('GET', 'auth/token/lookup-self', undefined, token);
+    const third = await on.lookUp(token);
     on.expectError(third, 403, 'permission denied');
   });
 
@@ -127,7 +113,7 @@ export function standing(on: VaultFixture): void {
       'auth/approle/role/other/secret-id',
       'auth/token/lookup-self',
     ];
-    const { json } = await on.ask('POST', 'sys/capabilities-self', { paths }, as(on.controller));
+    const { json } = await on.asController('POST', 'sys/capabilities-self', { paths });
     const expected = [['update'], ['deny'], ['read']];
     assert.deepEqual(
       paths.map((path) => json.data[path]),
@@ -149,7 +135,7 @@ export function standing(on: VaultFixture): void {
     expectErrors(noRoute, 404, 'no handler for route "nothing/here". route entry not found.');
     const noMethod = await on.asRoot('DELETE', 'auth/token/lookup-self');
     expectErrors(noMethod, 405, '1 error occurred:\n\t* unsupported operation\n\n');
-    expectErrors(await on.ask('GET', 'nothing/here', undefined, as(on.controller)), 403, DENIED);
+    expectErrors(await on.asController('GET', 'nothing/here'), 403, DENIED);
   });
 
   test('while Vault is sealed, all requests but health and seal-status get 503, and afterwards they work again', async () => {
@@ -166,7 +152,7 @@ export function standing(on: VaultFixture): void {
       await on.mint(),
       await on.login('x'),
       await on.unwrap('x'),
-      await on.ask('GET', 'auth/token/lookup-self', undefined, as(on.controller)),
+      await on.lookUp(on.controller),
     ]) {
       expectErrors(answer, 503, 'Vault is sealed');
     }

@@ -1,28 +1,34 @@
+import { after, before, describe } from 'node:test';
 import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import { startVault } from '../embedded/vault-server/start-vault.ts';
+import { shared } from '../support/installation/shared.ts';
 import { startOpenBaoPersistent } from '../support/real/openbao.ts';
-import { vaultContract } from './vault-contract.ts';
+import { exchange } from './vault-exchange.ts';
+import { VaultFixture, type VaultUnderTest } from './vault-fixture.ts';
+import { secrets } from './vault-secrets.ts';
+import { standing } from './vault-standing.ts';
 
-vaultContract('the embedded Vault', async () => {
-  const rootToken = 'root-of-the-embedded';
-  const { core, http } = await startVault({ clock: systemClock, random: systemRandom, rootToken });
-  return {
-    url: http.url,
-    rootToken,
-    seal: async () => core.seal(),
-    unseal: async () => core.unseal(),
-    [Symbol.asyncDispose]: () => http.stop(),
-  };
-});
+const rootToken = 'root-of-the-embedded';
+const { core, http } = await startVault({ clock: systemClock, random: systemRandom, rootToken });
+after(() => http.stop());
+const bao = await shared(startOpenBaoPersistent());
 
-vaultContract('OpenBao', async () => {
-  const bao = await startOpenBaoPersistent();
-  return {
-    url: bao.addr,
-    rootToken: bao.rootToken,
-    seal: () => bao.seal(),
-    unseal: () => bao.unseal(),
-    [Symbol.asyncDispose]: () => bao[Symbol.asyncDispose](),
-  };
+vaultContract('the embedded Vault', {
+  addr: http.url,
+  rootToken,
+  seal: async () => core.seal(),
+  unseal: async () => core.unseal(),
 });
+vaultContract('OpenBao', bao);
+
+/** The behaviour of every Vault on which a controller or an init container relies. */
+function vaultContract(name: string, vault: VaultUnderTest): void {
+  describe(name, () => {
+    const on = new VaultFixture(vault);
+    before(() => on.setUp());
+    describe('the exchange', () => exchange(on));
+    describe('tokens and policies', () => standing(on));
+    describe('secrets', () => secrets(on));
+  });
+}

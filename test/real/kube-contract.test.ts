@@ -1,4 +1,5 @@
 import { kubeContract } from '../contract/kube-contract.ts';
+import { shared } from '../support/installation/shared.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 
-kubeContract('kube-apiserver', startControlPlane);
+kubeContract('kube-apiserver', await shared(startControlPlane()));
