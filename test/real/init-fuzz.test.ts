@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
+import { globalAgent } from 'node:https';
 import { test } from 'node:test';
+import { createSecureContext } from 'node:tls';
 import fc from 'fast-check';
 import { anyCharacter } from '../support/any-character.ts';
 import { InitContainer } from '../support/init/init-container.ts';
@@ -8,6 +10,9 @@ import { goodPush, scriptedVault } from '../support/init/scripted-vault.ts';
 
 const BODIES = 10_000;
 const AT_ONCE = 8;
+
+// Each body takes a TLS handshake. One context for all, without post-quantum keys, halves the CPU time.
+globalAgent.options.secureContext = createSecureContext({ ecdhCurve: 'X25519' });
 
 /** A valid field, or sometimes an invalid or missing one. */
 function spoilt(good: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
