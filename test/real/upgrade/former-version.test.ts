@@ -70,7 +70,7 @@ for (const { names, controllerOf, initOf } of [
 
   test(`${names}: the controller understands why a pod refuses, and says what to do`, async () => {
     await using controller = await home.controller({}, controllerOf);
-    const environment = { VAULT_APPROLE: 'office', TIMEOUT: '2s' };
+    const environment = { VAULT_APPROLE: 'office' };
     const pod = await home.pod({ image, environment });
     const line = await controller.says({ pod: pod.name, reason: 'answered' });
     assert.match(line.msg, /pin-mismatch: the pod says "the token is for .*\/web\/secret-id/);
