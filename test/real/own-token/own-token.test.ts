@@ -20,8 +20,8 @@ const revoke = (token: string) => vault.request('POST', 'auth/token/revoke', { t
 const REFUSED = { level: 'error', msg: /^Vault has stopped accepting the controller's token/ };
 const RENEWED = { msg: /^renewed the controller's token for 20s$/ };
 
-// Most of their time is waiting, so they run at the same time.
-describe("the controller's token", { concurrency: true }, () => {
+// The others run while the first one waits. All at once, their starts would starve the short tokens.
+describe("the controller's token", { concurrency: 3 }, () => {
   test('S30 a token with a period of 20 s is renewed for a minute (which the test takes)', async () => {
     const token = await periodicToken(vault, 'short', '20s');
     await using one = await start({ token });
