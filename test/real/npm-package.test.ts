@@ -25,8 +25,8 @@ async function printed(
   cwd: string,
   more: NodeJS.ProcessEnv = {},
 ): Promise<string> {
-  return (await execute(command, args, { cwd, env: { ...inheritedEnvironment(), ...more } }))
-    .stdout;
+  const env = { ...inheritedEnvironment(), ...more };
+  return (await execute(command, args, { cwd, env })).stdout;
 }
 
 /** Installs a package into an empty folder, and returns the folder. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after, before, test } from 'node:test';
 import manifest from '../../../package.json' with { type: 'json' };
 import { IMAGES } from '../../../tools/images/programs.ts';
 import { removeFolder } from '../../../tools/images/remove-folder.ts';
@@ -17,18 +17,20 @@ const CHECKOUT = join(import.meta.dirname, '../../..');
 const folder = new ScratchFolder('docker-build');
 const images: UnpackedImage[] = [];
 
-const checkout = folder.file('checkout');
-mkdirSync(checkout);
-await copySources(CHECKOUT, checkout);
-const engine = await plainEngine(folder.path);
-for (const { name, target } of IMAGES) {
-  await engine.call(['build', '--target', target, '--tag', `localhost/${target}`, '.'], checkout);
-  const archive = folder.file(`${name}.tar`);
-  await engine.call(['push', '--quiet', `localhost/${target}`, `docker-archive:${archive}`]);
-  images.push(await unpackImage(name, archive, folder.path));
-}
-// Every user must be able to read it.
-chmodSync(folder.path, 0o755);
+before(async () => {
+  const checkout = folder.file('checkout');
+  mkdirSync(checkout);
+  await copySources(CHECKOUT, checkout);
+  const engine = await plainEngine(folder.path);
+  for (const { name, target } of IMAGES) {
+    await engine.call(['build', '--target', target, '--tag', `localhost/${target}`, '.'], checkout);
+    const archive = folder.file(`${name}.tar`);
+    await engine.call(['push', '--quiet', `localhost/${target}`, `docker-archive:${archive}`]);
+    images.push(await unpackImage(name, archive, folder.path));
+  }
+  // Every user must be able to read it.
+  chmodSync(folder.path, 0o755);
+});
 
 after(() => {
   removeFolder(folder.path);

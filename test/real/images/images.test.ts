@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { chmodSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, before, test } from 'node:test';
 import lock from '../../../package-lock.json' with { type: 'json' };
 import { encodePush } from '../../../src/wire/push.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
 import { joinArchives } from '../../../tools/release/images.ts';
 import { pack } from '../../../tools/release/pack.ts';
-import { buildImages, type UnpackedImage } from '../../support/images/built-images.ts';
+import {
+  type BuiltImage,
+  buildImages,
+  type UnpackedImage,
+} from '../../support/images/built-images.ts';
 import { ANY_USER, type Container, contained, makeVolume } from '../../support/images/contained.ts';
 import { idsIn } from '../../support/images/ids-in.ts';
 import { post } from '../../support/init/post.ts';
@@ -19,10 +23,15 @@ import { until, within } from '../../support/until.ts';
 
 const CREDENTIALS = '/var/run/secrets/boostport.com';
 const folder = new ScratchFolder('images');
+let images: BuiltImage[];
 
-const images = await buildImages(folder.file('first'));
-// Every user must be able to read it.
-chmodSync(folder.path, 0o755);
+before(async () => {
+  images = await buildImages(folder.file('first'));
+  // Every user must be able to read it.
+  chmodSync(folder.path, 0o755);
+});
+
+after(() => folder.remove());
 
 function start(name: string, container?: Container): Program {
   const image = images.find((one) => one.name === name);

@@ -1,8 +1,6 @@
 import { startOpenBao } from '../real/openbao.ts';
 import { type AppRole, appRoleOn } from './app-role.ts';
 
-export type SecretsVault = Awaited<ReturnType<typeof secretsVault>>;
-
 const POLICY = `
   path "secret/data/shop/*" { capabilities = ["read"] }
   path "old/shop/*" { capabilities = ["read"] }

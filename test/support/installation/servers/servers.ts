@@ -19,7 +19,7 @@ export interface ServerOptions {
   readonly plane?: Promise<ControlPlane>;
   /** Vault writes an audit log. */
   readonly audit?: boolean;
-  /** The test sets up the servers, with these names for the controller. By default they are as in the quick start. */
+  /** Leaves the servers empty. The test sets them up, with these names for the controller. */
   readonly bare?: { readonly namespace?: string; readonly name?: string };
 }
 
@@ -74,7 +74,7 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
   };
 }
 
-/** With `API_SERVER=real`, tests use kube-apiserver that use the embedded API server by default. */
+/** With `API_SERVER=real`, kube-apiserver replaces the embedded API server. */
 function startPlane(): Promise<Plane> {
   return process.env['API_SERVER'] === 'real' ? startControlPlane() : startEmbeddedPlane();
 }
