@@ -1,7 +1,7 @@
 import { startServers } from '../test/support/installation/servers/servers.ts';
+import { startControlPlane } from '../test/support/real/control-plane.ts';
 import { ScratchFolder } from '../test/support/real/scratch-folder.ts';
 import { type Cluster, controllerEnvironment } from './cluster.ts';
-import { startControlPlane } from '../test/support/real/control-plane.ts';
 
 /** OpenBao, and kube-apiserver with etcd, in processes of their own. */
 export async function realCluster(
