@@ -60,7 +60,7 @@ async function measureAll(
   folder: ScratchFolder,
 ): Promise<Section[]> {
   await using lab = createLab(options.initPort, folder);
-  const write = options.out === undefined ? undefined : openReport(options.out);
+  const report = options.out === undefined ? undefined : openReport(options.out);
   const [machine, commit] = [describeMachine(), describeCommit()];
   const subjects: Subjects = {
     floor: options.subject === 'ours' ? undefined : baseline(options, folder),
@@ -75,7 +75,7 @@ async function measureAll(
     sections.push(one);
     console.log(`\n${section(one)}\n`);
     const isAll = options.only.length === 0 && sections.length === scenarios.length;
-    write?.({ setting: [...machine, ...lab.versions], sections }, isAll);
+    report?.write({ setting: [...machine, ...lab.versions], sections }, isAll);
   }
   return sections;
 }

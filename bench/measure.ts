@@ -19,16 +19,13 @@ export async function measureScenario(
   runs: number,
 ): Promise<Line[]> {
   const { name, figures, runSeconds } = scenario;
-  await using shared = new AsyncDisposableStack();
-  const trial = await step(`${name}: making ready`, name, async () =>
-    scenario.prepare(lab, shared),
-  );
+  await using trial = await step(`${name}: making ready`, name, () => scenario.prepare(lab));
   const values: Record<'floor' | 'ours', Values[]> = { floor: [], ours: [] };
   for (let run = 1; run <= runs; run += 1) {
     const measure = async (subject: Subject): Promise<Values> => {
       const short = `${name} ${run}/${runs} ${subject.name}`;
       const what = `${short} (about ${runSeconds} s)`;
-      const result = await step(what, short, () => trial(subject));
+      const result = await step(what, short, () => trial.measure(subject));
       const shown = figures.filter((figure) => subject.role === 'ours' || !figure.withoutFloor);
       console.log(`  ${shown.map((figure) => figureText(figure, result)).join(' · ')}`);
       return result;

@@ -45,7 +45,7 @@ export class UsageError extends Error {
 export function parseOptions(args: readonly string[]): Options | undefined {
   const values = readArguments(args);
   if (values.help === true) return undefined;
-  const { quick = false, beside, 'init-port': port = String(DEFAULT_INIT_PORT) } = values;
+  const { quick = false, beside } = values;
   const subject = subjectOf(values.subject);
   const only = (values.only ?? []).flatMap((names) => names.split(',')).filter(Boolean);
   const isComparable = !quick && subject === undefined && beside === undefined;
@@ -55,7 +55,12 @@ export function parseOptions(args: readonly string[]): Options | undefined {
     quick,
     subject,
     beside,
-    initPort: wholeNumber('--init-port', port, 1024, 65_535),
+    initPort: wholeNumber(
+      '--init-port',
+      values['init-port'] ?? String(DEFAULT_INIT_PORT),
+      1024,
+      65_535,
+    ),
     out: values.out ?? (isComparable ? FULL_REPORT : undefined),
   };
 }

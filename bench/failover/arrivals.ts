@@ -1,17 +1,25 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../test/support/until.ts';
+import { createBackground } from '../rig/background.ts';
+import type { Kubelet } from '../rig/kubelet.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
 import type { BenchPod } from '../rig/pods.ts';
-import { createBackground } from '../rig/pool.ts';
+import type { Receiver } from '../rig/receiver.ts';
 import { type PodRecord, type RunRecord, unserved } from './record.ts';
-import type { Stage } from './stage.ts';
 
-/** From one pod's arrival to the next one's, however long each takes. */
-const EVERY_MS = 50;
 /** The most reports of ended init containers at once. */
 const ENDING_AT_ONCE = 32;
 const SERVED_WITHIN_MS = 30_000;
 const SETTLE_MS = 1_000;
+
+export interface ArrivalParts {
+  readonly kubelet: Kubelet;
+  readonly receiver: Receiver;
+  /** Creates a new pod. */
+  readonly nextPod: () => BenchPod;
+  /** Milliseconds from one pod to the next. */
+  readonly everyMs: number;
+}
 
 /** Pods that keep arriving, whatever happens to the controllers. */
 export interface Arrivals {
@@ -29,8 +37,7 @@ interface Arrived {
   readonly pushes: { readonly at: number; readonly by: string }[];
 }
 
-export function startArrivals({ rig, receiver, nextPod }: Stage): Arrivals {
-  const { kubelet } = rig;
+export function startArrivals({ kubelet, receiver, nextPod, everyMs }: ArrivalParts): Arrivals {
   const arrived = new Map<string, Arrived>();
   const pods: Arrived[] = [];
   const failure = Promise.withResolvers<never>();
@@ -48,20 +55,14 @@ export function startArrivals({ rig, receiver, nextPod }: Stage): Arrivals {
       pods.push(entry);
     });
   };
-  receiver.listen(({ ip, by, at }) => {
+  receiver.listen(({ ip, by, at, fault }) => {
     const entry = arrived.get(ip);
-    if (entry === undefined) failure.reject(new Error(`a push to ${ip}, which no pod has`));
+    if (fault !== undefined) failure.reject(new Error(`a malformed push to ${ip}: ${fault}`));
+    else if (entry === undefined) failure.reject(new Error(`a push to ${ip}, which no pod has`));
     else if (entry.pushes.push({ at, by }) === 1) ending.add(entry.pod);
   });
-  const keepArriving = async () => {
-    const underWay: Promise<void>[] = [];
-    for (let due = monotonicMs() + EVERY_MS; !isOver; due += EVERY_MS) {
-      underWay.push(arrive(nextPod()).catch(failure.reject));
-      await sleep(Math.max(0, due - monotonicMs()));
-    }
-    await Promise.all(underWay);
-  };
-  const all = keepArriving();
+  const all = arriveEach(everyMs, () => (isOver ? undefined : arrive(nextPod())));
+  all.catch(failure.reject);
   receiver.died.catch(failure.reject);
   return {
     pods,
@@ -69,11 +70,33 @@ export function startArrivals({ rig, receiver, nextPod }: Stage): Arrivals {
     async end() {
       isOver = true;
       await all;
-      const isDone = () => unserved(pods) === 0;
-      await until('all pods have a push', isDone, SERVED_WITHIN_MS).catch(() => undefined);
+      await until(
+        'all pods have been pushed to',
+        () => unserved(pods) === 0,
+        SERVED_WITHIN_MS,
+      ).catch(() => undefined);
       await ending.drained();
       await Promise.race([sleep(SETTLE_MS), failure.promise]);
       return { pods, endedAt: monotonicMs() };
     },
   };
+}
+
+/** Calls `one` every `everyMs`, however long it takes, until it returns undefined. */
+async function arriveEach(everyMs: number, one: () => Promise<void> | undefined): Promise<void> {
+  const begin = monotonicMs();
+  const underWay: Promise<void>[] = [];
+  const failed = Promise.withResolvers<never>();
+  failed.promise.catch(() => {});
+  for (let count = 0; ; count += 1) {
+    await Promise.race([
+      sleep(Math.max(0, begin + count * everyMs - monotonicMs())),
+      failed.promise,
+    ]);
+    const work = one();
+    if (work === undefined) break;
+    work.catch(failed.reject);
+    underWay.push(work);
+  }
+  await Promise.all(underWay);
 }

@@ -4,14 +4,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_TIMES } from '../../src/election/lease/messages.ts';
 import { until } from '../../test/support/until.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
-import { serveParent } from '../rig/remote.ts';
 import type { Rig } from '../rig/rig.ts';
+import { serveParent } from '../rig/serve-parent.ts';
 import type { Values } from '../scenarios/scenario.ts';
 import { type Arrivals, startArrivals } from './arrivals.ts';
 import type { Member } from './member.ts';
 import { firstPush, type RunRecord, type Stretch, silenceIn, unserved } from './record.ts';
 import { forgetTakeover, leaderOf, newMembers, type Run, type Stage, setStage } from './stage.ts';
 
+/** From one pod's arrival to the next one's. */
+const EVERY_MS = 50;
 /** Pods are served for this time before the first fault, and after each one. */
 const CALM_MS = 1_000;
 const TAKEOVER_WITHIN_MS = 20_000;
@@ -41,12 +43,12 @@ await serveParent<Run, Values>(async () => {
 
 /** One run: three new controllers, and one fault after another while pods arrive. */
 async function measure(stage: Stage, run: Run): Promise<Values> {
-  const { rig } = stage;
+  const { rig, receiver, nextPod } = stage;
   const members = await newMembers(stage, run);
   try {
     await Promise.all(members.map((member) => member.start()));
     await settled(members);
-    const arrivals = startArrivals(stage);
+    const arrivals = startArrivals({ kubelet: rig.kubelet, receiver, nextPod, everyMs: EVERY_MS });
     const failures = [arrivals, ...members].map(({ failed }) => failed);
     return await Promise.race([disturb({ rig, members, arrivals }), ...failures]);
   } finally {
@@ -67,14 +69,11 @@ async function disturb(scene: Scene): Promise<Values> {
   const vanish = await takeover(scene, (leader) => leader.machine.unplug());
   const rolling = await restartEach(scene);
   const record = await scene.arrivals.end();
-  const { longestWait, p99Wait, duplicates } = silenceIn(record, rolling);
   return {
     ...takeoverValues('kill', record, kill),
     ...takeoverValues('stop', record, stop),
     ...takeoverValues('vanish', record, vanish),
-    'rolling-wait': longestWait,
-    'rolling-p99': p99Wait,
-    'rolling-duplicates': duplicates,
+    ...rollingValues(record, rolling),
     lost: unserved(record.pods),
   };
 }
@@ -117,5 +116,14 @@ function takeoverValues(what: string, record: RunRecord, takeover: Takeover): Va
     [`${what}-wait`]: longestWait,
     [`${what}-takeover`]: takeover.takeoverMs,
     [`${what}-duplicates`]: duplicates,
+  };
+}
+
+function rollingValues(record: RunRecord, stretch: Stretch): Values {
+  const { longestWait, p99Wait, duplicates } = silenceIn(record, stretch);
+  return {
+    'rolling-wait': longestWait,
+    'rolling-p99': p99Wait,
+    'rolling-duplicates': duplicates,
   };
 }

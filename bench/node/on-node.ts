@@ -19,6 +19,11 @@ export type NodeProcess = Remote<WaveOrder, WaveResult>;
 /** @throws Failure in one line, saying what to do, where there can be no cluster */
 export function requireNode(): void {
   requirements();
+  requireImages();
+}
+
+/** @throws Failure in one line, saying what to do */
+export function requireImages(): void {
   if (builtArchives().length === 0) throw new Failure('there are no images: run `make images`');
 }
 

@@ -10,7 +10,7 @@ import { kubectl, kubectlJson } from '../../e2e/support/kubectl.ts';
 import { quickStart } from '../../e2e/support/quick-start.ts';
 import { scale } from '../../e2e/support/users.ts';
 import type { ApiAccess } from '../rig/api.ts';
-import { serveParent } from '../rig/remote.ts';
+import { serveParent } from '../rig/serve-parent.ts';
 import { installPeers } from './peers/install.ts';
 import { switchPolicy } from './peers/policy.ts';
 import { podOf, type Template } from './pod-kinds.ts';
@@ -78,8 +78,18 @@ async function sampleApp(): Promise<Template> {
 }
 
 async function versions() {
-  type NodeInfo = Record<'kubeletVersion' | 'containerRuntimeVersion', string>;
-  type Nodes = { items: [{ status: { nodeInfo: NodeInfo } }] };
+  interface Nodes {
+    readonly items: readonly [
+      {
+        readonly status: {
+          readonly nodeInfo: {
+            readonly kubeletVersion: string;
+            readonly containerRuntimeVersion: string;
+          };
+        };
+      },
+    ];
+  }
   const { items } = await kubectlJson<Nodes>('get', 'nodes');
   const { kubeletVersion, containerRuntimeVersion } = items[0].status.nodeInfo;
   return [

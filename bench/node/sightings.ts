@@ -1,8 +1,8 @@
 /** What a watch has shown of one pod, and when, in milliseconds of the wall clock. */
 export interface Sighting {
-  /** When its init container was first reported running. */
+  /** When its init container was first seen to run. */
   readonly initSeen?: number;
-  /** When its app was first reported running. */
+  /** When its app was first seen to run. */
   readonly appSeen?: number;
   /** The ids that the runtime knows its containers by. */
   readonly initId?: string;
@@ -36,7 +36,7 @@ const NOTHING: Sighting = { faulty: false };
 
 /**
  * Adds what a line of a watch of pods shows, at the moment `at`.
- * @throws Error with the server's words if the watch has failed
+ * @throws Error with the server's words if the watch cannot go on
  */
 export function see(sightings: Map<string, Sighting>, line: string, at: number): void {
   const { type, object } = JSON.parse(line) as PodEvent;

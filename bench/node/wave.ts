@@ -1,7 +1,3 @@
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { get } from 'node:https';
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { APPS } from '../../e2e/support/apps.ts';
 import { eventually } from '../../e2e/support/eventually.ts';
@@ -9,6 +5,7 @@ import { kubectl } from '../../e2e/support/kubectl.ts';
 import { podsOf } from '../../e2e/support/pods.ts';
 import { until } from '../../test/support/until.ts';
 import { type Api, type ApiAccess, createApi } from '../rig/api.ts';
+import { type Watch, watchLines } from '../rig/watch-lines.ts';
 import { type Costs, countCosts } from './peers/costs.ts';
 import { LABEL, type PodKind, podOf, type Template } from './pod-kinds.ts';
 import type { RuntimeEvents } from './runtime-events.ts';
@@ -27,7 +24,7 @@ export interface WaveOrder {
 export interface WaveResult {
   /** Of the pods that came to run without a fault, in no order. */
   readonly ways: readonly Way[];
-  /** From the first request to the last app that was reported running, in milliseconds. */
+  /** From the first request to the last app that was seen to run, in milliseconds. */
   readonly allRun: number;
   readonly costs?: Costs;
 }
@@ -77,24 +74,28 @@ export async function runWave(ground: Ground, order: WaveOrder): Promise<WaveRes
  * Keeps the sightings up to date. An API server that is short of time ends the watch of a client:
  * the next one begins with all pods as they are.
  */
-function watchPods({ url, ca, token }: ApiAccess, sightings: Map<string, Sighting>) {
-  const over = new AbortController();
-  const headers = { authorization: `Bearer ${token}`, accept: 'application/json' };
-  const watch = async (): Promise<never> => {
-    over.signal.throwIfAborted();
-    const options = { ca, headers, agent: false, signal: over.signal };
-    const request = get(`${url}${PODS}?watch=1&labelSelector=${SELECTOR}`, options);
-    // Once there is an answer, it reports the errors.
-    request.on('error', () => {});
-    const [answer] = (await once(request, 'response')) as [IncomingMessage];
-    if (answer.statusCode !== 200) throw new Error(`the watch of pods got ${answer.statusCode}`);
-    for await (const line of createInterface(answer)) see(sightings, line, wallClock());
-    throw new Error('the watch of pods has ended');
-  };
-  let failed = watch();
-  for (let more = 1; more < WATCHES; more += 1) failed = failed.catch(watch);
+function watchPods(access: ApiAccess, sightings: Map<string, Sighting>): Watch {
+  const { promise: failed, reject } = Promise.withResolvers<never>();
   failed.catch(() => {});
-  return { failed, [Symbol.dispose]: () => over.abort() };
+  const path = `${PODS}?watch=1&labelSelector=${SELECTOR}`;
+  let [left, isOver] = [WATCHES, false];
+  const open = () => {
+    left -= 1;
+    const watch = watchLines(access, path, (line) => see(sightings, line, wallClock()));
+    watch.failed.catch((error) => {
+      if (left === 0) reject(error);
+      else if (!isOver) current = open();
+    });
+    return watch;
+  };
+  let current = open();
+  return {
+    failed,
+    [Symbol.dispose]() {
+      isOver = true;
+      current[Symbol.dispose]();
+    },
+  };
 }
 
 async function noneLeft(): Promise<boolean> {

@@ -26,9 +26,9 @@ export interface Way {
   readonly appToSeen?: number;
 }
 
-/** @throws Error if the app was not reported running */
+/** @throws Error if the app was not seen to run */
 export function wayOf({ posted, sighting, init, app, listening }: Known): Way {
-  if (sighting.appSeen === undefined) throw new Error('the app was not reported running');
+  if (sighting.appSeen === undefined) throw new Error('the app was not seen to run');
   const parts = {
     toInit: between(posted, init.started),
     initToListening: between(init.started, listening),

@@ -14,10 +14,6 @@ export type Target =
   /** None in any run: one of them is not a slow program but a wrong one. */
   | { readonly kind: 'zero' };
 
-export const upTo = (atMost: number): Target => ({ kind: 'absolute', atMost });
-export const timesFloor = (atMost: number): Target => ({ kind: 'times-floor', atMost });
-export const always = (atMost: number): Target => ({ kind: 'every-run', atMost });
-
 /** One line of the report. */
 export interface Figure {
   readonly id: string;

@@ -1,7 +1,6 @@
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
 import { DEFAULT_INIT_PORT } from '../../src/wire/push.ts';
-import type { Api } from './api.ts';
-import { POD_NAMESPACE, POD_ROLE } from './names.ts';
+import { POD_ROLE } from './names.ts';
 
 /** A pod of the benchmark. */
 export interface BenchPod {
@@ -28,7 +27,7 @@ function ipv4(address: number): string {
 }
 
 /** What is posted to create the pod: as little as the API server takes, bound to a node. */
-function creation(pod: BenchPod, initPort: number): string {
+export function creation(pod: BenchPod, initPort: number): string {
   const otherPort = initPort !== DEFAULT_INIT_PORT;
   return JSON.stringify({
     apiVersion: 'v1',
@@ -58,14 +57,14 @@ function creation(pod: BenchPod, initPort: number): string {
 }
 
 /** The status, as a merge patch, of a pod whose init container has begun to run. */
-function startedStatus(pod: BenchPod): string {
+export function startedStatus(pod: BenchPod): string {
   const init = { ready: false, started: true, state: { running: { startedAt: STARTED_AT } } };
   const waiting = { waiting: { reason: 'PodInitializing' } };
   return status(pod, 'Pending', init, { ready: false, state: waiting });
 }
 
 /** The status, as a merge patch, of a pod whose init container has ended well and whose app runs. */
-function runningStatus(pod: BenchPod): string {
+export function runningStatus(pod: BenchPod): string {
   const times = { startedAt: STARTED_AT, finishedAt: STARTED_AT };
   const terminated = { exitCode: 0, reason: 'Completed', containerID: containerId(pod), ...times };
   const app = { ready: true, started: true, state: { running: { startedAt: STARTED_AT } } };
@@ -90,21 +89,4 @@ function status(pod: BenchPod, phase: string, init: object, app: object): string
 
 function containerId(pod: BenchPod): string {
   return `containerd://${pod.name}`;
-}
-
-/** Plays the cluster around the pods: what creates them, and the kubelet that reports on them. */
-export type Kubelet = ReturnType<typeof createKubelet>;
-
-const PODS = `/api/v1/namespaces/${POD_NAMESPACE}/pods`;
-
-export function createKubelet(api: Api, initPort: number) {
-  const report = (pod: BenchPod, body: string, onSend?: () => void) =>
-    api.send('PATCH', `${PODS}/${pod.name}/status`, body, onSend);
-  return {
-    create: (pod: BenchPod) => api.send('POST', PODS, creation(pod, initPort)),
-    /** Reports that the pod's init container runs; `onSend` is called just before the report is sent. */
-    reportStarted: (pod: BenchPod, onSend?: () => void) => report(pod, startedStatus(pod), onSend),
-    /** Reports that the init container has ended with 0, and that the app runs. */
-    reportRunning: (pod: BenchPod) => report(pod, runningStatus(pod)),
-  };
 }

@@ -21,29 +21,3 @@ export async function forEachAtOnce<T>(
   };
   await Promise.all(Array.from({ length: width }, () => worker().catch(stop)));
 }
-
-/** Work that goes on beside what is measured, at most `width` items at a time, in the order added. */
-export function createBackground<T>(width: number, work: (item: T) => Promise<void>) {
-  const queue: T[] = [];
-  const workers = new Set<Promise<void>>();
-  const failures: unknown[] = [];
-
-  const worker = async () => {
-    for (let item = queue.shift(); item !== undefined; item = queue.shift()) await work(item);
-  };
-  return {
-    add(item: T): void {
-      queue.push(item);
-      if (workers.size >= width) return;
-      const running: Promise<void> = worker()
-        .catch((error: unknown) => void failures.push(error))
-        .finally(() => workers.delete(running));
-      workers.add(running);
-    },
-    /** Resolves when everything added so far has been done, or rejects with the first error. */
-    async drained(): Promise<void> {
-      while (workers.size > 0) await Promise.all(workers);
-      if (failures.length > 0) throw failures[0];
-    },
-  };
-}

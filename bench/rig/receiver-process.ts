@@ -5,7 +5,6 @@
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { messageOf } from '../../src/base/errors.ts';
 import { selfSignedCertificate } from '../../src/init/self-signed-certificate.ts';
 import { parsePush } from '../../src/wire/push.ts';
 import { monotonicMs } from './monotonic.ts';
@@ -23,6 +22,8 @@ export interface PushReceived {
   readonly by: string;
   /** When the whole body had been read, on the machine's monotonic clock. */
   readonly at: number;
+  /** What is wrong with the push, if something is. */
+  readonly fault?: string;
 }
 
 const TELL_EVERY_MS = 10;
@@ -30,8 +31,9 @@ const TELL_EVERY_MS = 10;
 function main(port: number, network: string): void {
   const pending: PushReceived[] = [];
   const tell = (message: ReceiverMessage) => process.send?.(message);
-  const flush = () => tell({ kind: 'pushes', pushes: pending.splice(0) });
-  const fail = (reason: string) => tell({ kind: 'failed', reason });
+  const flush = () => {
+    tell({ kind: 'pushes', pushes: pending.splice(0) });
+  };
   const received = (push: PushReceived) => {
     if (pending.push(push) === 1) setTimeout(flush, TELL_EVERY_MS);
   };
@@ -40,19 +42,14 @@ function main(port: number, network: string): void {
     const take = (body: string) => {
       const at = monotonicMs();
       response.writeHead(200, { connection: 'close' }).end();
-      try {
-        parsePush(body);
-        received({ ip, by, at });
-      } catch (error) {
-        fail(`a malformed push to ${ip}: ${messageOf(error)}`);
-      }
+      received({ ip, by, at, ...faultIn(body) });
     };
     text(request).then(take, () => request.destroy());
   });
   server.on('connection', (socket: Socket) => {
     if (socket.remoteAddress?.startsWith(network) !== true) socket.destroy();
   });
-  server.on('error', (error) => fail(`${error.message}: name another port by --init-port`));
+  server.on('error', (error) => tell({ kind: 'failed', reason: error.message }));
   server.listen({ port, host: '0.0.0.0', backlog: 4_096 }, () => tell({ kind: 'listening' }));
   process.on('disconnect', () => process.exit());
 }
@@ -62,6 +59,15 @@ function certificate() {
   const subject = { addresses: ['127.0.0.1'], now: Date.now(), validForMs: 24 * 3_600_000 };
   const { key, certificate: cert } = selfSignedCertificate(subject);
   return { key, cert };
+}
+
+function faultIn(body: string): { fault?: string } {
+  try {
+    parsePush(body);
+    return {};
+  } catch (error) {
+    return { fault: error instanceof Error ? error.message : String(error) };
+  }
 }
 
 main(Number(process.argv[2]), process.argv[3] ?? '');

@@ -5,7 +5,7 @@ import type { PushReceived, ReceiverMessage } from './receiver-process.ts';
 
 /** The process that plays all init containers. */
 export interface Receiver extends AsyncDisposable {
-  /** Rejects at the first malformed push, or when the process ends. */
+  /** Rejects if the process ends before it is disposed of. */
   readonly died: Promise<never>;
   /** Who is told of every push, until the next one takes over. */
   listen(listener: (push: PushReceived) => void): void;
@@ -22,29 +22,32 @@ export async function startReceiver(port: number, network = '127.'): Promise<Rec
   const child = fork(PROGRAM, [String(port), network], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
+  let disposed = false;
   const ended = once(child, 'exit');
-  const { promise: died, reject } = Promise.withResolvers<never>();
-  const listening = Promise.withResolvers<void>();
-  let listener: ((push: PushReceived) => void) | undefined;
-  child.on('exit', (code, signal) =>
-    reject(new Error(`the receiver ended with ${signal ?? code}`)),
-  );
-  child.on('message', (message: ReceiverMessage) => {
-    if (message.kind === 'listening') listening.resolve();
-    else if (message.kind === 'failed') reject(new Error(message.reason));
-    else for (const push of message.pushes) listener?.(push);
+  const died = ended.then(([code, signal]) => {
+    if (disposed) return new Promise<never>(() => {});
+    throw new Error(`the receiver ended with ${signal ?? code}`);
   });
-  const stop = async () => {
-    if (child.connected) child.disconnect();
-    await ended;
-  };
-  void died.catch(stop);
-  await Promise.race([listening.promise, died]);
+  died.catch(() => {});
+  const [first] = (await Promise.race([once(child, 'message'), died])) as [ReceiverMessage];
+  if (first.kind === 'failed') {
+    disposed = true;
+    child.disconnect();
+    throw new Error(`${first.reason}: name another port by --init-port`);
+  }
+  let listener: ((push: PushReceived) => void) | undefined;
+  child.on('message', (message: ReceiverMessage) => {
+    if (message.kind === 'pushes') for (const push of message.pushes) listener?.(push);
+  });
   return {
     died,
     listen(next) {
       listener = next;
     },
-    [Symbol.asyncDispose]: stop,
+    async [Symbol.asyncDispose]() {
+      disposed = true;
+      if (child.connected) child.disconnect();
+      await ended;
+    },
   };
 }

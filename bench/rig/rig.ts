@@ -8,8 +8,8 @@ import { provisionKube } from '../../test/support/real/provision-kube.ts';
 import { provisionVault } from '../../test/support/real/provision-vault.ts';
 import type { ControllerEnvironment } from '../subjects/subject.ts';
 import { createApi } from './api.ts';
+import { createKubelet, type Kubelet } from './kubelet.ts';
 import { CONTROLLER_NAMESPACE, POD_NAMESPACE, POD_ROLE } from './names.ts';
-import { createKubelet, type Kubelet } from './pods.ts';
 
 /** Real servers, and a controller's identity on them. */
 export interface Rig extends AsyncDisposable {

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Delivery, type Summary, summarise } from './ledger.ts';
+import { type Background, createBackground } from './background.ts';
+import type { Kubelet } from './kubelet.ts';
+import { createLedger, type Ledger, type Summary } from './ledger.ts';
 import { monotonicMs } from './monotonic.ts';
-import type { BenchPod, Kubelet } from './pods.ts';
-import { createBackground } from './pool.ts';
+import type { BenchPod } from './pods.ts';
 import type { Program } from './program.ts';
 import type { Receiver } from './receiver.ts';
 
@@ -10,9 +11,9 @@ import type { Receiver } from './receiver.ts';
 const ENDING_AT_ONCE = 32;
 
 /** Has every pod's start reported, at its own pace; resolves when all reports have been taken. */
-export type Pace = <Pod>(
-  pods: readonly Pod[],
-  report: (pod: Pod) => Promise<void>,
+export type Pace = (
+  pods: readonly BenchPod[],
+  report: (pod: BenchPod) => Promise<void>,
 ) => Promise<void>;
 
 export interface Wave {
@@ -33,33 +34,43 @@ export interface Wave {
  * @throws when the program or the receiver dies, the API server refuses, or a push is malformed
  */
 export async function runWave(wave: Wave): Promise<Summary> {
-  const { kubelet, receiver, program } = wave;
-  const pods = wave.pods.map((pod) => Object.assign(new Delivery(), pod));
-  const podAt = new Map(pods.map((pod) => [pod.ip, pod]));
-  const ending = createBackground(ENDING_AT_ONCE, async (pod: BenchPod & Delivery) => {
+  const { kubelet, receiver, pods, program } = wave;
+  const ledger = createLedger();
+  const ending = createBackground(ENDING_AT_ONCE, async (pod: BenchPod) => {
     await kubelet.reportRunning(pod);
-    pod.endTaken = monotonicMs();
+    ledger.endTaken(pod.ip, monotonicMs());
   });
-  const allPushed = Promise.withResolvers<void>();
-  let [waiting, strays] = [pods.length, 0];
-  receiver.listen(({ ip, at }) => {
-    const pod = podAt.get(ip);
-    if (pod === undefined) strays += 1;
-    if (pod?.pushes.push(at) !== 1) return;
-    ending.add(pod);
-    waiting -= 1;
-    if (waiting === 0) allPushed.resolve();
-  });
-  const reported = wave.pace(pods, async (pod) => {
-    await kubelet.reportStarted(pod, () => {
-      pod.startSent = monotonicMs();
-    });
-    pod.startTaken = monotonicMs();
-  });
-  const delivered = Promise.all([reported, allPushed.promise]);
-  const failure = [program.died, receiver.died];
-  await Promise.race([delivered, sleep(wave.withinMs, undefined, { ref: false }), ...failure]);
+  const malformed = followPushes(receiver, pods, ledger, ending);
+  const report = async (pod: BenchPod) => {
+    await kubelet.reportStarted(pod, () => ledger.startSent(pod.ip, monotonicMs()));
+    ledger.startTaken(pod.ip, monotonicMs());
+  };
+  const delivered = async () => {
+    await wave.pace(pods, report);
+    await ledger.allPushed();
+  };
+  const failure = [malformed, program.died, receiver.died];
+  await Promise.race([delivered(), sleep(wave.withinMs, undefined, { ref: false }), ...failure]);
   await ending.drained();
   await Promise.race([sleep(wave.settleMs), ...failure]);
-  return summarise(pods, strays);
+  return ledger.summary();
+}
+
+/** Enters each push into the ledger and lets its pod go on; rejects at the first malformed one. */
+function followPushes(
+  receiver: Wave['receiver'],
+  pods: readonly BenchPod[],
+  ledger: Ledger,
+  ending: Background<BenchPod>,
+): Promise<never> {
+  const podOf = new Map(pods.map((pod) => [pod.ip, pod]));
+  for (const pod of pods) ledger.expect(pod.ip);
+  const malformed = Promise.withResolvers<never>();
+  malformed.promise.catch(() => {});
+  receiver.listen(({ ip, at, fault }) => {
+    if (fault !== undefined) malformed.reject(new Error(`a malformed push to ${ip}: ${fault}`));
+    const pod = podOf.get(ip);
+    if (ledger.pushed(ip, at) && pod !== undefined) ending.add(pod);
+  });
+  return malformed.promise;
 }

@@ -1,6 +1,7 @@
-import { timesFloor, upTo } from '../report/figure.ts';
 import { percentile } from '../report/statistics.ts';
-import { bursting, deliveryRun, faultFigures, faults, WRITES_AT_ONCE } from './delivery-run.ts';
+import { deliveryRun, WRITES_AT_ONCE } from './delivery-run.ts';
+import { faultFigures, faults } from './faults.ts';
+import { bursting } from './pace.ts';
 import type { Scenario } from './scenario.ts';
 
 const GRACE_MS = 60_000;
@@ -18,26 +19,39 @@ export function burst(pods: number): Scenario {
       'if that report takes more than 30 s, so a second push does not count as unneeded when the ' +
       'benchmark itself was that late (see the last row).',
     figures: [
-      { id: 'total', label: 'first status sent → last push', unit: 's', target: timesFloor(1.3) },
+      {
+        id: 'total',
+        label: 'first status sent → last push',
+        unit: 's',
+        target: { kind: 'times-floor', atMost: 1.3 },
+      },
       { id: 'p99', label: 'status sent → push, p99', unit: 'ms' },
       { id: 'cpu', label: 'CPU per pod', unit: 'ms/pod' },
-      { id: 'peak', label: 'peak memory', unit: 'MB', target: upTo(160) },
+      {
+        id: 'peak',
+        label: 'peak memory',
+        unit: 'MB',
+        target: { kind: 'absolute', atMost: 160 },
+      },
       ...faultFigures,
       { id: 'slowest-end', label: 'push → end reported by the benchmark, slowest', unit: 's' },
     ],
     runSeconds: Math.round(8 + pods * 0.0065),
-    prepare: (lab) => async (subject) => {
-      const withinMs = GRACE_MS + pods * MS_PER_POD;
-      const run = { pods, pace: bursting(WRITES_AT_ONCE), withinMs };
-      const delivered = await deliveryRun(lab, subject, run);
-      return {
-        total: delivered.totalMs / 1_000,
-        p99: percentile(delivered.fromSent, 99),
-        cpu: delivered.cpuMsPerPod,
-        peak: delivered.peakMb,
-        ...faults(delivered),
-        'slowest-end': delivered.slowestEnd / 1_000,
-      };
-    },
+    prepare: async (lab) => ({
+      async measure(subject) {
+        const withinMs = GRACE_MS + pods * MS_PER_POD;
+        const run = { pods, pace: bursting(WRITES_AT_ONCE), withinMs };
+        const delivered = await deliveryRun(lab, subject, run);
+        return {
+          total: delivered.totalMs / 1_000,
+          p99: percentile(delivered.fromSent, 99),
+          cpu: delivered.cpuMsPerPod,
+          peak: delivered.peakMb,
+          ...faults(delivered),
+          'slowest-end': delivered.slowestEnd / 1_000,
+        };
+      },
+      [Symbol.asyncDispose]: async () => {},
+    }),
   };
 }

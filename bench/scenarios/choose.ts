@@ -20,7 +20,8 @@ type Choice = Pick<Options, 'only' | 'quick' | 'subject' | 'beside'>;
  * @throws UsageError for a name that no scenario has
  */
 export function chooseScenarios({ only, quick, subject, beside }: Choice): Scenario[] {
-  const all = allScenarios(quick)
+  const scenarios = quick ? quickScenarios() : wholeScenarios();
+  const all = scenarios
     .filter(({ withoutFloor }) => !(withoutFloor && subject === 'floor'))
     .filter(({ name }) => beside === undefined || OF_ANY_VERSION.test(name));
   const names = all.map(({ name }) => name);
@@ -32,26 +33,40 @@ export function chooseScenarios({ only, quick, subject, beside }: Choice): Scena
 }
 
 const IDLE = { name: 'idle', atMost: { cpu: 2, memory: 95 } };
-const CROWDED = { name: 'idle50000', atMost: { cpu: 3, memory: 110 } };
 
-function allScenarios(quick: boolean): Scenario[] {
-  const pods = quick ? { singles: 1, many: 5 } : { singles: 5, many: 50 };
-  const short = [trickle(30), burst(1_000), idle({ ...IDLE, runningPods: 500, idleSeconds: 5 })];
-  const whole = [
+function wholeScenarios(): Scenario[] {
+  return [
+    initStart,
     trickle(200),
     burst(1_000),
     burst(5_000),
     idle({ ...IDLE, runningPods: 5_000, idleSeconds: 30 }),
-    idle({ ...CROWDED, runningPods: 50_000, idleSeconds: 30 }),
-  ];
-  return [
-    initStart,
-    ...(quick ? short : whole),
+    idle({
+      name: 'idle50000',
+      runningPods: 50_000,
+      idleSeconds: 30,
+      atMost: { cpu: 3, memory: 110 },
+    }),
     statusPage,
     tokenLife,
     failover('lease'),
     failover('raft'),
-    onNode(pods),
-    peers(pods),
+    onNode({ singles: 5, many: 50 }),
+    peers({ singles: 5, many: 50 }),
+  ];
+}
+
+function quickScenarios(): Scenario[] {
+  return [
+    initStart,
+    trickle(30),
+    burst(1_000),
+    idle({ ...IDLE, runningPods: 500, idleSeconds: 5 }),
+    statusPage,
+    tokenLife,
+    failover('lease'),
+    failover('raft'),
+    onNode({ singles: 1, many: 5 }),
+    peers({ singles: 1, many: 5 }),
   ];
 }

@@ -1,12 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Figure } from '../report/figure.ts';
 import type { Lab } from '../rig/lab.ts';
 import type { Summary } from '../rig/ledger.ts';
-import { monotonicMs } from '../rig/monotonic.ts';
 import { forEachAtOnce } from '../rig/pool.ts';
 import { usageOf } from '../rig/process-usage.ts';
 import { type Pace, runWave } from '../rig/wave.ts';
 import type { Subject } from '../subjects/subject.ts';
+import { bursting } from './pace.ts';
 
 /** Concurrent writes of pods and statuses. */
 export const WRITES_AT_ONCE = 48;
@@ -44,9 +42,8 @@ export async function deliveryRun(
   await using program = await subject.startController(await rig.environment(lab.folder()));
   const common = { kubelet, receiver: await lab.receiver(), program };
   const warm = { pods: warmUp, pace: bursting(1), withinMs: WARM_UP_WITHIN_MS, settleMs: 0 };
-  const { lost } = await runWave({ ...common, ...warm });
-  if (lost > 0) {
-    const pushed = warmUp.length - lost;
+  const { pushed } = await runWave({ ...common, ...warm });
+  if (pushed < warmUp.length) {
     throw new Error(`${subject.name} has served ${pushed} of the first ${warmUp.length} pods`);
   }
   using _ = meanwhile?.();
@@ -55,32 +52,4 @@ export async function deliveryRun(
   const after = usageOf(program.pid);
   const cpuMsPerPod = (after.cpuMs - before.cpuMs) / count;
   return { ...summary, cpuMsPerPod, peakMb: after.peakMb };
-}
-
-/** One pod each `everyMs` milliseconds, whatever the reports take. */
-export function trickling(everyMs: number): Pace {
-  return async (pods, report) => {
-    const begin = monotonicMs();
-    const reports = pods.map(async (pod, index) => {
-      await sleep(Math.max(0, begin + index * everyMs - monotonicMs()));
-      await report(pod);
-    });
-    await Promise.all(reports);
-  };
-}
-
-/** All pods, `width` reports under way at a time. */
-export function bursting(width: number): Pace {
-  return (pods, report) => forEachAtOnce(pods, width, report);
-}
-
-/** What no program may do, however fast it is. */
-export const faultFigures: readonly Figure[] = [
-  { id: 'lost', label: 'pods without a push', unit: 'pods', target: { kind: 'zero' } },
-  { id: 'duplicates', label: 'unneeded pushes', unit: 'pods', target: { kind: 'zero' } },
-];
-
-/** The values of `faultFigures`. */
-export function faults({ lost, duplicates }: Summary) {
-  return { lost, duplicates };
 }

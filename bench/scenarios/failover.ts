@@ -1,28 +1,39 @@
 import { join } from 'node:path';
 import type { Election, Run } from '../failover/stage.ts';
 import type { Figure } from '../report/figure.ts';
-import { always } from '../report/figure.ts';
 import { startRemote } from '../rig/remote.ts';
 import type { Scenario, Values } from './scenario.ts';
 
 const IN_OWN_NETWORK = join(import.meta.dirname, '../../tools/in-own-network');
 const PROCESS = join(import.meta.dirname, '../failover/process.ts');
 
+interface Harm {
+  readonly id: string;
+  readonly label: string;
+  /** The longest that a pod may wait then, in milliseconds. */
+  readonly atMost: number;
+}
+
 const ELECTIONS: Readonly<Record<Election, { name: string; title: string }>> = {
   lease: { name: 'failover', title: 'Failover' },
   raft: { name: 'failover-raft', title: 'Failover with Raft' },
 };
 
-/** What happens to the leader, and the longest that a pod may wait then, in milliseconds. */
-const HARMS = [
+/** What happens to the leader. */
+const HARMS: readonly Harm[] = [
   { id: 'kill', label: 'killed (SIGKILL)', atMost: 1_000 },
   { id: 'stop', label: 'stopped (SIGTERM)', atMost: 500 },
   { id: 'vanish', label: 'machine vanishes', atMost: 3_000 },
 ];
 
-function afterHarm({ id, label, atMost }: (typeof HARMS)[number]): Figure[] {
+function afterHarm({ id, label, atMost }: Harm): Figure[] {
   return [
-    { id: `${id}-wait`, label: `${label}: longest wait`, unit: 'ms', target: always(atMost) },
+    {
+      id: `${id}-wait`,
+      label: `${label}: longest wait`,
+      unit: 'ms',
+      target: { kind: 'every-run', atMost },
+    },
     { id: `${id}-takeover`, label: `${label} → push by another`, unit: 'ms' },
     { id: `${id}-duplicates`, label: `${label}: second pushes`, unit: 'pods' },
   ];
@@ -30,7 +41,12 @@ function afterHarm({ id, label, atMost }: (typeof HARMS)[number]): Figure[] {
 
 /** What is the same whatever is done. */
 const IN_ALL: readonly Figure[] = [
-  { id: 'rolling-p99', label: 'restarted in turn: wait, p99', unit: 'ms', target: always(2_000) },
+  {
+    id: 'rolling-p99',
+    label: 'restarted in turn: wait, p99',
+    unit: 'ms',
+    target: { kind: 'every-run', atMost: 2_000 },
+  },
   { id: 'rolling-wait', label: 'restarted in turn: longest wait', unit: 'ms' },
   { id: 'rolling-duplicates', label: 'restarted in turn: second pushes', unit: 'pods' },
   { id: 'lost', label: 'pods without a push, in all', unit: 'pods', target: { kind: 'zero' } },
@@ -60,15 +76,17 @@ export function failover(election: Election): Scenario {
     runs: 10,
     withoutFloor: true,
     runSeconds: 25,
-    async prepare(lab, shared) {
+    async prepare(lab) {
       const remote = await startRemote<Run, Values>({
         name: 'the process with the controllers’ network',
         words: [IN_OWN_NETWORK, process.execPath, PROCESS, String(lab.initPort)],
         env: process.env,
       });
-      shared.use(remote);
       lab.noteVersions(remote.versions);
-      return () => remote.ask({ folder: lab.folder(), election });
+      return {
+        measure: () => remote.ask({ folder: lab.folder(), election }),
+        [Symbol.asyncDispose]: () => remote[Symbol.asyncDispose](),
+      };
     },
   };
 }

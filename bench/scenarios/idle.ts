@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { upTo } from '../report/figure.ts';
 import type { Lab } from '../rig/lab.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
 import { forEachAtOnce } from '../rig/pool.ts';
@@ -8,7 +7,8 @@ import type { Program } from '../rig/program.ts';
 import type { Rig } from '../rig/rig.ts';
 import { type Pace, runWave } from '../rig/wave.ts';
 import type { Subject } from '../subjects/subject.ts';
-import { faultFigures, faults, WRITES_AT_ONCE } from './delivery-run.ts';
+import { WRITES_AT_ONCE } from './delivery-run.ts';
+import { faultFigures, faults } from './faults.ts';
 import type { Scenario, Values } from './scenario.ts';
 
 const FIRST_PUSH_WITHIN_MS = 60_000;
@@ -38,16 +38,34 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
       `longer if it is still listing pods. CPU time is then measured over ${idleSeconds} quiet ` +
       'seconds, and memory at the end.',
     figures: [
-      { id: 'first-push', label: 'process start → first push', unit: 's', target: upTo(1.5) },
-      { id: 'cpu', label: 'CPU when idle', unit: 'ms/s', target: upTo(atMost.cpu) },
-      { id: 'memory', label: 'memory when idle', unit: 'MB', target: upTo(atMost.memory) },
+      {
+        id: 'first-push',
+        label: 'process start → first push',
+        unit: 's',
+        target: { kind: 'absolute', atMost: 1.5 },
+      },
+      {
+        id: 'cpu',
+        label: 'CPU when idle',
+        unit: 'ms/s',
+        target: { kind: 'absolute', atMost: atMost.cpu },
+      },
+      {
+        id: 'memory',
+        label: 'memory when idle',
+        unit: 'MB',
+        target: { kind: 'absolute', atMost: atMost.memory },
+      },
       ...faultFigures,
     ],
     runSeconds: Math.round(2 + SETTLED_AFTER_MS / 1_000 + idleSeconds),
-    async prepare(lab, shared) {
-      const rig = shared.use(await lab.startRig());
+    async prepare(lab) {
+      const rig = await lab.startRig();
       await fill(rig, lab, runningPods);
-      return (subject) => measure(rig, lab, subject, idleSeconds);
+      return {
+        measure: (subject) => measure(rig, lab, subject, idleSeconds),
+        [Symbol.asyncDispose]: () => rig[Symbol.asyncDispose](),
+      };
     },
   };
 }
@@ -63,7 +81,7 @@ async function measure(rig: Rig, lab: Lab, subject: Subject, idleSeconds: number
   const { kubelet } = rig;
   const pods = lab.pods(1);
   for (const pod of pods) await kubelet.create(pod);
-  for (const pod of pods) await kubelet.reportStarted(pod);
+  for (const pod of pods) await kubelet.reportStarted(pod, () => {});
   await using program = await subject.startController(await rig.environment(lab.folder()));
   const summary = await runWave({
     kubelet,

@@ -1,7 +1,6 @@
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../test/support/real/process/free-port.ts';
-import { upTo } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';
 import type { Lab } from '../rig/lab.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
@@ -22,18 +21,31 @@ export const initStart: Scenario = {
     `Each run takes the median of ${STARTS} starts, measuring time and peak memory until the ` +
     'port accepts a TCP connection. The floor is Node.js with a bare https server.',
   figures: [
-    { id: 'listening', label: 'process start → listening', unit: 'ms', target: upTo(80) },
-    { id: 'peak', label: 'peak memory', unit: 'MB', target: upTo(64) },
+    {
+      id: 'listening',
+      label: 'process start → listening',
+      unit: 'ms',
+      target: { kind: 'absolute', atMost: 80 },
+    },
+    {
+      id: 'peak',
+      label: 'peak memory',
+      unit: 'MB',
+      target: { kind: 'absolute', atMost: 64 },
+    },
   ],
   runSeconds: 3,
-  prepare: (lab) => async (subject) => {
-    const starts = [];
-    for (let start = 0; start < STARTS; start += 1) starts.push(await startOnce(lab, subject));
-    return {
-      listening: median(starts.map(({ listening }) => listening)),
-      peak: median(starts.map(({ peak }) => peak)),
-    };
-  },
+  prepare: async (lab) => ({
+    async measure(subject) {
+      const starts = [];
+      for (let start = 0; start < STARTS; start += 1) starts.push(await startOnce(lab, subject));
+      return {
+        listening: median(starts.map(({ listening }) => listening)),
+        peak: median(starts.map(({ peak }) => peak)),
+      };
+    },
+    [Symbol.asyncDispose]: async () => {},
+  }),
 };
 
 async function startOnce(lab: Lab, subject: Subject) {

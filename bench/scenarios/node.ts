@@ -3,7 +3,6 @@ import { type NodeProcess, requireNode, startOnNode } from '../node/on-node.ts';
 import type { PodKind } from '../node/pod-kinds.ts';
 import type { Way } from '../node/way.ts';
 import type { Figure } from '../report/figure.ts';
-import { upTo } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';
 import type { Scenario, Values } from './scenario.ts';
 
@@ -22,12 +21,15 @@ export function onNode({ singles, many }: OnNode): Scenario {
     figures: figuresOf(many),
     runSeconds: Math.round(singles * 10 + many * 0.8),
     require: requireNode,
-    async prepare(lab, shared) {
-      const node = shared.use(await startOnNode());
+    async prepare(lab) {
+      const node = await startOnNode();
       lab.noteVersions(node.versions);
       await node.ask({ kind: 'served', count: 1 });
       const pods = { singles, many };
-      return ({ role }) => (role === 'ours' ? ours(node, pods) : floor(node, pods));
+      return {
+        measure: ({ role }) => (role === 'ours' ? ours(node, pods) : floor(node, pods)),
+        [Symbol.asyncDispose]: () => node[Symbol.asyncDispose](),
+      };
     },
   };
 }
@@ -55,10 +57,10 @@ function figuresOf(many: number): Figure[] {
   const part = { unit: 'ms' } as const;
   const ourPart = { ...part, withoutFloor: true } as const;
   return [
-    { id: 'one', label: one, unit: 's', target: upTo(1) },
+    { id: 'one', label: one, unit: 's', target: { kind: 'absolute', atMost: 1 } },
     { id: 'one-volume', label: `${one} *`, unit: 's' },
     { id: 'one-init', label: `${one} **`, unit: 's' },
-    { id: 'all', label: all, unit: 's', target: upTo(15) },
+    { id: 'all', label: all, unit: 's', target: { kind: 'absolute', atMost: 15 } },
     { id: 'all-init', label: `${all} **`, unit: 's' },
     { id: 'all-p50', label: `${many} pods: request → app runs, p50`, unit: 's' },
     { id: 'toInit', label: '1 pod: request → init container’s process **', ...part },

@@ -40,16 +40,19 @@ export function peers({ singles, many }: OnNode): Scenario {
       requireNode();
       for (const name of groups['peers'] ?? []) findBinary(name);
     },
-    async prepare(lab, shared) {
+    async prepare(lab) {
       const archives = await buildPeerImages(() => lab.folder());
       const sizes = await imageSizes(lab, archives[0]);
-      const node = shared.use(await startOnNode(archives));
+      const node = await startOnNode(archives);
       lab.noteVersions(node.versions);
       for (const kind of KINDS) await node.ask({ kind, count: 1 });
-      return async () => {
-        const all: Values[] = [sizes];
-        for (const kind of KINDS) all.push(await measureOne(node, kind, { singles, many }));
-        return Object.assign({}, ...all);
+      return {
+        async measure() {
+          const all: Values[] = [sizes];
+          for (const kind of KINDS) all.push(await measureOne(node, kind, { singles, many }));
+          return Object.assign({}, ...all);
+        },
+        [Symbol.asyncDispose]: () => node[Symbol.asyncDispose](),
       };
     },
   };

@@ -23,9 +23,11 @@ export interface Scenario {
    * @throws Failure or Error in one line, saying what to do
    */
   readonly require?: () => void;
-  /** Makes ready what all runs share. What it adds to `shared` ends after the last run. */
-  prepare(lab: Lab, shared: AsyncDisposableStack): Measure | Promise<Measure>;
+  /** Makes ready what all runs share. */
+  prepare(lab: Lab): Promise<Trial>;
 }
 
-/** One run of one program, with a value for each of the scenario's figures. */
-type Measure = (subject: Subject) => Promise<Values>;
+export interface Trial extends AsyncDisposable {
+  /** One run of one program; `values` has one for each of the scenario's figures. */
+  measure(subject: Subject): Promise<Values>;
+}

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inBackground } from '../../src/base/background.ts';
 import { DEFAULT_STATUS_PORT } from '../../src/config/schema/configuration.ts';
-import { bursting, deliveryRun, WRITES_AT_ONCE } from './delivery-run.ts';
+import { deliveryRun, WRITES_AT_ONCE } from './delivery-run.ts';
+import { bursting } from './pace.ts';
 import type { Scenario } from './scenario.ts';
 
 const BURST = { pods: 1_000, pace: bursting(WRITES_AT_ONCE), withinMs: 90_000 };
@@ -21,17 +22,20 @@ export const statusPage: Scenario = {
   ]),
   withoutFloor: true,
   runSeconds: 30,
-  prepare: (lab) => async (subject) => {
-    const values: Record<string, number> = {};
-    for (const [program, meanwhile] of Object.entries(COLUMNS)) {
-      const delivered = await deliveryRun(lab, subject, { ...BURST, meanwhile });
-      if (delivered.lost > 0) throw new Error(`${program}: some pods got no push`);
-      values[`${program} total`] = delivered.totalMs / 1_000;
-      values[`${program} cpu`] = delivered.cpuMsPerPod;
-      values[`${program} peak`] = delivered.peakMb;
-    }
-    return values;
-  },
+  prepare: async (lab) => ({
+    async measure(subject) {
+      const values: Record<string, number> = {};
+      for (const [program, meanwhile] of Object.entries(COLUMNS)) {
+        const delivered = await deliveryRun(lab, subject, { ...BURST, meanwhile });
+        if (delivered.pushed < BURST.pods) throw new Error(`${program}: some pods got no push`);
+        values[`${program} total`] = delivered.totalMs / 1_000;
+        values[`${program} cpu`] = delivered.cpuMsPerPod;
+        values[`${program} peak`] = delivered.peakMb;
+      }
+      return values;
+    },
+    [Symbol.asyncDispose]: async () => {},
+  }),
 };
 
 function openPage(): Disposable {

@@ -7,7 +7,8 @@ import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { ServerProcess } from '../../test/support/real/process/server-process.ts';
 import { until } from '../../test/support/until.ts';
 import { median } from '../report/statistics.ts';
-import { memoryOf, usageOf } from '../rig/process-usage.ts';
+import { memoryOf } from '../rig/memory-maps.ts';
+import { usageOf } from '../rig/process-usage.ts';
 import type { Scenario } from './scenario.ts';
 
 const PODS = 5;
@@ -42,18 +43,22 @@ export const tokenLife: Scenario = {
   ],
   withoutFloor: true,
   runSeconds: 30,
-  async prepare(lab, shared) {
-    const vault = shared.use(await startOpenBao());
+  async prepare(lab) {
+    const vault = await startOpenBao();
     const approle = await appRoleOn(vault, { roles: ['web'], tokenTtl: TTL });
-    return async () => {
-      await using all = new AsyncDisposableStack();
-      const [sidecars, agents]: [Beside[], Beside[]] = [[], []];
-      while (sidecars.length < PODS) sidecars.push(all.use(await startSidecar(approle)));
-      while (agents.length < PODS) agents.push(all.use(await startAgent(vault, lab.folder())));
-      const everyone = [...sidecars, ...agents];
-      const done = () => everyone.every((one) => one.renewals() >= RENEWALS);
-      await until('each has renewed its token', done, 60_000);
-      return { ...figuresOf('sidecar', sidecars), ...figuresOf('agent', agents) };
+    return {
+      async measure() {
+        await using all = new AsyncDisposableStack();
+        const sidecars = await times(PODS, async () => all.use(await startSidecar(approle)));
+        const agents = await times(PODS, async () =>
+          all.use(await startAgent(vault, lab.folder())),
+        );
+        const everyone = [...sidecars, ...agents];
+        const done = () => everyone.every((one) => one.renewals() >= RENEWALS);
+        await until('each has renewed its token', done, 60_000);
+        return { ...figuresOf('sidecar', sidecars), ...figuresOf('agent', agents) };
+      },
+      [Symbol.asyncDispose]: () => vault[Symbol.asyncDispose](),
     };
   },
 };
@@ -85,8 +90,12 @@ async function startSidecar(approle: AppRole): Promise<Beside> {
 async function startAgent(vault: OpenBao, folder: string): Promise<Beside> {
   const asked = { policies: ['default'], ttl: TTL };
   const made = await vault.request<NewToken>('POST', 'auth/token/create', asked);
-  const [config, log] = [join(folder, 'agent.hcl'), join(folder, 'log')];
-  writeFileSync(join(folder, 'token'), made.auth.client_token, { mode: 0o600 });
+  const [tokenFile, config, log] = [
+    join(folder, 'token'),
+    join(folder, 'agent.hcl'),
+    join(folder, 'log'),
+  ];
+  writeFileSync(tokenFile, made.auth.client_token, { mode: 0o600 });
   writeFileSync(config, agentConfig(vault, folder));
   const agent = new ServerProcess({
     name: 'agent',
@@ -118,4 +127,10 @@ function agentConfig({ addr }: OpenBao, folder: string): string {
       sink "file" { config = { path = "${folder}/sink" } }
     }
   `;
+}
+
+async function times<T>(count: number, make: () => Promise<T>): Promise<T[]> {
+  const made: T[] = [];
+  while (made.length < count) made.push(await make());
+  return made;
 }

@@ -1,6 +1,7 @@
-import { timesFloor } from '../report/figure.ts';
 import { percentile } from '../report/statistics.ts';
-import { deliveryRun, faultFigures, faults, trickling } from './delivery-run.ts';
+import { deliveryRun } from './delivery-run.ts';
+import { faultFigures, faults } from './faults.ts';
+import { trickling } from './pace.ts';
 import type { Scenario } from './scenario.ts';
 
 const EVERY_MS = 100;
@@ -19,21 +20,29 @@ export function trickle(pods: number): Scenario {
     figures: [
       { id: 'p50', label: 'status sent → push, p50', unit: 'ms' },
       { id: 'p90', label: 'status sent → push, p90', unit: 'ms' },
-      { id: 'p99', label: 'status sent → push, p99', unit: 'ms', target: timesFloor(1.4) },
+      {
+        id: 'p99',
+        label: 'status sent → push, p99',
+        unit: 'ms',
+        target: { kind: 'times-floor', atMost: 1.4 },
+      },
       { id: 'answered-p99', label: 'status answered → push, p99', unit: 'ms' },
       ...faultFigures,
     ],
     runSeconds: Math.round(lastsMs / 1_000 + 8),
-    prepare: (lab) => async (subject) => {
-      const run = { pods, pace: trickling(EVERY_MS), withinMs: lastsMs + GRACE_MS };
-      const delivered = await deliveryRun(lab, subject, run);
-      return {
-        p50: percentile(delivered.fromSent, 50),
-        p90: percentile(delivered.fromSent, 90),
-        p99: percentile(delivered.fromSent, 99),
-        'answered-p99': percentile(delivered.fromTaken, 99),
-        ...faults(delivered),
-      };
-    },
+    prepare: async (lab) => ({
+      async measure(subject) {
+        const run = { pods, pace: trickling(EVERY_MS), withinMs: lastsMs + GRACE_MS };
+        const delivered = await deliveryRun(lab, subject, run);
+        return {
+          p50: percentile(delivered.fromSent, 50),
+          p90: percentile(delivered.fromSent, 90),
+          p99: percentile(delivered.fromSent, 99),
+          'answered-p99': percentile(delivered.fromTaken, 99),
+          ...faults(delivered),
+        };
+      },
+      [Symbol.asyncDispose]: async () => {},
+    }),
   };
 }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodSeen } from '../../../e2e/support/pods.ts';
 import { vaultCli } from '../../../e2e/support/vault-cli.ts';
-import { memoryOf } from '../../rig/process-usage.ts';
+import { memoryOf } from '../../rig/memory-maps.ts';
 
 /** What each pod has cost. */
 export interface Costs {
