@@ -78,7 +78,7 @@ test('the controller collects its garbage early, even with memory to spare', asy
   controller.signal('SIGUSR2');
   const { growth } = await controller.says({ msg: /^churned/ });
   assert.equal(await controller.stop(), 0);
-  assert.ok(Number(growth) < 2.5, `the heap grew ${growth} times`);
+  assert.ok(Number(growth) < 2.5, `the heap grew ${Number(growth)} times`);
 });
 
 const WRONG = `vault:
