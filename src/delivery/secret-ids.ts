@@ -6,10 +6,9 @@ import {
   successfulStart,
 } from '../kube/pod-facts.ts';
 import { PUSH_DEADLINE_MS } from '../wire/answer.ts';
-import { type CredentialSource, vaultFailure } from './credential-source.ts';
+import { type CredentialSource, vaultFailure, type WrappingToken } from './credential-source.ts';
 import type { Report } from './report.ts';
 import type { WorkQueue } from './work-queue.ts';
-import type { WrappingToken } from './wrapping-token.ts';
 
 const RETRY_MS = 10_000;
 const TRIES = 5;

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import type { AuthorizationRule } from '../../../src/base/pattern.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { DeliveryController } from '../../../src/delivery/controller.ts';
-import type { CredentialSource } from '../../../src/delivery/credential-source.ts';
+import type { CredentialSource, WrappingToken } from '../../../src/delivery/credential-source.ts';
 import type { ProbeOutcome, Pusher, PushOutcome, Target } from '../../../src/delivery/pusher.ts';
 import type { PodRef, Report, VaultProblem } from '../../../src/delivery/report.ts';
-import type { WrappingToken } from '../../../src/delivery/wrapping-token.ts';
 import type { PodEvent } from '../../../src/kube/pod-events.ts';
 import {
   FinalVaultError,
