@@ -1,3 +1,6 @@
+/** What the doctor finds, and how it is printed. */
+import { styleText } from 'node:util';
+
 /** The result of one check. Programs read `check` and `subject`, so they must not change. */
 export type Finding = Named & (Good | Bad);
 
@@ -22,7 +25,7 @@ interface Bad {
   readonly remedy: string;
 }
 
-interface About {
+export interface About {
   ok(reason: string): Finding;
   skipped(reason: string): Finding;
   warning(reason: string, remedy: string): Finding;
@@ -45,4 +48,71 @@ export function nameOf({ check, subject }: Finding): string {
 
 export function hasFailed(findings: readonly Finding[]): boolean {
   return findings.some(({ result }) => result === 'failed');
+}
+
+const MARKS: Readonly<Record<Finding['result'], string>> = {
+  ok: '✓',
+  warning: '!',
+  failed: '✗',
+  skipped: '–',
+};
+
+const COLOURS = { ok: 'green', warning: 'yellow', failed: 'red', skipped: 'gray' } as const;
+
+/** Maximum width of the column of check names. */
+const WIDEST = 40;
+
+/** Renders one line for each finding, and a second one with the remedy. */
+export function renderTable(
+  findings: readonly Finding[],
+  { headline, colours }: { readonly headline: string | undefined; readonly colours: boolean },
+): string {
+  const width = Math.min(WIDEST, Math.max(0, ...findings.map((one) => nameOf(one).length)));
+  const paint = (finding: Finding, text: string) =>
+    colours ? styleText(COLOURS[finding.result], text, { validateStream: false }) : text;
+  const lines = findings.flatMap((finding) => {
+    const head = `${paint(finding, MARKS[finding.result])} ${nameOf(finding).padEnd(width)}  `;
+    const first = `${head}${finding.reason}`;
+    if (!('remedy' in finding)) return [first];
+    return [first, `${' '.repeat(width + 4)}→ ${finding.remedy}`];
+  });
+  const all = headline === undefined ? lines : [headline, '', ...lines];
+  return `${[...all, '', summary(findings)].join('\n')}\n`;
+}
+
+function summary(findings: readonly Finding[]): string {
+  const { failed, warning, ok, skipped } = countResults(findings);
+  const warnings = warning === 1 ? '1 warning' : `${warning} warnings`;
+  const rest = skipped === 0 ? '' : `, ${skipped} skipped`;
+  return `${failed} failed, ${warnings}, ${ok} ok${rest}`;
+}
+
+/** The first failure of a pod, or else its first warning. */
+export function headline(pod: string, findings: readonly Finding[]): string {
+  const first =
+    findings.find(({ result }) => result === 'failed') ??
+    findings.find(({ result }) => result === 'warning');
+  if (first === undefined) return `${pod}: nothing is wrong${advice(findings)}`;
+  const remedy = 'remedy' in first ? `\n  → ${first.remedy}` : '';
+  const degree = first.result === 'failed' ? '' : 'nothing is wrong, but ';
+  return `${pod}: ${degree}${nameOf(first)}: ${first.reason}${remedy}`;
+}
+
+/** There is no port check if the pod already has its credential. */
+function advice(findings: readonly Finding[]): string {
+  if (!findings.some(({ check }) => check === 'pod.port')) return '';
+  const known = findings.some((one) => one.check === 'kubernetes.election' && one.result === 'ok');
+  const where = known ? "the leader's log" : 'that the controller is running, and read its log';
+  return `; if it is still waiting, check ${where}`;
+}
+
+export function renderJson(findings: readonly Finding[]): string {
+  const document = { ok: !hasFailed(findings), counts: countResults(findings), findings };
+  return `${JSON.stringify(document, null, 2)}\n`;
+}
+
+function countResults(findings: readonly Finding[]): Record<Finding['result'], number> {
+  const counts = { ok: 0, warning: 0, failed: 0, skipped: 0 };
+  for (const { result } of findings) counts[result] += 1;
+  return counts;
 }

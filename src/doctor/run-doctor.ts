@@ -1,5 +1,5 @@
 import { systemClock } from '../base/clock.ts';
-import { readTextSync } from '../base/user-text.ts';
+import { type Environment, readTextSync } from '../base/user-text.ts';
 import { type Loaded, loadSettings } from '../config/load-settings.ts';
 import type { Settings } from '../config/settings.ts';
 import {
@@ -8,14 +8,20 @@ import {
   serviceAccountDir,
   usesServiceAccount,
 } from '../kube/api/credentials.ts';
-import { examine } from './examine.ts';
-import { examinePod } from './examine-pod.ts';
-import { about, type Finding, hasFailed } from './finding.ts';
-import type { DoctorCommand } from './parts.ts';
-import { headline, renderJson, renderTable } from './render.ts';
+import { createPodsApi, podScope } from '../kube/pods-api.ts';
+import { parseRoleName } from '../wire/role-name.ts';
+import { examineElection, examineRaftDir } from './election.ts';
+import { about, type Finding, hasFailed, headline, renderJson, renderTable } from './finding.ts';
+import { examineKubelets } from './kubernetes/kubelets.ts';
+import { examineKubernetes } from './kubernetes.ts';
+import { examinePod } from './one-pod.ts';
+import type { DoctorCommand, DoctorParts } from './parts.ts';
+import { examineVault } from './vault.ts';
+import { examineAppRole, examineKeepAlive, examinePki } from './vault-policy.ts';
+import { examinePods } from './waiting-pods.ts';
 
 interface DoctorEnvironment {
-  readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly variables: Environment;
   /** Whether the output goes to a terminal. */
   readonly isTerminal: boolean;
   readonly print: (text: string) => void;
@@ -27,13 +33,12 @@ const EXIT = { fine: 0, failed: 1, badConfiguration: 2 } as const;
 export async function runDoctor(
   command: DoctorCommand,
   { configName, configText }: { readonly configName: string; readonly configText: string },
-  environment: DoctorEnvironment,
+  { variables, isTerminal, print }: DoctorEnvironment,
 ): Promise<number> {
-  const { variables, isTerminal, print } = environment;
   const { pod, output } = command;
   const loaded = loadSettings(configText, variables, readTextSync);
   const found = configFindings(configName, loaded);
-  if (loaded.ok) found.push(...(await examined(command, loaded.settings, variables)));
+  if (loaded.ok) found.push(...(await examine(command, loaded.settings, variables)));
   const colours = isTerminal && !variables['NO_COLOR'];
   const first = pod && headline(`${pod.namespace}/${pod.name}`, found);
   print(output === 'json' ? renderJson(found) : renderTable(found, { headline: first, colours }));
@@ -53,10 +58,10 @@ function configFindings(name: string, loaded: Loaded): Finding[] {
   );
 }
 
-async function examined(
+async function examine(
   command: DoctorCommand,
   settings: Settings,
-  variables: DoctorEnvironment['variables'],
+  variables: Environment,
 ): Promise<Finding[]> {
   await using atEnd = new AsyncDisposableStack();
   const parts = {
@@ -72,14 +77,42 @@ async function examined(
     credentials: credentialsFrom(variables),
     clock: systemClock,
   };
-  return await (command.pod === undefined ? examine(parts) : examinePod(parts, command.pod));
+  return await (command.pod === undefined ? examineAll(parts) : examinePod(parts, command.pod));
 }
 
 /** Missing credentials become a finding, and do not end the examination. */
-function credentialsFrom(variables: DoctorEnvironment['variables']): KubeCredentials {
+function credentialsFrom(variables: Environment): KubeCredentials {
   try {
     return findCredentials(variables, serviceAccountDir(variables), systemClock);
   } catch (error) {
     return { access: () => Promise.reject(error), refused: () => {} };
   }
+}
+
+/** Checks everything that pods need to get their credentials. Mints, issues and pushes nothing. */
+async function examineAll(parts: DoctorParts): Promise<Finding[]> {
+  const { settings, command, inPod, clock } = parts;
+  const [kubernetes, vault] = await Promise.all([examineKubernetes(parts), examineVault(parts)]);
+  const client = kubernetes.clients?.controller;
+  const leader = command.pre ? [] : [await examineElection(client, settings.kubernetes, clock)];
+  const { election } = settings;
+  const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
+  const { watch, podSelector } = settings.kubernetes;
+  const api = client && createPodsApi(client, podScope(watch), podSelector);
+  const pods = command.pre ? { findings: [] } : await examinePods(api, parts);
+  const named = command.roles.map(parseRoleName).filter((role) => role !== undefined);
+  const roles = [...new Set([...named, ...(pods.roles ?? [])])].map((role) =>
+    examineAppRole(vault.client, settings.vault.appRoleMount, role),
+  );
+  return [
+    ...kubernetes.findings,
+    ...(await examineKubelets(kubernetes.clients?.own)),
+    ...leader,
+    ...raftDir,
+    ...vault.findings,
+    ...(await Promise.all(roles)),
+    ...(settings.tokens.keepAlive ? [await examineKeepAlive(vault.client)] : []),
+    ...(await examinePki(vault.client, settings.prometheus)),
+    ...pods.findings,
+  ];
 }

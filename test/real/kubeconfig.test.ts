@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { systemClock } from '../../src/base/clock.ts';
 import { fields, fieldsIn } from '../../src/base/json.ts';
-import { examineApiServer } from '../../src/doctor/kubernetes/api-server.ts';
+import { examineApiServer } from '../../src/doctor/api-server.ts';
 import { findCredentials } from '../../src/kube/api/credentials.ts';
 import { createKubeClient } from '../../src/kube/api/kube-client.ts';
 import { shared } from '../support/installation/shared.ts';

@@ -4,8 +4,8 @@ import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { isKubeError } from '../../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../kube/list-watch.ts';
 import { asKubeError } from '../../kube/retries.ts';
+import { ask } from '../api-server.ts';
 import { about, type Finding } from '../finding.ts';
-import { ask } from './ask.ts';
 
 /**
  * Names the nodes that would leave the variables of `vault-env` empty. There is no finding without the right to list

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { examineElection } from '../../../src/doctor/election.ts';
 import type { Finding } from '../../../src/doctor/finding.ts';
-import { examineElection } from '../../../src/doctor/kubernetes/election.ts';
 import {
   examineIdentity,
   examineRight,
   rightsOfController,
-} from '../../../src/doctor/kubernetes/rights.ts';
-import { examineLastEvent } from '../../../src/doctor/pods/last-event.ts';
-import { checkSteps, findPod } from '../../../src/doctor/pods/pod-steps.ts';
+} from '../../../src/doctor/kubernetes.ts';
+import { examineLastEvent, findPod } from '../../../src/doctor/one-pod.ts';
+import { checkSteps } from '../../../src/doctor/pod-steps.ts';
 import { podScope } from '../../../src/kube/pods-api.ts';
 import { anyCharacter } from '../../support/any-character.ts';
 import { aPod } from '../../support/delivery/pods.ts';
@@ -46,7 +46,8 @@ test('S18 any answer of the API server to reviews and lists becomes readable', a
   const ofEvents = ['items', 'reason', 'message', 'lastTimestamp', 'count'];
   const answers = anyWith(...ofReviews, ...ofEvents);
   const own = { serviceNamespace: 'kv', service: 'kv' };
-  const [right = assert.fail()] = rightsOfController({ kind: 'one', name: 'shop' }, own);
+  const watch = { kind: 'one', name: 'shop' } as const;
+  const [right = assert.fail()] = rightsOfController({ ...own, watch }, 'lease');
   await fc.assert(
     fc.asyncProperty(answers, async (answer) => {
       const speaker = { as: undefined, isAnother: true };

@@ -6,14 +6,13 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { fields } from '../../../src/base/json.ts';
 import type { WatchedNamespaces } from '../../../src/base/pattern.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { examineApiServer } from '../../../src/doctor/kubernetes/api-server.ts';
+import { examineApiServer } from '../../../src/doctor/api-server.ts';
 import {
   examineIdentity,
   examineRight,
-  type OwnService,
   rightsOfController,
   rightsOfInstaller,
-} from '../../../src/doctor/kubernetes/rights.ts';
+} from '../../../src/doctor/kubernetes.ts';
 import { impersonating } from '../../../src/kube/api/credentials.ts';
 import { FinalKubeError } from '../../../src/kube/api/kube-error.ts';
 import { answering } from '../../support/doctor/answering-client.ts';
@@ -54,9 +53,10 @@ for (const [answer, user, says] of [
   });
 }
 
-const OWN: OwnService = { serviceNamespace: 'kv', service: 'vault' };
-const [LIST = assert.fail()] = rightsOfController({ kind: 'one', name: 'shop' }, OWN);
-const EVERYWHERE = rightsOfController({ kind: 'matching', regex: /x/ }, OWN);
+const OWN = { serviceNamespace: 'kv', service: 'vault' };
+const SHOP = { kind: 'one', name: 'shop' } as const;
+const [LIST = assert.fail()] = rightsOfController({ ...OWN, watch: SHOP }, 'lease');
+const EVERYWHERE = rightsOfController({ ...OWN, watch: { kind: 'matching', regex: /x/ } }, 'lease');
 const CREATE_EVENTS = rightTo('create', 'events');
 const PATCH_LEASES = rightTo('patch', 'leases');
 const CREATE_LEASES = rightTo('create', 'leases');
@@ -139,9 +139,8 @@ test('before the installation, the rights to create all that the manifests conta
 });
 
 test('rights that differ only in their namespace or their Lease are separate findings', async () => {
-  const shop = { kind: 'one', name: 'shop' } as const;
-  const withRaft = rightsOfController(shop, { ...OWN, clusterLease: 'vault-cluster' });
-  const rights = [...rightsOfInstaller(shop, 'kv'), ...withRaft];
+  const withRaft = rightsOfController({ ...OWN, watch: SHOP }, 'raft');
+  const rights = [...rightsOfInstaller(SHOP, 'kv'), ...withRaft];
   const found = await Promise.all(rights.map((right) => examineRight(answering(ALLOWED), right)));
   const subjects = new Set(found.map(({ subject }) => subject));
   assert.equal(subjects.size, rights.length);

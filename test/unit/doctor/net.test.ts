@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
-import { checkCertificate, type SeenCertificate } from '../../../src/doctor/net/certificate.ts';
-import { checkClock, httpProbe, tlsProbe } from '../../../src/doctor/net/probe.ts';
+import {
+  checkCertificate,
+  checkClock,
+  httpProbe,
+  type SeenCertificate,
+  tlsProbe,
+} from '../../../src/doctor/probe.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import { about, type Finding, hasFailed } from '../../../src/doctor/finding.ts';
-import { headline, renderJson, renderTable } from '../../../src/doctor/render.ts';
+import {
+  about,
+  type Finding,
+  hasFailed,
+  headline,
+  renderJson,
+  renderTable,
+} from '../../../src/doctor/finding.ts';
 
 const OK = about('vault.sealed').ok('it is unsealed');
 const WARNING = about('pods.waiting', 'shop/web').warning('it waits', 'look closer');

@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SeenCertificate } from '../../../../src/doctor/net/certificate.ts';
-import type { TlsProbe } from '../../../../src/doctor/net/probe.ts';
-import { examineLastEvent } from '../../../../src/doctor/pods/last-event.ts';
-import { checkMounts, containersWithSubPath } from '../../../../src/doctor/pods/mounts.ts';
-import { findPod } from '../../../../src/doctor/pods/pod-steps.ts';
-import { checkPort } from '../../../../src/doctor/pods/port.ts';
+import { checkPort, examineLastEvent, findPod } from '../../../../src/doctor/one-pod.ts';
+import { checkMounts, checkSteps } from '../../../../src/doctor/pod-steps.ts';
+import type { SeenCertificate, TlsProbe } from '../../../../src/doctor/probe.ts';
 import { FinalKubeError } from '../../../../src/kube/api/kube-error.ts';
 import { decodePod } from '../../../../src/kube/pod-facts.ts';
+import { podScope } from '../../../../src/kube/pods-api.ts';
 import { answering } from '../../../support/doctor/answering-client.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
 import { aPod } from '../../../support/kube/pods.ts';
@@ -21,7 +19,10 @@ test('one pod is read with its status, and whether the selector matches it', asy
   const client = answering(listOf(POD), listOf());
   const [exists, found] = await findPod(client, NAME, 'app=other');
   assert.equal(inShort(exists), 'ok pod.exists: default/pod exists, in phase Pending');
-  assert.deepEqual([found?.waitingFor, found?.selected], ['PodInitializing', false]);
+  assert.equal(found?.selected, false);
+  const options = { authorization: undefined, allowLoopback: false };
+  const [, , container] = checkSteps(found, podScope({ kind: 'one', name: 'default' }), options, 0);
+  assert.match(container?.reason ?? '', /is not running: PodInitializing$/);
   const query = { fieldSelector: 'metadata.name=pod', labelSelector: 'app=other' };
   assert.deepEqual(client.requests[1]?.query, query);
 });
@@ -91,13 +92,13 @@ const PORTS: readonly [TlsProbe, says: RegExp][] = [
 
 for (const [probe, says] of PORTS) {
   test(`S13 the check of the port says ${says.source}`, () => {
-    assert.match(inShort(checkPort({ ip: '10.0.0.1', port: 50_000, probe }, true)), says);
+    assert.match(inShort(checkPort({ ip: '10.0.0.1', port: 50_000 }, probe, true)), says);
   });
 }
 
 test('from a laptop, an unreachable port is no failure', () => {
   const probe = failing('no-connection', 'timeout');
-  const told = inShort(checkPort({ ip: 'fd00::1', port: 50_000, probe }, false));
+  const told = inShort(checkPort({ ip: 'fd00::1', port: 50_000 }, probe, false));
   assert.match(
     told,
     /^warning pod\.port: from here, \[fd00::1\]:50000 does not answer.* → if the controller cannot/,
@@ -111,13 +112,9 @@ function pod(restartPolicy: string | undefined, mount: object) {
 }
 
 test('a container that mounts a file of the sidecar by subPath is named, with the remedy', () => {
-  const found = containersWithSubPath(
-    pod('Always', { name: 'credentials', subPath: 'db.json' }),
-    'vault',
-  );
-  assert.deepEqual(found, ['web']);
+  const json = pod('Always', { name: 'credentials', subPath: 'db.json' });
   assert.match(
-    checkMounts(found).map(inShort).join(),
+    checkMounts(json, 'vault').map(inShort).join(),
     /^warning pod\.mounts: web: .*never sees a renewed file → mount the whole volume/,
   );
 });
@@ -130,7 +127,6 @@ test('whole volumes, other volumes, and ordinary init containers cause no findin
     pod(undefined, part),
     {},
   ]) {
-    assert.deepEqual(containersWithSubPath(json, 'vault'), []);
+    assert.deepEqual(checkMounts(json, 'vault'), []);
   }
-  assert.deepEqual(checkMounts([]), []);
 });

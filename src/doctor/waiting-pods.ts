@@ -1,18 +1,17 @@
-import { formatDuration } from '../../base/duration.ts';
+import { formatDuration } from '../base/duration.ts';
 import {
   checkEligibility,
   type EligibilityOptions,
-  type EligiblePod,
   isNormalAtStart,
-} from '../../delivery/eligibility.ts';
-import { explainIneligible } from '../../delivery/reporters/explain.ts';
-import { isKubeError } from '../../kube/api/kube-error.ts';
-import { type Collection, listAll } from '../../kube/list-watch.ts';
-import type { PodFacts } from '../../kube/pod-facts.ts';
-import { asKubeError } from '../../kube/retries.ts';
-import { parseRoleName, type RoleName } from '../../wire/role-name.ts';
-import { about, type Finding } from '../finding.ts';
-import type { DoctorParts } from '../parts.ts';
+} from '../delivery/eligibility.ts';
+import { explainIneligible } from '../delivery/reporters/explain.ts';
+import { isKubeError } from '../kube/api/kube-error.ts';
+import { type Collection, listAll } from '../kube/list-watch.ts';
+import type { PodFacts } from '../kube/pod-facts.ts';
+import { asKubeError } from '../kube/retries.ts';
+import { parseRoleName, type RoleName } from '../wire/role-name.ts';
+import { about, type Finding } from './finding.ts';
+import type { DoctorParts } from './parts.ts';
 
 /** The running and pending pods in the watched namespaces. */
 interface PodsFacts {
@@ -79,27 +78,24 @@ export function checkPods(facts: PodsFacts, options: EligibilityOptions, now: nu
 /** Undefined if the pod is not waiting. */
 function checkPod(pod: PodFacts, options: EligibilityOptions, now: number): Finding | undefined {
   const result = checkEligibility(pod, options);
-  const it = about('pods.waiting', `${pod.namespace}/${pod.name}`);
   if (result.kind === 'not-needed') return undefined;
-  if (result.kind === 'eligible') return checkEligiblePod(pod, result.pod, now);
-  if (result.reason === 'init-container-not-running' && pod.failure !== undefined) {
-    const details = `for details, run: kubernetes-vault doctor pod ${pod.namespace}/${pod.name}`;
-    return it.warning(`its init container has failed: ${pod.failure.message}`, details);
-  }
-  const { message, remedy } = explainIneligible(result.reason, result.detail, result.mismatch);
-  return isNormalAtStart(result.reason) ? it.warning(message, remedy) : it.failed(message, remedy);
-}
-
-function checkEligiblePod(pod: PodFacts, eligible: EligiblePod, now: number): Finding {
-  const { role, startedAt, mayHaveCredential } = eligible;
   const name = `${pod.namespace}/${pod.name}`;
   const it = about('pods.waiting', name);
-  const remedy = `for details, run: kubernetes-vault doctor pod ${name}`;
+  const details = `for details, run: kubernetes-vault doctor pod ${name}`;
+  if (result.kind === 'ineligible') {
+    const { reason, detail, mismatch } = result;
+    if (reason === 'init-container-not-running' && pod.failure !== undefined) {
+      return it.warning(`its init container has failed: ${pod.failure.message}`, details);
+    }
+    const { message, remedy } = explainIneligible(reason, detail, mismatch);
+    return isNormalAtStart(reason) ? it.warning(message, remedy) : it.failed(message, remedy);
+  }
+  const { role, startedAt, mayHaveCredential } = result.pod;
   if (mayHaveCredential) {
-    return it.warning('its status does not show whether its sidecar has a credential', remedy);
+    return it.warning('its status does not show whether its sidecar has a credential', details);
   }
   const credential = `for a credential of role "${role}"`;
-  if (startedAt === undefined) return it.warning(`it is waiting ${credential}`, remedy);
+  if (startedAt === undefined) return it.warning(`it is waiting ${credential}`, details);
   const reason = `it has waited ${formatDuration(Math.max(0, now - startedAt))} ${credential}`;
-  return now - startedAt > LATE_MS ? it.failed(reason, remedy) : it.warning(reason, remedy);
+  return now - startedAt > LATE_MS ? it.failed(reason, details) : it.warning(reason, details);
 }

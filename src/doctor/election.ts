@@ -1,12 +1,18 @@
-import { type Clock, pause } from '../../base/clock.ts';
-import { formatDuration } from '../../base/duration.ts';
-import { fields, text, time } from '../../base/json.ts';
-import { sanitize } from '../../base/sanitize.ts';
-import type { KubeClient } from '../../kube/api/kube-client.ts';
-import { isKubeError } from '../../kube/api/kube-error.ts';
-import { about, type Finding } from '../finding.ts';
-import { ask } from './ask.ts';
-import type { OwnService } from './rights.ts';
+import { access, constants } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { type Clock, pause } from '../base/clock.ts';
+import { formatDuration } from '../base/duration.ts';
+import { codeOf } from '../base/errors.ts';
+import { fields, text, time } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { Settings } from '../config/settings.ts';
+import type { KubeClient } from '../kube/api/kube-client.ts';
+import { isKubeError } from '../kube/api/kube-error.ts';
+import { ask } from './api-server.ts';
+import { about, type Finding } from './finding.ts';
+
+/** The Lease has the name of the controllers' Service. */
+type OwnService = Pick<Settings['kubernetes'], 'serviceNamespace' | 'service'>;
 
 interface HeldLease {
   /** The name of the leader's pod, sanitised. */
@@ -50,11 +56,8 @@ function isFresh({ renewedAt }: HeldLease, now: number): boolean {
 }
 
 /** The Lease if it has a holder, and otherwise the finding. */
-async function readLease(
-  client: KubeClient,
-  { serviceNamespace, service }: OwnService,
-): Promise<HeldLease | Finding> {
-  const [namespace, name] = [serviceNamespace, service].map(encodeURIComponent);
+async function readLease(client: KubeClient, own: OwnService): Promise<HeldLease | Finding> {
+  const [namespace, name] = [own.serviceNamespace, own.service].map(encodeURIComponent);
   const path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
   const lease = await ask(client, { name: 'get the Lease', path });
   if (isKubeError(lease)) {
@@ -101,4 +104,29 @@ function describeLeader(lease: HeldLease, now: number): string {
 export function checkElectionForPod(found: Finding): Finding {
   if (found.result !== 'warning') return found;
   return it.failed(`the pod is waiting because ${found.reason}`, found.remedy);
+}
+
+const UNWRITABLE: Readonly<Record<string, string>> = {
+  EACCES: 'this user cannot write there',
+  EROFS: 'the file system is read-only',
+  ENOTDIR: 'a part of the path is a file',
+};
+
+/** Without this directory Raft cannot start, and this controller never becomes the leader. */
+export async function examineRaftDir(raftDir: string, inPod: boolean): Promise<Finding> {
+  const it = about('raft.dir');
+  if (!inPod) return it.skipped('it can only be checked in the pod');
+  for (let path = raftDir; ; path = dirname(path)) {
+    try {
+      await access(path, constants.W_OK | constants.X_OK);
+      return it.ok(`${sanitize(raftDir)} is writable`);
+    } catch (error) {
+      const code = codeOf(error) || 'unknown';
+      // Raft creates what is missing, so the first parent that exists decides.
+      if (code === 'ENOENT' && dirname(path) !== path) continue;
+      const reason = UNWRITABLE[code] ?? `error ${sanitize(code)}`;
+      const remedy = `mount a volume at ${sanitize(raftDir)} that the controller's user can write to`;
+      return it.failed(`Raft cannot store its data in ${sanitize(path)}: ${reason}`, remedy);
+    }
+  }
 }

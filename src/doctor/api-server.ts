@@ -1,17 +1,29 @@
 import http from 'node:http';
 import https from 'node:https';
-import type { Clock } from '../../base/clock.ts';
-import { CONNECTION_REMEDY } from '../../base/connection-problem.ts';
-import { messageOf } from '../../base/errors.ts';
-import { fieldsIn, text } from '../../base/json.ts';
-import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
-import { sanitize } from '../../base/sanitize.ts';
-import type { KubeCredentials } from '../../kube/api/credentials.ts';
-import type { KubeAccess } from '../../kube/api/kubeconfig.ts';
-import { KubeconfigError } from '../../kube/api/kubeconfig-user.ts';
-import { about, type Finding } from '../finding.ts';
-import { checkCertificate, type SeenCertificate } from '../net/certificate.ts';
-import { checkClock, httpProbe } from '../net/probe.ts';
+import type { Clock } from '../base/clock.ts';
+import { CONNECTION_REMEDY } from '../base/connection-problem.ts';
+import { messageOf } from '../base/errors.ts';
+import { type Fields, fields, fieldsIn, text } from '../base/json.ts';
+import { PROXY_DEADLINE_MS, throughProxy } from '../base/proxy.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { KubeCredentials } from '../kube/api/credentials.ts';
+import type { KubeClient, KubeRequest } from '../kube/api/kube-client.ts';
+import type { KubeError } from '../kube/api/kube-error.ts';
+import type { KubeAccess } from '../kube/api/kubeconfig.ts';
+import { KubeconfigError } from '../kube/api/kubeconfig-user.ts';
+import { asKubeError } from '../kube/retries.ts';
+import { about, type Finding } from './finding.ts';
+import { checkCertificate, checkClock, httpProbe, type SeenCertificate } from './probe.ts';
+
+const DEADLINE_MS = 10_000;
+
+/** Returns the error instead of throwing it: for the doctor, it is one more thing to report. */
+export async function ask(
+  client: KubeClient,
+  request: Omit<KubeRequest, 'deadlineMs'>,
+): Promise<Fields | KubeError> {
+  return await client.json({ ...request, deadlineMs: DEADLINE_MS }).then(fields, asKubeError);
+}
 
 const it = about('kubernetes.api');
 

@@ -1,12 +1,13 @@
-import type { Settings } from '../../config/settings.ts';
-import type { VaultClient } from '../../vault/client/vault-client.ts';
-import { isVaultError, vaultFailure } from '../../vault/client/vault-error.ts';
-import { readCaCertificate } from '../../vault/pki.ts';
-import { allows, readCapabilities } from '../../vault/token.ts';
-import { type RoleName, secretIdPath } from '../../wire/role-name.ts';
-import { about, type Finding } from '../finding.ts';
+/** Whether the controller's token may do all that it needs to. Nothing is minted or issued. */
+import type { Settings } from '../config/settings.ts';
+import { ACCESSOR_PATHS } from '../tokens/accessors.ts';
+import type { VaultClient } from '../vault/client/vault-client.ts';
+import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
+import { readCaCertificate } from '../vault/pki.ts';
+import { allows, readCapabilities } from '../vault/token.ts';
+import { type RoleName, secretIdPath } from '../wire/role-name.ts';
+import { type About, about, type Finding } from './finding.ts';
 
-/** Checks that the controller's token may mint for the role, without minting. */
 export async function examineAppRole(
   client: VaultClient | undefined,
   mount: string,
@@ -26,10 +27,8 @@ export async function examineAppRole(
     return it.failed('Vault has no such AppRole', `create it: vault write ${path} …`);
   }
   if (access.denied.includes(mint)) {
-    return it.failed(
-      "the controller's token is not allowed to mint secret_ids for it",
-      allow(mint),
-    );
+    const reason = "the controller's token is not allowed to mint secret_ids for it";
+    return it.failed(reason, allow(mint));
   }
   if (access.denied.includes(destroy)) {
     const reason =
@@ -40,7 +39,19 @@ export async function examineAppRole(
   return it.ok('the token may mint secret_ids, but is not allowed to check that the role exists');
 }
 
-/** Checks what the metrics server needs from Vault's PKI, without issuing a certificate. */
+/** Checks that the controller's policy has what `tokens.keepAlive` needs. */
+export async function examineKeepAlive(client: VaultClient | undefined): Promise<Finding> {
+  const it = about('vault.keep-alive');
+  if (client === undefined) return it.skipped('cannot query Vault');
+  const granted = await readCapabilities(client, ACCESSOR_PATHS).catch(vaultFailure);
+  if (isVaultError(granted)) return cannotCheck(it, granted);
+  const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
+  if (denied.length === 0) return it.ok('the token may renew and revoke pod tokens');
+  const reason = "the controller's token lacks permissions that tokens.keepAlive needs";
+  return it.failed(reason, allow(...denied));
+}
+
+/** Checks what the metrics server needs from Vault's PKI. */
 export async function examinePki(
   client: VaultClient | undefined,
   { certificate, clients }: Settings['prometheus'],
@@ -58,12 +69,7 @@ async function examineIssuer(client: VaultClient, mount: string, role: string): 
   const [path, issue] = [`${mount}/roles/${role}`, `${mount}/issue/${role}`];
   const it = about('vault.pki', issue);
   const access = await accessTo(client, path, [issue]).catch(vaultFailure);
-  if (isVaultError(access)) {
-    return it.failed(
-      `cannot check what the token may do: ${access.detail}`,
-      'check that Vault is healthy',
-    );
-  }
+  if (isVaultError(access)) return cannotCheck(it, access);
   if (access.exists === false) {
     const remedy = `create it (vault write ${path} …), or correct prometheus.tls.vaultCertRole`;
     return it.failed('Vault has no such PKI role', remedy);
@@ -101,6 +107,11 @@ async function accessTo(client: VaultClient, role: string, paths: string[]): Pro
   }
 }
 
-function allow(path: string): string {
-  return `add this to one of the token's policies: path "${path}" { capabilities = ["update"] }`;
+function cannotCheck(it: About, { detail }: VaultError): Finding {
+  return it.failed(`cannot check what the token may do: ${detail}`, 'check that Vault is healthy');
+}
+
+function allow(...paths: string[]): string {
+  const rules = paths.map((path) => `path "${path}" { capabilities = ["update"] }`);
+  return `add this to one of the token's policies: ${rules.join(' ')}`;
 }

@@ -1,17 +1,16 @@
+/** What a server shows without credentials: whether it answers, its certificate and its clock. */
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet, type RequestOptions } from 'node:https';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import type { Clock } from '../../base/clock.ts';
-import {
-  type FailedConnection,
-  failedConnection,
-  LateError,
-} from '../../base/connection-problem.ts';
-import { formatDuration } from '../../base/duration.ts';
-import { readHead } from '../../base/read-head.ts';
-import { about, type Finding } from '../finding.ts';
-import { type SeenCertificate, seenCertificate } from './certificate.ts';
+import type { Clock } from '../base/clock.ts';
+import { type FailedConnection, failedConnection, LateError } from '../base/connection-problem.ts';
+import { formatDuration } from '../base/duration.ts';
+import { readHead } from '../base/read-head.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { Target } from '../delivery/pusher.ts';
+import { about, type Finding, hasFailed } from './finding.ts';
 
 /** The result of a GET request without credentials. */
 export type HttpProbe =
@@ -23,9 +22,7 @@ export type HttpProbe =
       readonly body: string;
       /** Undefined for plain http. */
       readonly certificate: SeenCertificate | undefined;
-      /**
-       * The server's clock minus ours, in milliseconds. The Date header is only exact to a second.
-       */
+      /** The server's clock minus ours. The Date header is only exact to a second. */
       readonly skewMs: number | undefined;
     };
 
@@ -83,10 +80,7 @@ export type TlsProbe =
 const TLS_DEADLINE_MS = 3_000;
 
 /** Connects and disconnects, without sending data. */
-export async function tlsProbe(
-  { ip: host, port }: { readonly ip: string; readonly port: number },
-  clock: Clock,
-): Promise<TlsProbe> {
+export async function tlsProbe({ ip: host, port }: Target, clock: Clock): Promise<TlsProbe> {
   const socket = connectTls({ host, port, rejectUnauthorized: false });
   const giveUp = () => socket.destroy(new LateError(TLS_DEADLINE_MS));
   socket.once('close', clock.callAt(clock.now() + TLS_DEADLINE_MS, giveUp));
@@ -106,12 +100,87 @@ export async function tlsProbe(
   }
 }
 
+export interface SeenCertificate {
+  /** Node's error code if the certificate cannot be verified. */
+  readonly untrusted: string | undefined;
+  /** Milliseconds since the Unix epoch. */
+  readonly notBefore: number;
+  readonly notAfter: number;
+  /** The subject alternative names, sanitised. */
+  readonly names: string;
+  readonly selfSigned: boolean;
+  /** Whether the certificate is valid for this address. */
+  readonly isFor: (ip: string) => boolean;
+}
+
+/** Reads the certificate of a connection that was made with `rejectUnauthorized: false`. */
+function seenCertificate(socket: TLSSocket): SeenCertificate | undefined {
+  const { raw } = socket.getPeerCertificate();
+  if (raw === undefined) return undefined;
+  // The type is Error, but the value is an error code.
+  const error: unknown = socket.authorizationError;
+  try {
+    const certificate = new X509Certificate(raw);
+    const { subject, issuer } = certificate;
+    return {
+      untrusted: socket.authorized ? undefined : sanitize(String(error)),
+      notBefore: certificate.validFromDate.getTime(),
+      notAfter: certificate.validToDate.getTime(),
+      names: sanitize(certificate.subjectAltName ?? 'none'),
+      selfSigned: subject === issuer && certificate.verify(certificate.publicKey),
+      isFor: (ip) => certificate.checkIP(ip) !== undefined,
+    };
+  } catch {
+    // OpenSSL accepted it, but Node cannot parse it.
+    return undefined;
+  }
+}
+
+const WEEK_MS = 7 * 24 * 3_600_000;
+
+/** What the certificate is verified by, and how to fix that. */
+export interface Trust {
+  /** Completes "it is verified by …". */
+  readonly by: string;
+  readonly remedy: string;
+}
+
+/** @param now the wall clock, in milliseconds since the Unix epoch */
+export function checkCertificate(
+  check: string,
+  { untrusted, notBefore, notAfter, names }: SeenCertificate,
+  trust: Trust,
+  now: number,
+): Finding {
+  const it = about(check);
+  const day = new Date(notAfter).toISOString().slice(0, 10);
+  if (notAfter <= now) {
+    const remedy = 'renew it, and find out why that did not happen in time';
+    return it.failed(`it expired on ${day}`, remedy);
+  }
+  if (notBefore > now) {
+    const from = new Date(notBefore).toISOString();
+    return it.failed(`it is not valid before ${from}`, 'check the clocks of both machines');
+  }
+  if (untrusted === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+    const remedy = 'have it issued for the address in use, or use an address that it names';
+    return it.failed(`it is for other names (${names})`, remedy);
+  }
+  if (untrusted !== undefined) {
+    return it.failed(`it cannot be verified with ${trust.by} (${untrusted})`, trust.remedy);
+  }
+  const left = notAfter - now;
+  if (left < Math.min(WEEK_MS, (notAfter - notBefore) / 4)) {
+    return it.warning(`it expires in ${formatDuration(left)}`, 'make sure it gets renewed');
+  }
+  return it.ok(`it is verified with ${trust.by}, and is valid until ${day}`);
+}
+
 /** Latency and a header in whole seconds explain this much. */
 const UNSEEN_MS = 5_000;
 /** Above this, new tokens and certificates may seem invalid to the other side. */
 const HARMFUL_MS = 300_000;
 
-/** Compares the server's clock with ours. */
 export function checkClock(check: string, whose: string, skewMs: number | undefined): Finding {
   const it = about(check);
   if (skewMs === undefined) return it.skipped(`${whose} sends no date`);
@@ -120,4 +189,9 @@ export function checkClock(check: string, whose: string, skewMs: number | undefi
   const reason = `${whose}'s clock is ${formatDuration(size)} ${skewMs < 0 ? 'behind' : 'ahead of'} this machine's`;
   const remedy = 'synchronize both clocks with NTP: certificates and tokens depend on them';
   return size > HARMFUL_MS ? it.failed(reason, remedy) : it.warning(reason, remedy);
+}
+
+/** Whether a server is worth further requests. It still is with a wrong clock. */
+export function isUsable(findings: readonly Finding[]): boolean {
+  return !hasFailed(findings.filter(({ check }) => !check.endsWith('.clock')));
 }

@@ -1,0 +1,226 @@
+import type { ConnectionProblem } from '../base/connection-problem.ts';
+import { formatDuration } from '../base/duration.ts';
+import { hostPort, unfitPodIp } from '../base/ip.ts';
+import { count, elements, fields, text, time } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { Target } from '../delivery/pusher.ts';
+import type { KubeClient } from '../kube/api/kube-client.ts';
+import { isKubeError } from '../kube/api/kube-error.ts';
+import { isStartedSidecar, type PodFacts } from '../kube/pod-facts.ts';
+import { podScope } from '../kube/pods-api.ts';
+import { RISKS, vaultAccessors } from '../tokens/accessors.ts';
+import { type ClaimingPod, decodeClaimingPod, hasEnded, KEEP_ALIVE } from '../tokens/claim.ts';
+import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
+import { parseRoleName } from '../wire/role-name.ts';
+import { ask } from './api-server.ts';
+import { checkElectionForPod, examineElection } from './election.ts';
+import { about, type Finding } from './finding.ts';
+import { examineKubernetes } from './kubernetes.ts';
+import type { DoctorParts } from './parts.ts';
+import {
+  checkSteps,
+  eligibilityIfRunning,
+  type Found,
+  ineligible,
+  nativeSidecar,
+} from './pod-steps.ts';
+import { httpProbe, type TlsProbe, tlsProbe } from './probe.ts';
+import { examineVault } from './vault.ts';
+import { examineAppRole, examineKeepAlive } from './vault-policy.ts';
+
+type PodName = Pick<PodFacts, 'namespace' | 'name'>;
+
+/** Checks every step between one pod and its credential, in order. Changes nothing. */
+export async function examinePod(parts: DoctorParts, name: PodName): Promise<Finding[]> {
+  const { eligibility, clock } = parts;
+  const { watch, podSelector } = parts.settings.kubernetes;
+  const { findings, clients } = await examineKubernetes(parts);
+  if (clients === undefined) {
+    return [...findings, about('pod.exists').skipped('cannot query the API server')];
+  }
+  const [exists, found] = await findPod(clients.controller, name, podSelector);
+  if (found === undefined) return [...findings, exists];
+  const { pod } = found;
+  return [
+    ...findings,
+    exists,
+    ...checkSteps(found, podScope(watch), eligibility, clock.wallClock()),
+    ...(isServed(pod)
+      ? await examinePodToken(parts, pod)
+      : await examineDelivery(parts, clients.controller, found)),
+    await examineLastEvent(clients.own, pod, clock.wallClock()),
+  ];
+}
+
+/** Lists the pod instead of getting it: the controller has no permission to get pods. */
+export async function findPod(
+  client: KubeClient,
+  { namespace, name }: PodName,
+  labelSelector: string | undefined,
+): Promise<[exists: Finding, found?: Found]> {
+  const it = about('pod.exists');
+  const remedy = 'check the findings about the API server and permissions';
+  const unread = ({ message }: Error) => it.failed(`it cannot be read: ${message}`, remedy);
+  const list = (query: Record<string, string>) =>
+    ask(client, {
+      name: 'list pods',
+      path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`,
+      query: { fieldSelector: `metadata.name=${name}`, ...query },
+    });
+  const byName = await list({});
+  if (isKubeError(byName)) return [unread(byName)];
+  const json = fields(elements(byName['items'])[0]);
+  const pod = decodeClaimingPod(json);
+  if (pod === undefined) {
+    return [it.failed(`there is no pod ${name} in namespace ${namespace}`, 'correct its name')];
+  }
+  const selected = labelSelector === undefined ? byName : await list({ labelSelector });
+  if (isKubeError(selected)) return [unread(selected)];
+  const found = { pod, json, selected: elements(selected['items']).length > 0 };
+  return [it.ok(`${namespace}/${name} exists, in phase ${sanitize(pod.phase)}`), found];
+}
+
+function isServed({ container }: PodFacts): boolean {
+  if (container.kind === 'ended') return container.exitCode === 0;
+  return container.kind === 'running' && isStartedSidecar(container);
+}
+
+/** Checks that the token of a served pod will last as long as the pod, without renewing it. */
+async function examinePodToken(parts: DoctorParts, pod: ClaimingPod): Promise<Finding[]> {
+  const { tokens, vault } = parts.settings;
+  if (!tokens.keepAlive || hasEnded(pod)) return [];
+  const it = about('pod.token');
+  const { claim } = pod;
+  if (claim === 'opted-out') return [it.skipped(`the pod opts out with ${KEEP_ALIVE}`)];
+  if (claim === undefined) return [it.skipped('its sidecar or its app looks after the token')];
+  const { client, findings } = await examineVault(parts);
+  const before = [...findings, await examineKeepAlive(client)];
+  if (client === undefined) return [...before, it.skipped('cannot query Vault')];
+  const found = await vaultAccessors(client, vault.appRoleMount).lookUp(claim).catch(vaultFailure);
+  if (isVaultError(found)) return [...before, it.skipped(`its lookup failed: ${found.detail}`)];
+  const left = found.isOwn ? `; it has ${formatDuration(found.leftMs)} left` : '';
+  if (found.risk === undefined) return [...before, it.ok(`its token can be kept alive${left}`)];
+  const [reason, remedy] = RISKS[found.risk];
+  return [...before, (found.risk === 'gone' ? it.failed : it.warning)(reason + left, remedy)];
+}
+
+/**
+ * Checks everything from Vault to the pod's port. Vault comes before the election, because a
+ * controller without a Vault token cannot become the leader.
+ */
+async function examineDelivery(
+  parts: DoctorParts,
+  client: KubeClient,
+  found: Found,
+): Promise<Finding[]> {
+  const { settings, clock } = parts;
+  const vault = await examineVault(parts);
+  const role = parseRoleName(found.pod.approle ?? '');
+  const findings = [...vault.findings];
+  if (role !== undefined) {
+    findings.push(await examineAppRole(vault.client, settings.vault.appRoleMount, role));
+  }
+  const election = await examineElection(client, settings.kubernetes, clock);
+  return [...findings, checkElectionForPod(election), await examinePort(parts, found)];
+}
+
+async function examinePort(parts: DoctorParts, { pod, json }: Found): Promise<Finding> {
+  const { eligibility, inPod, clock } = parts;
+  const it = about('pod.port');
+  const [ip] = pod.ips;
+  if (pod.container.kind !== 'running') return it.skipped('its init container is not running');
+  if (ip === undefined || unfitPodIp(ip, eligibility.allowLoopback) !== undefined) {
+    return it.skipped('it has no usable IP');
+  }
+  const eligible = eligibilityIfRunning(pod, eligibility);
+  if (eligible.kind !== 'eligible') return it.skipped('the controller would not connect to it');
+  const target = { ip, port: eligible.pod.port };
+  const port = checkPort(target, await tlsProbe(target, clock), inPod);
+  if (port.result !== 'ok' || nativeSidecar(json, pod.initContainer)) return port;
+  // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
+  const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
+  const keepsRenewing = ready.kind === 'answered' && ready.body === 'ok';
+  return keepsRenewing ? ineligible(it, 'sidecar-not-native', pod.initContainer) : port;
+}
+
+const PORT_REMEDY: Readonly<Partial<Record<ConnectionProblem, string>>> = {
+  'no-such-name': 'check the pod IP',
+  'no-route': "check the pod network between this machine and the pod's node",
+  refused:
+    'check its log: it is not listening there (yet); LISTEN_PORT and the annotation must agree',
+  timeout: 'check network policies between the controller and the pod, and the pod network',
+  reset: 'check service meshes, proxies and network policies in front of the pod',
+  'not-tls':
+    'point the annotations at the init container that runs kubernetes-vault-init, and its port',
+  'not-http': 'check what is listening there',
+};
+
+const CONNECTION_WORDS: Partial<Record<ConnectionProblem, string>> = {
+  refused: 'refuses connections',
+  timeout: 'does not answer at all',
+  reset: 'closes connections',
+  'no-route': 'is not routable',
+};
+
+/**
+ * Checks the port that the secret_id is pushed to.
+ * @param inPod whether this runs in the controller's pod; from elsewhere, pods may not be reachable
+ */
+export function checkPort({ ip, port }: Target, probe: TlsProbe, inPod: boolean): Finding {
+  const it = about('pod.port');
+  const address = hostPort(ip, port);
+  if (probe.kind === 'connected') {
+    const { selfSigned, names, isFor } = probe.certificate;
+    // Our init container has a self-signed certificate for the pod's addresses.
+    if (selfSigned && isFor(ip)) return it.ok(`kubernetes-vault-init answers at ${address}`);
+    const whose = selfSigned ? 'self-signed' : 'issued by a CA';
+    const reason = `something else uses TLS at ${address}: its certificate is ${whose}, for ${names}`;
+    return it.failed(reason, `${PORT_REMEDY['not-tls']}; also check service meshes`);
+  }
+  const { problem, detail } = probe;
+  const remedy = PORT_REMEDY[problem] ?? 'check the network between this machine and the pod';
+  const reason =
+    probe.kind === 'no-connection'
+      ? `${address} ${CONNECTION_WORDS[problem] ?? 'cannot be reached'} (${detail})`
+      : `${address} accepts connections, but ${problem === 'reset' ? 'closes them' : 'the TLS handshake fails'} (${detail})`;
+  if (inPod) return it.failed(reason, remedy);
+  const fromPod = 'if the controller cannot reach it either (run this in its pod)';
+  return it.warning(`from here, ${reason}`, `${fromPod}: ${remedy}`);
+}
+
+const EVENT_REASONS = ['VaultSecretDelivered', 'VaultSecretFailed'];
+
+/**
+ * Shows the controller's last Event about the pod. Of several within one second, the last in the list.
+ * @param now the wall clock, in milliseconds since the Unix epoch
+ */
+export async function examineLastEvent(
+  client: KubeClient,
+  { namespace, name, uid }: PodFacts,
+  now: number,
+): Promise<Finding> {
+  const it = about('pod.last-event');
+  const list = await ask(client, {
+    name: 'list Events',
+    path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`,
+    query: { fieldSelector: `involvedObject.uid=${uid}` },
+  });
+  if (isKubeError(list)) {
+    return it.skipped(`${list.message}; check with: kubectl describe pod -n ${namespace} ${name}`);
+  }
+  const event = elements(list['items'])
+    .map(fields)
+    .filter(({ reason }) => EVENT_REASONS.includes(text(reason) ?? ''))
+    .toSorted((a, b) => (time(a['lastTimestamp']) ?? 0) - (time(b['lastTimestamp']) ?? 0))
+    .at(-1);
+  if (event === undefined) return it.ok('the controller has not recorded an Event for it yet');
+
+  const at = time(event['lastTimestamp']);
+  const age = at === undefined ? '' : `${formatDuration(Math.max(0, now - at))} ago, `;
+  const times = count(event['count']) ?? 1;
+  const message = sanitize(text(event['message']) ?? '');
+  const reason = `${message} (${age}${times === 1 ? 'once' : `${times} times`})`;
+  return event['reason'] === 'VaultSecretFailed'
+    ? it.warning(reason, 'follow this advice, unless a finding above says more')
+    : it.ok(reason);
+}

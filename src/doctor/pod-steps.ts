@@ -1,0 +1,198 @@
+/** What the pod object alone shows: the controller's conditions for minting a secret_id. */
+import { formatDuration } from '../base/duration.ts';
+import { unfitPodIp } from '../base/ip.ts';
+import { elements, type Fields, fields, text } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import {
+  checkEligibility,
+  type Eligibility,
+  type EligibilityOptions,
+  type IneligibleReason,
+} from '../delivery/eligibility.ts';
+import { explainIneligible } from '../delivery/reporters/explain.ts';
+import {
+  isStartedSidecar,
+  named,
+  type PodFacts,
+  type RunningContainer,
+} from '../kube/pod-facts.ts';
+import type { PodScope } from '../kube/pods-api.ts';
+import type { ClaimingPod } from '../tokens/claim.ts';
+import { type About, about, type Finding } from './finding.ts';
+
+export interface Found {
+  /** As the controller sees it. */
+  readonly pod: ClaimingPod;
+  /** As the API server has it. */
+  readonly json: Fields;
+  /** Whether `podSelector` matches it. */
+  readonly selected: boolean;
+}
+
+/**
+ * Checks all conditions for minting a secret_id for the pod, with the controller's own rules.
+ * Continues after a failed condition.
+ * @param now the wall clock, in milliseconds since the Unix epoch
+ */
+export function checkSteps(
+  found: Found,
+  scope: PodScope,
+  options: EligibilityOptions,
+  now: number,
+): Finding[] {
+  const { pod, json } = found;
+  const eligibility = eligibilityIfRunning(pod, options);
+  return [
+    checkWatched(found, scope),
+    checkAnnotations(pod, eligibility),
+    checkContainer(found, now),
+    checkIp(pod, options),
+    checkAuthorization(eligibility, options),
+    ...checkMounts(json, pod.initContainer),
+  ];
+}
+
+const DOCUMENTATION_IP = '192.0.2.1';
+
+/** Whether the pod would be eligible if its init container were running and it had an IP. */
+export function eligibilityIfRunning(pod: PodFacts, options: EligibilityOptions): Eligibility {
+  const { container } = pod;
+  const start = { containerId: undefined, restartCount: 0, startedAt: '' };
+  const declaredPorts = container.kind === 'absent' ? [] : container.declaredPorts;
+  const sidecar = { sidecarStarted: false, isStartDoubtful: false };
+  const running = { startedAt: undefined, ...sidecar, previous: undefined };
+  const facts: PodFacts = {
+    ...pod,
+    phase: 'Pending',
+    deleting: false,
+    sidecarNotNative: false,
+    ips: [DOCUMENTATION_IP],
+    container: { kind: 'running', start, declaredPorts, ...running },
+  };
+  return checkEligibility(facts, options);
+}
+
+function checkWatched({ pod, selected }: Found, scope: PodScope): Finding {
+  const it = about('pod.watched');
+  if (!scope.includes(pod.namespace)) {
+    const remedy = 'include it in kubernetes.watchNamespace';
+    return it.failed(`the controller does not watch the namespace ${pod.namespace}`, remedy);
+  }
+  if (selected) return it.ok(`the controller watches ${pod.namespace}`);
+  const remedy = 'label the pod, or change kubernetes.podSelector';
+  return it.failed('kubernetes.podSelector excludes it', remedy);
+}
+
+const ANNOTATION_REASONS: readonly IneligibleReason[] = [
+  'mirror-pod',
+  'no-approle-annotation',
+  'bad-role-name',
+  'bad-port',
+];
+
+function checkAnnotations({ approle, initContainer }: PodFacts, result: Eligibility): Finding {
+  const it = about('pod.annotations');
+  if (approle === undefined && initContainer === undefined) {
+    const reason = 'it has no annotations for kubernetes-vault, so it requests no credential';
+    return it.failed(reason, explainIneligible('no-approle-annotation', '').remedy);
+  }
+  if (initContainer === undefined) return ineligible(it, 'no-init-container-annotation');
+  if (result.kind === 'ineligible' && ANNOTATION_REASONS.includes(result.reason)) {
+    return ineligible(it, result.reason, result.detail);
+  }
+  const [role, container] = [sanitize(approle ?? ''), sanitize(initContainer)];
+  return it.ok(`it requests the AppRole ${role} for its init container ${container}`);
+}
+
+export function ineligible(it: About, reason: IneligibleReason, detail = ''): Finding {
+  const { message, remedy } = explainIneligible(reason, sanitize(detail));
+  return it.failed(message, remedy);
+}
+
+function checkContainer({ pod, json }: Found, now: number): Finding {
+  const it = about('pod.init-container');
+  const { container, failure } = pod;
+  if (pod.initContainer === undefined) return it.skipped('no annotation names it');
+  const name = sanitize(pod.initContainer);
+  if (pod.deleting) return it.failed('the pod is being deleted', 'no action needed');
+  if (pod.sidecarNotNative) return ineligible(it, 'sidecar-not-native', name);
+  if (container.kind === 'absent') return ineligible(it, 'init-container-absent', name);
+  const said = failure === undefined ? '' : `; it said: ${failure.message}`;
+  if (container.kind === 'running') return checkRunning(it, container, said, now);
+  if (container.kind === 'waiting') {
+    const { message, remedy } = explainIneligible('init-container-not-running', name);
+    return it.failed(`${message}${kubeletsReason(json, pod.initContainer)}${said}`, remedy);
+  }
+  if (container.exitCode === 0) return it.ok('it has succeeded: the pod has its credential');
+  const remedy = `check its log: kubectl logs -n ${pod.namespace} ${pod.name} -c ${name} --previous`;
+  return it.failed(`it ended with exit code ${container.exitCode}${said}`, remedy);
+}
+
+/** @param said the last words of the previous start, if that has failed */
+function checkRunning(it: About, container: RunningContainer, said: string, now: number): Finding {
+  if (isStartedSidecar(container)) {
+    return it.ok('it is a sidecar that has started: the pod has its credential');
+  }
+  const { startedAt, isStartDoubtful } = container;
+  const runs =
+    startedAt === undefined
+      ? 'it is running'
+      : `it has been running for ${formatDuration(Math.max(0, now - startedAt))}`;
+  if (said !== '') {
+    return it.warning(`${runs} after a failure${said}`, 'fix that if this attempt also fails');
+  }
+  if (!isStartDoubtful) return it.ok(`${runs}, and is waiting for its credential`);
+  return it.ok(`${runs}; the status of this sidecar does not show whether it has its credential`);
+}
+
+/** Why the init container is not running, after a colon. Empty if the kubelet does not say. */
+function kubeletsReason(json: Fields, container: string): string {
+  const status = named(container, fields(json['status'])['initContainerStatuses']);
+  const { reason, message } = fields(fields(status?.['state'])['waiting']);
+  const known = [text(reason), text(message)].filter((part) => part !== undefined).join(': ');
+  return known === '' ? '' : `: ${sanitize(known)}`;
+}
+
+function checkIp({ ips: [ip] }: PodFacts, { allowLoopback }: EligibilityOptions): Finding {
+  const it = about('pod.ip');
+  if (ip === undefined) return ineligible(it, 'no-ip');
+  const unfit = unfitPodIp(ip, allowLoopback);
+  return unfit === undefined ? it.ok(ip) : ineligible(it, 'unfit-ip', `${ip} ${unfit}`);
+}
+
+function checkAuthorization(result: Eligibility, { authorization }: EligibilityOptions): Finding {
+  const it = about('pod.authorization');
+  if (result.kind === 'ineligible' && result.reason === 'not-authorized') {
+    const { message, remedy } = explainIneligible(result.reason, result.detail, result.mismatch);
+    return it.failed(message, remedy);
+  }
+  if (result.kind !== 'eligible') return it.skipped('its annotations are not valid');
+  if (authorization !== undefined) return it.ok(`a rule allows the role "${result.pod.role}"`);
+  return it.warning('without rules, every pod can get every role', 'set authorization.rules');
+}
+
+/** The init container of this name, if it has `restartPolicy: Always`. */
+export function nativeSidecar(json: Fields, container: string | undefined): Fields | undefined {
+  const found = named(container, fields(json['spec'])['initContainers']);
+  return found?.['restartPolicy'] === 'Always' ? found : undefined;
+}
+
+/**
+ * A container that mounts a part of the native sidecar's volume by `subPath` keeps seeing the first
+ * files. No finding if all is well: it matters only for pods with that sidecar.
+ */
+export function checkMounts(json: Fields, sidecar: string | undefined): Finding[] {
+  const mountsOf = (container?: Fields) => elements(container?.['volumeMounts']).map(fields);
+  const volumes = mountsOf(nativeSidecar(json, sidecar))
+    .filter(({ readOnly }) => readOnly !== true)
+    .map(({ name }) => name);
+  const isPart = ({ name, subPath, subPathExpr }: Fields) =>
+    volumes.includes(name) && (subPath ?? subPathExpr ?? '') !== '';
+  const names = elements(fields(json['spec'])['containers'])
+    .map(fields)
+    .filter((container) => mountsOf(container).some(isPart))
+    .map(({ name }) => sanitize(text(name) ?? ''));
+  if (names.length === 0) return [];
+  const reason = `${names.join(', ')}: mounts a part of the sidecar's volume by subPath, and never sees a renewed file`;
+  return [about('pod.mounts').warning(reason, 'mount the whole volume, without subPath')];
+}

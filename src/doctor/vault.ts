@@ -1,0 +1,210 @@
+/** Whether Vault works, and accepts the controller's token. */
+import type { Clock } from '../base/clock.ts';
+import { CONNECTION_REMEDY } from '../base/connection-problem.ts';
+import { formatDuration } from '../base/duration.ts';
+import { messageOf } from '../base/errors.ts';
+import { readText as read } from '../base/follow-file.ts';
+import { type Fields, fieldsIn, text } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { Secret } from '../base/secret.ts';
+import type { Settings } from '../config/settings.ts';
+import { serviceAccountDir } from '../kube/api/credentials.ts';
+import { CaFetchError, fetchCaBundle } from '../vault/ca/ca-bundle.ts';
+import { type AgentOptions, vaultAgents } from '../vault/client/vault-agents.ts';
+import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
+import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
+import { routesOf } from '../vault/client/vault-route.ts';
+import { brokenRules, gatherTokenFacts, limitsOf } from '../vault/own-token/rules.ts';
+import { loginBy, readCredential } from '../vault/own-token/sources.ts';
+import { revokeSelf } from '../vault/token.ts';
+import { apiUrl } from '../wire/vault-address.ts';
+import { about, type Finding } from './finding.ts';
+import type { VaultParts } from './parts.ts';
+import { checkCertificate, checkClock, httpProbe, isUsable, type Trust } from './probe.ts';
+
+const reachable = about('vault.reachable');
+const ofToken = about('vault.token');
+
+/** Also returns a client with the controller's token, unless no further requests are possible. */
+export async function examineVault(
+  parts: VaultParts,
+): Promise<{ readonly findings: readonly Finding[]; readonly client?: VaultClient }> {
+  const { settings, variables, clock, atEnd } = parts;
+  const { address, namespace, clientCertificate, ownToken } = settings.vault;
+  const connection = { routes: routesOf(variables), clientCertificate: clientCertificate?.first };
+  const { findings, ca } = await examineHealth(settings.vault, connection, clock);
+  if (!isUsable(findings))
+    return { findings: [...findings, ofToken.skipped('cannot query Vault')] };
+
+  let token: Secret | undefined;
+  const options = { ...connection, ca, address, namespace, token: () => token };
+  const client = atEnd.adopt(createVaultClient(options, clock), (one) => one.close());
+  const from = KEYS[ownToken.kind];
+  try {
+    token = await obtainToken(client, parts);
+  } catch (error) {
+    const reason = `${from} did not provide a token: ${sanitize(messageOf(error))}`;
+    return { findings: [...findings, ofToken.failed(reason, `correct ${from}`)] };
+  }
+  const checked = await examineToken(client, token, settings.vault).catch(vaultFailure);
+  if (!isVaultError(checked)) return { findings: [...findings, ...checked], client };
+  return { findings: [...findings, explainRefusal(checked, from)] };
+}
+
+/** Makes Vault respond with 200 also when it is sealed or a standby. */
+const ALWAYS_200 =
+  'standbyok=true&perfstandbyok=true&sealedcode=200&uninitcode=200&drsecondarycode=200';
+
+/**
+ * Checks that Vault responds and is unsealed, its certificate and its clock. Needs no token.
+ * Also returns the CA that verifies Vault; undefined for the system's.
+ */
+export async function examineHealth(
+  vault: Settings['vault'],
+  connection: AgentOptions,
+  clock: Clock,
+): Promise<{ findings: Finding[]; ca: string | undefined }> {
+  const { ca, trust, finding: aboutCa } = await findCa(vault, connection, clock);
+  const url = apiUrl(vault.address, `sys/health?${ALWAYS_200}`);
+  const agents = vaultAgents({ ...connection, ca });
+  const options = { ...agents.requestOptions(url), headers: { 'x-vault-request': 'true' } };
+  const probe = await httpProbe(url, options, clock).finally(() => agents.destroy());
+  const through = agents.through(url);
+  const address = through === undefined ? vault.address : `${vault.address} through ${through}`;
+  if (probe.kind === 'failed') {
+    // A second finding about its CAs would not help.
+    const reason = `${address} cannot be reached: ${probe.detail}`;
+    return { ca, findings: [reachable.failed(reason, CONNECTION_REMEDY[probe.problem])] };
+  }
+  const health = fieldsIn(probe.body);
+  const findings = [checkNode(address, probe.status, health)];
+  if (probe.certificate !== undefined) {
+    const check = 'vault.certificate';
+    const shown = trust && checkCertificate(check, probe.certificate, trust, clock.wallClock());
+    findings.push(shown ?? about(check).skipped('its CA could not be fetched'));
+  }
+  if (isFromVault(health)) {
+    findings.push(checkSeal(health), checkClock('vault.clock', 'Vault', probe.skewMs));
+  }
+  if (aboutCa !== undefined) findings.push(aboutCa);
+  return { ca, findings };
+}
+
+function isFromVault({ initialized, sealed }: Fields): boolean {
+  return typeof initialized === 'boolean' && typeof sealed === 'boolean';
+}
+
+function checkNode(address: string, status: number, health: Fields): Finding {
+  if (!isFromVault(health)) {
+    const reason = `the answer from ${address} is not from Vault (HTTP ${status})`;
+    return reachable.failed(reason, 'correct vault.addr: scheme, host, port and path');
+  }
+  if (health['replication_dr_mode'] === 'secondary') {
+    const reason = `${address} is a disaster recovery secondary, which serves no requests`;
+    return reachable.failed(reason, 'set vault.addr to the primary cluster, or promote this one');
+  }
+  const version = sanitize(text(health['version']) ?? 'of an unknown version');
+  const node = health['standby'] === true ? 'a standby, which forwards requests' : 'active';
+  return reachable.ok(`${address} is Vault ${version}, ${node}`);
+}
+
+function checkSeal({ initialized, sealed }: Fields): Finding {
+  const it = about('vault.sealed');
+  if (!initialized) return it.failed('it is not initialized', 'initialize it: vault operator init');
+  if (sealed) return it.failed('it is sealed', 'unseal it: vault operator unseal');
+  return it.ok('it is unsealed');
+}
+
+const TRUST = {
+  system: {
+    by: "the system's roots",
+    remedy: 'set vault.tls.caCert to a PEM file of the CA that issued it',
+  },
+  file: { by: 'vault.tls.caCert', remedy: 'add the issuing CA to that file, as PEM' },
+  mounts: {
+    by: 'the CAs from vault.tls.vaultCABackends',
+    remedy: 'list the mounts of the issuing CA in vault.tls.vaultCABackends',
+  },
+};
+
+/** Has no `trust` if the CA is unknown, and a finding only if it comes from PKI mounts. */
+async function findCa(
+  { address, url, namespace, ca }: Settings['vault'],
+  connection: AgentOptions,
+  clock: Clock,
+): Promise<{ ca?: string; trust?: Trust; finding?: Finding }> {
+  // There is no certificate to verify at an http:// address.
+  if (url.protocol === 'http:' || ca.kind === 'system') return { trust: TRUST.system };
+  if (ca.kind === 'file') return { ca: ca.pem, trust: TRUST.file };
+  try {
+    const place = { address, namespace, mounts: ca.mounts, connection };
+    const { pem, fingerprints } = await fetchCaBundle(place, clock);
+    return { ca: pem, trust: TRUST.mounts, finding: checkPinned(fingerprints, ca.sha256) };
+  } catch (error) {
+    if (!(error instanceof CaFetchError)) throw error;
+    const reason = `the CA for Vault's certificate is unknown: ${error.message}`;
+    const remedy = 'correct vault.tls.vaultCABackends, or set vault.tls.caCert instead';
+    return { finding: about('vault.ca').failed(reason, remedy) };
+  }
+}
+
+function checkPinned(fingerprints: readonly string[], listed: readonly string[]): Finding {
+  const it = about('vault.ca');
+  if (listed.length === 0) {
+    const remedy = `compare them with the CA, and set vault.tls.caSHA256: [${fingerprints.join(', ')}]`;
+    return it.warning('the CA certificates from the mounts are not pinned', remedy);
+  }
+  const unlisted = fingerprints.find((one) => !listed.includes(one));
+  if (unlisted === undefined) return it.ok('vault.tls.caSHA256 lists what the mounts return');
+  const remedy = 'find out who put it there, and add it to vault.tls.caSHA256 if it is right';
+  return it.failed(`the mounts return a certificate that is not listed: ${unlisted}`, remedy);
+}
+
+/** The key in the configuration for each source of the token. */
+const KEYS = {
+  token: 'vault.token',
+  file: 'vault.tokenFile',
+  approle: 'vault.auth.approle',
+  kubernetes: 'vault.auth.kubernetes',
+} as const;
+
+/** @throws VaultError, or another error with a message that is safe to show */
+async function obtainToken(client: VaultClient, parts: VaultParts): Promise<Secret> {
+  const { settings, variables, clock, atEnd } = parts;
+  const { ownToken } = settings.vault;
+  if (ownToken.kind === 'token') return ownToken.token;
+  if (ownToken.kind === 'file') return await readCredential(ownToken.path, read);
+  const reading = { read, clock, serviceAccountDir: serviceAccountDir(variables) };
+  const token = await loginBy(ownToken, { ...reading, client })();
+  // If the revocation fails, the token expires by its TTL.
+  atEnd.defer(async () => void (await revokeSelf(client, token).catch(vaultFailure)));
+  return token;
+}
+
+/** Returns a finding for each rule that the token breaks. @throws VaultError */
+async function examineToken(
+  client: VaultClient,
+  token: Secret,
+  { ownToken, skipTokenRoleNameValidation }: Settings['vault'],
+): Promise<Finding[]> {
+  const isLogin = ownToken.kind === 'approle' || ownToken.kind === 'kubernetes';
+  const requirements = { renewable: !isLogin, role: !isLogin && !skipTokenRoleNameValidation };
+  const facts = await gatherTokenFacts(client, token, requirements);
+  const broken = brokenRules(facts, requirements);
+  if (broken.length > 0)
+    return broken.map((rule) => ofToken.failed(`it ${rule.wrong}`, rule.remedy));
+  const limits = limitsOf(facts, requirements);
+  const remedy = 'create a periodic token from a token role with a period';
+  if (limits.length > 0) return limits.map((limit) => ofToken.warning(`it ${limit}`, remedy));
+  const { policies, ttlSeconds } = facts.token;
+  const left = formatDuration(ttlSeconds * 1_000);
+  return [ofToken.ok(`it is valid for ${left} (policies: ${sanitize(policies.join(', '))})`)];
+}
+
+function explainRefusal({ kind, detail }: VaultError, from: string): Finding {
+  if (kind !== 'denied') {
+    return ofToken.failed(`Vault cannot check it: ${detail}`, 'check that Vault is healthy');
+  }
+  const reason = `Vault does not accept it: it is expired, revoked, bound to other addresses, or from another Vault or namespace (${detail})`;
+  return ofToken.failed(reason, `put a new token into ${from}`);
+}
