@@ -1,12 +1,16 @@
+import { isIP } from 'node:net';
 import { messageOf } from '../base/errors.ts';
-import type { ClientCertificateFiles } from '../base/pem.ts';
-import { certificateBundle } from '../base/pem.ts';
+import { type ClientCertificateFiles, certificateBundle, checkPrivateKey } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
-import type { RoleName } from '../wire/role-name.ts';
-import { endsInApiPath } from '../wire/vault-address.ts';
-import type { EnvironmentReader } from './variables.ts';
-import * as parse from './variables.ts';
+import { parseRoleName, type RoleName } from '../wire/role-name.ts';
+import {
+  endsInApiPath,
+  isHeaderText,
+  parseAuthMount,
+  readVaultAddress,
+} from '../wire/vault-address.ts';
+import { type EnvironmentReader, parser } from './variables.ts';
 
 /**
  * The Vault to trust and what to accept from it, set in the pod's manifest. They override every push, since
@@ -28,28 +32,42 @@ export interface Pins {
 
 export const DEFAULT_MOUNT = 'approle';
 
+const mount = parser(parseAuthMount, 'is not the path of an auth method, such as approle');
+const role = parser(parseRoleName, 'is not the name of a role, such as web');
+
 /** The pins; undefined without VAULT_ADDR, which the others need. */
 export function readPins(reader: EnvironmentReader, readFile: ReadFile): Pins | undefined {
-  if (reader.text('VAULT_ADDR') === undefined) {
+  const address = readAddress(reader);
+  if (address === undefined) {
     reportStrayPins(reader);
     return undefined;
   }
-  const address = reader.parsed('VAULT_ADDR', parse.vaultAddress);
-  if (address !== undefined && endsInApiPath(address.url)) {
-    reader.warn(
-      'VAULT_ADDR',
-      'ends in /v1, which is added to every request anyway: remove it, unless a proxy expects it',
-    );
-  }
   return {
-    address: address?.text ?? '',
+    address,
     ca: readCa(reader, readFile),
     caFile: reader.text('VAULT_CACERT'),
-    serverName: reader.parsed('VAULT_TLS_SERVER_NAME', parse.hostName),
-    namespace: reader.parsed('VAULT_NAMESPACE', parse.namespace),
-    mount: reader.parsed('VAULT_APPROLE_MOUNT', parse.mount) ?? DEFAULT_MOUNT,
-    role: reader.parsed('VAULT_APPROLE', parse.role),
+    serverName: reader.parsed('VAULT_TLS_SERVER_NAME', hostName),
+    namespace: reader.parsed('VAULT_NAMESPACE', namespace),
+    mount: reader.parsed('VAULT_APPROLE_MOUNT', mount) ?? DEFAULT_MOUNT,
+    role: reader.parsed('VAULT_APPROLE', role),
   };
+}
+
+/** Empty if it is wrong. */
+function readAddress(reader: EnvironmentReader): string | undefined {
+  const written = reader.text('VAULT_ADDR');
+  if (written === undefined) return undefined;
+  const address = readVaultAddress(written);
+  if ('wrong' in address) {
+    const meant = address.meant ?? 'https://vault.example:8200';
+    reader.complain('VAULT_ADDR', `${address.wrong}: write it as ${meant}`);
+    return '';
+  }
+  if (endsInApiPath(address.url)) {
+    const advice = 'remove it, unless a proxy expects it';
+    reader.warn('VAULT_ADDR', `ends in /v1, which is added to every request anyway: ${advice}`);
+  }
+  return address.text;
 }
 
 function reportStrayPins(reader: EnvironmentReader): void {
@@ -65,7 +83,9 @@ function reportStrayPins(reader: EnvironmentReader): void {
 
 /** The file takes precedence, as in Vault's own client. */
 function readCa(reader: EnvironmentReader, readFile: ReadFile): string | undefined {
-  const ofFile = reader.parsed('VAULT_CACERT', (path) => parse.bundle(path, readFile));
+  const ofFile = reader.parsed('VAULT_CACERT', (path) =>
+    pemFile(path, readFile, certificateBundle),
+  );
   const pem = reader.content('VAULT_CACERT_BYTES');
   if (pem === undefined) return ofFile;
   if (ofFile !== undefined) {
@@ -86,8 +106,12 @@ export function readClientCertificate(
 ): ClientCertificateFiles | undefined {
   const [cert, key] = ['VAULT_CLIENT_CERT', 'VAULT_CLIENT_KEY'] as const;
   const [certFile, keyFile] = [reader.text(cert), reader.text(key)];
-  const chain = reader.parsed(cert, (path) => parse.bundle(path, readFile));
-  const pem = reader.parsed(key, (path) => parse.privateKey(path, chain, readFile));
+  const chain = reader.parsed(cert, (path) => pemFile(path, readFile, certificateBundle));
+  const privateKey = (pem: string) => {
+    checkPrivateKey(pem, chain);
+    return new Secret(pem);
+  };
+  const secret = reader.parsed(key, (path) => pemFile(path, readFile, privateKey));
   if (certFile !== undefined && keyFile === undefined) {
     reader.complain(cert, `is set without ${key}: set both, or neither`);
   }
@@ -95,6 +119,28 @@ export function readClientCertificate(
     reader.complain(key, `is set without ${cert}: set both, or neither`);
   }
   if (certFile === undefined || keyFile === undefined) return undefined;
-  if (chain === undefined || pem === undefined) return undefined;
-  return { certFile, keyFile, first: { chain, key: new Secret(pem) } };
+  if (chain === undefined || secret === undefined) return undefined;
+  return { certFile, keyFile, first: { chain, key: secret } };
+}
+
+/** @param read throws what is wrong with the content, as in "holds no PEM certificate" */
+export function pemFile<T>(path: string, readFile: ReadFile, read: (pem: string) => T): T {
+  let pem: string | undefined;
+  try {
+    pem = readFile(path);
+    return read(pem);
+  } catch (error) {
+    const unreadable = pem === undefined ? 'cannot be read: ' : '';
+    throw new Error(`names a file that ${unreadable}${messageOf(error)}`);
+  }
+}
+
+function hostName(text: string): string {
+  if (/^[\w.-]+$/.test(text) || isIP(text) !== 0) return text.replace(/\.$/, '');
+  throw new Error('is not a host name without scheme and port, such as vault.example');
+}
+
+function namespace(text: string): string {
+  if (isHeaderText(text)) return text;
+  throw new Error('is not a name of printable ASCII characters');
 }

@@ -6,12 +6,10 @@ const COMMON_NAME = 'kubernetes-vault-init';
 const BACKDATED_MS = 5 * 60_000;
 
 const ECDSA_WITH_SHA256 = sequence(objectId('1.2.840.10045.4.3.2'));
-const [TRUE, VERSION_3, DIGITAL_SIGNATURE] = [
-  Buffer.of(0x01, 0x01, 0xff),
-  Buffer.of(0xa0, 0x03, 0x02, 0x01, 0x02),
-  Buffer.of(0x03, 0x02, 0x07, 0x80),
-];
-const [CONTEXT_3, IP_ADDRESS] = [0xa3, 0x87];
+const TRUE = Buffer.of(0x01, 0x01, 0xff);
+const VERSION_3 = Buffer.of(0xa0, 0x03, 0x02, 0x01, 0x02);
+const DIGITAL_SIGNATURE = Buffer.of(0x03, 0x02, 0x07, 0x80);
+const [UTF8_STRING, SET, IP_ADDRESS, CONTEXT_3] = [0x0c, 0x31, 0x87, 0xa3];
 
 export interface SelfSigned {
   /** PEM, PKCS #8. */
@@ -20,7 +18,7 @@ export interface SelfSigned {
   readonly certificate: string;
 }
 
-export interface Subject {
+interface Subject {
   /** IP addresses for the subject alternative name. */
   readonly addresses: readonly string[];
   /** Milliseconds since the Unix epoch. */
@@ -34,7 +32,8 @@ export interface Subject {
  */
 export function selfSignedCertificate(subject: Subject): SelfSigned {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const name = distinguishedName(COMMON_NAME);
+  const commonName = sequence(objectId('2.5.4.3'), tagged(UTF8_STRING, Buffer.from(COMMON_NAME)));
+  const name = sequence(tagged(SET, commonName));
   const body = sequence(
     VERSION_3,
     serialNumber(),
@@ -52,10 +51,6 @@ export function selfSignedCertificate(subject: Subject): SelfSigned {
   };
 }
 
-function distinguishedName(commonName: string): Buffer {
-  return sequence(set(sequence(objectId('2.5.4.3'), utf8String(commonName))));
-}
-
 function extensions(addresses: readonly string[]): Buffer[] {
   const [basicConstraints, serverAuth] = [sequence(), objectId('1.3.6.1.5.5.7.3.1')];
   const names = addresses.map((address) => tagged(IP_ADDRESS, addressBytes(address)));
@@ -70,27 +65,19 @@ function extensions(addresses: readonly string[]): Buffer[] {
 function addressBytes(address: string): Buffer {
   if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
   // The URL parser writes any IPv6 address as groups of hexadecimal digits with at most one `::`.
-  const [head = '', tail] = new URL(`http://[${address}]`).hostname.slice(1, -1).split('::');
-  const [left, right] = [groups(head), groups(tail ?? '')];
-  const zeros = new Array<number>(8 - left.length - right.length).fill(0);
-  const bytes = Buffer.alloc(16);
-  for (const [at, group] of [...left, ...zeros, ...right].entries())
-    bytes.writeUInt16BE(group, at * 2);
-  return bytes;
+  const [head = '', tail = ''] = new URL(`http://[${address}]`).hostname.slice(1, -1).split('::');
+  const [left, right] = [hexDigits(head), hexDigits(tail)];
+  return Buffer.from(left.padEnd(32 - right.length, '0') + right, 'hex');
 }
 
-function groups(text: string): number[] {
-  return text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16));
+function hexDigits(groups: string): string {
+  return groups.replace(/\w+/g, (group) => group.padStart(4, '0')).replaceAll(':', '');
 }
 
 // ASN.1 in DER (ITU-T X.690), limited to what an X.509 certificate needs.
 
 function sequence(...parts: readonly Buffer[]): Buffer {
   return tagged(0x30, ...parts);
-}
-
-function set(...parts: readonly Buffer[]): Buffer {
-  return tagged(0x31, ...parts);
 }
 
 /** A random INTEGER. Its first byte keeps it positive and in the shortest form. */
@@ -113,10 +100,6 @@ function objectId(dotted: string): Buffer {
   return tagged(0x06, Buffer.from([first * 40 + second, ...rest].flatMap(base128)));
 }
 
-function utf8String(text: string): Buffer {
-  return tagged(0x0c, Buffer.from(text));
-}
-
 /** A moment, to the second: UTCTime until 2049, GeneralizedTime after (RFC 5280, 4.1.2.5). */
 function time(ms: number): Buffer {
   const digits = new Date(ms).toISOString().replace(/[-:T]|\.\d+/g, '');
@@ -133,15 +116,15 @@ function tagged(tag: number, ...parts: readonly Buffer[]): Buffer {
 
 function lengthOctets(length: number): number[] {
   if (length < 0x80) return [length];
-  const octets: number[] = [];
-  for (let rest = length; rest > 0; rest = Math.floor(rest / 256)) octets.unshift(rest % 256);
+  const octets = digitsOf(length, 256);
   return [0x80 | octets.length, ...octets];
 }
 
+/** The high bit says that another octet follows. */
 function base128(value: number): number[] {
-  const octets = [value % 128];
-  for (let rest = Math.floor(value / 128); rest > 0; rest = Math.floor(rest / 128)) {
-    octets.unshift(0x80 | (rest % 128));
-  }
-  return octets;
+  return digitsOf(value, 128).map((digit, at, all) => (at < all.length - 1 ? 0x80 | digit : digit));
+}
+
+function digitsOf(value: number, base: number): number[] {
+  return value < base ? [value] : [...digitsOf(Math.floor(value / base), base), value % base];
 }

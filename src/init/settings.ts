@@ -1,13 +1,13 @@
+import { isIP } from 'node:net';
 import { basename, dirname, join } from 'node:path';
-import type { LogLevel } from '../base/logger.ts';
+import { LOG_LEVELS, type LogLevel } from '../base/logger.ts';
 import type { ClientCertificateFiles } from '../base/pem.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
-import { parseBoolean } from '../base/user-text.ts';
+import { credentialProblem, parseBoolean } from '../base/user-text.ts';
 import { DEFAULT_INIT_PORT } from '../wire/push.ts';
 import type { Files } from './files.ts';
 import { type Pins, readClientCertificate, readPins } from './pins.ts';
-import * as parse from './variables.ts';
-import { EnvironmentReader, type Problem } from './variables.ts';
+import { EnvironmentReader, isAllowedMode, type Problem, parser, timeout } from './variables.ts';
 
 /** Which credential the app gets. */
 export type Mode = 'token' | 'secret-id' | 'wrapped-secret-id';
@@ -46,8 +46,12 @@ interface ReadSettings {
 const DEFAULT_CREDENTIALS_PATH = '/var/run/secrets/boostport.com';
 const DEFAULT_CREDENTIALS_MODE = 0o444;
 const DEFAULT_TIMEOUT_MS = 5 * 60_000;
+const NO_TOKEN = 'no token is retrieved (RETRIEVE_TOKEN is false)';
 const UNPINNED =
   'VAULT_ADDR is not set: anyone who can reach this port can choose the Vault that gets the role_id and gives the app its secrets';
+
+/** Stricter than the original's switches: a typo would otherwise show only when the token has expired. */
+const boolean = parser(parseBoolean, 'is neither true nor false: use one of the two');
 
 /** Reads the settings from the environment, and reports all problems at once. */
 export function readSettings(
@@ -56,16 +60,13 @@ export function readSettings(
   folders: Folders,
 ): ReadSettings {
   const reader = new EnvironmentReader(environment);
-  const roleId = reader.parsed('VAULT_ROLE_ID', parse.oneId);
-  if (roleId === undefined) {
-    reader.complain('VAULT_ROLE_ID', 'is not set: set it to the role_id of the AppRole');
-  }
+  const roleId = readRoleId(reader);
   const mode = readMode(reader);
   const credentialsPath = reader.text('CREDENTIALS_PATH') ?? DEFAULT_CREDENTIALS_PATH;
   const tokenFile = readTokenFile(reader, mode, credentialsPath, folders);
   const hasSecrets = asksForSecrets(environment);
   const settings: Settings = {
-    roleId: roleId ?? '',
+    roleId,
     mode,
     credentialsPath,
     credentialsMode: readFileMode(reader),
@@ -73,10 +74,10 @@ export function readSettings(
     writeToken: readWriteToken(reader, hasSecrets || tokenFile !== undefined) ?? !hasSecrets,
     writeCa: reader.text('ANNOTATIONS_PATH') === undefined,
     keepRenewing: readKeepRenewing(reader, mode),
-    timeoutMs: reader.parsed('TIMEOUT', parse.timeout) ?? DEFAULT_TIMEOUT_MS,
-    logLevel: reader.parsed('LOG_LEVEL', parse.logLevel) ?? 'debug',
-    listenAddress: reader.parsed('LISTEN_ADDRESS', parse.ipAddress),
-    listenPort: reader.parsed('LISTEN_PORT', parse.port) ?? DEFAULT_INIT_PORT,
+    timeoutMs: reader.parsed('TIMEOUT', timeout) ?? DEFAULT_TIMEOUT_MS,
+    logLevel: reader.parsed('LOG_LEVEL', logLevel) ?? 'debug',
+    listenAddress: reader.parsed('LISTEN_ADDRESS', ipAddress),
+    listenPort: reader.parsed('LISTEN_PORT', port) ?? DEFAULT_INIT_PORT,
     pins: readPins(reader, readFile),
     clientCertificate: readClientCertificate(reader, readFile),
   };
@@ -92,11 +93,20 @@ export function asksForSecrets(environment: Environment): boolean {
   return variables.some((variable) => environment[variable]?.trim());
 }
 
+function readRoleId(reader: EnvironmentReader): string {
+  const roleId = reader.text('VAULT_ROLE_ID') ?? '';
+  if (roleId === '') {
+    reader.complain('VAULT_ROLE_ID', 'is not set: set it to the role_id of the AppRole');
+  } else if (/^[[{]/.test(roleId)) {
+    // Only JSON is refused: an AppRole may have any other text as its role_id.
+    reader.complain('VAULT_ROLE_ID', credentialProblem(roleId) ?? '');
+  }
+  return roleId;
+}
+
 function readMode(reader: EnvironmentReader): Mode {
-  const [retrieveToken, unwrapSecret] = [
-    isNotFalse(reader, 'RETRIEVE_TOKEN'),
-    isNotFalse(reader, 'UNWRAP_SECRET'),
-  ];
+  const retrieveToken = isNotFalse(reader, 'RETRIEVE_TOKEN');
+  const unwrapSecret = isNotFalse(reader, 'UNWRAP_SECRET');
   if (unwrapSecret) return retrieveToken ? 'token' : 'secret-id';
   if (retrieveToken) {
     reader.complain('UNWRAP_SECRET', 'is false, so RETRIEVE_TOKEN must be false too');
@@ -115,7 +125,7 @@ function isNotFalse(reader: EnvironmentReader, variable: string): boolean {
 }
 
 /** What the disk says about the folders that the variables name. */
-export type Folders = Pick<Files, 'isDirectory' | 'isSameDirectory'>;
+type Folders = Pick<Files, 'isDirectory' | 'isSameDirectory'>;
 
 function readTokenFile(
   reader: EnvironmentReader,
@@ -129,7 +139,7 @@ function readTokenFile(
   const example = join(isFolder ? path : dirname(path), 'token');
   const name = isSameDirectory(dirname(path), credentialsPath) ? basename(path) : undefined;
   if (mode !== 'token') {
-    reader.complain('TOKEN_FILE', 'is set, but no token is retrieved (RETRIEVE_TOKEN is false)');
+    reader.complain('TOKEN_FILE', `is set, but ${NO_TOKEN}`);
   } else if (isFolder) {
     reader.complain('TOKEN_FILE', `names a directory: set it to a file's path, such as ${example}`);
   } else if (name === 'ca.crt') {
@@ -154,11 +164,11 @@ function readFileMode(reader: EnvironmentReader): number {
       `is read as octal, so other users cannot read the files: ${write}`,
     );
   }
-  return reader.parsed('CREDENTIALS_MODE', parse.fileMode) ?? DEFAULT_CREDENTIALS_MODE;
+  return reader.parsed('CREDENTIALS_MODE', fileMode) ?? DEFAULT_CREDENTIALS_MODE;
 }
 
 function readWriteToken(reader: EnvironmentReader, writesOthers: boolean): boolean | undefined {
-  const write = reader.parsed('WRITE_TOKEN', parse.boolean);
+  const write = reader.parsed('WRITE_TOKEN', boolean);
   if (write === false && !writesOthers) {
     reader.complain('WRITE_TOKEN', 'is false, so nothing is left to write');
   }
@@ -166,12 +176,9 @@ function readWriteToken(reader: EnvironmentReader, writesOthers: boolean): boole
 }
 
 function readKeepRenewing(reader: EnvironmentReader, mode: Mode): boolean {
-  const keep = reader.parsed('KEEP_RENEWING', parse.boolean) ?? false;
+  const keep = reader.parsed('KEEP_RENEWING', boolean) ?? false;
   if (keep && mode !== 'token') {
-    reader.complain(
-      'KEEP_RENEWING',
-      'is true, but no token is retrieved (RETRIEVE_TOKEN is false)',
-    );
+    reader.complain('KEEP_RENEWING', `is true, but ${NO_TOKEN}`);
   }
   return keep;
 }
@@ -180,4 +187,31 @@ function warningsOf({ pins }: Settings): string[] {
   if (pins === undefined) return [UNPINNED];
   if (!/^http:/i.test(pins.address)) return [];
   return ['VAULT_ADDR is http: anyone between this pod and Vault can read the credential'];
+}
+
+/** Octal, as chmod takes it. Kubernetes shows modes as decimal numbers: 0440 as 288. */
+function fileMode(text: string): number {
+  const octal = /^(?:0o?)?([0-7]{3})$/.exec(text)?.[1] ?? '';
+  const decimal = /^[1-9]\d\d$/.test(text) ? Number(text) : Number.NaN;
+  const mode = [Number.parseInt(octal, 8), decimal].find(isAllowedMode);
+  if (mode !== undefined) return mode;
+  throw new Error('is not an octal mode within 0664 that its owner may read, such as 0440');
+}
+
+function logLevel(text: string): LogLevel {
+  const level = LOG_LEVELS.find((known) => known === text.toLowerCase());
+  if (level !== undefined) return level;
+  throw new Error(`is not one of ${LOG_LEVELS.join(', ')}`);
+}
+
+function ipAddress(text: string): string {
+  const address = text.replace(/^\[(.*)\]$/, '$1');
+  if (isIP(address) !== 0 && !address.includes('%')) return address;
+  throw new Error('is not an IP address');
+}
+
+function port(text: string): number {
+  const number = /^\d{1,5}$/.test(text) ? Number(text) : 0;
+  if (number >= 1 && number <= 65_535) return number;
+  throw new Error('is not a port from 1 to 65535');
 }

@@ -16,9 +16,8 @@ import type { FindRoute } from '../vault/client/vault-route.ts';
 import { BadPushError, type Push } from '../wire/push.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import { isHeaderText, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
-import { DEFAULT_MOUNT, type Pins } from './pins.ts';
+import { DEFAULT_MOUNT, type Pins, pemFile } from './pins.ts';
 import type { Settings } from './settings.ts';
-import { bundle } from './variables.ts';
 
 /** The Vault that a push is exchanged at. */
 export interface Target {
@@ -100,7 +99,7 @@ function currentCa(
   let lastProblem: string | undefined;
   return () => {
     try {
-      const found = bundle(caFile, readFile);
+      const found = pemFile(caFile, readFile, certificateBundle);
       lastProblem = undefined;
       if (found === trusted) return trusted;
       trusted = found;

@@ -1,24 +1,8 @@
-import { isIP } from 'node:net';
 import { parseGoDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
-import { LOG_LEVELS, type LogLevel } from '../base/logger.ts';
-import { certificateBundle, checkPrivateKey } from '../base/pem.ts';
-import type { Environment, ReadFile } from '../base/user-text.ts';
-import {
-  cleanText,
-  credentialProblem,
-  isPem,
-  parseBoolean,
-  unexpandedVariable,
-} from '../base/user-text.ts';
-import { parseRoleName, type RoleName } from '../wire/role-name.ts';
-import {
-  isHeaderText,
-  parseAuthMount,
-  readVaultAddress,
-  type VaultAddress,
-} from '../wire/vault-address.ts';
-import { unknownVariables } from './unknown-variables.ts';
+import { nearestName } from '../base/nearest-name.ts';
+import { sanitize } from '../base/sanitize.ts';
+import { cleanText, type Environment, isPem, unexpandedVariable } from '../base/user-text.ts';
 
 /** The longest duration in Go, in which the original is written: 292 years. */
 const LONGEST_TIMEOUT_MS = 2 ** 63 / 1e6;
@@ -28,6 +12,8 @@ export interface Problem {
   readonly variable: string;
   readonly problem: string;
 }
+
+type Parse<T> = (text: string) => T;
 
 /**
  * Reads variables, cleaned, and collects what is wrong with them: one problem for each. An empty
@@ -64,7 +50,7 @@ export class EnvironmentReader {
   }
 
   /** Undefined if the variable is unset, or `parse` throws what follows its name: `is not a port`. */
-  parsed<T>(variable: string, parse: (text: string) => T): T | undefined {
+  parsed<T>(variable: string, parse: Parse<T>): T | undefined {
     const value = this.text(variable);
     if (value === undefined) return undefined;
     try {
@@ -84,33 +70,29 @@ export class EnvironmentReader {
     this.warnings.push(`${variable} ${problem}`);
   }
 
-  /** Warns of variables that were never asked for, such as `VAULT_APROLE` or `BAO_ADDR`. */
+  /**
+   * Warns of variables that were never asked for, but seem to be meant for this container, such as `VAULT_APROLE`
+   * or `BAO_ADDR`. They are not errors, because pods share variables between containers (`envFrom`).
+   */
   warnOfUnknown(readElsewhere: readonly string[]): void {
     const names = Object.keys(this.#environment).filter((name) => this.#environment[name]);
-    this.warnings.push(...unknownVariables(names, [...this.#known, ...readElsewhere]));
+    const known = [...this.#known, ...readElsewhere];
+    const unset = known.filter((name) => !names.includes(name));
+    for (const name of names) {
+      if (known.includes(name) || SERVICE_LINK.test(name)) continue;
+      const advice = adviceFor(name, unset);
+      if (advice !== undefined) this.warn(sanitize(name), `has no effect: ${advice}`);
+    }
   }
 }
 
-/** Stricter than the original's switches: a typo would otherwise show only when the token has expired. */
-export function boolean(text: string): boolean {
-  const value = parseBoolean(text);
-  if (value !== undefined) return value;
-  throw new Error('is neither true nor false: use one of the two');
-}
-
-/** Only JSON is refused: an AppRole may have any other text as its role_id. */
-export function oneId(text: string): string {
-  if (!/^[[{]/.test(text)) return text;
-  throw new Error(credentialProblem(text) ?? '');
-}
-
-/** Octal, as chmod takes it. Kubernetes shows modes as decimal numbers: 0440 as 288. */
-export function fileMode(text: string): number {
-  const octal = /^(?:0o?)?([0-7]{3})$/.exec(text)?.[1] ?? '';
-  const decimal = /^[1-9]\d\d$/.test(text) ? Number(text) : Number.NaN;
-  const mode = [Number.parseInt(octal, 8), decimal].find(isAllowedMode);
-  if (mode !== undefined) return mode;
-  throw new Error('is not an octal mode within 0664 that its owner may read, such as 0440');
+/** A `parse` for the reader, from a function that returns undefined for a text with that `problem`. */
+export function parser<T>(read: Parse<T | undefined>, problem: string): Parse<T> {
+  return (text) => {
+    const value = read(text);
+    if (value === undefined) throw new Error(problem);
+    return value;
+  };
 }
 
 /** The bits beyond 0664 are executable, writable by all, and set-id. */
@@ -124,82 +106,38 @@ export function timeout(text: string): number {
   throw new Error('is not a positive duration, such as 5m or 1m30s');
 }
 
-export function logLevel(text: string): LogLevel {
-  const level = LOG_LEVELS.find((known) => known === text.toLowerCase());
-  if (level !== undefined) return level;
-  throw new Error(`is not one of ${LOG_LEVELS.join(', ')}`);
+const PREFIX = /^(?:VAULT|BAO)_/i;
+
+/** What Kubernetes sets in every container for the Services of its namespace, such as `vault` or `vault-active`. */
+const SERVICE_LINK = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)$/;
+
+/** Variables of Vault's own client, and what to use instead. */
+const INSTEAD: Readonly<Record<string, string>> = {
+  CAPATH: 'put the certificates into one file, and name it in VAULT_CACERT',
+  SKIP_VERIFY:
+    'Vault is always verified; set VAULT_CACERT to its CA, and VAULT_TLS_SERVER_NAME if its certificate has another name',
+  HTTP_PROXY: 'write VAULT_PROXY_ADDR',
+  TOKEN: 'the init container logs in with VAULT_ROLE_ID, so remove it',
+  SECRET_ID: 'the controller pushes the secret_id, so remove it',
+};
+
+function adviceFor(name: string, unset: readonly string[]): string | undefined {
+  const same = unset.find((known) => letters(known) === letters(name));
+  if (same !== undefined) return `write ${same}`;
+  if (!PREFIX.test(name)) return undefined;
+  const instead = INSTEAD[withoutPrefix(name)];
+  if (instead !== undefined) return instead;
+  // The common prefix would make all short names look alike.
+  const candidates = unset.filter((known) => PREFIX.test(known)).map(withoutPrefix);
+  const near = nearestName(withoutPrefix(name), candidates);
+  if (near !== undefined) return `did you mean VAULT_${near}?`;
+  return '`kubernetes-vault-init --help` lists the variables that this container reads';
 }
 
-export function ipAddress(text: string): string {
-  const address = text.replace(/^\[(.*)\]$/, '$1');
-  if (isIP(address) !== 0 && !address.includes('%')) return address;
-  throw new Error('is not an IP address');
+function withoutPrefix(name: string): string {
+  return name.toUpperCase().replace(PREFIX, '');
 }
 
-export function port(text: string): number {
-  const number = /^\d{1,5}$/.test(text) ? Number(text) : 0;
-  if (number >= 1 && number <= 65_535) return number;
-  throw new Error('is not a port from 1 to 65535');
-}
-
-export function vaultAddress(text: string): VaultAddress {
-  const address = readVaultAddress(text);
-  if ('wrong' in address) {
-    throw new Error(
-      `${address.wrong}: write it as ${address.meant ?? 'https://vault.example:8200'}`,
-    );
-  }
-  return address;
-}
-
-export function hostName(text: string): string {
-  if (/^[\w.-]+$/.test(text) || isIP(text) !== 0) return text.replace(/\.$/, '');
-  throw new Error('is not a host name without scheme and port, such as vault.example');
-}
-
-export function bundle(path: string, readFile: ReadFile): string {
-  return pemFile(path, readFile, certificateBundle);
-}
-
-export function privateKey(
-  path: string,
-  certificate: string | undefined,
-  readFile: ReadFile,
-): string {
-  return pemFile(path, readFile, (pem) => {
-    checkPrivateKey(pem, certificate);
-    return pem;
-  });
-}
-
-/** @param read throws what is wrong with the content, as in "holds no PEM certificate" */
-function pemFile(path: string, readFile: ReadFile, read: (pem: string) => string): string {
-  let pem: string;
-  try {
-    pem = readFile(path);
-  } catch (error) {
-    throw new Error(`names a file that cannot be read: ${messageOf(error)}`);
-  }
-  try {
-    return read(pem);
-  } catch (error) {
-    throw new Error(`names a file that ${messageOf(error)}`);
-  }
-}
-
-export function mount(text: string): string {
-  const path = parseAuthMount(text);
-  if (path !== undefined) return path;
-  throw new Error('is not the path of an auth method, such as approle');
-}
-
-export function role(text: string): RoleName {
-  const name = parseRoleName(text);
-  if (name !== undefined) return name;
-  throw new Error('is not the name of a role, such as web');
-}
-
-export function namespace(text: string): string {
-  if (isHeaderText(text)) return text;
-  throw new Error('is not a name of printable ASCII characters');
+function letters(name: string): string {
+  return name.toUpperCase().replace(/^BAO/, 'VAULT').replaceAll('_', '');
 }

@@ -1,63 +1,52 @@
 import { StrictFields } from '../base/strict-fields.ts';
 
-/** Reads a file of the credentials directory; undefined where it is not there. */
-export type ReadCredentialFile = (name: string) => string | undefined;
-
 /** No credential, or none that can be read; the message repeats nothing of it. */
 export class NoCredentialError extends Error {
   override readonly name = 'NoCredentialError';
 }
 
-interface Kind {
-  readonly file: string;
-  readonly title: string;
-  /** Label and JSON key of each line; the keys of `secrets` are shown by their beginning alone. */
-  readonly lines: readonly (readonly [label: string, key: string])[];
-}
-
-const SECRETS: readonly string[] = ['clientToken', 'secretId', 'wrappedSecretId'];
-
-const KINDS: readonly Kind[] = [
+/** The credential files, and the keys of their JSON that are shown. */
+const KINDS = [
   {
     file: 'vault-token',
     title: 'Found Vault token...',
-    lines: [
-      ['Token', 'clientToken'],
-      ['Accessor', 'accessor'],
-      ['Lease Duration', 'leaseDuration'],
-      ['Renewable', 'renewable'],
-      ['Vault Address', 'vaultAddr'],
-    ],
+    keys: ['clientToken', 'accessor', 'leaseDuration', 'renewable', 'vaultAddr'],
   },
   {
     file: 'vault-secret-id',
     title: 'Found Vault secret_id...',
-    lines: [
-      ['RoleID', 'roleId'],
-      ['SecretID', 'secretId'],
-      ['Accessor', 'accessor'],
-      ['Vault Address', 'vaultAddr'],
-    ],
+    keys: ['roleId', 'secretId', 'accessor', 'vaultAddr'],
   },
   {
     file: 'vault-wrapped-secret-id',
     title: 'Found wrapped Vault secret_id...',
-    lines: [
-      ['RoleID', 'roleId'],
-      ['Wrapped SecretID', 'wrappedSecretId'],
-      ['TTL', 'ttl'],
-      ['Vault Address', 'vaultAddr'],
-    ],
+    keys: ['roleId', 'wrappedSecretId', 'ttl', 'vaultAddr'],
   },
-];
+] as const;
+
+const LABELS = {
+  clientToken: 'Token',
+  secretId: 'SecretID',
+  wrappedSecretId: 'Wrapped SecretID',
+  roleId: 'RoleID',
+  accessor: 'Accessor',
+  leaseDuration: 'Lease Duration',
+  renewable: 'Renewable',
+  ttl: 'TTL',
+  vaultAddr: 'Vault Address',
+};
+
+/** These are shown by their beginning alone. */
+const SECRETS: readonly string[] = ['clientToken', 'secretId', 'wrappedSecretId'];
 
 /**
  * What an app was given, for people: no secret is shown whole.
- * @param names of the files in the credentials directory
+ * @param read reads a file of the credentials directory; undefined where it is not there
+ * @param names of the files in that directory
  * @throws NoCredentialError
  */
 export function describeCredential(
-  read: ReadCredentialFile,
+  read: (name: string) => string | undefined,
   names: readonly string[] = [],
   environment: Readonly<Record<string, string | undefined>> = {},
 ): string {
@@ -66,7 +55,7 @@ export function describeCredential(
     if (content === undefined) continue;
     const unreadable = () => new NoCredentialError(`${kind.file} is not a JSON object`);
     const fields = StrictFields.parse(kind.file, content, unreadable).values;
-    const rows = kind.lines.map(([label, key]) => [label, show(key, fields[key])] as const);
+    const rows = kind.keys.map((key) => [LABELS[key], show(key, fields[key])] as const);
     const bundle = read('ca.crt') !== undefined;
     return [kind.title, ...aligned([...rows, ['CA Bundle Exists', String(bundle)]])].join('\n');
   }
