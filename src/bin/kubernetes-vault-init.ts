@@ -1,9 +1,8 @@
 #!/usr/bin/env node
 import { writeSync } from 'node:fs';
 import { version } from '../base/version.ts';
-import { EXIT } from '../init/run.ts';
 import { asksForSecrets } from '../init/settings.ts';
-import { USAGE } from '../init/usage.ts';
+import { EXIT, USAGE } from '../init/usage.ts';
 import { runInit, writeLine } from './init/run-init.ts';
 
 const [command, ...rest] = process.argv.slice(2);

@@ -16,6 +16,30 @@ type FileSettings = Pick<
   'mode' | 'roleId' | 'credentialsPath' | 'credentialsMode' | 'tokenFile' | 'writeToken' | 'writeCa'
 >;
 
+/** The result of an exchange, by mode. */
+export type Credential =
+  | { readonly kind: 'token'; readonly token: ClientToken }
+  | { readonly kind: 'secret-id'; readonly secretId: Secret; readonly accessor: string }
+  | {
+      readonly kind: 'wrapped-secret-id';
+      readonly wrappingToken: Secret;
+      readonly ttlSeconds: number;
+    };
+
+const CREDENTIAL_FILE: Readonly<Record<Mode, string>> = {
+  token: 'vault-token',
+  'secret-id': 'vault-secret-id',
+  'wrapped-secret-id': 'vault-wrapped-secret-id',
+};
+const CA_FILE = 'ca.crt';
+
+/** A file to write, and the variable that says where. */
+interface Content {
+  readonly variable: 'CREDENTIALS_PATH' | 'TOKEN_FILE';
+  readonly path: string;
+  readonly content: Secret;
+}
+
 const ADVICE: Readonly<Record<string, string>> = {
   ENOENT: 'the directory is missing: mount a volume there',
   ENOTDIR: 'it is not a directory',
@@ -52,9 +76,19 @@ export function writeCredential(
   credential: Credential,
   target: Pick<Target, 'address' | 'ca'>,
 ): void {
-  const hasOldCa = settings.writeCa && target.ca === undefined;
-  const obsolete = hasOldCa ? join(settings.credentialsPath, CA_FILE) : undefined;
-  replaceAll(files, contentsOf(settings, credential, target), settings.credentialsMode, obsolete);
+  const { credentialsPath, credentialsMode, tokenFile, roleId, writeToken, writeCa } = settings;
+  const ca = target.ca();
+  const contents: Content[] = [];
+  if (writeCa && ca !== undefined) contents.push(inDirectory(settings, CA_FILE, ca));
+  if (tokenFile !== undefined && credential.kind === 'token') {
+    contents.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
+  }
+  if (writeToken) {
+    const content = JSON.stringify(fieldsOf(credential, roleId, target.address));
+    contents.push(inDirectory(settings, CREDENTIAL_FILE[credential.kind], content));
+  }
+  const obsolete = writeCa && ca === undefined ? join(credentialsPath, CA_FILE) : undefined;
+  replaceAll(files, contents, credentialsMode, obsolete);
 }
 
 function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: string): void {
@@ -76,43 +110,17 @@ function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: 
 }
 
 /**
- * Replaces `ca.crt` alone, so that the app can follow a new CA, too.
+ * Replaces `ca.crt` alone, if that file is ours.
  * @throws CredentialFileError
  */
 export function writeCa(files: Files, settings: FileSettings, ca: string): void {
+  if (!settings.writeCa) return;
   replaceAll(files, [inDirectory(settings, CA_FILE, ca)], settings.credentialsMode);
-}
-
-const CA_FILE = 'ca.crt';
-
-/** A file to write, and the variable that says where. */
-interface Content {
-  readonly variable: 'CREDENTIALS_PATH' | 'TOKEN_FILE';
-  readonly path: string;
-  readonly content: Secret;
 }
 
 function inDirectory({ credentialsPath }: FileSettings, name: string, text: string): Content {
   const path = join(credentialsPath, name);
   return { variable: 'CREDENTIALS_PATH', path, content: new Secret(text) };
-}
-
-function contentsOf(
-  settings: FileSettings,
-  credential: Credential,
-  { address: vaultAddr, ca }: Pick<Target, 'address' | 'ca'>,
-): Content[] {
-  const { tokenFile, roleId, writeToken } = settings;
-  const contents: Content[] = [];
-  if (settings.writeCa && ca !== undefined) contents.push(inDirectory(settings, CA_FILE, ca));
-  if (tokenFile !== undefined && credential.kind === 'token') {
-    contents.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
-  }
-  if (writeToken) {
-    const content = JSON.stringify(fieldsOf(credential, roleId, vaultAddr));
-    contents.push(inDirectory(settings, CREDENTIAL_FILE[credential.kind], content));
-  }
-  return contents;
 }
 
 /** @throws CredentialFileError that says what to do about an error of Node */
@@ -135,22 +143,6 @@ function removeQuietly(files: Files, path: string): void {
     // The temporary file was most likely never created.
   }
 }
-
-/** The result of an exchange, by mode. */
-export type Credential =
-  | { readonly kind: 'token'; readonly token: ClientToken }
-  | { readonly kind: 'secret-id'; readonly secretId: Secret; readonly accessor: string }
-  | {
-      readonly kind: 'wrapped-secret-id';
-      readonly wrappingToken: Secret;
-      readonly ttlSeconds: number;
-    };
-
-const CREDENTIAL_FILE: Readonly<Record<Mode, string>> = {
-  token: 'vault-token',
-  'secret-id': 'vault-secret-id',
-  'wrapped-secret-id': 'vault-wrapped-secret-id',
-};
 
 /**
  * The credential as its file holds it: the original's JSON, in its order of keys.

@@ -3,16 +3,13 @@ import { type Cancel, pause, type Timing } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { CallOptions } from '../vault/client/vault-client.ts';
-import { type Answer, EXCHANGE_BUDGET_MS } from '../wire/answer.ts';
+import { type Answer, EXCHANGE_BUDGET_MS, type Result } from '../wire/answer.ts';
 import type { Push } from '../wire/push.ts';
-import type { LookUpOutcome } from './check-token.ts';
 import type { Target } from './target.ts';
 
 /** How long one lookup of a token may take. */
 const LOOK_UP_MS = 3_000;
-/**
- * Far more than there are controllers, but below the connection limit, which closes no connection of a candidate.
- */
+/** Far more than there are controllers, but below the connection limit, which closes no connection of a candidate. */
 const MOST_CANDIDATES = 50;
 /** How many tokens are looked up at the same time. */
 const SLOTS = 4;
@@ -26,23 +23,18 @@ const ASK_AGAIN_AFTER_MS: readonly number[] = [100, 300, 600];
 /** Between lookups that got no answer. */
 const FAILED: Backoff = { baseMs: 200, capMs: 2_000 };
 
-const BUSY: Answer = {
-  result: 'busy',
-  reason: 'another push is being exchanged',
-  tokenUsed: false,
-};
-const DONE: Answer = { result: 'done', reason: 'the credential is written', tokenUsed: false };
-const TOO_MANY_PUSHES: Answer = {
-  result: 'busy',
-  reason: 'too many pushes at once',
-  tokenUsed: false,
-};
-export const TOKEN_GONE: Answer = {
-  result: 'token-gone',
-  reason:
-    'Vault does not know the wrapping token: it was already used, has expired, or came from another Vault',
-  tokenUsed: false,
-};
+const BUSY = refusal('busy', 'another push is being exchanged');
+const DONE = refusal('done', 'the credential is written');
+const TOO_MANY_PUSHES = refusal('busy', 'too many pushes at once');
+export const TOKEN_GONE = refusal(
+  'token-gone',
+  'Vault does not know the wrapping token: it was already used, has expired, or came from another Vault',
+);
+
+/** The answer to a push whose token stays unused. */
+export function refusal(result: Result, reason: string): Answer {
+  return { result, reason, tokenUsed: false };
+}
 
 /** One push, and where to exchange it. */
 export interface Job {
@@ -51,6 +43,15 @@ export interface Job {
   /** On the clock: the latest time to answer it. */
   readonly deadlineAt: number;
 }
+
+/** The result of looking up a pushed token. */
+export type LookUpOutcome =
+  | { readonly kind: 'accepted' }
+  | { readonly kind: 'refused'; readonly answer: Answer }
+  /** Vault does not know the token. */
+  | { readonly kind: 'gone' }
+  /** Vault did not answer. */
+  | { readonly kind: 'failed'; readonly reason: string };
 
 export interface IntakeParts extends Timing {
   /** On the clock: no push waits longer for its exchange to begin. */
@@ -85,9 +86,7 @@ interface Candidate extends Job {
  * exchanged at a time, and none after the first success.
  */
 export class Intake {
-  readonly #end = Promise.withResolvers<Answer>();
-  /** Resolves with the answer that ends this container's work: `exchanged` or `write-failed`. */
-  readonly ended: Promise<Answer> = this.#end.promise;
+  readonly #end = Promise.withResolvers<Answer | undefined>();
   readonly #parts: IntakeParts;
   /** In the order of their arrival. */
   readonly #candidates = new Set<Candidate>();
@@ -127,10 +126,18 @@ export class Intake {
     return await promise;
   }
 
-  /** For the time `until`: answers the pushes that wait, and resolves when no exchange is under way. */
-  idle(): Promise<void> {
-    for (const one of this.#candidates) this.#dismiss(one, timeIsUp(one));
-    return this.#exchange;
+  /**
+   * Resolves with the answer that ends this container's work: `exchanged` or `write-failed`. Undefined after
+   * `until`, as soon as no exchange is under way.
+   */
+  outcome(): Promise<Answer | undefined> {
+    const { clock, log, until } = this.#parts;
+    const cancel = clock.callAt(until, () => {
+      log.debug({}, 'TIMEOUT has passed: only an exchange that is under way may still finish');
+      for (const one of this.#candidates) this.#dismiss(one, timeIsUp(one));
+      void this.#exchange.then(() => this.#end.resolve(undefined));
+    });
+    return this.#end.promise.finally(cancel);
   }
 
   /** @throws the reason of its signal, if the candidate is dismissed meanwhile */
@@ -229,13 +236,10 @@ function triesOf({ unknown, failures }: Candidate): number {
 }
 
 function timeIsUp({ takeSlot, unknown, lastFailure }: Candidate): Answer {
-  if (lastFailure !== undefined) {
-    return { result: 'vault-unreachable', reason: lastFailure, tokenUsed: false };
-  }
+  if (lastFailure !== undefined) return refusal('vault-unreachable', lastFailure);
   if (unknown > 0) return TOKEN_GONE;
   if (takeSlot !== undefined) return TOO_MANY_PUSHES;
-  const reason = 'timed out waiting for an answer';
-  return { result: 'vault-unreachable', reason, tokenUsed: false };
+  return refusal('vault-unreachable', 'timed out waiting for an answer');
 }
 
 async function lookUp(parts: IntakeParts, candidate: Candidate): Promise<LookUpOutcome> {

@@ -1,21 +1,29 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
-import type { AddressInfo, ListenOptions } from 'node:net';
-import type { Clock } from '../base/clock.ts';
+import type { AddressInfo } from 'node:net';
+import type { Cancel, Clock } from '../base/clock.ts';
 import type { Member } from '../base/connection-limit.ts';
 import { messageOf } from '../base/errors.ts';
+import { hostPort } from '../base/ip.ts';
 import type { Logger } from '../base/logger.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../wire/answer.ts';
-import { EXPIRY_PATH, type Expiry } from '../wire/expiry.ts';
+import { EXPIRY_PATH } from '../wire/expiry.ts';
 import { BadPushError, LARGEST_PUSH_BYTES, type Push, parsePush } from '../wire/push.ts';
+import { EndError } from '../wire/termination.ts';
+import { refusal } from './intake.ts';
 import type { SecretFiles } from './secret-files.ts';
 import type { SelfSigned } from './self-signed-certificate.ts';
+import type { Sidecar } from './sidecar.ts';
 
 /** Limits for the TLS handshake, the request's headers and the whole request. */
 const SLOW = { handshakeTimeout: 5_000, headersTimeout: 5_000, requestTimeout: 10_000 };
 /** How often the server checks these limits. */
 const LOOK_FOR_SLOW_MS = 1_000;
+/** Above this, the connection that has waited longest without a complete request is closed. */
+const MOST_CONNECTIONS = 100;
+/** Keeps reading a body that is too large up to this limit, so that its sender can read the answer. */
+const MOST_DISCARDED_BYTES = 8 * LARGEST_PUSH_BYTES;
 
 /** Twice the default period of probes. */
 const FIRST_PROBE_MS = 20_000;
@@ -32,67 +40,70 @@ export interface ReceiverParts {
   readonly log: Logger;
   /** @throws BadPushError */
   readonly take: (push: Push) => Promise<Answer>;
-  /**
-   * For `/readyz`: why the app has no valid token; undefined if it has one. Without this function
-   * there is no such path.
-   */
-  readonly unready?: ((userAgent?: string) => Promise<string | undefined>) | undefined;
-  /** For the status page. */
-  readonly expiry?: (() => Expiry) | undefined;
+  /** For `/readyz` and the status page. Without a sidecar there are no such paths. */
+  readonly sidecar?: Pick<Sidecar, 'unready' | 'expiry'> | undefined;
   /** For `/livez/CONTAINER`. */
-  readonly probeApp?: SecretFiles['probeApp'] | undefined;
+  readonly secrets?: SecretFiles | undefined;
 }
 
 /** The HTTPS server that receives pushes. */
-export interface Receiver {
-  /**
-   * Listens on `address`, or else on all: IPv6 and IPv4, or IPv4 alone where IPv6 is off.
-   * @throws Node's error, such as EADDRINUSE
-   */
-  listen(address: string | undefined, port: number): Promise<AddressInfo>;
-  /** Resolves when the answers to all complete requests are handed to the operating system. */
-  drained(): Promise<void>;
-  close(): void;
-}
+export class Receiver {
+  readonly #parts: ReceiverParts;
+  readonly #server: Server;
+  readonly #limit = new IdleConnectionLimit(MOST_CONNECTIONS);
+  readonly #underWay = new Set<Promise<void>>();
+  readonly #cancelWarning: Cancel | undefined;
 
-export function createReceiver(parts: ReceiverParts): Receiver {
-  const { key, certificate: cert } = parts.identity;
-  const options = { key, cert, ...SLOW, connectionsCheckingInterval: LOOK_FOR_SLOW_MS };
-  const limit = idleConnectionLimit(MOST_CONNECTIONS);
-  const underWay = new Set<Promise<void>>();
-  const { clock, log, unready } = parts;
-  const cancelWarning =
-    unready && clock.callAt(clock.now() + FIRST_PROBE_MS, () => log.warn({}, NOT_PROBED));
-  const serve = async (request: IncomingMessage, response: ServerResponse) => {
-    if (request.url?.startsWith('/readyz')) cancelWarning?.();
+  constructor(parts: ReceiverParts) {
+    const { identity, clock, log, sidecar } = parts;
+    const { key, certificate: cert } = identity;
+    const options = { key, cert, ...SLOW, connectionsCheckingInterval: LOOK_FOR_SLOW_MS };
+    this.#parts = parts;
+    this.#server = createServer(options);
+    this.#server.on('request', (request, response) => void this.#serve(request, response));
+    this.#server.on('connection', (socket) => this.#limit.opened(socket));
+    this.#cancelWarning =
+      sidecar && clock.callAt(clock.now() + FIRST_PROBE_MS, () => log.warn({}, NOT_PROBED));
+  }
+
+  /**
+   * Without a host, Node listens on `::` for both families, or on 0.0.0.0 where there is no IPv6.
+   * @throws EndError, if the port is in use, say
+   */
+  async listen(host: string | undefined, port: number): Promise<AddressInfo> {
+    try {
+      await once(this.#server.listen({ host, port }), 'listening');
+    } catch (cause) {
+      const where = hostPort(host ?? '', port);
+      throw new EndError('no-credential', `cannot listen on ${where}: ${messageOf(cause)}`);
+    }
+    // Too little memory or too few file descriptors, say. The peer will retry.
+    this.#server.on('error', (error) =>
+      this.#parts.log.warn({ reason: error.message }, 'could not accept a connection'),
+    );
+    return this.#server.address() as AddressInfo;
+  }
+
+  /** Resolves when the answers to all complete requests are handed to the operating system. */
+  async drained(): Promise<void> {
+    await Promise.all(this.#underWay);
+  }
+
+  close(): void {
+    this.#cancelWarning?.();
+    this.#server.close();
+    this.#server.closeAllConnections();
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (request.url?.startsWith('/readyz')) this.#cancelWarning?.();
     const body = await readBody(request);
     if (body === undefined) return;
-    limit.requested(request.socket);
-    const answered = reply(parts, request, body).then((it) => send(response, it));
-    underWay.add(answered);
-    await answered.finally(() => underWay.delete(answered));
-  };
-  const server = createServer(options, (request, response) => void serve(request, response));
-  server.on('connection', (socket) => limit.opened(socket));
-  return {
-    listen: (address, port) => listen(server, { host: address, port }, log),
-    drained: async () => void (await Promise.all(underWay)),
-    close() {
-      cancelWarning?.();
-      server.close();
-      server.closeAllConnections();
-    },
-  };
-}
-
-async function listen(server: Server, place: ListenOptions, log: Logger): Promise<AddressInfo> {
-  // Without a host, Node listens on `::` for both families, or on 0.0.0.0 where there is no IPv6.
-  await once(server.listen(place), 'listening');
-  // Too little memory or too few file descriptors, say. The peer will retry.
-  server.on('error', (error) =>
-    log.warn({ reason: error.message }, 'could not accept a connection'),
-  );
-  return server.address() as AddressInfo;
+    this.#limit.requested(request.socket);
+    const answered = reply(this.#parts, request, body).then((it) => send(response, it));
+    this.#underWay.add(answered);
+    await answered.finally(() => this.#underWay.delete(answered));
+  }
 }
 
 interface Reply {
@@ -104,16 +115,17 @@ interface Reply {
 }
 
 async function reply(parts: ReceiverParts, request: IncomingMessage, body: Body): Promise<Reply> {
+  const { sidecar, secrets } = parts;
   const path = request.url?.split('?', 1)[0];
   if (path === '/') return await replyToPush(parts, request, body);
-  if (path === '/readyz' && parts.unready !== undefined) {
-    return replyToProbe(request, await parts.unready(request.headers['user-agent']));
+  if (path === '/readyz' && sidecar !== undefined) {
+    return replyToProbe(request, await sidecar.unready(request.headers['user-agent']));
   }
-  if (path?.startsWith('/livez/') && parts.probeApp !== undefined) {
-    return replyToProbe(request, await parts.probeApp(path.slice('/livez/'.length), request));
+  if (path?.startsWith('/livez/') && secrets !== undefined) {
+    return replyToProbe(request, await secrets.probeApp(path.slice('/livez/'.length), request));
   }
-  if (path === EXPIRY_PATH && parts.expiry !== undefined) {
-    return { status: 200, type: 'application/json', body: JSON.stringify(parts.expiry()) };
+  if (path === EXPIRY_PATH && sidecar !== undefined) {
+    return { status: 200, type: 'application/json', body: JSON.stringify(sidecar.expiry()) };
   }
   return text(404, 'Pushes go to /');
 }
@@ -130,15 +142,15 @@ async function replyToPush(
 ): Promise<Reply> {
   if (method !== 'POST') return notAllowed('POST', 'Use POST for pushes');
   try {
-    if (body.kind === 'too-large') throw new BadPushError('the body is larger than 1 MiB');
-    const answer = await take(parsePush(body.text));
+    if (body === 'too-large') throw new BadPushError('the body is larger than 1 MiB');
+    const answer = await take(parsePush(body.toString('utf8')));
     log[AS_EXPECTED.includes(answer.result) ? 'debug' : 'warn']({ ...answer }, 'answered a push');
     return json(answer);
   } catch (error) {
     const reason = messageOf(error);
     if (error instanceof BadPushError) {
       log.warn({ reason }, 'refused a push');
-      return json({ result: 'bad-push', reason, tokenUsed: false });
+      return json(refusal('bad-push', reason));
     }
     // A bug here must not keep the pod from its next push.
     log.error({ reason }, 'could not process a push');
@@ -174,10 +186,7 @@ function send(response: ServerResponse, { status, type, body, allow }: Reply): P
   return promise;
 }
 
-/** Keeps reading a body that is too large up to this limit, so that its sender can read the answer. */
-const MOST_DISCARDED_BYTES = 8 * LARGEST_PUSH_BYTES;
-
-type Body = { readonly kind: 'text'; readonly text: string } | { readonly kind: 'too-large' };
+type Body = Buffer | 'too-large';
 
 /** The complete body of a request; undefined if the connection ended early. */
 async function readBody(request: IncomingMessage): Promise<Body | undefined> {
@@ -194,12 +203,8 @@ async function readBody(request: IncomingMessage): Promise<Body | undefined> {
   } catch {
     return undefined;
   }
-  if (size > LARGEST_PUSH_BYTES) return { kind: 'too-large' };
-  return { kind: 'text', text: Buffer.concat(chunks).toString('utf8') };
+  return size > LARGEST_PUSH_BYTES ? 'too-large' : Buffer.concat(chunks);
 }
-
-/** Above this, the connection that has waited longest without a complete request is closed. */
-const MOST_CONNECTIONS = 100;
 
 /** The part of a socket that the limit needs. */
 export interface Connection extends Member {
@@ -208,33 +213,32 @@ export interface Connection extends Member {
 }
 
 /** Limits a server's connections, so that slow or idle peers cannot block it. */
-interface IdleConnectionLimit {
-  opened(connection: Connection): void;
-  /** A complete request has arrived: the connection is no longer closed to make room. */
-  requested(connection: Connection): void;
-}
-
-export function idleConnectionLimit(most: number): IdleConnectionLimit {
-  let open = 0;
+export class IdleConnectionLimit {
+  /** How many more connections may be open. */
+  #room: number;
   /** Without a complete request, in the order of their arrival. */
-  const waiting = new Map<string, Connection>();
-  return {
-    opened(connection) {
-      const key = keyOf(connection);
-      open += 1;
-      waiting.set(key, connection);
-      connection.once('close', () => {
-        open -= 1;
-        waiting.delete(key);
-      });
-      if (open <= most) return;
-      const [longest] = waiting.values();
-      longest?.destroy();
-    },
-    requested(connection) {
-      waiting.delete(keyOf(connection));
-    },
-  };
+  readonly #waiting = new Map<string, Connection>();
+
+  constructor(most: number) {
+    this.#room = most;
+  }
+
+  opened(connection: Connection): void {
+    const key = keyOf(connection);
+    this.#room -= 1;
+    this.#waiting.set(key, connection);
+    connection.once('close', () => {
+      this.#room += 1;
+      this.#waiting.delete(key);
+    });
+    const [longest] = this.#waiting.values();
+    if (this.#room < 0) longest?.destroy();
+  }
+
+  /** A complete request has arrived: the connection is no longer closed to make room. */
+  requested(connection: Connection): void {
+    this.#waiting.delete(keyOf(connection));
+  }
 }
 
 /** A TLS socket and the connection below it are two objects; their addresses are the same. */

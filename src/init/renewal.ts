@@ -18,8 +18,6 @@ interface RenewalParts extends RetryParts {
   readonly signal: AbortSignal;
 }
 
-/** Well within the pod's grace period, 30 s by default. */
-export const REVOKE_MS = 5_000;
 /** A renewal that gives less than this part of the TTL means that the max TTL is near. */
 export const FULL_TTL = 0.9;
 

@@ -1,7 +1,6 @@
 import { type Backoff, backoffDelay } from '../base/backoff.ts';
 import { pause, type Timing } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
+import type { LogFields, Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
@@ -17,11 +16,15 @@ interface Bounds {
   readonly deadlineAt: number;
   /** What Vault may repeat in its errors. */
   readonly secrets: readonly Secret[];
+  /** Called when Vault may have carried out an attempt that failed. Returns whether to go on. */
+  readonly answerLost?: () => boolean;
 }
 
 const BETWEEN_ATTEMPTS: Backoff = { baseMs: 100, capMs: 2_000 };
 /** For one request: a Vault that fails in the middle must leave time for a retry. */
 const ATTEMPT_MS = 6_000;
+/** Well within the pod's grace period, 30 s by default. */
+const REVOKE_MS = 5_000;
 
 /**
  * Retries until an attempt succeeds, fails with a final error, or the deadline is too close.
@@ -29,7 +32,7 @@ const ATTEMPT_MS = 6_000;
  */
 export async function retryUntilDeadline<T>(
   { clock, random, log }: RetryParts,
-  { deadlineAt, secrets }: Bounds,
+  { deadlineAt, secrets, answerLost }: Bounds,
   attempt: (options: CallOptions) => Promise<T>,
 ): Promise<T> {
   for (let failures = 1; ; failures += 1) {
@@ -37,30 +40,27 @@ export async function retryUntilDeadline<T>(
     try {
       return await attempt({ deadlineMs: Math.min(ATTEMPT_MS, leftMs) });
     } catch (error) {
+      if (!(error instanceof RetryableVaultError)) throw error;
+      if (error.maybeDone && answerLost?.() === false) throw error;
       const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
-      const isFinal = !(error instanceof RetryableVaultError);
-      if (isFinal || clock.now() + delay >= deadlineAt) throw error;
+      if (clock.now() + delay >= deadlineAt) throw error;
       log.debug({ reason: sanitize(error.message, secrets) }, 'Vault is unavailable: retrying');
       await pause(clock, delay);
     }
   }
 }
 
-interface Revocation {
-  readonly token: Secret;
-  /** For the log: finds the token in Vault's audit log. */
-  readonly about: Readonly<Record<string, string>>;
-  readonly withinMs: number;
-}
-
 /**
  * Revokes a token that is no longer used. Retries within the time limit while Vault is unavailable.
+ * @param about for the log: finds the token in Vault's audit log
  * @returns whether it is revoked; the log says why not
  */
 export async function revoke(
   parts: RetryParts,
   vault: VaultClient,
-  { token, about, withinMs }: Revocation,
+  token: Secret,
+  about: LogFields = {},
+  withinMs = REVOKE_MS,
 ): Promise<boolean> {
   const { clock, log } = parts;
   const bounds = { deadlineAt: clock.now() + withinMs, secrets: [token] };
@@ -70,7 +70,7 @@ export async function revoke(
     return true;
   } catch (error) {
     if (!isVaultError(error)) throw error;
-    const reason = messageOf(error);
+    const reason = error.message;
     log.warn({ ...about, reason }, 'could not revoke the token: it stays valid until its TTL ends');
     return false;
   }

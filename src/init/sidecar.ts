@@ -1,17 +1,17 @@
 import { pause } from '../base/clock.ts';
-import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/login.ts';
 import type { Expiry } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
-import { type Credential, CredentialFileError, writeCredential } from './credential-files.ts';
+import { CredentialFileError, writeCa, writeCredential } from './credential-files.ts';
 import type { Files } from './files.ts';
-import { limitOf, REVOKE_MS, Renewal } from './renewal.ts';
+import { limitOf, Renewal } from './renewal.ts';
 import { type RetryParts, revoke } from './retry.ts';
 import type { SecretFiles, SecretRotation } from './secret-files.ts';
 import type { Settings } from './settings.ts';
 import type { Target } from './target.ts';
+import { EXIT } from './usage.ts';
 
-export interface SidecarParts extends RetryParts {
+interface SidecarParts extends RetryParts {
   readonly settings: Settings;
   readonly files: Files;
   /** The files with secrets, if the pod asks for any. */
@@ -23,90 +23,85 @@ export interface SidecarParts extends RetryParts {
 /** Less than the second that probes wait by default. */
 const PROBE_WAIT_MS = 800;
 
-/** The pod ends, and the token was revoked or not; or only another push can help (`spent`). */
-export type SidecarEnd = 'revoked' | 'not-revoked' | 'spent';
-
 /** The init container as a native sidecar: what it does after it has written the token. */
-export interface Sidecar {
+export class Sidecar {
+  readonly #parts: SidecarParts;
+  readonly #begun = Promise.withResolvers<void>();
+  readonly #refused = Promise.withResolvers<EndError>();
+  #kubelet: string | undefined;
+  #renewal: Renewal | undefined;
+  #rotation: SecretRotation | undefined;
+
+  constructor(parts: SidecarParts) {
+    this.#parts = parts;
+  }
+
   /**
-   * Why the app has no valid credential; undefined if it has all. Waits for the first token for a moment, since kubelet
-   * would repeat a failed probe only after a second. A token that expires while Vault is away does not count, unless
-   * leases end with it: no other token would be of more use to the app.
+   * Renews the token until the pod ends, or until only another push can help. Resolves with the exit code.
+   * @throws EndError if the app must not start
    */
-  unready(userAgent?: string): Promise<string | undefined>;
-  expiry(): Expiry;
-  /** The credential is written: starts to renew it. */
-  begin(credential: Credential, target: Target, loggedInAt: number): void;
-  /** Resolves when the sidecar is to exit. Rejects with an EndError if the app must not start. */
-  readonly ended: Promise<SidecarEnd>;
-}
-
-export function createSidecar(parts: SidecarParts): Sidecar {
-  const { promise: ended, resolve: end } = Promise.withResolvers<SidecarEnd>();
-  const { promise: begun, resolve: noteBegun } = Promise.withResolvers<void>();
-  const { promise: refused, resolve: refuse } = Promise.withResolvers<EndError>();
-  let kubelet: string | undefined;
-  let renewal: Renewal | undefined;
-  let rotation: SecretRotation | undefined;
-
-  async function keepValid(token: ClientToken, target: Target, loggedInAt: number) {
-    const { log, secrets, takeStop } = parts;
+  async keepValid(token: ClientToken, target: Target, loggedInAt: number): Promise<number> {
+    const { files, settings, log, secrets, takeStop } = this.#parts;
     const limit = limitOf(token);
     if (limit !== undefined) log.warn({}, `the sidecar will keep restarting, because ${limit}`);
     const stop = new AbortController();
     const { signal } = stop;
     const vault = target.lasting();
-    const write = (token: ClientToken) => rewrite(parts, { kind: 'token', token }, target);
-    renewal = new Renewal({ ...parts, vault, token, loggedInAt, write, signal });
-    rotation = secrets?.keepFresh({ vault, renewal, signal });
-    noteBegun();
-    const cause = await Promise.race([renewal.spent.then(() => 'spent'), takeStop(), refused]);
+    const write = (token: ClientToken) =>
+      this.#rewrite('could not write the new TTL of the token to its file', () =>
+        writeCredential(files, settings, { kind: 'token', token }, target),
+      );
+    const renewal = new Renewal({ ...this.#parts, vault, token, loggedInAt, write, signal });
+    this.#renewal = renewal;
+    this.#rotation = secrets?.keepFresh({ vault, renewal, signal });
+    this.#begun.resolve();
+    const spent = renewal.spent.then(() => 'spent');
+    const cause = await Promise.race([spent, takeStop(), this.#refused.promise]);
     stop.abort();
-    return await finish(parts, vault, token, cause);
+    if (cause === 'spent') {
+      log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
+      return EXIT.spent;
+    }
+    const isRevoked = await revoke(this.#parts, vault, token.token);
+    if (cause instanceof EndError) throw cause;
+    return isRevoked ? EXIT.written : EXIT.failed;
   }
 
-  return {
-    ended,
-    async unready(userAgent) {
-      // Only the first probe counts, or anyone who reaches the port could end a running sidecar.
-      kubelet ??= userAgent;
-      const problem = parts.secrets?.kubeletProblem(kubelet);
-      if (problem !== undefined) {
-        refuse(problem);
-        return problem.message;
-      }
-      if (renewal === undefined) await Promise.race([begun, pause(parts.clock, PROBE_WAIT_MS)]);
-      return renewal === undefined ? 'waiting for a push' : rotation?.unready();
-    },
-    expiry: () => ({ tokenMs: renewal?.expiringInMs(), secretMs: rotation?.expiringInMs() }),
-    begin(credential, target, loggedInAt) {
-      if (credential.kind === 'token') end(keepValid(credential.token, target, loggedInAt));
-    },
-  };
-}
-
-/** @throws the cause, if it is an EndError */
-async function finish(
-  parts: SidecarParts,
-  vault: VaultClient,
-  { token }: ClientToken,
-  cause: unknown,
-): Promise<SidecarEnd> {
-  if (cause === 'spent') {
-    parts.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
-    return 'spent';
+  /**
+   * Why the app has no valid credential; undefined if it has all. Waits for the first token for a moment, since kubelet
+   * would repeat a failed probe only after a second. A token that expires while Vault is away does not count, unless
+   * leases end with it: no other token would be of more use to the app.
+   */
+  async unready(userAgent?: string): Promise<string | undefined> {
+    const { clock, secrets } = this.#parts;
+    // Only the first probe counts, or anyone who reaches the port could end a running sidecar.
+    this.#kubelet ??= userAgent;
+    const problem = secrets?.kubeletProblem(this.#kubelet);
+    if (problem !== undefined) {
+      this.#refused.resolve(problem);
+      return problem.message;
+    }
+    if (!this.#renewal) await Promise.race([this.#begun.promise, pause(clock, PROBE_WAIT_MS)]);
+    return this.#renewal ? this.#rotation?.unready() : 'waiting for a push';
   }
-  const isRevoked = await revoke(parts, vault, { token, about: {}, withinMs: REVOKE_MS });
-  if (cause instanceof EndError) throw cause;
-  return isRevoked ? 'revoked' : 'not-revoked';
-}
 
-/** A failure does little harm: the existing file contains the same token. */
-function rewrite({ files, settings, log }: SidecarParts, credential: Credential, target: Target) {
-  try {
-    writeCredential(files, settings, credential, target);
-  } catch (error) {
-    if (!(error instanceof CredentialFileError)) throw error;
-    log.warn({ reason: error.message }, 'could not write the new TTL of the token to its file');
+  expiry(): Expiry {
+    return { tokenMs: this.#renewal?.expiringInMs(), secretMs: this.#rotation?.expiringInMs() };
+  }
+
+  /** Lets the app follow a new CA, too. */
+  caChanged(ca: string): void {
+    const { files, settings } = this.#parts;
+    this.#rewrite('could not write the new CAs for the app', () => writeCa(files, settings, ca));
+  }
+
+  /** A failure does little harm: the app still has the file from before. */
+  #rewrite(warning: string, write: () => void): void {
+    try {
+      write();
+    } catch (error) {
+      if (!(error instanceof CredentialFileError)) throw error;
+      this.#parts.log.warn({ reason: error.message }, warning);
+    }
   }
 }

@@ -14,42 +14,33 @@ import { vaultAgents } from '../vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
 import type { FindRoute } from '../vault/client/vault-route.ts';
 import { BadPushError, type Push } from '../wire/push.ts';
-import type { RoleName } from '../wire/role-name.ts';
 import { isHeaderText, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
 import { DEFAULT_MOUNT, type Pins, pemFile } from './pins.ts';
 import type { Settings } from './settings.ts';
+import type { Sidecar } from './sidecar.ts';
 
 /** The Vault that a push is exchanged at. */
-export interface Target {
+export interface Target extends Pick<Pins, 'address' | 'namespace' | 'mount' | 'role'> {
   readonly vault: VaultClient;
-  readonly address: string;
-  readonly ca: string | undefined;
-  readonly namespace: string | undefined;
-  readonly mount: string;
-  /** The only role to accept; undefined for any. */
-  readonly role: RoleName | undefined;
+  /** The PEM bundle that verifies Vault now; undefined if the system's roots do. */
+  readonly ca: () => string | undefined;
   /** To be called once, when the push is answered. */
   release(): void;
   /** A client for that Vault that `release` does not close. */
   lasting(): VaultClient;
 }
 
-export interface TargetParts {
-  readonly settings: Pick<Settings, 'pins' | 'clientCertificate' | 'keepRenewing'>;
+interface TargetParts {
+  readonly settings: Pick<Settings, 'pins' | 'clientCertificate'>;
   readonly routes: FindRoute;
   readonly readFile: ReadFile;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Called when the file of VAULT_CACERT has other certificates than before. */
-  readonly caChanged?: (ca: string) => void;
+  /** Only a native sidecar can outlive Vault's CA. */
+  readonly sidecar?: Pick<Sidecar, 'caChanged'> | undefined;
 }
 
-interface VaultPlace {
-  readonly address: string;
-  readonly ca: () => string | undefined;
-  readonly serverName?: string | undefined;
-  readonly namespace: string | undefined;
-}
+type VaultPlace = Pick<Target, 'address' | 'ca' | 'namespace'> & Partial<Pick<Pins, 'serverName'>>;
 
 /**
  * Returns the function that finds the target of a push: the pinned Vault if there is one, or the one in the push.
@@ -61,16 +52,7 @@ export function targets(parts: TargetParts): (push: Push) => Target {
   if (pins === undefined) return (push) => pushedTarget(push, connect);
   const ca = currentCa(pins, parts);
   const vault = connect({ ...pins, ca });
-  const pinned: Target = {
-    ...pins,
-    get ca() {
-      return ca();
-    },
-    vault,
-    release: () => {},
-    lasting: () => vault,
-  };
-  return () => pinned;
+  return () => ({ ...pins, ca, vault, release: () => {}, lasting: () => vault });
 }
 
 /** Connects to a Vault, and logs the first proxy on the way to one. */
@@ -89,12 +71,9 @@ function connector({ settings, routes, readFile, clock, log }: TargetParts) {
   };
 }
 
-/** Reads VAULT_CACERT again for each request, because a native sidecar can outlive Vault's CA. */
-function currentCa(
-  { ca, caFile }: Pins,
-  { settings, readFile, log, caChanged }: TargetParts,
-): () => string | undefined {
-  if (caFile === undefined || !settings.keepRenewing) return () => ca;
+/** In a native sidecar, reads VAULT_CACERT again for each request. */
+function currentCa({ ca, caFile }: Pins, { readFile, log, sidecar }: TargetParts): Target['ca'] {
+  if (caFile === undefined || sidecar === undefined) return () => ca;
   let trusted = ca;
   let lastProblem: string | undefined;
   return () => {
@@ -110,7 +89,7 @@ function currentCa(
       return trusted;
     }
     log.info({ file: caFile }, 'VAULT_CACERT has changed: its new CAs now verify Vault');
-    caChanged?.(trusted);
+    sidecar.caChanged(trusted);
     return trusted;
   };
 }
@@ -140,11 +119,11 @@ function pushedTarget(push: Push, connect: (place: VaultPlace) => VaultClient): 
   // The original's controller pushes what its configuration says, and the app reads it in vault-token.
   const vaultAddress = readVaultAddress(push.vaultAddr);
   if ('wrong' in vaultAddress) throw new BadPushError(`vaultAddr ${vaultAddress.wrong}`);
-  const [address, ca, namespace] = [vaultAddress.text, push.vaultCas, push.vaultNamespace];
+  const [address, ca, namespace] = [vaultAddress.text, () => push.vaultCas, push.vaultNamespace];
   if (namespace !== undefined && !isHeaderText(namespace)) {
     throw new BadPushError('vaultNamespace is not a name of printable ASCII characters');
   }
-  const lasting = () => connect({ address, ca: () => ca, namespace });
+  const lasting = () => connect({ address, ca, namespace });
   try {
     const vault = lasting();
     const release = () => vault.close();

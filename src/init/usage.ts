@@ -1,3 +1,6 @@
+/** `spent`: the native sidecar exits, to get another token at its next start. */
+export const EXIT = { written: 0, failed: 1, badSettings: 2, spent: 3 } as const;
+
 /** What `kubernetes-vault-init --help` prints. */
 export const USAGE = `kubernetes-vault-init: exchanges the controller's push for a Vault credential, and writes it for the app
 

@@ -5,7 +5,7 @@ import { ownAddresses } from '../../base/ip.ts';
 import { systemRandom } from '../../base/random.ts';
 import { readTextSync } from '../../base/user-text.ts';
 import { nodeFiles } from '../../init/files.ts';
-import { run } from '../../init/run.ts';
+import { run } from '../../init/init-container.ts';
 import type { OpenSecretFiles } from '../../init/secret-files.ts';
 
 /** The exit codes that shells report for these signals. */

@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs';
-import { EXIT } from '../../init/run.ts';
+import { EXIT } from '../../init/usage.ts';
 import { checkSecrets } from '../../secrets/check.ts';
 import { openSecretFiles } from '../../secrets/secret-files.ts';
 import { runInit } from './run-init.ts';

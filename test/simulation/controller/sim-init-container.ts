@@ -39,11 +39,11 @@ export class SimInitContainer {
     after(20 + random() * 60, () => {
       this.isListening = !this.#isOver;
     });
-    after(TIMEOUT_MS, () => {
-      void this.#intake.idle().then(() => exit(this.credential !== undefined));
+    void this.#intake.outcome().then((last) => {
+      if (last === undefined) exit(false);
+      // The answer is flushed first.
+      else after(2, () => exit(last.result === 'exchanged'));
     });
-    // The answer is flushed first.
-    void this.#intake.ended.then(({ result }) => after(2, () => exit(result === 'exchanged')));
   }
 
   /** The content of `vault-token`. Undefined: not written yet. */

@@ -16,7 +16,7 @@ export function aTarget(vault: VaultClient): Target {
   return {
     vault,
     address: 'https://vault:8200',
-    ca: undefined,
+    ca: () => undefined,
     namespace: undefined,
     mount: 'approle',
     role: undefined,
@@ -61,7 +61,7 @@ export function filesInMemory() {
     isSameDirectory: () => false,
     create(path, content) {
       if (isFull) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
-      texts.set(path, content);
+      texts.set(path, String(content));
     },
     rename(from, to) {
       texts.set(to, texts.get(from) ?? '');

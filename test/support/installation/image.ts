@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
 import { systemRandom } from '../../../src/base/random.ts';
 import { nodeFiles } from '../../../src/init/files.ts';
-import { run } from '../../../src/init/run.ts';
+import { run } from '../../../src/init/init-container.ts';
 import { asksForSecrets } from '../../../src/init/settings.ts';
 import { openSecretFiles } from '../../../src/secrets/secret-files.ts';
 import type { Container } from '../kubelet/pod-on-node.ts';

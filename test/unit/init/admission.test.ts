@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { LookUpOutcome } from '../../../src/init/check-token.ts';
+import type { LookUpOutcome } from '../../../src/init/intake.ts';
 import type { Answer, Result } from '../../../src/wire/answer.ts';
 import { anIntake, aPush } from '../../support/init/parts.ts';
 

@@ -71,7 +71,7 @@ function aDirectory() {
     write({ credential = TOKEN, ca, tokenFile, mode = 0o444, files = nodeFiles }: Options = {}) {
       const where = { credentialsPath: path, credentialsMode: mode, tokenFile };
       const settings = { ...SETTINGS, ...where, mode: credential.kind };
-      const target = { address: 'https://vault:8200', ca };
+      const target = { address: 'https://vault:8200', ca: () => ca };
       const randomName = () => `random-${++names}`;
       writeCredential({ ...files, randomName }, settings, credential, target);
     },

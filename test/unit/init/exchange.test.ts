@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { pause } from '../../../src/base/clock.ts';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { ExchangeError, exchange } from '../../../src/init/exchange.ts';
+import { exchange } from '../../../src/init/exchange.ts';
 import type { Mode } from '../../../src/init/settings.ts';
 import type {
   CallOptions,
@@ -64,16 +64,9 @@ async function exchanged(
   const job = { push, target: { ...aTarget(vault), mount: 'team/approle' }, deadlineAt: budgetMs };
   let outcome: Outcome | undefined;
   const log = createLog('error', clock, () => {});
-  const parts = { clock, random: () => 0, log, settings: { mode, roleId: 'role-id' } };
-  exchange(parts, job).then(
-    (credential) => {
-      outcome = { credential, calls };
-    },
-    (error: unknown) => {
-      assert.ok(error instanceof ExchangeError, String(error));
-      outcome = { answer: error.answer, calls };
-    },
-  );
+  void exchange({ clock, random: () => 0, log }, { mode, roleId: 'role-id' }, job).then((end) => {
+    outcome = 'result' in end ? { answer: end, calls } : { credential: end, calls };
+  });
   await clock.advanceAsync(budgetMs + 1);
   return outcome ?? assert.fail('it has not ended within its time');
 }

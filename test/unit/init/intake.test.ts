@@ -16,7 +16,7 @@ function timed(clock: VirtualClock, answer: Promise<Answer>) {
 test('S21 a push is answered with the result of its exchange, and its target is released', async () => {
   const { intake, released } = anIntake();
   assert.deepEqual(await intake.submit(aPush()), EXCHANGED);
-  assert.deepEqual(await intake.ended, EXCHANGED);
+  assert.deepEqual(await intake.outcome(), EXCHANGED);
   assert.equal(released.length, 1);
 });
 

@@ -5,8 +5,8 @@ import { connect } from 'node:tls';
 import { createLog } from '../../../src/base/logger.ts';
 import {
   type Connection,
-  createReceiver,
-  idleConnectionLimit,
+  IdleConnectionLimit,
+  Receiver,
   type ReceiverParts,
 } from '../../../src/init/receiver.ts';
 import { type Answer, encodeAnswer } from '../../../src/wire/answer.ts';
@@ -19,12 +19,13 @@ const HOST = '127.0.0.1';
 const PUSH = '{"token":"hvs.x","ttl":60,"vaultAddr":"https://vault"}';
 const REFUSED: Answer = { result: 'login-refused', reason: 'invalid role', tokenUsed: true };
 
-async function aReceiver(take: ReceiverParts['take'], unready?: ReceiverParts['unready']) {
+async function aReceiver(take: ReceiverParts['take'], unready?: () => Promise<string | undefined>) {
   const clock = virtualClock();
   const lines: string[] = [];
   const log = createLog('warn', clock, (line) => lines.push(line));
   const identity = IDENTITY;
-  const receiver = createReceiver({ identity, clock, log, take, unready });
+  const sidecar = unready && { unready, expiry: () => ({}) };
+  const receiver = new Receiver({ identity, clock, log, take, sidecar });
   const { port } = await receiver.listen(HOST, 0);
   return { receiver, port, identity, clock, lines, [Symbol.dispose]: () => receiver.close() };
 }
@@ -104,7 +105,7 @@ test('only a sidecar that gets no probe warns that it needs restartPolicy: Alway
 /** A server's connections, at most `most`, identified by their clients' ports. */
 function connections(most: number) {
   const closed: number[] = [];
-  const limit = idleConnectionLimit(most);
+  const limit = new IdleConnectionLimit(most);
   const closers = new Map<number, () => void>();
   const connection = (port: number): Connection => ({
     localAddress: '10.0.0.1',

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { createSidecar, type SidecarEnd } from '../../../src/init/sidecar.ts';
+import { Sidecar } from '../../../src/init/sidecar.ts';
+import { EXIT } from '../../../src/init/usage.ts';
 import type { ClientToken } from '../../../src/vault/login.ts';
 import { aTarget, filesInMemory, initSettings } from '../../support/init/parts.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
@@ -31,7 +32,7 @@ async function sidecarRig({ ttl, maxTtl = 0, renewable = true, begun = true }: O
   const disk = filesInMemory();
   const token = tokenOf(vault, { ttl: `${ttl}s`, explicit_max_ttl: `${maxTtl}s`, renewable });
   const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
-  const sidecar = createSidecar({
+  const sidecar = new Sidecar({
     settings: initSettings({ KEEP_RENEWING: 'true', CREDENTIALS_PATH: DIRECTORY }),
     files: disk.files,
     clock,
@@ -39,11 +40,11 @@ async function sidecarRig({ ttl, maxTtl = 0, renewable = true, begun = true }: O
     log,
     takeStop: () => stopped,
   });
-  let end: SidecarEnd | undefined;
-  void sidecar.ended.then((it) => {
-    end = it;
-  });
-  const begin = () => sidecar.begin({ kind: 'token', token }, aTarget(vault.client), startedAt);
+  let end: number | undefined;
+  const begin = () =>
+    void sidecar.keepValid(token, aTarget(vault.client), startedAt).then((code) => {
+      end = code;
+    });
   if (begun) begin();
   await clock.advanceAsync(0);
   return {
@@ -52,7 +53,7 @@ async function sidecarRig({ ttl, maxTtl = 0, renewable = true, begun = true }: O
     /** The credential is written. */
     begin,
     saidAt: (level: string) => lines.filter((line) => line.level === level).map(({ msg }) => msg),
-    /** Its result, once it has ended. */
+    /** Its exit code, once it has ended. */
     end: () => end,
     isGood: () => vault.accepts(token.token.reveal()),
     revoke: () => vault.revoke(token.token.reveal()),
@@ -118,7 +119,7 @@ test('with a token near its max TTL, the container exits while the token is vali
   await rig.passes(27_999);
   assert.equal(rig.end(), undefined);
   await rig.passes(1);
-  assert.deepEqual([rig.end(), rig.isGood()], ['spent', true]);
+  assert.deepEqual([rig.end(), rig.isGood()], [EXIT.spent, true]);
   assert.deepEqual(rig.saidAt('warn'), [
     'the token cannot be renewed: exiting to get a new one on restart',
   ]);
@@ -129,14 +130,14 @@ test('with a token that is not renewable, the container exits at half its TTL', 
   await rig.passes(9_999);
   assert.equal(rig.end(), undefined);
   await rig.passes(1);
-  assert.deepEqual([rig.end(), rig.renewals(), rig.isGood()], ['spent', [], true]);
+  assert.deepEqual([rig.end(), rig.renewals(), rig.isGood()], [EXIT.spent, [], true]);
 });
 
 test('with a revoked token, the container exits at the next renewal, and the log says why', async () => {
   const rig = await sidecarRig({ ttl: 20 });
   rig.revoke();
   await rig.passes(10_000);
-  assert.equal(rig.end(), 'spent');
+  assert.equal(rig.end(), EXIT.spent);
   assert.match(rig.saidAt('error').join(), /no longer accepts the token/);
 });
 
@@ -159,14 +160,14 @@ test('while Vault is unavailable for an hour, the pod stays in service, and gets
   assert.deepEqual([rig.end(), await rig.sidecar.unready()], [undefined, undefined]);
   back();
   await rig.passes(30_000);
-  assert.equal(rig.end(), 'spent');
+  assert.equal(rig.end(), EXIT.spent);
 });
 
 test('when the pod ends, its token is revoked, and nothing is renewed afterwards', async () => {
   const rig = await sidecarRig({ ttl: 20 });
   rig.stop();
   await rig.passes(0);
-  assert.deepEqual([rig.end(), rig.isGood()], ['revoked', false]);
+  assert.deepEqual([rig.end(), rig.isGood()], [EXIT.written, false]);
   await rig.passes(20_000);
   assert.deepEqual(rig.renewals(), []);
 });
@@ -176,7 +177,7 @@ test('when the pod ends, it waits for Vault for 5 s at most, and the log says th
   rig.vault.faults.order({ url: /revoke/, fault: UNAVAILABLE });
   rig.stop();
   await rig.passes(5_000);
-  assert.deepEqual([rig.end(), rig.isGood()], ['not-revoked', true]);
+  assert.deepEqual([rig.end(), rig.isGood()], [EXIT.failed, true]);
   assert.match(
     rig.saidAt('warn').join(),
     /could not revoke the token: it stays valid until its TTL/,

@@ -11,7 +11,7 @@ import { virtualClock } from '../../support/virtual-clock.ts';
 /** The target of a push with this address, without pins. */
 function targetOf(vaultAddr: string, clock = virtualClock()) {
   const find = targets({
-    settings: { pins: undefined, clientCertificate: undefined, keepRenewing: false },
+    settings: { pins: undefined, clientCertificate: undefined },
     routes: () => undefined,
     readFile: () => assert.fail('no file is read'),
     clock,

@@ -1,7 +1,5 @@
-import type { AddressInfo } from 'node:net';
 import { pause, type Timing } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
-import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
 import { createLog, type Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
@@ -9,25 +7,21 @@ import type { Environment, ReadFile } from '../base/user-text.ts';
 import { routesOf } from '../vault/client/vault-route.ts';
 import type { ClientToken } from '../vault/login.ts';
 import type { Answer } from '../wire/answer.ts';
+import type { Push } from '../wire/push.ts';
 import { EndError, encodeEnd, encodeToken, NO_TOKEN } from '../wire/termination.ts';
 import { checkToken } from './check-token.ts';
-import {
-  type Credential,
-  CredentialFileError,
-  requireDirectories,
-  writeCa,
-} from './credential-files.ts';
-import { type DeliverParts, deliver } from './exchange.ts';
+import { type Credential, CredentialFileError, requireDirectories } from './credential-files.ts';
+import { deliver } from './exchange.ts';
 import type { Files } from './files.ts';
 import { Intake, type Job } from './intake.ts';
-import { createReceiver, type Receiver } from './receiver.ts';
-import { REVOKE_MS } from './renewal.ts';
+import { Receiver } from './receiver.ts';
 import { revoke } from './retry.ts';
 import type { OpenSecretFiles, SecretFiles } from './secret-files.ts';
 import { selfSignedCertificate } from './self-signed-certificate.ts';
 import { readSettings, type Settings } from './settings.ts';
-import { createSidecar, type Sidecar, type SidecarEnd } from './sidecar.ts';
-import { targets } from './target.ts';
+import { Sidecar } from './sidecar.ts';
+import { type Target, targets } from './target.ts';
+import { EXIT } from './usage.ts';
 import type { Problem } from './variables.ts';
 
 /** What the init container takes from its machine. */
@@ -45,14 +39,6 @@ export interface Machine extends Timing {
   /** Says in the pod's status why this container ends. */
   readonly writeTermination: (message: string) => void;
 }
-
-/** `spent`: the native sidecar exits, to get another token at its next start. */
-export const EXIT = { written: 0, failed: 1, badSettings: 2, spent: 3 } as const;
-const EXIT_OF: Readonly<Record<SidecarEnd, number>> = {
-  revoked: EXIT.written,
-  'not-revoked': EXIT.failed,
-  spent: EXIT.spent,
-};
 
 /** A peer that does not read its answer delays the pod by no more than this. */
 const FLUSH_MS = 2_000;
@@ -74,7 +60,9 @@ export async function run(machine: Machine): Promise<number> {
     if (secrets !== undefined && 'length' in secrets) return refuse(machine, secrets, warnings);
     for (const warning of warnings) log.warn({}, warning);
     requireDirectories(machine.files, settings);
-    return await serve(machine, settings, log, secrets);
+    const parts = { ...machine, settings, log, secrets };
+    const sidecar = settings.keepRenewing ? new Sidecar(parts) : undefined;
+    return await serve({ ...parts, sidecar, until: clock.now() + settings.timeoutMs });
   } catch (error) {
     const end = endOf(error);
     log.error({}, end.message);
@@ -112,86 +100,58 @@ interface Work extends Machine {
   readonly sidecar: Sidecar | undefined;
   /** When TIMEOUT has passed, on the clock. */
   readonly until: number;
-  readonly seen: Seen;
+  /** Why the secrets could not be written. */
+  failure?: unknown;
+  /** The sidecar's exit code, once the token is written. */
+  sidecarExit?: Promise<number>;
 }
 
-/** Pushes that failed before TIMEOUT, and why the secrets could not be written. */
-interface Seen {
-  pushes: number;
-  last: Answer | undefined;
-  failure: unknown;
-}
-
-/** @throws EndError */
-async function serve(
-  machine: Machine,
-  settings: Settings,
-  log: Logger,
-  secrets: SecretFiles | undefined,
-): Promise<number> {
-  const { clock } = machine;
-  const { mode, timeoutMs, keepRenewing } = settings;
-  const until = clock.now() + timeoutMs;
-  const seen: Seen = { pushes: 0, last: undefined, failure: undefined };
-  const sidecar = keepRenewing ? createSidecar({ ...machine, settings, log, secrets }) : undefined;
-  const work = { ...machine, settings, log, secrets, sidecar, until, seen };
+/** @throws EndError, or CredentialFileError */
+async function serve(work: Work): Promise<number> {
+  const { clock, log, settings, ownAddresses } = work;
+  const { mode, timeoutMs, listenAddress, listenPort } = settings;
   const intake = intakeOf(work);
-  const receiver = receiverOf(work, intake);
+  const addresses = listenAddress === undefined ? ownAddresses() : [listenAddress];
+  const now = clock.wallClock();
+  const identity = selfSignedCertificate({ addresses, now, validForMs: timeoutMs });
+  let pushes = 0;
+  let last: Answer | undefined;
+  const take = async (push: Push) => {
+    pushes += 1;
+    const answer = await intake.submit(push);
+    if (answer.result !== 'busy' && answer.result !== 'done') last = answer;
+    return answer;
+  };
+  const receiver = new Receiver({ ...work, identity, take });
   try {
-    const { address, port } = await listen(receiver, settings);
+    const { address, port } = await receiver.listen(listenAddress, listenPort);
     const pinned = settings.pins !== undefined;
     log.info(
       { address: hostPort(address, port), mode, timeout: formatDuration(timeoutMs), pinned },
       'waiting for the controller to push a wrapped secret_id',
     );
-    const last = await outcome(work, intake);
+    const end = await intake.outcome();
     await Promise.race([receiver.drained(), pause(clock, FLUSH_MS)]);
-    if (last === undefined) throw new EndError('no-credential', timeoutMessage(settings, seen));
-    if (last.result !== 'exchanged') {
-      throw seen.failure ?? new EndError('write-failed', last.reason);
+    if (end === undefined) {
+      throw new EndError('no-credential', timeoutMessage(settings, pushes, last));
     }
-    return sidecar === undefined ? EXIT.written : EXIT_OF[await sidecar.ended];
+    if (end.result !== 'exchanged') throw work.failure ?? new EndError('write-failed', end.reason);
+    return (await work.sidecarExit) ?? EXIT.written;
   } finally {
     receiver.close();
   }
 }
 
-function receiverOf(work: Work, intake: Intake): Receiver {
-  const { clock, log, sidecar, secrets, seen } = work;
-  const { listenAddress, timeoutMs: validForMs } = work.settings;
-  const addresses = listenAddress === undefined ? work.ownAddresses() : [listenAddress];
-  return createReceiver({
-    identity: selfSignedCertificate({ addresses, now: clock.wallClock(), validForMs }),
-    clock,
-    log,
-    unready: sidecar?.unready,
-    expiry: sidecar?.expiry,
-    probeApp: secrets?.probeApp,
-    async take(push) {
-      seen.pushes += 1;
-      const answer = await intake.submit(push);
-      if (answer.result !== 'busy' && answer.result !== 'done') seen.last = answer;
-      return answer;
-    },
-  });
-}
-
 function intakeOf(work: Work): Intake {
-  const { settings, log, sidecar, files, environment } = work;
-  const written: DeliverParts['written'] = (credential, ...rest) => {
-    if (sidecar !== undefined) sidecar.begin(credential, ...rest);
-    else work.writeTermination(successMessage(work, credential));
-  };
-  const caChanged = (ca: string) => {
-    try {
-      if (settings.writeCa) writeCa(files, settings, ca);
-    } catch (error) {
-      log.warn({ reason: messageOf(error) }, 'could not write the new CAs for the app');
-    }
+  const { environment, log, sidecar, writeTermination } = work;
+  const written = (credential: Credential, target: Target, loggedInAt: number) => {
+    if (credential.kind !== 'token') writeTermination(NO_TOKEN);
+    else if (sidecar === undefined) writeTermination(tokenMessage(work, credential.token));
+    else work.sidecarExit = sidecar.keepValid(credential.token, target, loggedInAt);
   };
   return new Intake({
     ...work,
-    targetOf: targets({ ...work, routes: routesOf(environment), caChanged }),
+    targetOf: targets({ ...work, routes: routesOf(environment) }),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
     exchange(job, answerEarly) {
       const writeSecrets = (login: ClientToken) => deliverSecrets(work, job, login, answerEarly);
@@ -201,9 +161,8 @@ function intakeOf(work: Work): Intake {
 }
 
 /** Tells the controllers which token to keep alive, and what expires when. */
-function successMessage({ settings, secrets }: Work, credential: Credential): string {
-  if (credential.kind !== 'token') return NO_TOKEN;
-  const { token, accessor, leaseDurationSeconds: ttlSeconds } = credential.token;
+function tokenMessage({ settings, secrets }: Work, login: ClientToken): string {
+  const { token, accessor, leaseDurationSeconds: ttlSeconds } = login;
   const { shortestMs = Infinity, hasLeases = false } = secrets?.lifetimes() ?? {};
   const isWritten = settings.writeToken || settings.tokenFile !== undefined;
   return encodeToken({
@@ -217,11 +176,12 @@ function successMessage({ settings, secrets }: Work, credential: Credential): st
 
 /** Goes on until TIMEOUT, and answers the push before that if Vault is away for longer than a push can wait. */
 async function deliverSecrets(
-  { clock, random, log, takeStop, secrets, seen, until }: Work,
+  work: Work,
   { push, target, deadlineAt }: Job,
   login: ClientToken,
   answerEarly: (answer: Answer) => void,
 ): Promise<void> {
+  const { clock, takeStop, secrets, until } = work;
   if (secrets === undefined) return;
   const cancel = clock.callAt(deadlineAt, () => {
     const reason =
@@ -233,39 +193,21 @@ async function deliverSecrets(
     const delivered = secrets.deliver({ vault: target.vault, login, role }, until);
     const endProcess = await Promise.race([delivered, takeStop()]);
     if (endProcess === undefined) return;
-    const revocation = { token: login.token, about: {}, withinMs: REVOKE_MS };
-    await revoke({ clock, random, log }, target.vault, revocation);
+    await revoke(work, target.vault, login.token);
     endProcess();
   } catch (error) {
-    seen.failure = error;
+    work.failure = error;
     throw error;
   } finally {
     cancel();
   }
 }
 
-/** @throws EndError, if the port is in use, say */
-async function listen(receiver: Receiver, settings: Settings): Promise<AddressInfo> {
-  const { listenAddress, listenPort } = settings;
-  try {
-    return await receiver.listen(listenAddress, listenPort);
-  } catch (cause) {
-    const where = hostPort(listenAddress ?? '', listenPort);
-    throw new EndError('no-credential', `cannot listen on ${where}: ${messageOf(cause)}`);
-  }
-}
-
-/** The final answer; undefined after `until`, when an exchange that is under way may still finish. */
-async function outcome({ clock, until, log }: Work, intake: Intake): Promise<Answer | undefined> {
-  const { promise: timedOut, resolve } = Promise.withResolvers<undefined>();
-  const cancel = clock.callAt(until, () => {
-    log.debug({}, 'TIMEOUT has passed: only an exchange that is under way may still finish');
-    void intake.idle().then(() => resolve(undefined));
-  });
-  return await Promise.race([intake.ended, timedOut]).finally(cancel);
-}
-
-function timeoutMessage({ timeoutMs, listenPort }: Settings, { pushes, last }: Seen): string {
+function timeoutMessage(
+  { timeoutMs, listenPort }: Settings,
+  pushes: number,
+  last?: Answer,
+): string {
   const time = formatDuration(timeoutMs);
   if (last !== undefined) {
     return `no credential after ${time} (TIMEOUT); pushes: ${pushes}, the last answered with ${last.result}: ${last.reason}`;
