@@ -1,6 +1,5 @@
 import type { Logger } from '../../../src/base/logger.ts';
-import { checkToken } from '../../../src/init/check-token.ts';
-import { deliver } from '../../../src/init/exchange.ts';
+import { checkToken, deliver } from '../../../src/init/exchange.ts';
 import { Intake } from '../../../src/init/intake.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { parsePush } from '../../../src/wire/push.ts';
