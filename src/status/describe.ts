@@ -91,6 +91,16 @@ export function percentile(deliveries: readonly Delivered[], percent: number): n
   return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? 0;
 }
 
+export function deliveryTimes(deliveries: readonly Delivered[]): string | undefined {
+  if (deliveries.length === 0) return undefined;
+  const [median, p99] = [50, 99].map((percent) => ms(percentile(deliveries, percent)));
+  return `median ${median}, p99 ${p99}, over ${counted(deliveries.length, 'delivery', 'deliveries')}`;
+}
+
+export function ms(value: number): string {
+  return `${number(value)} ms`;
+}
+
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${number(count)} ${count === 1 ? one : many}`;
 }

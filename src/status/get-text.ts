@@ -2,7 +2,7 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import type { ConnectionOptions } from 'node:tls';
 import type { Clock } from '../base/clock.ts';
-import { failedConnection } from '../base/connection-problem.ts';
+import { failedConnection, LateError } from '../base/connection-problem.ts';
 import { readHead } from '../base/read-head.ts';
 
 const DEADLINE_MS = 5_000;
@@ -21,7 +21,7 @@ export async function getText(
   { clock, signal, mostBytes, tls }: Asking & { mostBytes: number; tls?: ConnectionOptions },
 ): Promise<{ readonly status: number; readonly text: string }> {
   const request = (tls ? https : http).get(url, { ...tls, signal, agent: false });
-  const late = () => request.destroy(new Error(`no answer within ${DEADLINE_MS / 1_000} s`));
+  const late = () => request.destroy(new LateError(DEADLINE_MS));
   const cancel = clock.callAt(clock.now() + DEADLINE_MS, late);
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -29,7 +29,7 @@ export async function getText(
     });
     return { status: response.statusCode ?? 0, text: await readHead(response, mostBytes) };
   } catch (cause) {
-    throw new Error(failedConnection(cause as Error).detail, { cause });
+    throw new Error(failedConnection(cause).detail, { cause });
   } finally {
     cancel();
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import axe from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
-import { groupPods } from '../../src/status/collect/groups.ts';
+import { groupPods } from '../../src/status/collect/causes.ts';
 import type { Status } from '../../src/status/status.ts';
 import { pageOf } from '../support/installation/status.ts';
 import { Program } from '../support/program.ts';

@@ -9,15 +9,18 @@ import type { Election } from '../../election/election.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { listAll } from '../../kube/list-watch.ts';
 import { createPodsApi, podScope } from '../../kube/pods-api.ts';
+import { BEING_SERVED, groupPods, type Listed, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
-import { groupPods, type Listed } from '../../status/collect/groups.ts';
+import { askSidecar, Survey } from '../../status/collect/expiring.ts';
 import type { History } from '../../status/collect/history.ts';
-import { askSidecar, Survey } from '../../status/collect/survey.ts';
-import { BEING_SERVED, listWaiting } from '../../status/collect/waiting.ts';
-import { parseFilter } from '../../status/filter.ts';
 import type { Asking } from '../../status/get-text.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
-import { type ControllerStatus, type Leadership, timeText } from '../../status/status.ts';
+import {
+  type ControllerStatus,
+  type Leadership,
+  parseFilter,
+  timeText,
+} from '../../status/status.ts';
 import type { Check } from '../../telemetry/health.ts';
 import { serve } from '../../telemetry/http-server.ts';
 import type { Metric } from '../../telemetry/metrics/metric-kit.ts';

@@ -1,16 +1,16 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Report } from '../../delivery/report.ts';
 import type { PodNotice } from '../../kube/events/events-api.ts';
-import type { Filter } from '../filter.ts';
 import {
   type Delivered,
   FAILURES_FOR_MS,
   type Failures,
+  type Filter,
   MOST_DELIVERIES,
   MOST_FAILURE_ROWS,
   timeText,
 } from '../status.ts';
-import { nameOf } from './groups.ts';
+import { nameOf } from './causes.ts';
 
 const MOST_WARNINGS = 1_000;
 

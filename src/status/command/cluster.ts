@@ -2,7 +2,6 @@ import { type Clock, pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { parseFilter } from '../filter.ts';
 import { getText } from '../get-text.ts';
 import type { ReadStatus } from '../server.ts';
 import {
@@ -10,6 +9,7 @@ import {
   deliveryKey,
   isOfLeader,
   MOST_DELIVERIES,
+  parseFilter,
   type Status,
   unreachable,
 } from '../status.ts';

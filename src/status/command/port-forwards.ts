@@ -84,11 +84,9 @@ export class PortForwards implements Disposable {
   async #listControllers(): Promise<ControllerPod[]> {
     const { selector } = this.#choice;
     const query = [`--selector=${selector}`, '--field-selector=status.phase=Running'];
+    const { signal } = this.#end;
     const list = (...scope: string[]) =>
-      kubectl(
-        ['get', 'pods', ...this.#flags, ...scope, ...query, '--output=json'],
-        this.#end.signal,
-      );
+      kubectl(['get', 'pods', ...this.#flags, ...scope, ...query, '--output=json'], signal);
     const json = await (this.#namespace === undefined
       ? list('--all-namespaces').catch((error: Error) =>
           /forbidden/i.test(error.message) ? list() : Promise.reject(error),
@@ -148,20 +146,16 @@ function controllerPod(json: unknown): ControllerPod {
 }
 
 function kubectl(args: readonly string[], signal: AbortSignal): Promise<string> {
+  const options = { signal, timeout: LIST_MS, maxBuffer: 64_000_000 };
   return new Promise((resolve, reject) => {
-    execFile(
-      'kubectl',
-      args,
-      { signal, timeout: LIST_MS, maxBuffer: 64_000_000 },
-      (error, stdout, stderr) => {
-        if (error === null) return resolve(stdout);
-        const why =
-          error.code === 'ENOENT'
-            ? "kubectl is not on the PATH. Install it, or in a controller's pod, use --url http://127.0.0.1:9180"
-            : lastLine(stderr) || 'kubectl did not answer';
-        reject(new Error(`cannot look for the controllers: ${why}`));
-      },
-    );
+    execFile('kubectl', args, options, (error, stdout, stderr) => {
+      if (error === null) return resolve(stdout);
+      const why =
+        error.code === 'ENOENT'
+          ? "kubectl is not on the PATH. Install it, or in a controller's pod, use --url http://127.0.0.1:9180"
+          : lastLine(stderr) || 'kubectl did not answer';
+      reject(new Error(`cannot look for the controllers: ${why}`));
+    });
   });
 }
 

@@ -24,7 +24,7 @@ export function renderStatus(
     'Waiting pods': groupLines(waiting, (since) => say.waitingFor(since, time)),
     'Expiring in pods': [...groupLines(expiring, (end) => say.timeLeft(end, time)), expiring.gap],
     Controllers: controllers.flatMap((one) => controllerLines(one, status)),
-    Deliveries: [deliveryLine(status)],
+    Deliveries: [say.deliveryTimes(status.deliveries)],
     [say.failuresTitle(status)]: failures.flatMap((row) => [
       `${row.namespace}, role ${row.role}: ${say.counted(row.count, 'failure')}, the latest ${say.between(row.time, time)} ago (${row.name})`,
       `  ${row.message}`,
@@ -64,12 +64,6 @@ function controllerLines(controller: ControllerStatus, status: Status): Line[] {
     { severity, text: `${pod}  ${text}${takeover ? `, ${takeover}` : ''}` },
     ...details.map((detail) => detail && `  ${detail}`),
   ];
-}
-
-function deliveryLine({ deliveries }: Status): Line {
-  if (deliveries.length === 0) return undefined;
-  const ms = (percent: number) => `${say.number(say.percentile(deliveries, percent))} ms`;
-  return `median ${ms(50)}, p99 ${ms(99)}, over ${say.counted(deliveries.length, 'delivery', 'deliveries')}`;
 }
 
 /** Controllers sanitise their texts, but any pod can have their label. */

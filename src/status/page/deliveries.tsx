@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { between, counted, number, percentile } from '../describe.ts';
+import { between, counted, deliveryTimes, ms, percentile, sentence } from '../describe.ts';
 import { type Delivered, deliveryKey } from '../status.ts';
 import { type Props, Section, Table } from './sections.tsx';
 
@@ -17,9 +17,8 @@ const FEWEST_SLOTS = 30;
 export function Deliveries({ status: { deliveries, time } }: Props): VNode {
   const [showsAll, setShowsAll] = useState(false);
   const all = counted(deliveries.length, 'delivery', 'deliveries');
-  const figures = `Median ${ms(percentile(deliveries, 50))}, p99 ${ms(percentile(deliveries, 99))}, over ${all}`;
   return (
-    <Section title="Deliveries" note={deliveries.length === 0 ? 'None yet.' : figures}>
+    <Section title="Deliveries" note={sentence(deliveryTimes(deliveries) ?? 'none yet.')}>
       {deliveries.length > 0 && (
         <div class="card deliveries">
           <Chart deliveries={deliveries} />
@@ -84,8 +83,4 @@ function Chart({ deliveries }: { deliveries: readonly Delivered[] }): VNode {
       </figcaption>
     </figure>
   );
-}
-
-function ms(value: number): string {
-  return `${number(value)} ms`;
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ExpiryRules, examinePod } from '../../../src/status/collect/expiring.ts';
-import { Survey } from '../../../src/status/collect/survey.ts';
+import { type ExpiryRules, examinePod, Survey } from '../../../src/status/collect/expiring.ts';
 import { KEEP_ALIVE } from '../../../src/tokens/claim.ts';
 import { parseExpiry } from '../../../src/wire/expiry.ts';
 import { encodeToken } from '../../../src/wire/termination.ts';

@@ -2,11 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../../src/delivery/report.ts';
 import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
-import { groupPods } from '../../../src/status/collect/groups.ts';
+import { groupPods, listWaiting } from '../../../src/status/collect/causes.ts';
 import { History } from '../../../src/status/collect/history.ts';
-import { listWaiting } from '../../../src/status/collect/waiting.ts';
 import { sentence } from '../../../src/status/describe.ts';
-import { parseFilter } from '../../../src/status/filter.ts';
+import { parseFilter } from '../../../src/status/status.ts';
 import { aPod, manyPods } from '../../support/delivery/pods.ts';
 import { answered, leading, type Rig } from '../../support/delivery/rig.ts';
 
