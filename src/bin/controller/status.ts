@@ -2,12 +2,13 @@ import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
+import type { Environment } from '../../base/user-text.ts';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { DeliveryController } from '../../delivery/controller.ts';
+import type { Target } from '../../delivery/pusher.ts';
 import type { Election } from '../../election/election.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
-import { listAll } from '../../kube/list-watch.ts';
 import { createPodsApi, podScope } from '../../kube/pods-api.ts';
 import { BEING_SERVED, groupPods, type Listed, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
@@ -25,6 +26,7 @@ import type { Check } from '../../telemetry/health.ts';
 import { serve } from '../../telemetry/http-server.ts';
 import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
+import { decodeClaimingPod } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
 import { eligibilityOptions } from './delivery.ts';
 import type { Roster } from './election.ts';
@@ -32,7 +34,7 @@ import type { VaultAccess } from './vault.ts';
 
 interface StatusParts {
   readonly settings: Settings;
-  readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly variables: Environment;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -102,17 +104,9 @@ function statusReader(parts: StatusParts & Asking, survey: Survey): ReadStatus {
 function surveyOf(parts: StatusParts & Asking): Survey {
   const { settings, kube, clock, tokens } = parts;
   const { watch, podSelector } = settings.kubernetes;
-  const pods = createPodsApi(kube, podScope(watch), podSelector);
-  return new Survey({
-    ...eligibilityOptions(parts),
-    tokens,
-    clock,
-    listRunning(examine) {
-      const decode = (json: unknown) => (pods.decode(json)?.approle ? examine(json) : undefined);
-      return listAll({ ...pods, decode }, { fieldSelector: 'status.phase=Running' });
-    },
-    ask: (sidecar) => askSidecar(sidecar, parts),
-  });
+  const pods = createPodsApi(kube, podScope(watch), podSelector, decodeClaimingPod);
+  const ask = (sidecar: Target) => askSidecar(sidecar, parts);
+  return new Survey({ ...eligibilityOptions(parts), tokens, clock, pods, ask });
 }
 
 function leadership({ election, roster, clock }: StatusParts): Leadership | null {

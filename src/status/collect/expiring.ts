@@ -6,9 +6,10 @@ import { hostPort } from '../../base/ip.ts';
 import { fields, text, time } from '../../base/json.ts';
 import { checkEligibility, type EligibilityOptions } from '../../delivery/eligibility.ts';
 import type { Target } from '../../delivery/pusher.ts';
-import { named, type PodFacts } from '../../kube/pod-facts.ts';
+import { type Collection, listAll } from '../../kube/list-watch.ts';
+import { ANNOTATION, named, type PodFacts } from '../../kube/pod-facts.ts';
 import { RISKS } from '../../tokens/accessors.ts';
-import { type ClaimingPod, decodeClaimingPod, KEEP_ALIVE } from '../../tokens/claim.ts';
+import { type ClaimingPod, KEEP_ALIVE } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
 import { LARGEST_ANSWER_BYTES } from '../../wire/answer.ts';
 import { EXPIRY_PATH, type Expiry, expiresSoon, parseExpiry } from '../../wire/expiry.ts';
@@ -54,10 +55,14 @@ interface Sidecar extends Target {
 /** `unknown`: there is no way to tell. Undefined: nothing expires soon. */
 type Finding = Listed | 'unknown' | undefined;
 
-/** Reads a `v1` Pod. */
-export function examinePod(json: unknown, rules: ExpiryRules, now: number): Finding | Sidecar {
-  const facts = decodeClaimingPod(json);
-  if (facts === undefined || facts.deleting) return undefined;
+/** @param json the `v1` Pod, for the init container's termination message */
+export function examinePod(
+  facts: ClaimingPod,
+  json: unknown,
+  rules: ExpiryRules,
+  now: number,
+): Finding | Sidecar {
+  if (facts.deleting) return undefined;
   if (facts.container.kind !== 'ended') return sidecarOf(facts, rules);
   const statuses = fields(fields(json)['status'])['initContainerStatuses'];
   const state = fields(named(facts.initContainer, statuses)?.['state']);
@@ -115,8 +120,7 @@ function examineAnswer(pod: PodName, answer: Expiry, now: number): Listed | unde
 
 interface Parts extends ExpiryRules {
   readonly clock: Clock;
-  /** Lists the running pods, and keeps what `decode` returns for them. @throws KubeError */
-  readonly listRunning: <T>(decode: (json: unknown) => T | undefined) => Promise<T[]>;
+  readonly pods: Collection<ClaimingPod>;
   /** Undefined if it does not answer. */
   readonly ask: (sidecar: Sidecar) => Promise<Expiry | undefined>;
 }
@@ -164,12 +168,13 @@ export class Survey implements Disposable {
   }
 
   async #survey(): Promise<void> {
-    const { clock, listRunning } = this.#parts;
+    const { clock, pods } = this.#parts;
+    const decode = (json: unknown) => this.#examine(json);
     const startedAt = clock.now();
     let restMs = SHORTEST_REST_MS;
     this.#nextAt = Infinity;
     try {
-      const found = await listRunning((json) => examinePod(json, this.#parts, clock.wallClock()));
+      const found = await listAll({ ...pods, decode }, { fieldSelector: 'status.phase=Running' });
       restMs = Math.max(restMs, (clock.now() - startedAt) / LISTING_SHARE);
       if (!(await this.#complete(found))) restMs = 0;
     } catch (error) {
@@ -177,6 +182,14 @@ export class Survey implements Disposable {
       this.#findings = { ...this.#findings, gap };
     }
     this.#nextAt = clock.now() + restMs;
+  }
+
+  #examine(json: unknown): Finding | Sidecar {
+    const { pods, clock } = this.#parts;
+    const annotations = fields(fields(fields(json)['metadata'])['annotations']);
+    // Most pods ask for no credential, and are not worth decoding.
+    const pod = ANNOTATION.approle in annotations ? pods.decode(json) : undefined;
+    return pod?.approle ? examinePod(pod, json, this.#parts, clock.wallClock()) : undefined;
   }
 
   /** Asks the sidecars. False if the reader has left before the end. */

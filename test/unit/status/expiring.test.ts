@@ -1,22 +1,32 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ExpiryRules, examinePod, Survey } from '../../../src/status/collect/expiring.ts';
-import { KEEP_ALIVE } from '../../../src/tokens/claim.ts';
+import { decodeClaimingPod, KEEP_ALIVE } from '../../../src/tokens/claim.ts';
 import { parseExpiry } from '../../../src/wire/expiry.ts';
 import { encodeToken } from '../../../src/wire/termination.ts';
 import { DAY, TokenWorld } from '../../support/keep-alive.ts';
+import { inMemoryKube } from '../../support/kube/in-memory-kube.ts';
 import { ENDED } from '../../support/kube/pod-json.ts';
 import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const RULES: ExpiryRules = { authorization: undefined, allowLoopback: false, tokens: undefined };
-const STARTED = aPod().annotated('web').withIp('10.0.0.1').withInitRunning();
-const SIDECAR = STARTED.nativeSidecar().sidecarStarted().running();
+const started = (name: string) =>
+  aPod({ name }).annotated('web').withIp('10.0.0.1').withInitRunning();
+const sidecar = (name: string) => started(name).nativeSidecar().sidecarStarted().running();
+const STARTED = started('pod');
+const SIDECAR = sidecar('pod');
 const ended = (more = {}) =>
   STARTED.withInitEnded(0, encodeToken({ accessor: 'a', ttlSeconds: 3_600, ...more })).running();
 
 function found(pod: PodBuilder, now: number, rules: Partial<ExpiryRules> = {}) {
-  const it = examinePod(pod.build(), { ...RULES, ...rules }, now);
+  const json = pod.build();
+  const it = examinePod(
+    decodeClaimingPod(json) ?? assert.fail(),
+    json,
+    { ...RULES, ...rules },
+    now,
+  );
   if (typeof it !== 'object') return it;
   return 'cause' in it ? it.cause.reason : `ask ${it.ip}`;
 }
@@ -61,17 +71,19 @@ test('with keepAlive, a token is listed only when its renewals have failed for l
 
 /** Of its sidecars, the first has an overdue secret, the second is silent, and the third answers nonsense. */
 function surveying(sidecars: number) {
-  const clock = virtualClock();
-  const counts = { lists: 0, questions: 0 };
+  const { clock, pods, putPod, requests } = inMemoryKube();
+  const counts = { decoded: 0, questions: 0 };
   const answers = ['{"secretMs":5000}', '', '{"tokenMs":1e300,"secretMs":"<b>"}'];
-  const json = SIDECAR.build();
+  putPod(aPod({ name: 'plain' }).running());
+  for (let at = 0; at < sidecars; at += 1) putPod(sidecar(`web-${at}`));
+  const decode = (json: unknown) => {
+    counts.decoded += 1;
+    return pods.decode(json);
+  };
   const survey = new Survey({
     ...RULES,
     clock,
-    async listRunning(decode) {
-      counts.lists += 1;
-      return Array.from({ length: sidecars }, () => decode(json) ?? assert.fail());
-    },
+    pods: { ...pods, decode },
     async ask() {
       const answer = answers[counts.questions++] ?? '{}';
       return answer ? parseExpiry(answer) : undefined;
@@ -84,11 +96,12 @@ function surveying(sidecars: number) {
     }
     return survey.read(isBusy);
   };
-  return { clock, counts, watch };
+  const lists = () => requests.filter(({ query }) => !query?.['continue']).length;
+  return { clock, counts, lists, watch };
 }
 
 test('the survey asks 50 sidecars a second, and says what it has not covered', async () => {
-  const { counts, watch } = surveying(500);
+  const { counts, lists, watch } = surveying(500);
   assert.match((await watch(4)).gap ?? '', /291 sidecars to go/);
   const { listed, checked, gap } = await watch(7);
   assert.deepEqual(
@@ -97,13 +110,13 @@ test('the survey asks 50 sidecars a second, and says what it has not covered', a
   );
   assert.ok(checked);
   assert.match(gap ?? '', /^1 pod could not be checked/);
-  assert.deepEqual(counts, { lists: 1, questions: 500 });
+  assert.deepEqual([lists(), counts], [1, { decoded: 500, questions: 500 }]);
 });
 
 test('the survey lets deliveries go first, and ends when its reader leaves', async () => {
-  const { clock, counts, watch } = surveying(1_000);
+  const { clock, counts, lists, watch } = surveying(1_000);
   await watch(5, true);
-  assert.equal(counts.lists, 0);
+  assert.equal(lists(), 0);
   await watch(1);
   const { questions } = counts;
   await watch(5, true);
@@ -113,5 +126,5 @@ test('the survey lets deliveries go first, and ends when its reader leaves', asy
   assert.ok(counts.questions < 400);
   assert.equal(clock.nextWake(), undefined);
   assert.equal((await watch(0)).checked, null);
-  assert.equal(counts.lists, 2);
+  assert.equal(lists(), 2);
 });
