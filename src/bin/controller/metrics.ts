@@ -9,23 +9,17 @@ import { version } from '../../base/version.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LeaseReport } from '../../election/lease/messages.ts';
 import {
-  type CredentialMetrics,
-  createMetrics,
-  type Metrics,
-} from '../../telemetry/metrics/metrics.ts';
-import { type LiveContext, startMetricsServer } from '../../telemetry/metrics/metrics-server.ts';
-import {
-  clientCasOfFile,
-  clientCasOfMounts,
+  FROM_FILES,
+  FROM_VAULT,
   keepClientCas,
   keepIdentityOfFiles,
   keepIssuedIdentity,
   type ServerIdentity,
-} from '../../telemetry/tls/certificates.ts';
-import { observed, type VaultClient } from '../../vault/client/vault-client.ts';
-import { isVaultError } from '../../vault/client/vault-error.ts';
-import type { TokenKeeper } from '../../vault/own-token/keeper.ts';
-import type { TokenReport } from '../../vault/own-token/status.ts';
+} from '../../telemetry/certificates.ts';
+import { serve } from '../../telemetry/http-server.ts';
+import { createMetrics, type Metrics } from '../../telemetry/metrics/metrics.ts';
+import { plainMetricsServer, TlsMetricsServer } from '../../telemetry/metrics/metrics-server.ts';
+import type { VaultClient } from '../../vault/client/vault-client.ts';
 import { issueCertificate, readCaCertificate } from '../../vault/pki.ts';
 
 /** The metrics of this process. */
@@ -56,30 +50,28 @@ interface ServeMetricsParts {
 export async function serveMetrics(parts: ServeMetricsParts): Promise<Disposable> {
   const { settings, metrics, logger } = parts;
   const { address, port, certificate, clients } = settings.prometheus;
-  const server = await startMetricsServer(
-    {
-      endpoint: { port, address, portKey: 'prometheus.port', addressKey: 'prometheus.address' },
-      tls: certificate.kind === 'none' ? undefined : { checksClients: clients.kind !== 'anyone' },
-    },
-    metrics,
-    logger,
-  );
+  const endpoint = { port, address, portKey: 'prometheus.port', addressKey: 'prometheus.address' };
+  if (certificate.kind === 'none')
+    return await serve(plainMetricsServer(metrics, logger), endpoint);
+  const server = new TlsMetricsServer(metrics, logger, {
+    checksClients: clients.kind !== 'anyone',
+  });
   const running = new DisposableStack();
-  running.defer(() => server.close());
-  if (server.context !== undefined) keepCertificates(parts, server.context, running);
+  running.use(await serve(server, endpoint));
+  keepCertificates(parts, server, running);
   return running;
 }
 
 /** Keeps the server's certificate and the CAs of its clients up to date. */
 function keepCertificates(
   { settings, metrics, vault, logger, clock }: ServeMetricsParts,
-  context: LiveContext,
+  server: TlsMetricsServer,
   running: DisposableStack,
 ): void {
   const upkeep = { logger, clock, random: systemRandom };
   const { certificate, clients } = settings.prometheus;
   const show = (identity: ServerIdentity) => {
-    context.setIdentity(identity);
+    server.setIdentity(identity);
     const { credentials } = metrics;
     credentials.certificateNotBefore.set(identity.notBefore / 1_000);
     credentials.certificateNotAfter.set(identity.notAfter / 1_000);
@@ -96,11 +88,12 @@ function keepCertificates(
     running.defer(keepIdentityOfFiles({ files: certificate, read, show, ...upkeep }));
   }
   if (clients.kind === 'anyone') return;
+  const readCa = (mount: string) => readCaCertificate(vault, mount);
   const cas =
     clients.kind === 'signed-by-file'
-      ? clientCasOfFile(clients.file, read)
-      : clientCasOfMounts(clients.mounts, (mount) => readCaCertificate(vault, mount));
-  running.defer(keepClientCas(cas, (pem) => context.trustClientCas(pem), upkeep));
+      ? { names: [clients.file], read, pace: FROM_FILES }
+      : { names: clients.mounts, read: readCa, pace: FROM_VAULT };
+  running.defer(keepClientCas(cas, (pem) => server.trustClientCas(pem), upkeep));
 }
 
 interface Host {
@@ -148,42 +141,4 @@ export function measureElection(
         return;
     }
   };
-}
-
-/** Counts what is reported about the controller's own token. */
-export function measureToken(metrics: CredentialMetrics, report: TokenReport): void {
-  switch (report.kind) {
-    case 'accepted':
-      return metrics.tokenLifetime.set(report.lifetimeMs / 1_000);
-    case 'renewed':
-      metrics.tokenRenewals.inc();
-      return metrics.tokenLifetime.set(report.ttlMs / 1_000);
-    case 'renewal-failed':
-      metrics.tokenRenewals.inc();
-      return metrics.tokenRenewalFailures.inc();
-    default:
-      return;
-  }
-}
-
-/** Updates the token's remaining TTL at each scrape. It has no value before the first token. */
-export function measureTokenTtl(
-  { credentials, onScrape }: Pick<Metrics, 'credentials' | 'onScrape'>,
-  keeper: Pick<TokenKeeper, 'status'>,
-): void {
-  onScrape(() => {
-    const { kind, leftMs } = keeper.status();
-    if (kind !== 'waiting') credentials.tokenTtl.set(leftMs / 1_000);
-  });
-}
-
-/** A client that also measures whether Vault is up. A refusal counts as up. */
-export function measuringVault(
-  client: VaultClient,
-  { vaultUp }: Pick<CredentialMetrics, 'vaultUp'>,
-): VaultClient {
-  return observed(client, (error) => {
-    if (error === undefined) vaultUp.set(1);
-    else if (isVaultError(error)) vaultUp.set(error.retryable ? 0 : 1);
-  });
 }

@@ -4,30 +4,26 @@ import type { Logger } from '../../base/logger.ts';
 import type { KeyPair } from '../../base/pem.ts';
 import { systemRandom as random } from '../../base/random.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { Check } from '../../telemetry/health.ts';
+import { keepIdentityOfFiles } from '../../telemetry/certificates.ts';
+import type { Check, CheckState } from '../../telemetry/health.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
-import { keepIdentityOfFiles } from '../../telemetry/tls/certificates.ts';
 import { type CaMounts, fetchCaBundle, fetchUnverifiedCaBundle } from '../../vault/ca/ca-bundle.ts';
 import {
+  doubting,
   fileTrust,
   mountTrust,
-  reportingUntrusted,
-  systemTrust,
+  SYSTEM_TRUST,
   type VaultTrust,
 } from '../../vault/ca/vault-trust.ts';
 import { vaultAgents } from '../../vault/client/vault-agents.ts';
 import {
   createVaultClient,
-  observed,
   type VaultClient,
   type VaultRequest,
 } from '../../vault/client/vault-client.ts';
-import { FinalVaultError } from '../../vault/client/vault-error.ts';
+import { FinalVaultError, isVaultError } from '../../vault/client/vault-error.ts';
 import { routesOf } from '../../vault/client/vault-route.ts';
 import { TokenKeeper } from '../../vault/own-token/keeper.ts';
-import { tokenSource } from '../../vault/own-token/sources.ts';
-import { logTokenReport } from './log-reports.ts';
-import { measureToken, measureTokenTtl, measuringVault } from './metrics.ts';
 
 interface VaultAccessParts {
   readonly settings: Settings['vault'];
@@ -63,44 +59,47 @@ export const KEEP_CONNECTED_MS = 15_000;
 
 /** First obtains the CA certificates for Vault, then a token, and keeps both up to date. */
 export function openVault(parts: VaultAccessParts): VaultAccess {
-  const { settings, clock } = parts;
+  const { settings, clock, logger, metrics } = parts;
   const open = new DisposableStack();
   const { trust, agents, certificate } = connectionTo(parts, open);
   const { address, namespace } = settings;
-  let keeper: TokenKeeper | undefined;
-  const token = () => keeper?.token();
-  const plain = createVaultClient({ address, agents, namespace, token }, clock);
-  const reporting = reportingUntrusted(plain, clock, (words) => trust.doubt(words));
-  const client = measuringVault(reporting, parts.metrics.credentials);
+  const doubt = doubting(trust, clock, logger);
+  const onEnd = (error: unknown, request: VaultRequest) => {
+    doubt(error);
+    measureVaultUp(metrics, error);
+    if (isDenied(error, request)) keeper.denied();
+  };
+  const token = () => keeper.token();
+  const client = createVaultClient({ address, agents, namespace, token, onEnd }, clock);
+  const keeper: TokenKeeper = keeperFor(parts, client);
+  open.defer(() => keeper.stop());
+  metrics.onScrape(() => keeper.measure());
   const ready = trust.ready.then(() => {
-    if (open.disposed) return new Promise<void>(() => {});
-    keeper = keeperFor(parts, client);
-    open.defer(() => keeper?.stop());
-    measureTokenTtl(parts.metrics, keeper);
+    if (!open.disposed) keeper.start();
     return keeper.ready;
   });
   // A rejection reaches those who await `ready`. It must not count as unhandled.
   ready.catch(() => {});
   // A standby that takes over needs an open connection to Vault (S42).
-  open.use(every(clock, KEEP_CONNECTED_MS, () => keeper?.recheck()));
-  const withToken = observed(client, (error, request) => {
-    if (isDenied(error, request)) keeper?.denied();
-  });
+  open.use(every(clock, KEEP_CONNECTED_MS, () => keeper.recheck()));
   return {
-    client: {
-      async send(request, options) {
-        await ready;
-        return await withToken.send(request, options);
-      },
-      close: () => withToken.close(),
-    },
+    client: { ...client, send: (...call) => ready.then(() => client.send(...call)) },
     ca: () => trust.pem(),
     clientCertificate: () => certificate()?.chain,
-    tokenLeftMs: () => keeper?.status().leftMs || Number.NaN,
+    tokenLeftMs: () => keeper.status().leftMs || Number.NaN,
     ready,
-    check: checkOf(trust, () => keeper),
+    check: { name: 'vault-token', state: () => readiness(trust, keeper) },
     [Symbol.dispose]: () => open.dispose(),
   };
+}
+
+/** Measures how a request has ended. A refusal counts as up. */
+export function measureVaultUp(
+  { credentials }: Pick<Metrics, 'credentials'>,
+  error: unknown,
+): void {
+  if (error === undefined) credentials.vaultUp.set(1);
+  else if (isVaultError(error)) credentials.vaultUp.set(error.retryable ? 0 : 1);
 }
 
 /** Whether Vault denied the controller a request that it needs. Destroying secret_ids is optional. */
@@ -110,6 +109,17 @@ function isDenied(error: unknown, { token, path }: VaultRequest): boolean {
   // Vault also answers 403 if the token of a pod no longer exists.
   if (path === 'auth/token/lookup-accessor') return false;
   return error instanceof FinalVaultError && error.kind === 'denied' && ownToken && !isOptional;
+}
+
+/** Each probe also starts a new check of the token, for the next probe. */
+function readiness(trust: VaultTrust, keeper: TokenKeeper): CheckState {
+  const missing = trust.missing();
+  if (missing !== undefined) {
+    return { reason: `there are no CA certificates for Vault yet: ${missing}` };
+  }
+  keeper.recheck();
+  const { kind, reason } = keeper.status();
+  return kind === 'valid' ? 'ok' : { reason };
 }
 
 /** The connections to Vault, and the CA certificates that verify it. */
@@ -127,22 +137,6 @@ function connectionTo(parts: VaultAccessParts, open: DisposableStack) {
   return { trust, agents, certificate };
 }
 
-/** Each request also starts a new check of the token, for the next request. */
-function checkOf(trust: VaultTrust, keeper: () => TokenKeeper | undefined): Check {
-  return {
-    name: 'vault-token',
-    state() {
-      const missing = trust.missing();
-      if (missing !== undefined)
-        return { reason: `there are no CA certificates for Vault yet: ${missing}` };
-      keeper()?.recheck();
-      const status = keeper()?.status();
-      if (status?.kind === 'valid') return 'ok';
-      return { reason: status?.reason ?? 'not checked yet' };
-    },
-  };
-}
-
 /** The client certificate for Vault, if one is configured. It follows its files. */
 function followClientCertificate(parts: VaultAccessParts, open: DisposableStack) {
   const { clientCertificate: files } = parts.settings;
@@ -156,38 +150,20 @@ function followClientCertificate(parts: VaultAccessParts, open: DisposableStack)
   return () => current;
 }
 
-function trustFor(
-  { settings, clock, logger }: VaultAccessParts,
-  connection: () => CaMounts['connection'],
-): VaultTrust {
+function trustFor(parts: VaultAccessParts, connection: () => CaMounts['connection']): VaultTrust {
+  const { settings, clock, logger } = parts;
   const { ca, address, namespace, url } = settings;
-  if (ca.kind === 'file') {
-    return fileTrust({ path: ca.path, first: ca.pem }, { read, clock, random }, logger);
-  }
+  if (ca.kind === 'file') return fileTrust(ca, { read, clock, random }, logger);
   // An http:// address has no certificate. The start has already warned about it.
-  if (ca.kind === 'system' || url.protocol === 'http:') return systemTrust(logger);
+  if (ca.kind === 'system' || url.protocol === 'http:') return SYSTEM_TRUST;
   const place = () => ({ address, namespace, mounts: ca.mounts, connection: connection() });
-  return mountTrust({
-    fetch: () => fetchCaBundle(place(), clock),
-    look: () => fetchUnverifiedCaBundle(place(), clock),
-    sha256: ca.sha256,
-    clock,
-    random,
-    logger,
-  });
+  const fetch = () => fetchCaBundle(place(), clock);
+  const look = () => fetchUnverifiedCaBundle(place(), clock);
+  return mountTrust({ fetch, look, sha256: ca.sha256, clock, random, logger });
 }
 
 function keeperFor(parts: VaultAccessParts, client: VaultClient): TokenKeeper {
-  const { settings, clock, logger, metrics } = parts;
-  return new TokenKeeper({
-    client,
-    source: tokenSource(settings.ownToken, { ...parts, client, read, random }),
-    skipRoleCheck: settings.skipTokenRoleNameValidation,
-    clock,
-    random,
-    report(report) {
-      measureToken(metrics.credentials, report);
-      logTokenReport(logger, report);
-    },
-  });
+  const { ownToken: source, skipTokenRoleNameValidation: skipRoleCheck } = parts.settings;
+  const metrics = parts.metrics.credentials;
+  return new TokenKeeper({ ...parts, client, source, skipRoleCheck, metrics, read, random });
 }

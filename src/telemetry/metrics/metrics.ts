@@ -2,11 +2,11 @@ import { exposition, type Metric, type MetricKit, metricKit } from './metric-kit
 
 /** All metrics. docs/guide/metrics.md lists them. */
 export interface Metrics {
-  readonly delivery: DeliveryMetrics;
-  readonly credentials: CredentialMetrics;
+  readonly delivery: ReturnType<typeof deliveryCounts> & ReturnType<typeof waitMetrics>;
+  readonly credentials: ReturnType<typeof credentialMetrics>;
   readonly tokens: ReturnType<typeof tokenMetrics>;
-  readonly cluster: ClusterMetrics;
-  readonly election: ElectionMetrics;
+  readonly cluster: ReturnType<typeof clusterMetrics>;
+  readonly election: ReturnType<typeof electionMetrics>;
   readonly all: readonly Metric[];
   /** Calls `measure` before each scrape, to update gauges. */
   onScrape(measure: () => void): void;
@@ -25,7 +25,7 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
   const kit = metricKit(all);
   const measures: (() => void)[] = [];
   const groups = {
-    delivery: deliveryMetrics(kit),
+    delivery: { ...deliveryCounts(kit), ...waitMetrics(kit) },
     credentials: credentialMetrics(kit),
     tokens: tokenMetrics(kit),
     cluster: clusterMetrics(kit),
@@ -50,18 +50,10 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
 const DELIVERY_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300];
 
 /** The steps of a delivery, in order. */
-const DELIVERY_STEPS = ['seen', 'minted', 'pushed', 'exchanged', 'confirmed'] as const;
-export type DeliveryStep = (typeof DELIVERY_STEPS)[number];
-
-type DeliveryMetrics = ReturnType<typeof deliveryMetrics>;
-
-/** Metrics of deliveries to pods. */
-function deliveryMetrics(kit: MetricKit) {
-  return { ...counts(kit), ...durations(kit), ...presentState(kit) };
-}
+export type DeliveryStep = 'seen' | 'minted' | 'pushed' | 'exchanged' | 'confirmed';
 
 /** `approle` is a role that Vault has minted for, or empty (S16). Pods cannot add label values. */
-function counts({ counter }: MetricKit) {
+function deliveryCounts({ counter }: MetricKit) {
   return {
     mints: counter('vault_secret_id_requests_total', 'Requests to Vault for a wrapped secret_id', [
       'approle',
@@ -94,7 +86,8 @@ function counts({ counter }: MetricKit) {
   };
 }
 
-function durations({ histogram }: MetricKit) {
+/** How long deliveries take, and which pods are waiting now. */
+function waitMetrics({ histogram, gauge }: MetricKit) {
   return {
     duration: histogram(
       'delivery_duration_seconds',
@@ -106,11 +99,6 @@ function durations({ histogram }: MetricKit) {
       "The steps of a delivery. seen: until the controller saw the container's start; minted: until Vault created the secret_id; pushed: until the init container was connected; exchanged: until it answered; confirmed: until its end was seen",
       { buckets: DELIVERY_BUCKETS, labels: ['step'] },
     ),
-  };
-}
-
-function presentState({ gauge }: MetricKit) {
-  return {
     waiting: gauge('pods_waiting', 'Pods whose init container is running without a credential', [
       'reason',
     ]),
@@ -122,8 +110,6 @@ function presentState({ gauge }: MetricKit) {
     ]),
   };
 }
-
-export type CredentialMetrics = ReturnType<typeof credentialMetrics>;
 
 /** Metrics of Vault and of the controller's own credentials. */
 function credentialMetrics({ counter, unknownGauge }: MetricKit) {
@@ -180,12 +166,9 @@ function tokenMetrics({ counter, gauge }: MetricKit) {
   };
 }
 
-type ElectionMetrics = ReturnType<typeof electionMetrics>;
-
 /** Seconds, up to the time limit of a request. */
 const RENEWAL_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 1.25];
 
-/** Metrics of the leader election. */
 function electionMetrics({ counter, gauge, unknownGauge, histogram }: MetricKit) {
   return {
     leading: gauge(
@@ -214,8 +197,6 @@ function electionMetrics({ counter, gauge, unknownGauge, histogram }: MetricKit)
     ),
   };
 }
-
-type ClusterMetrics = ReturnType<typeof clusterMetrics>;
 
 /**
  * Metrics of the API server and of the other controllers. Those of the original kubernetes-vault
@@ -271,18 +252,10 @@ interface ProcessUsage {
 
 /** The standard process metrics that dashboards use. */
 function processMetrics({ standard }: MetricKit, usage: ProcessUsage): void {
-  standard('counter', 'process_cpu_seconds_total', 'CPU time, in seconds', usage.cpuSeconds);
-  standard(
-    'gauge',
-    'process_resident_memory_bytes',
-    'Resident memory, in bytes',
-    usage.residentBytes,
-  );
-  standard('gauge', 'process_open_fds', 'Open file descriptors', usage.openFiles);
-  standard(
-    'gauge',
-    'process_start_time_seconds',
-    'When the process started (Unix time)',
-    () => usage.startedAt,
-  );
+  const { cpuSeconds, residentBytes, openFiles } = usage;
+  const started = () => usage.startedAt;
+  standard('counter', 'process_cpu_seconds_total', 'CPU time, in seconds', cpuSeconds);
+  standard('gauge', 'process_resident_memory_bytes', 'Resident memory, in bytes', residentBytes);
+  standard('gauge', 'process_open_fds', 'Open file descriptors', openFiles);
+  standard('gauge', 'process_start_time_seconds', 'When the process started (Unix time)', started);
 }

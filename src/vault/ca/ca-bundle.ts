@@ -4,9 +4,9 @@ import { messageOf } from '../../base/errors.ts';
 import { parseCertificates } from '../../base/pem.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { apiUrl } from '../../wire/vault-address.ts';
-import { isUntrusted } from '../client/connection-failure.ts';
-import { HttpFailure, roundTrip } from '../client/http-round-trip.ts';
+import { HttpFailure, isUntrusted, roundTrip } from '../client/http-round-trip.ts';
 import { type AgentOptions, type VaultAgents, vaultAgents } from '../client/vault-agents.ts';
+import { commonHeaders } from '../client/vault-client.ts';
 
 /** Certificates that verify Vault, exactly as they are used and pushed. */
 export interface CaBundle {
@@ -40,7 +40,6 @@ export interface CaMounts {
   /** `https://host:port`, with or without a path before `v1/`. */
   readonly address: string;
   readonly namespace: string | undefined;
-  /** PKI mounts. */
   readonly mounts: readonly string[];
   readonly connection?: Pick<AgentOptions, 'clientCertificate' | 'routes'> | undefined;
 }
@@ -77,10 +76,8 @@ export async function fetchCaBundle(place: CaMounts, clock: Clock): Promise<CaBu
   const delivered = await fetchUnverifiedCaBundle(place, clock);
   const verified = await fetchOver({ ca: delivered.pem }, place, clock);
   if (verified.pem === delivered.pem) return verified;
-  throw new CaFetchError(
-    'the mounts returned different certificates over the verified connection',
-    true,
-  );
+  const problem = 'the mounts returned different certificates over the verified connection';
+  throw new CaFetchError(problem, true);
 }
 
 async function fetchOver(trust: AgentOptions, place: CaMounts, clock: Clock): Promise<CaBundle> {
@@ -94,50 +91,31 @@ async function fetchOver(trust: AgentOptions, place: CaMounts, clock: Clock): Pr
   }
 }
 
-async function fetchMount(
-  agents: VaultAgents,
-  { address, namespace }: CaMounts,
-  mount: string,
-  clock: Clock,
-): Promise<string> {
-  const url = apiUrl(address, `${mount}/ca/pem`);
+async function fetchMount(agents: VaultAgents, place: CaMounts, mount: string, clock: Clock) {
+  const url = apiUrl(place.address, `${mount}/ca/pem`);
   if (url.protocol === 'http:') {
     throw new CaFetchError('an http:// address has no certificate to verify', false);
   }
-  const call = {
-    method: 'GET',
-    url,
-    headers: {
-      'x-vault-request': 'true',
-      ...(namespace === undefined ? {} : { 'x-vault-namespace': namespace }),
-    },
-    deadlineAt: clock.now() + DEADLINE_MS,
-  } as const;
+  const call = { method: 'GET', url, headers: commonHeaders(place.namespace) } as const;
+  const deadlineAt = clock.now() + DEADLINE_MS;
   try {
-    const { status, body } = await roundTrip(clock, agents, call);
-    requireOk(mount, status);
-    if (!caBundle([body]).allCas) {
-      throw new CaFetchError(
-        `${mount} returns a certificate that is not a CA certificate (CA:TRUE)`,
-        false,
-      );
-    }
-    return body;
+    const { status, body } = await roundTrip(clock, agents, { ...call, deadlineAt });
+    if (status !== 200) throw wrongStatus(mount, status);
+    if (caBundle([body]).allCas) return body;
   } catch (error) {
     throw error instanceof CaFetchError ? error : describe(mount, error);
   }
+  const problem = `${mount} returns a certificate that is not a CA certificate (CA:TRUE)`;
+  throw new CaFetchError(problem, false);
 }
 
-function requireOk(mount: string, status: number): void {
-  if (status === 200) return;
-  const redirected = status >= 300 && status < 400;
-  const problem = redirected
-    ? 'a redirect, which is not followed'
-    : `HTTP ${status}; check that ${mount} is the path of a PKI mount`;
-  throw new CaFetchError(
-    `${mount}/ca/pem answers with ${problem}`,
-    redirected || status === 429 || status >= 500,
-  );
+function wrongStatus(mount: string, status: number): CaFetchError {
+  const answers = `${mount}/ca/pem answers with`;
+  if (status >= 300 && status < 400) {
+    return new CaFetchError(`${answers} a redirect, which is not followed`, true);
+  }
+  const problem = `${answers} HTTP ${status}; check that ${mount} is the path of a PKI mount`;
+  return new CaFetchError(problem, status === 429 || status >= 500);
 }
 
 function describe(mount: string, error: unknown): CaFetchError {

@@ -1,6 +1,5 @@
-import { inBackground } from '../../base/background.ts';
-import { type Backoff, backoffDelay } from '../../base/backoff.ts';
-import { type Clock, pause, type Timing } from '../../base/clock.ts';
+import type { Backoff } from '../../base/backoff.ts';
+import type { Clock, Timing } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import {
   type FileReading,
@@ -10,13 +9,12 @@ import {
 } from '../../base/follow-file.ts';
 import type { Logger } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { isUntrusted } from '../client/connection-failure.ts';
-import { observed, type VaultClient } from '../client/vault-client.ts';
+import { isUntrusted } from '../client/http-round-trip.ts';
 import { RetryableVaultError } from '../client/vault-error.ts';
 import { type CaBundle, CaFetchError, caBundle } from './ca-bundle.ts';
 
 /** The CA certificates that verify Vault, which may change while the process runs. */
-export interface VaultTrust {
+export interface VaultTrust extends FollowedText {
   /** The PEM certificates that alone verify Vault, and are pushed; undefined where the system's roots do. */
   pem(): string | undefined;
   /**
@@ -26,38 +24,33 @@ export interface VaultTrust {
   readonly ready: Promise<void>;
   /** Why they are not known yet, sanitised; undefined once they are. */
   missing(): string | undefined;
-  /** To be called when Vault's certificate was not accepted; `words` are sanitised. */
-  doubt(words: string): void;
-  stop(): void;
 }
 
-const REFUSED = 'Vault cannot be verified';
 const UNREADABLE = 'cannot read the CA certificates for Vault';
 const OLD_STAY = 'the old ones stay in use';
 
+const KNOWN_AT_START = { ready: Promise.resolve(), missing: () => undefined };
+
 /** Verifies Vault by the system's root certificates. */
-export function systemTrust(logger: Logger): VaultTrust {
-  return {
-    pem: () => undefined,
-    ready: Promise.resolve(),
-    missing: () => undefined,
-    doubt: (words) => logger.error({}, `${REFUSED}: ${words}`),
-    stop: () => {},
-  };
-}
+export const SYSTEM_TRUST: VaultTrust = {
+  ...KNOWN_AT_START,
+  pem: () => undefined,
+  look() {},
+  stop() {},
+};
 
 /**
  * Verifies Vault by the certificates in a file, and follows its changes. A change that leaves no
  * certificate in it is ignored.
- * @param first what the file held when the configuration was read
+ * @param first the file as it was when the configuration was read
  */
 export function fileTrust(
-  { path, first }: { readonly path: string; readonly first: string },
+  first: { readonly path: string; readonly pem: string },
   reading: FileReading,
   logger: Logger,
 ): VaultTrust {
-  let { pem } = caBundle([first]);
-  const file = followFile(path, reading, {
+  let { pem } = caBundle([first.pem]);
+  const file = followFile(first.path, reading, {
     changed(text) {
       const bundle = caBundle([text]);
       if (bundle.pem === pem) return;
@@ -66,23 +59,14 @@ export function fileTrust(
       logger.info({ fingerprints }, 'vault.tls.caCert has changed, and is in use');
     },
     failed(error) {
-      const words = sanitize(`${path}: ${messageOf(error)}`);
+      const words = sanitize(`${first.path}: ${messageOf(error)}`);
       logger.warn({}, `${UNREADABLE}: ${words}; ${OLD_STAY}`);
     },
   });
-  return {
-    pem: () => pem,
-    ready: Promise.resolve(),
-    missing: () => undefined,
-    doubt(words) {
-      logger.error({}, `${REFUSED}: ${words}`);
-      file.look();
-    },
-    stop: () => file.stop(),
-  };
+  return { ...KNOWN_AT_START, ...file, pem: () => pem };
 }
 
-export interface MountTrustParts extends Timing {
+interface MountTrustParts extends Timing {
   /** Fetches the CA certificates without verifying Vault. Throws CaFetchError. */
   readonly look: () => Promise<CaBundle>;
   /** Fetches the CA certificates and checks that they verify Vault. Throws CaFetchError. */
@@ -92,57 +76,52 @@ export interface MountTrustParts extends Timing {
   readonly logger: Logger;
 }
 
-const RETRY: Backoff = { baseMs: 500, capMs: 5_000 };
+/** A CA is replaced once in years. */
+const EVERY_MS = 10 * 60_000;
+const RETRY_AT_START: Backoff = { baseMs: 500, capMs: 5_000 };
 
 /**
  * Verifies Vault by the CA certificates that its own PKI mounts return at start (S32). They are pinned for the
  * life of the process: a later change is only reported.
  */
 export function mountTrust(parts: MountTrustParts): VaultTrust {
-  const { logger, sha256, clock, random } = parts;
   const { promise: ready, resolve, reject } = Promise.withResolvers<void>();
   // Not an unhandled rejection where nothing awaits it.
   ready.catch(() => {});
   let pinned: { readonly pem: string; readonly watch: FollowedText } | undefined;
   let missing = 'not fetched yet';
 
-  const fetching = inBackground(async (signal) => {
-    for (let failures = 1; ; failures += 1) {
-      try {
-        const { pem, fingerprints } = requireListed(await parts.fetch(), sha256);
-        if (signal.aborted) return;
-        pinned = { pem, watch: watchMounts(parts, fingerprints) };
-        logPinned(parts, fingerprints);
-        return resolve();
-      } catch (error) {
-        if (signal.aborted) return;
-        const words = messageOf(error);
-        if (words !== missing) logger.error({}, `${UNREADABLE}: ${words}`);
-        missing = words;
-        if (!(error instanceof CaFetchError && error.retryable)) return reject(error);
-        await pause(clock, backoffDelay(RETRY, failures, random()), signal);
-      }
-    }
+  const load = async () => (await parts.fetch()).pem;
+  const fetching = followText({ load, everyMs: EVERY_MS, retry: RETRY_AT_START }, parts, {
+    changed(pem) {
+      const { fingerprints } = caBundle([pem]);
+      requireListed(fingerprints, parts.sha256);
+      fetching.stop();
+      pinned = { pem, watch: watchMounts(parts, fingerprints) };
+      logPinned(parts, fingerprints);
+      resolve();
+    },
+    failed(error) {
+      missing = messageOf(error);
+      parts.logger.error({}, `${UNREADABLE}: ${missing}`);
+      if (error instanceof CaFetchError && error.retryable) return;
+      fetching.stop();
+      reject(error);
+    },
   });
   return {
     pem: () => pinned?.pem,
     ready,
     missing: () => (pinned === undefined ? missing : undefined),
-    doubt(words) {
-      logger.error({}, `${REFUSED}: ${words}`);
-      pinned?.watch.look();
-    },
-    stop() {
-      fetching[Symbol.dispose]();
-      pinned?.watch.stop();
-    },
+    look: () => pinned?.watch.look(),
+    stop: () => (pinned?.watch ?? fetching).stop(),
   };
 }
 
 /** @throws CaFetchError if fingerprints are configured and a certificate is not among them */
-function requireListed(bundle: CaBundle, sha256: readonly string[]): CaBundle {
-  const unlisted = bundle.fingerprints.find((one) => !sha256.includes(one));
-  if (sha256.length === 0 || unlisted === undefined) return bundle;
+function requireListed(fingerprints: readonly string[], sha256: readonly string[]): void {
+  const unlisted = fingerprints.find((one) => !sha256.includes(one));
+  if (sha256.length === 0 || unlisted === undefined) return;
   const problem = `the mounts return a certificate with the SHA-256 fingerprint ${unlisted}, which is not listed`;
   throw new CaFetchError(problem, false);
 }
@@ -158,9 +137,6 @@ function logPinned({ logger, sha256 }: MountTrustParts, fingerprints: readonly s
 function pinsOf(fingerprints: readonly string[]): string {
   return `caSHA256: [${fingerprints.map((one) => `"${one}"`).join(', ')}]`;
 }
-
-/** A CA is replaced once in years. */
-const EVERY_MS = 10 * 60_000;
 
 /** Reports each change of the mounts' certificates away from the pinned ones. */
 function watchMounts(parts: MountTrustParts, pinned: readonly string[]): FollowedText {
@@ -182,17 +158,18 @@ function watchMounts(parts: MountTrustParts, pinned: readonly string[]): Followe
 /** Every request may fail for the same certificate. */
 const REPORT_EVERY_MS = 30_000;
 
-/** Wraps a client to report when Vault's certificate is not accepted, and why. */
-export function reportingUntrusted(
-  client: VaultClient,
+/** Takes the errors of requests. If Vault's certificate was not accepted, it logs why and looks for new CAs. */
+export function doubting(
+  trust: VaultTrust,
   clock: Clock,
-  report: (words: string) => void,
-): VaultClient {
+  logger: Logger,
+): (error: unknown) => void {
   let reportAgainAt = Number.NEGATIVE_INFINITY;
-  return observed(client, (error) => {
+  return (error) => {
     const refused = error instanceof RetryableVaultError && isUntrusted(error.cause);
     if (!refused || clock.now() < reportAgainAt) return;
     reportAgainAt = clock.now() + REPORT_EVERY_MS;
-    report(error.detail);
-  });
+    logger.error({}, `Vault cannot be verified: ${error.detail}`);
+    trust.look();
+  };
 }

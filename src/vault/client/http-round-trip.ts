@@ -1,14 +1,15 @@
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Clock } from '../../base/clock.ts';
-import { failedConnection, LateError } from '../../base/connection-problem.ts';
-import { explainFailure } from './connection-failure.ts';
+import { CONNECTION_REMEDY, failedConnection, LateError } from '../../base/connection-problem.ts';
+import { codeOf } from '../../base/errors.ts';
+import { sanitize } from '../../base/sanitize.ts';
 import type { VaultAgents } from './vault-agents.ts';
 
 /** Far above any documented answer: five times a CA bundle of a hundred certificates. */
 const LARGEST_ANSWER_BYTES = 1024 * 1024;
 
-export interface HttpCall {
+interface HttpCall {
   readonly method: 'GET' | 'POST';
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
@@ -40,10 +41,13 @@ export class HttpFailure extends Error {
   /** Whether the request had a connection to go out on. */
   readonly maybeSent: boolean;
 
-  constructor(problem: string, about: { foreign: boolean; maybeSent: boolean }, cause?: unknown) {
-    super(problem, cause === undefined ? undefined : { cause });
-    this.foreign = about.foreign;
-    this.maybeSent = about.maybeSent;
+  constructor(cause: Error, address: string, maybeSent: boolean) {
+    const foreign =
+      cause instanceof OversizeError || failedConnection(cause).problem === 'not-http';
+    // A parser's error holds the bytes that could not be parsed, and so perhaps a secret.
+    super(explainFailure(cause, address), foreign ? undefined : { cause });
+    this.foreign = foreign;
+    this.maybeSent = maybeSent;
   }
 }
 
@@ -64,13 +68,7 @@ export function roundTrip(clock: Clock, agents: VaultAgents, call: HttpCall): Pr
     reject(error);
     request.destroy();
   };
-  const fail = (error: Error) => {
-    const foreign =
-      error instanceof OversizeError || failedConnection(error).problem === 'not-http';
-    const about = { foreign, maybeSent: connected() };
-    // A parser's error holds the bytes that could not be parsed, and so perhaps a secret.
-    end(new HttpFailure(explainFailure(error, address), about, foreign ? undefined : error));
-  };
+  const fail = (error: Error) => end(new HttpFailure(error, address, connected()));
 
   request.once('response', (response) => read(response, address, resolve, fail));
   request.on('error', fail);
@@ -101,9 +99,7 @@ function connection(request: ClientRequest, url: URL): () => boolean {
   return () => made;
 }
 
-class OversizeError extends Error {
-  override readonly name = 'OversizeError';
-}
+class OversizeError extends Error {}
 
 function read(
   response: IncomingMessage,
@@ -125,4 +121,50 @@ function read(
     done({ origin, status, location: headers.location, index, date: headers.date, body });
   });
   response.on('error', fail);
+}
+
+const OTHER_CA =
+  'was not issued by a CA that is trusted here; check the CA certificates, and that Vault sends its intermediate certificates';
+
+/** Node's codes for a certificate that does not verify, or is not the host's. */
+const CERTIFICATE_PROBLEMS: Readonly<Record<string, string>> = {
+  CERT_CHAIN_TOO_LONG: 'has too long a chain',
+  CERT_HAS_EXPIRED: 'has expired, or its CA has; renew it',
+  CERT_NOT_YET_VALID: 'is not valid yet; check the clocks of both sides',
+  CERT_REJECTED: OTHER_CA,
+  CERT_REVOKED: 'is revoked; renew it',
+  CERT_SIGNATURE_FAILURE: OTHER_CA,
+  CERT_UNTRUSTED: OTHER_CA,
+  DEPTH_ZERO_SELF_SIGNED_CERT: 'is self-signed, and not among the CA certificates here; add it',
+  ERR_TLS_CERT_ALTNAME_INVALID: 'is for other names',
+  HOSTNAME_MISMATCH: 'is for other names',
+  INVALID_CA: OTHER_CA,
+  INVALID_PURPOSE: 'is not for servers (extended key usage)',
+  PATH_LENGTH_EXCEEDED: OTHER_CA,
+  SELF_SIGNED_CERT_IN_CHAIN: 'leads to a root that is not trusted here; check the CA certificates',
+  UNABLE_TO_GET_ISSUER_CERT: OTHER_CA,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: OTHER_CA,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: OTHER_CA,
+};
+
+/** Whether a Node error means that a peer's certificate was not accepted. */
+export function isUntrusted(error: unknown): boolean {
+  return Object.hasOwn(CERTIFICATE_PROBLEMS, codeOf(error));
+}
+
+/** Says in one line why `address` did not answer, and what to check. */
+function explainFailure(error: Error, address: string): string {
+  const certificate = CERTIFICATE_PROBLEMS[codeOf(error)];
+  if (certificate !== undefined) {
+    return `the certificate of ${address} ${certificate}${namesOf(error)}`;
+  }
+  const { problem, detail } = failedConnection(error);
+  return `${address}: ${detail}${problem === 'other' ? '' : `; ${CONNECTION_REMEDY[problem]}`}`;
+}
+
+/** The names of a certificate that is for another host. */
+function namesOf(error: Error): string {
+  if (!('cert' in error)) return '';
+  const { subjectaltname = 'none' } = error.cert as { readonly subjectaltname?: string };
+  return ` (${sanitize(subjectaltname)}); use an address that it names, or have it issued for this one`;
 }

@@ -1,19 +1,23 @@
-import { type Agent, Agent as HttpAgent } from 'node:http';
+import { X509Certificate } from 'node:crypto';
+import { Agent } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
+import { isIP } from 'node:net';
+import {
+  checkServerIdentity,
+  createSecureContext,
+  getCACertificates,
+  type PeerCertificate,
+  setDefaultCACertificates,
+} from 'node:tls';
 import { closeIdle } from '../../base/connection-limit.ts';
+import { type KeyPair, parseCertificates } from '../../base/pem.ts';
 import { PROXY_DEADLINE_MS, throughProxy, type WebProxy } from '../../base/proxy.ts';
 import type { FindRoute } from './vault-route.ts';
-import {
-  checkVaultIdentity,
-  loadRootsForProxy,
-  secureContextOf,
-  serverNameOf,
-  type VaultTls,
-} from './vault-tls.ts';
 
 /** A firewall or load balancer in between may have dropped a connection that was idle for longer. */
 const LONGEST_IDLE_MS = 30_000;
-const DEFAULT_MAX_SOCKETS = 32;
+/** Keep-alive connections to one host. */
+const MAX_SOCKETS = 32;
 
 /** The connections of one Vault client, made when they are first needed. */
 export interface VaultAgents {
@@ -24,12 +28,17 @@ export interface VaultAgents {
   destroy(): void;
 }
 
+/** What a connection to Vault is verified by, and what it shows. */
+interface VaultTls {
+  /** PEM certificates that alone verify Vault; without them, the system's roots do. */
+  readonly ca?: string | undefined;
+  readonly clientCertificate?: KeyPair | undefined;
+}
+
 export interface AgentOptions extends VaultTls {
   readonly routes?: FindRoute;
   /** The name in Vault's certificate, if that is not the host of the address. */
   readonly serverName?: string | undefined;
-  /** Keep-alive connections to one host. */
-  readonly maxSockets?: number;
   /** Accepts any certificate, and resumes no session, so that no other connection inherits that. */
   readonly unverified?: boolean;
 }
@@ -77,23 +86,64 @@ export function vaultAgents(options: AgentOptions, tls = (): VaultTls => options
 }
 
 function agentFactory(options: AgentOptions) {
-  const { ca, serverName, unverified = false, maxSockets = DEFAULT_MAX_SOCKETS } = options;
+  const { ca, serverName, unverified = false } = options;
   // One context for all connections: parsing the bundle for each would cost more than the handshake.
   let context = ca === undefined ? undefined : secureContextOf(options);
   return (protocol: string, proxy: WebProxy | undefined): Agent => {
     if (proxy?.url.reveal().startsWith('https:')) loadRootsForProxy();
-    const common = {
-      keepAlive: true,
-      maxSockets,
-      timeout: LONGEST_IDLE_MS,
-      ...throughProxy(proxy),
-    };
-    if (protocol === 'http:') return new HttpAgent(common);
+    const pool = { keepAlive: true, maxSockets: MAX_SOCKETS, timeout: LONGEST_IDLE_MS };
+    const common = { ...pool, ...throughProxy(proxy) };
+    if (protocol === 'http:') return new Agent(common);
     context ??= secureContextOf(options);
-    const checkServerIdentity: typeof checkVaultIdentity = (host, shown) =>
-      checkVaultIdentity(serverName ?? host, shown);
-    const verified = { ...common, secureContext: context, checkServerIdentity };
-    if (!unverified) return new HttpsAgent(verified);
-    return new HttpsAgent({ ...verified, rejectUnauthorized: false, maxCachedSessions: 0 });
+    return new HttpsAgent({
+      ...common,
+      secureContext: context,
+      checkServerIdentity: (host, shown) => checkVaultIdentity(serverName ?? host, shown),
+      ...(unverified && { rejectUnauthorized: false, maxCachedSessions: 0 }),
+    });
   };
+}
+
+/** @throws NoCertificatesError if `ca` holds no certificate */
+function secureContextOf({ ca, clientCertificate: pair }: VaultTls) {
+  const own = pair && { cert: pair.chain, key: pair.key.reveal() };
+  if (ca === undefined) return createSecureContext({ ...own, ca: systemRoots() });
+  // An intermediate CA may be all that is configured: OpenSSL would not trust it alone.
+  return createSecureContext({ ...own, ca: parseCertificates(ca), allowPartialTrustChain: true });
+}
+
+/** The system's, or Node's own where an image has none, with those of NODE_EXTRA_CA_CERTS. */
+export function systemRoots(): string[] {
+  return rootsOf(getCACertificates('system').length > 0 ? 'system' : 'bundled', 'extra');
+}
+
+/**
+ * Node verifies an `https://` proxy by its default roots. The image of the init container starts without them,
+ * because each pod would parse them.
+ */
+function loadRootsForProxy(): void {
+  setDefaultCACertificates(rootsOf('system', 'bundled', 'extra'));
+}
+
+function rootsOf(...stores: readonly ('system' | 'bundled' | 'extra')[]): string[] {
+  return [...new Set(stores.flatMap((store) => getCACertificates(store)))];
+}
+
+/**
+ * Node's check of the name in a certificate, which refuses `*.vault` for `vault.vault`. Go's clients
+ * accept a wildcard for one label before any name (crypto/x509, VerifyHostname).
+ */
+function checkVaultIdentity(host: string, shown: PeerCertificate): Error | undefined {
+  const refusal = checkServerIdentity(host, shown);
+  if (refusal === undefined || isIP(host) !== 0) return refusal;
+  const wildcard = host.replace(/^[^.]+(?=\.[^.])/, '*');
+  // Without wildcards, the text itself must be among the names.
+  const options = { subject: 'never', wildcards: false } as const;
+  const found = new X509Certificate(shown.raw).checkHost(wildcard, options);
+  return found === undefined ? refusal : undefined;
+}
+
+/** SNI is never an IP address, and has no dot at its end (RFC 6066, section 3). */
+function serverNameOf(host: string): string | undefined {
+  return host.startsWith('[') || isIP(host) !== 0 ? undefined : host.replace(/\.$/, '');
 }

@@ -21,6 +21,8 @@ export interface VaultClientOptions extends Omit<AgentOptions, 'unverified'> {
   readonly namespace?: string | undefined;
   /** Called before each request without a token of its own, so that a new token is used at once. */
   readonly token?: () => Secret | undefined;
+  /** Hears how each request has ended. There is no error after a success. */
+  readonly onEnd?: (error: unknown, request: VaultRequest) => void;
 }
 
 export interface VaultRequest {
@@ -61,50 +63,36 @@ export interface VaultClient {
 
 /** @throws NoCertificatesError if `ca` holds no certificate */
 export function createVaultClient(options: VaultClientOptions, clock: Clock): VaultClient {
-  const { address, namespace } = options;
+  const { address, namespace, onEnd } = options;
   const agents = options.agents ?? vaultAgents(options);
   let last = { index: '', until: 0 };
-  return {
-    async send(request, { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate } = {}) {
-      const sentToken = request.token === 'none' ? undefined : (request.token ?? options.token?.());
-      requireHeaderText(request.name, sentToken);
-      const call = {
-        method: request.method,
-        headers: {
-          ...headersOf(request, sentToken, namespace),
-          ...(request.upToDate && clock.now() < last.until ? requiring(last.index) : {}),
-        },
-        body: request.body === undefined ? undefined : encodeBody(request.body),
-        deadlineAt: clock.now() + deadlineMs,
-        signal,
-      };
-      const secrets = secretsOf(request, sentToken);
-      const sendTo = (url: URL) => roundTrip(clock, agents, { ...call, url });
-      const answer = await exchange(request.name, secrets, urlOf(address, request), sendTo);
-      const { index, date } = answer;
-      if (date !== undefined) onDate?.(date);
-      if (index !== undefined) last = { index, until: clock.now() + INDEX_MS };
-      return checkAnswer(request.name, answer, secrets, request.path);
-    },
-    close: () => agents.destroy(),
+  const send = async (request: VaultRequest, callOptions: CallOptions = {}) => {
+    const { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate } = callOptions;
+    const { name, method } = request;
+    const token = request.token === 'none' ? undefined : (request.token ?? options.token?.());
+    const required = request.upToDate && clock.now() < last.until ? requiring(last.index) : {};
+    const headers = { ...headersOf(request, token, namespace), ...required };
+    const body = request.body === undefined ? undefined : encodeBody(request.body);
+    const deadlineAt = clock.now() + deadlineMs;
+    const secrets = secretsOf(request, token);
+    const sendTo = (url: URL) =>
+      roundTrip(clock, agents, { method, url, headers, body, deadlineAt, signal });
+    const answer = await exchange(name, secrets, urlOf(address, request), sendTo);
+    const { index, date } = answer;
+    if (date !== undefined) onDate?.(date);
+    if (index !== undefined) last = { index, until: clock.now() + INDEX_MS };
+    return checkAnswer(name, answer, secrets, request.path);
   };
-}
-
-/** The same client, which tells `see` how each request has ended. There is no error after a success. */
-export function observed(
-  client: VaultClient,
-  see: (error: unknown, request: VaultRequest) => void,
-): VaultClient {
   return {
-    async send(request, options) {
-      const body = await client.send(request, options).catch((error: unknown) => {
-        see(error, request);
+    async send(request, callOptions) {
+      const body = await send(request, callOptions).catch((error: unknown) => {
+        onEnd?.(error, request);
         throw error;
       });
-      see(undefined, request);
+      onEnd?.(undefined, request);
       return body;
     },
-    close: () => client.close(),
+    close: () => agents.destroy(),
   };
 }
 
@@ -126,23 +114,25 @@ export function parseFields(request: string, body: string): StrictFields {
   return StrictFields.parse('the answer', body, malformed);
 }
 
-function requireHeaderText(name: string, token: Secret | undefined): void {
-  if (token === undefined || isHeaderText(token.reveal())) return;
-  throw new FinalVaultError(
-    'denied',
-    name,
-    'the token contains characters that are not valid in a Vault token',
-  );
+/** The headers of every request to Vault. */
+export function commonHeaders(namespace: string | undefined): Record<string, string> {
+  return {
+    // A Vault Agent or Proxy between may insist on it, as a guard against forged requests.
+    'x-vault-request': 'true',
+    ...(namespace === undefined ? {} : { 'x-vault-namespace': namespace }),
+  };
 }
 
 function headersOf(request: VaultRequest, token: Secret | undefined, namespace?: string) {
+  if (token !== undefined && !isHeaderText(token.reveal())) {
+    const detail = 'the token contains characters that are not valid in a Vault token';
+    throw new FinalVaultError('denied', request.name, detail);
+  }
   return {
     accept: 'application/json',
-    // A Vault Agent or Proxy between may insist on it, as a guard against forged requests.
-    'x-vault-request': 'true',
+    ...commonHeaders(namespace),
     ...(request.body === undefined ? {} : { 'content-type': 'application/json' }),
     ...(token === undefined ? {} : { 'x-vault-token': token.reveal() }),
-    ...(namespace === undefined ? {} : { 'x-vault-namespace': namespace }),
     ...(request.wrappingTtlSeconds && { 'x-vault-wrap-ttl': `${request.wrappingTtlSeconds}s` }),
   };
 }

@@ -1,26 +1,34 @@
 import { inBackground, Sleeper } from '../../base/background.ts';
 import { backoffDelay } from '../../base/backoff.ts';
-import type { Cancel, Timing } from '../../base/clock.ts';
+import type { Cancel, Clock, Timing } from '../../base/clock.ts';
+import { formatDuration } from '../../base/duration.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { Secret } from '../../base/secret.ts';
 import type { VaultClient } from '../client/vault-client.ts';
+import { isVaultError, type VaultError, vaultFailure } from '../client/vault-error.ts';
 import { lookupSelf, renewSelf } from '../token.ts';
 import type { TokenFacts } from './rules.ts';
-import {
-  failureOf,
-  isAnswer,
-  type TokenFailure,
-  type TokenReport,
-  type TokenStatus,
-  wallTime,
-} from './status.ts';
 
-interface Parts extends Timing {
+export interface RenewalParts extends Timing {
   readonly client: VaultClient;
-  readonly report: (report: TokenReport) => void;
+  readonly logger: Logger;
+  readonly metrics: Record<'tokenRenewals' | 'tokenRenewalFailures', { inc(): void }> &
+    Record<'tokenLifetime' | 'tokenTtl', { set(seconds: number): void }>;
+}
+
+interface Parts extends RenewalParts {
   /** Gets another token, when renewing no longer restores the TTL. Undefined if there is no way. */
   readonly replace: (() => void) | undefined;
   /** Must stop this token. */
   readonly onLost: (how: 'expired' | 'denied', detail: string) => void;
+}
+
+export interface TokenStatus {
+  readonly kind: 'valid' | 'waiting' | 'invalid' | 'expired';
+  /** For people. Contains no secret. */
+  readonly reason: string;
+  /** The time left by Vault's last answer; 0 without a token. */
+  readonly leftMs: number;
 }
 
 export interface CheckedToken {
@@ -62,6 +70,7 @@ export class HeldToken {
     this.#token = token;
     this.#sleeper = new Sleeper(parts.clock);
     this.#grantedMs = lifetimeOf(facts);
+    parts.metrics.tokenLifetime.set(this.#grantedMs / 1_000);
     this.#isExhausted = !facts.token.renewable;
     this.#validUntil(askedAt + facts.token.ttlSeconds * 1_000);
     this.#renewAt = this.#expiresAt - this.#grantedMs / 2;
@@ -103,16 +112,17 @@ export class HeldToken {
   }
 
   async #renew(signal: AbortSignal): Promise<void> {
-    const { clock, client, report, replace } = this.#parts;
+    const { clock, client, logger, metrics, replace } = this.#parts;
     if (this.#isExhausted && replace !== undefined) {
       this.#renewAt = Infinity;
       return replace();
     }
     const askedAt = clock.now();
     const deadlineMs = Math.min(LONGEST_REQUEST_MS, Math.max(1_000, this.#grantedMs / 4));
-    const answer = await renewSelf(client, this.#token, { signal, deadlineMs }).catch(failureOf);
+    const answer = await renewSelf(client, this.#token, { signal, deadlineMs }).catch(vaultFailure);
     signal.throwIfAborted();
-    if ('detail' in answer) {
+    metrics.tokenRenewals.inc();
+    if (isVaultError(answer)) {
       this.#renewLater(answer);
       // The token may be revoked, or its policy may forbid only renewals.
       if (answer.kind === 'denied') await this.#confirm(signal);
@@ -126,31 +136,37 @@ export class HeldToken {
     this.#trouble = undefined;
     this.#renewAt = askedAt + ttlMs / 2;
     this.#validUntil(askedAt + ttlMs);
-    report({ kind: 'renewed', ttlMs, renewable, shrinks });
+    metrics.tokenLifetime.set(ttlSeconds);
+    const renewed = `renewed the controller's token for ${formatDuration(ttlMs)}`;
+    if (shrinks) logger.warn({ ttlMs }, `${renewed}, less than usual: it is close to its max TTL`);
+    else logger.debug({ ttlMs }, renewed);
   }
 
-  #renewLater(failure: TokenFailure): void {
-    const { clock, random, report } = this.#parts;
+  #renewLater({ message, retryable }: VaultError): void {
+    const { clock, random, logger, metrics } = this.#parts;
     const now = clock.now();
     const failures = (this.#trouble?.failures ?? 0) + 1;
-    this.#trouble = { since: this.#trouble?.since ?? now, failures, detail: failure.detail };
-    this.#isExhausted ||= isAnswer(failure);
+    this.#trouble = { since: this.#trouble?.since ?? now, failures, detail: message };
+    this.#isExhausted ||= !retryable;
     // Scales with the TTL: a token may live for seconds or for days.
     const capMs = Math.min(30_000, Math.max(500, this.#grantedMs / 10));
     this.#renewAt = now + backoffDelay({ baseMs: 500, capMs }, failures, random());
-    report({ kind: 'renewal-failed', failure, leftMs: this.#expiresAt - now });
+    metrics.tokenRenewalFailures.inc();
+    const leftMs = this.#expiresAt - now;
+    const failed = `cannot renew the controller's token, which expires in ${formatDuration(leftMs)}`;
+    logger.error({ leftMs: Math.round(leftMs) }, `${failed}: ${message}`);
   }
 
   /** Checks that Vault still accepts the token. */
   async #confirm(signal: AbortSignal): Promise<void> {
     const { clock, client, onLost } = this.#parts;
     const askedAt = clock.now();
-    const answer = await lookupSelf(client, this.#token, { signal }).catch(failureOf);
+    const answer = await lookupSelf(client, this.#token, { signal }).catch(vaultFailure);
     signal.throwIfAborted();
     this.#confirmAt = Infinity;
-    if ('ttlSeconds' in answer) this.#validUntil(askedAt + answer.ttlSeconds * 1_000);
-    else if (answer.kind === 'denied') onLost('denied', answer.detail);
-    else if (!isAnswer(answer)) this.#confirmAt = clock.now() + CONFIRM_AGAIN_MS;
+    if (!isVaultError(answer)) this.#validUntil(askedAt + answer.ttlSeconds * 1_000);
+    else if (answer.kind === 'denied') onLost('denied', answer.message);
+    else if (answer.retryable) this.#confirmAt = clock.now() + CONFIRM_AGAIN_MS;
   }
 
   /** The expiry has its own timer, because it must not wait for a request that hangs. */
@@ -166,7 +182,12 @@ export class HeldToken {
 }
 
 /** The token's full TTL, in ms. */
-export function lifetimeOf({ token, role }: TokenFacts): number {
+function lifetimeOf({ token, role }: TokenFacts): number {
   const period = role.kind === 'found' ? role.periodSeconds : token.periodSeconds;
   return Math.max(token.ttlSeconds, period || token.creationTtlSeconds) * 1_000;
+}
+
+/** A time of the monotonic clock, for people. */
+export function wallTime(clock: Clock, at: number): string {
+  return new Date(clock.wallClock() + at - clock.now()).toISOString().replace(/\.\d+Z$/, 'Z');
 }

@@ -61,17 +61,15 @@ const OWN_ROLE = 'kubernetes-vault';
 
 /** All rules that a token breaks; empty if it may be used. */
 export function brokenRules(facts: TokenFacts, requirements: TokenRequirements): BrokenRule[] {
-  return [...brokenByToken(facts, requirements), ...brokenByRole(facts.role)];
-}
-
-function brokenByToken({ token, role }: TokenFacts, requirements: TokenRequirements): BrokenRule[] {
+  const { token, role } = facts;
   const remedy = role.kind === 'found' ? newToken(role.name) : newRoleAndToken(OWN_ROLE);
   const rules: [boolean, string][] = [
     [token.policies.includes('root'), 'is a root token, which has unlimited access'],
     [token.ttlSeconds === 0, 'has no TTL: if it leaked, it would stay valid forever'],
     [requirements.renewable && !token.renewable, 'is not renewable'],
   ];
-  return rules.filter(([isBroken]) => isBroken).map(([, wrong]) => ({ wrong, remedy }));
+  const byToken = rules.filter(([isBroken]) => isBroken).map(([, wrong]) => ({ wrong, remedy }));
+  return [...byToken, ...brokenByRole(role)];
 }
 
 function brokenByRole(role: RoleFacts): BrokenRule[] {
@@ -137,45 +135,14 @@ function inCommand(name: string): string {
 /** What will end a valid token, for a warning. Continues "the token …". */
 export function limitsOf({ token, role }: TokenFacts, requirements: TokenRequirements): string[] {
   if (!requirements.renewable) return [];
+  const isPeriodic = token.periodSeconds > 0 || token.role !== undefined;
   const limits: [boolean, string][] = [
     [token.usesLeft > 0, `may be used only ${token.usesLeft} more times`],
     [
       token.explicitMaxTtlSeconds > 0,
       `expires ${token.explicitMaxTtlSeconds} s after its creation, regardless of renewals`,
     ],
-    [role.kind !== 'found' && !isPeriodic(token), 'is not periodic: it expires at its max TTL'],
+    [role.kind !== 'found' && !isPeriodic, 'is not periodic: it expires at its max TTL'],
   ];
   return limits.filter(([applies]) => applies).map(([, limit]) => limit);
-}
-
-function isPeriodic({ periodSeconds, role }: OwnToken): boolean {
-  return periodSeconds > 0 || role !== undefined;
-}
-
-/** The controller cannot work with its token. The message contains no secret. */
-export class InvalidTokenError extends Error {
-  /** People query the log for this type. */
-  override readonly name = 'UnfitTokenError';
-
-  static of(rules: readonly BrokenRule[]): InvalidTokenError {
-    const wrongs = rules.map(({ wrong }) => wrong);
-    return new InvalidTokenError(`the controller's token ${wrongs.join('; it ')}`);
-  }
-
-  /** @param detail sanitised */
-  static denied(detail: string): InvalidTokenError {
-    const cause =
-      'it is expired, revoked, bound to other addresses, or from another Vault or namespace';
-    return new InvalidTokenError(
-      `Vault does not accept the controller's token: ${cause} (${detail})`,
-    );
-  }
-
-  /** @param detail sanitised */
-  static refused(detail: string): InvalidTokenError {
-    const remedy = 'check vault.addr and vault.namespace';
-    return new InvalidTokenError(
-      `Vault cannot check the controller's token: ${remedy} (${detail})`,
-    );
-  }
 }

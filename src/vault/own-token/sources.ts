@@ -1,11 +1,7 @@
 import { join } from 'node:path';
+import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
-import {
-  type FileReading,
-  type FollowedText,
-  followFile,
-  type ReadTextFile,
-} from '../../base/follow-file.ts';
+import type { ReadTextFile } from '../../base/follow-file.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { type OwnTokenSettings, Secret } from '../../base/secret.ts';
 import { credentialProblem } from '../../base/user-text.ts';
@@ -14,58 +10,21 @@ import type { CallOptions, VaultClient } from '../client/vault-client.ts';
 import { FinalVaultError } from '../client/vault-error.ts';
 import { loginAppRole, loginKubernetes } from '../login.ts';
 
-/** Where the controller's token comes from. */
-export type TokenSource = GivenSource | { readonly kind: 'login'; readonly logIn: LogIn };
-
-/** A token that is configured, or written to a file by something else. */
-interface GivenSource {
-  readonly kind: 'given';
-  /** Whether it may be replaced. */
-  readonly changes: boolean;
-  /** Passes on the token now, and each replacement later. */
-  follow(listener: GivenListener): FollowedText | undefined;
-}
-
-interface GivenListener {
-  offered(token: Secret): void;
-  /** There is no token. `detail` is sanitised. */
-  unreadable(detail: string): void;
-}
-
 /** Makes a new token each time. Throws VaultError, or UnreadableCredentialError. */
-type LogIn = (options?: CallOptions) => Promise<Secret>;
+export type LogIn = (options?: CallOptions) => Promise<Secret>;
 
-interface SourceParts extends FileReading {
+export interface LoginParts {
+  /** Its own token, if it has one, is never used: requests carry the token they are about. */
   readonly client: VaultClient;
+  readonly clock: Clock;
+  readonly read: ReadTextFile;
   readonly serviceAccountDir: string;
-}
-
-export function tokenSource(settings: OwnTokenSettings, parts: SourceParts): TokenSource {
-  switch (settings.kind) {
-    case 'token': {
-      const follow = ({ offered }: GivenListener): undefined => {
-        offered(settings.token);
-      };
-      return { kind: 'given', changes: false, follow };
-    }
-    case 'file': {
-      // Such as a mounted Secret, or the sink of Vault Agent.
-      const follow = ({ offered, unreadable }: GivenListener) =>
-        followFile(settings.path, parts, {
-          changed: (text) => offered(parseCredential(settings.path, text)),
-          failed: (error) => unreadable(asUnreadable(error).message),
-        });
-      return { kind: 'given', changes: true, follow };
-    }
-    default:
-      return { kind: 'login', logIn: loginBy(settings, parts) };
-  }
 }
 
 type LoginSettings = Extract<OwnTokenSettings, { mount: string }>;
 
 /** Each login reads its file again, since the kubelet replaces it. */
-export function loginBy(settings: LoginSettings, parts: Omit<SourceParts, 'random'>): LogIn {
+export function loginBy(settings: LoginSettings, parts: LoginParts): LogIn {
   if (settings.kind === 'approle') return appRoleLogin(settings, parts);
   const { mount, role, jwtFile = join(parts.serviceAccountDir, 'token') } = settings;
   return async (options) => {
@@ -82,7 +41,7 @@ const REJECTED_AGAIN_MS = 60 * 60_000;
 
 function appRoleLogin(
   { mount, roleId, secretIdFile }: Extract<LoginSettings, { kind: 'approle' }>,
-  { client, read, clock }: Omit<SourceParts, 'random'>,
+  { client, read, clock }: LoginParts,
 ): LogIn {
   let rejected: { secretId: string; until: number; error: FinalVaultError } | undefined;
   return async (options) => {
@@ -119,8 +78,7 @@ export async function readCredential(path: string, read: ReadTextFile): Promise<
   }
 }
 
-/** Turns an error of reading or parsing into an UnreadableCredentialError. */
-function asUnreadable(cause: unknown): UnreadableCredentialError {
+export function asUnreadable(cause: unknown): UnreadableCredentialError {
   if (cause instanceof UnreadableCredentialError) return cause;
   return new UnreadableCredentialError(sanitize(messageOf(cause)), { cause });
 }
@@ -129,7 +87,7 @@ function asUnreadable(cause: unknown): UnreadableCredentialError {
  * The credential in a file's text, without the newline that editors add.
  * @throws UnreadableCredentialError
  */
-function parseCredential(path: string, text: string): Secret {
+export function parseCredential(path: string, text: string): Secret {
   const value = text.trim();
   const problem = credentialProblem(value);
   if (problem === undefined) return new Secret(value);

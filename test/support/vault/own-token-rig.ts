@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { Secret } from '../../../src/base/secret.ts';
+import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
 import { TokenKeeper } from '../../../src/vault/own-token/keeper.ts';
-import { tokenSource } from '../../../src/vault/own-token/sources.ts';
-import type { TokenReport } from '../../../src/vault/own-token/status.ts';
 import { seededRandom } from '../seeded-random.ts';
+import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, type VirtualClock, virtualClock } from '../virtual-clock.ts';
 import { type InMemoryVault, inMemoryVault } from './in-memory-vault.ts';
 
 const OWN = 'kubernetes-vault';
 const TOKEN_FILE = '/run/token';
 const SECRET_ID_FILE = '/run/secret-id';
+
+const USAGE = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
 
 const PATHS = {
   'look-up': 'auth/token/lookup-self',
@@ -37,7 +39,8 @@ export function ownTokenRig(options: RigOptions) {
   const clock = virtualClock(1_000_000, microtasksDone);
   const vault = inMemoryVault(clock);
   const files = new Map<string, string | undefined>();
-  const reports: TokenReport[] = [];
+  const { logger, lines, written } = recordedLog(clock);
+  const metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   const { seconds = 20 } = options;
   setUp(vault, seconds);
   const newToken = (but: object = {}) => tokenOf(vault, `auth/token/create/${OWN}`, but);
@@ -61,16 +64,18 @@ export function ownTokenRig(options: RigOptions) {
       secretIdFile: SECRET_ID_FILE,
     },
   } as const;
-  const reading = { read, clock, random: seededRandom(5), serviceAccountDir: '' };
-  const source = tokenSource(sources[options.source], { ...reading, client: vault.client });
   const keeper = new TokenKeeper({
     client: vault.client,
-    source,
+    source: sources[options.source],
     skipRoleCheck: options.skipRoleCheck ?? false,
     clock,
     random: seededRandom(7),
-    report: (report) => void reports.push(report),
+    read,
+    serviceAccountDir: '',
+    logger,
+    metrics: metrics.credentials,
   });
+  keeper.start();
   const start: { outcome?: 'ready' | Error } = {};
   void keeper.ready.then(
     () => Object.assign(start, { outcome: 'ready' }),
@@ -80,7 +85,9 @@ export function ownTokenRig(options: RigOptions) {
   return {
     clock,
     vault,
-    reports,
+    lines,
+    written,
+    metrics,
     keeper,
     /** The result of `ready`, once it is settled. */
     start,
@@ -112,9 +119,17 @@ export function tokenOf({ asRoot }: InMemoryVault, path: string, but: object): s
   return (made as { auth: { client_token: string } }).auth.client_token;
 }
 
-/** The reports, in order. */
-export function kinds({ reports }: OwnTokenRig): string[] {
-  return reports.map(({ kind }) => kind);
+const LINES = {
+  accepted: /^info: .* valid for /,
+  broken: /^error: the controller's token (?!has expired)/,
+  'not-obtained': /^\w+: (cannot (read|check) the controller's token|the controller cannot log in)/,
+  'renewal-failed': /^error: cannot renew /,
+  lost: /; pods get no credentials until there is a new one$/,
+};
+
+/** What each line of the log is about, in order. */
+export function kinds({ lines }: OwnTokenRig): string[] {
+  return lines.map((line) => Object.entries(LINES).find(([, is]) => is.test(line))?.[0] ?? line);
 }
 
 /** The keeper's state of the token, as a word. */
@@ -122,9 +137,9 @@ export function statusOf({ keeper }: OwnTokenRig): string {
   return keeper.status().kind;
 }
 
-/** The number of reports of a kind. */
-export function count({ reports }: OwnTokenRig, kind: string): number {
-  return reports.filter((report) => report.kind === kind).length;
+/** The number of log lines of a kind. */
+export function count({ lines }: OwnTokenRig, kind: keyof typeof LINES): number {
+  return lines.filter((line) => LINES[kind].test(line)).length;
 }
 
 /** Makes a Vault answer the next requests for `url` with this. */

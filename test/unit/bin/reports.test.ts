@@ -1,26 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { countWatchEnds, podsCheck } from '../../../src/bin/controller/delivery.ts';
-import { logLeaseReport, logTokenReport } from '../../../src/bin/controller/log-reports.ts';
-import {
-  measureElection,
-  measureToken,
-  measureTokenTtl,
-  measuringVault,
-} from '../../../src/bin/controller/metrics.ts';
+import { logLeaseReport } from '../../../src/bin/controller/log-reports.ts';
+import { measureElection } from '../../../src/bin/controller/metrics.ts';
+import { measureVaultUp } from '../../../src/bin/controller/vault.ts';
 import type { LeaseReport } from '../../../src/election/lease/messages.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
 import type { PodWatchReport } from '../../../src/kube/follow-pods.ts';
 import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
-import type {
-  TokenFailure,
-  TokenReport,
-  TokenStatus,
-} from '../../../src/vault/own-token/status.ts';
 import { sampleOf } from '../../support/telemetry/read-metrics.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
-import { virtualClock } from '../../support/virtual-clock.ts';
+import { answering, ownTokenRig, tokenOf } from '../../support/vault/own-token-rig.ts';
+import { type VirtualClock, virtualClock } from '../../support/virtual-clock.ts';
 
 const USAGE = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
 const newMetrics = () => createMetrics({ version: '1', runtime: 'v24' }, USAGE);
@@ -87,119 +79,110 @@ test('S40 the metrics show the leader, whether this controller leads, and why', 
   assert.equal(await of('election_terms_ended_total', { end: 'taken' }), 1);
 });
 
-const HOUR = 3_600_000;
-const AWAY: TokenFailure = { kind: 'unavailable', detail: 'renew the token: HTTP 503' };
-const accepted = { kind: 'accepted', ttlMs: HOUR, lifetimeMs: HOUR } as const;
+const ANSWERED = 'from https://vault.test:8200';
+const granting = (seconds: number) =>
+  answering(/renew-self$/, 200, { auth: { lease_duration: seconds, renewable: true } });
 
-const TOKEN_LINES: readonly [TokenReport, ...lines: string[]][] = [
-  [{ ...accepted, limits: [], replaces: false }, "info: the controller's token is valid for 1h"],
-  [
-    { ...accepted, limits: ['may be used only 3 more times'], replaces: true },
-    'info: the controller has a new token, valid for 1h',
-    "warn: the controller's token may be used only 3 more times",
-  ],
-  [
-    { kind: 'renewed', ttlMs: HOUR, renewable: true, shrinks: false },
+test('S30 the log follows a token from its first check to its expiry', async () => {
+  const before = answering(/lookup-self$/, 503, { errors: [] });
+  const rig = ownTokenRig({ source: 'fixed', seconds: 3_600, before });
+  await rig.passes(1_801_000);
+  granting(180)(rig.vault);
+  await rig.passes(1_800_000);
+  answering(/renew-self$/, 503, { errors: [] }, 100)(rig.vault);
+  await rig.passes(180_000);
+  const failure = `renew the token: HTTP 503 ${ANSWERED}`;
+  assert.deepEqual(rig.lines.slice(0, 5), [
+    `error: cannot check the controller's token: look up the token: HTTP 503 ${ANSWERED}; pods get no credentials until this works`,
+    "info: the controller's token is valid for 59m59s",
     "debug: renewed the controller's token for 1h",
-  ],
-  [
-    { kind: 'renewed', ttlMs: 60_000, renewable: true, shrinks: true },
-    "warn: renewed the controller's token for 1m, less than usual: it is close to its max TTL",
-  ],
-  [
-    { kind: 'renewal-failed', failure: AWAY, leftMs: 90_000 },
-    "error: cannot renew the controller's token, which expires in 1m30s: renew the token: HTTP 503",
-  ],
-  [
-    { kind: 'not-obtained', step: 'check', failure: AWAY, keepsCurrent: false },
-    "error: cannot check the controller's token: renew the token: HTTP 503; pods get no credentials until this works",
-  ],
-  [
-    { kind: 'not-obtained', step: 'read', failure: AWAY, keepsCurrent: true },
-    "warn: cannot read the controller's token: renew the token: HTTP 503; the current token stays in use",
-  ],
-  [
-    { kind: 'lost', how: 'expired', detail: '' },
+    "warn: renewed the controller's token for 3m, less than usual: it is close to its max TTL",
+    `error: cannot renew the controller's token, which expires in 1m30s: ${failure}`,
+  ]);
+  const expired = `error: the controller's token has expired (${failure}); pods get no credentials until there is a new one`;
+  assert.ok(rig.lines.includes(expired), rig.lines.join('\n'));
+});
+
+test('S30 the log follows the tokens in a file', async () => {
+  const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
+  await rig.passes(0);
+  rig.writeToken('');
+  await rig.passes(2_000);
+  rig.writeToken(rig.newToken({ num_uses: 4 }));
+  await rig.passes(4_000);
+  rig.revoke();
+  rig.keeper.recheck();
+  await rig.passes(0);
+  assert.deepEqual(rig.lines.slice(1), [
+    "warn: cannot read the controller's token: the file /run/token is empty; the current token stays in use",
+    'info: the controller has a new token, valid for 59m58s',
+    "warn: the controller's token may be used only 3 more times",
+    `error: Vault has stopped accepting the controller's token (look up the token: HTTP 403 ${ANSWERED}: permission denied); pods get no credentials until there is a new one`,
+  ]);
+});
+
+test('S30 a token that expires before a renewal has failed is logged without a reason', async () => {
+  const rig = ownTokenRig({ source: 'fixed', seconds: 1 });
+  rig.vault.faults.order({ url: /renew-self$/, fault: { kind: 'hang' } });
+  await rig.passes(1_000);
+  assert.deepEqual(rig.lines.slice(1), [
     "error: the controller's token has expired; pods get no credentials until there is a new one",
-  ],
-  [
-    { kind: 'lost', how: 'denied', detail: 'HTTP 403' },
-    "error: Vault has stopped accepting the controller's token (HTTP 403); pods get no credentials until there is a new one",
-  ],
-];
+  ]);
+});
 
-for (const [report, ...lines] of TOKEN_LINES) {
-  test(`S30 the log says: ${lines[0]}`, () => {
-    const log = recordedLog();
-    logTokenReport(log.logger, report);
-    assert.deepEqual(log.lines, lines);
-  });
-}
-
-test('S30 each rule that a token breaks has its line, with the remedy', () => {
-  const rules = [
-    { wrong: 'has no TTL', remedy: 'vault token create' },
-    { wrong: 'is not renewable', remedy: 'vault write' },
-  ];
-  for (const [keepsCurrent, end] of [
-    [false, ''],
-    [true, '; the current token stays in use'],
+test('S30 each rule that a token breaks has its line, with the remedy', async () => {
+  for (const [validMs, end] of [
+    [undefined, ''],
+    [1_000, '; the current token stays in use'],
   ] as const) {
-    const log = recordedLog();
-    logTokenReport(log.logger, { kind: 'broken', rules, keepsCurrent });
-    assert.deepEqual(log.lines, [
-      `error: the controller's token has no TTL${end}`,
+    const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
+    if (validMs !== undefined) await rig.passes(validMs);
+    rig.writeToken(tokenOf(rig.vault, 'auth/token/create', { ttl: '1h', renewable: false }));
+    rig.keeper.recheck();
+    await rig.passes(0);
+    assert.deepEqual(rig.lines.slice(-2), [
       `error: the controller's token is not renewable${end}`,
+      `error: the controller's token was not created from a token role${end}`,
     ]);
-    assert.deepEqual(
-      log.written.map((line) => JSON.parse(line).remedy),
-      ['vault token create', 'vault write'],
-    );
+    const [first, second] = rig.written.slice(-2).map((line) => JSON.parse(line).remedy);
+    assert.match(first, /^vault write .*, then vault token create -role=kubernetes-vault$/);
+    assert.match(second, /^vault write .*; or set vault\.skipTokenRoleNameValidation/);
   }
 });
 
-const REQUEST = { name: 'look', method: 'GET', path: 'auth/token/lookup-self' } as const;
 const denied = new FinalVaultError('denied', 'look', 'permission denied');
 const unreachable = new RetryableVaultError('unreachable', 'look', 'no route');
 
 test('S15 Vault is up while it answers, even with a refusal, and down while it does not', async () => {
   const metrics = newMetrics();
-  const up = async () => sampleOf(await metrics.expose(), 'vault_up');
-  const send = (outcome: string | Error) => {
-    const plain = async () => (typeof outcome === 'string' ? outcome : Promise.reject(outcome));
-    return measuringVault({ send: plain, close() {} }, metrics.credentials).send(REQUEST);
+  const upAfter = async (...errors: unknown[]) => {
+    for (const error of errors) measureVaultUp(metrics, error);
+    return sampleOf(await metrics.expose(), 'vault_up');
   };
-  assert.equal(await up(), undefined);
-  assert.equal(await send('{}'), '{}');
-  assert.equal(await up(), 1);
-  await assert.rejects(send(unreachable), unreachable);
-  assert.equal(await up(), 0);
-  await assert.rejects(send(denied), denied);
-  assert.equal(await up(), 1);
-  await assert.rejects(send(unreachable), unreachable);
-  await assert.rejects(send(new Error('broken off')), /broken off/);
-  assert.equal(await up(), 0, 'other errors change nothing');
+  assert.equal(await upAfter(), undefined);
+  assert.equal(await upAfter(undefined), 1);
+  assert.equal(await upAfter(unreachable), 0);
+  assert.equal(await upAfter(denied), 1);
+  assert.equal(await upAfter(unreachable, new Error('broken off')), 0, 'others change nothing');
 });
 
 test('S30 the metrics count renewals, and show the granted and the remaining TTL', async () => {
-  const metrics = newMetrics();
-  const of = async (name: string) => sampleOf(await metrics.expose(), name);
-  let status: TokenStatus = { kind: 'waiting', reason: '', leftMs: 0 };
-  measureTokenTtl(metrics, { status: () => status });
+  const before = (_: unknown, clock: VirtualClock) => clock.advance(600_000);
+  const rig = ownTokenRig({ source: 'fixed', seconds: 3_600, before });
+  rig.metrics.onScrape(() => rig.keeper.measure());
+  const of = async (name: string) => sampleOf(await rig.metrics.expose(), name);
   assert.equal(await of('vault_token_ttl_seconds'), undefined);
-  const { credentials } = metrics;
-  const accepted = { ttlMs: 600_000, lifetimeMs: 3_600_000, limits: [], replaces: false };
-  measureToken(credentials, { kind: 'accepted', ...accepted });
-  status = { kind: 'valid', reason: '', leftMs: 599_500 };
-  assert.equal(await of('vault_token_ttl_seconds'), 599.5);
+  await rig.passes(500);
+  assert.equal(await of('vault_token_ttl_seconds'), 2_999.5);
   assert.equal(await of('vault_token_lifetime_seconds'), 3_600);
-  measureToken(credentials, { kind: 'renewed', ttlMs: 1_800_000, renewable: true, shrinks: true });
-  const failure = { kind: 'refused', detail: 'no' } as const;
-  measureToken(credentials, { kind: 'renewal-failed', failure, leftMs: 1 });
+  granting(1_800)(rig.vault);
+  await rig.passes(1_199_500);
+  rig.vault.server.seal();
+  await rig.passes(900_000);
   assert.equal(await of('vault_token_lifetime_seconds'), 1_800);
   assert.equal(await of('vault_token_renewal_requests_total'), 2);
   assert.equal(await of('vault_token_renewal_request_failures_total'), 1);
-  status = { kind: 'expired', reason: '', leftMs: 0 };
+  await rig.passes(900_000);
   assert.equal(await of('vault_token_ttl_seconds'), 0);
 });
 

@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { Secret } from '../../../src/base/secret.ts';
 import {
   type ClientCaSource,
-  clientCasOfFile,
-  clientCasOfMounts,
+  FROM_FILES,
+  FROM_VAULT,
   keepClientCas,
   keepIdentityOfFiles,
   keepIssuedIdentity,
   type ServerIdentity,
-} from '../../../src/telemetry/tls/certificates.ts';
+} from '../../../src/telemetry/certificates.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
@@ -206,6 +206,10 @@ test('S18 no log line contains a key', async () => {
 
 const [one, two] = [(await createTestCa('one')).caPem, (await createTestCa('two')).caPem];
 
+type Read = ClientCaSource['read'];
+const inMounts = (read: Read) => ({ names: ['a', 'b'], read, pace: FROM_VAULT });
+const inFile = (read: Read) => ({ names: ['/ca.crt'], read, pace: FROM_FILES });
+
 function trusting(source: ClientCaSource) {
   const clock = virtualClock();
   const { logger, lines } = recordedLog(clock);
@@ -217,7 +221,7 @@ function trusting(source: ClientCaSource) {
 
 test('the CAs of all mounts are trusted', async () => {
   const cas: Record<string, string> = { a: one, b: two };
-  const source = clientCasOfMounts(['a', 'b'], async (mount) => cas[mount] ?? '');
+  const source = inMounts(async (mount) => cas[mount] ?? '');
   const { clock, trusted } = trusting(source);
   await clock.advanceAsync(3_600_000);
   assert.deepEqual(trusted, [`${one}\n${two}`]);
@@ -228,7 +232,7 @@ test('the CAs of all mounts are trusted', async () => {
 
 test('S34 if one mount cannot be read, no client is trusted yet, and the log says so once', async () => {
   let sealed = true;
-  const source = clientCasOfMounts(['a', 'b'], async (mount) =>
+  const source = inMounts(async (mount) =>
     sealed && mount === 'b' ? Promise.reject(new Error('sealed')) : one,
   );
   const { clock, trusted, lines } = trusting(source);
@@ -244,7 +248,7 @@ test('S34 if one mount cannot be read, no client is trusted yet, and the log say
 
 test('S34 a changed CA file replaces the old CAs, unless it has no certificate', async () => {
   let content = one;
-  const { clock, trusted, lines } = trusting(clientCasOfFile('/ca.crt', async () => content));
+  const { clock, trusted, lines } = trusting(inFile(async () => content));
   await clock.advanceAsync(0);
   content = 'nothing';
   await clock.advanceAsync(20_000);
@@ -263,7 +267,7 @@ test('S34 an intermediate CA without its root is logged, because its clients wou
     [intermediate, 1],
     [`${intermediate}\n${ca.caPem}`, 0],
   ] as const) {
-    const { clock, lines } = trusting(clientCasOfFile('/ca.crt', async () => bundle));
+    const { clock, lines } = trusting(inFile(async () => bundle));
     await clock.advanceAsync(30_000);
     const warnings = lines.filter((line) => /^warn: .*an intermediate without its root/.test(line));
     assert.equal(warnings.length, told);

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getCACertificates, rootCertificates, setDefaultCACertificates } from 'node:tls';
-import { vaultAgents } from '../../../src/vault/client/vault-agents.ts';
+import { systemRoots, vaultAgents } from '../../../src/vault/client/vault-agents.ts';
 import { routesOf } from '../../../src/vault/client/vault-route.ts';
-import { systemRoots } from '../../../src/vault/client/vault-tls.ts';
 
 // An image without its own certificates. Node reads these variables when it first needs them.
 Object.assign(process.env, { SSL_CERT_FILE: '/dev/null', SSL_CERT_DIR: '' });

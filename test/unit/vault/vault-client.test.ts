@@ -95,11 +95,20 @@ test('consecutive requests share one connection, and leave no listeners on it', 
   assert.deepEqual(warnings, []);
 });
 
-test('there are never more connections than maxSockets', async () => {
+test('there are never more than 32 connections', async () => {
   await using server = await answeringServer(() => json({}));
-  const vault = client(server.origin, { maxSockets: 3 });
-  await Promise.all(Array.from({ length: 12 }, () => vault.send(REQUEST)));
-  assert.deepEqual([server.requests.length, server.connections()], [12, 3]);
+  const vault = client(server.origin);
+  await Promise.all(Array.from({ length: 50 }, () => vault.send(REQUEST)));
+  assert.deepEqual([server.requests.length, server.connections()], [50, 32]);
+});
+
+test('the end of each request is reported, and its result stays the same', async () => {
+  await using server = await answeringServer(({ path }) => json({}, path === '/v1/x' ? 500 : 200));
+  const ends: unknown[] = [];
+  const vault = client(server.origin, { onEnd: (error) => ends.push(error) });
+  assert.equal(await vault.send(REQUEST), '{}');
+  const failure = await vault.send({ ...REQUEST, path: 'x' }).then(assert.fail, (error) => error);
+  assert.deepEqual(ends, [undefined, failure]);
 });
 
 const errors = (...texts: string[]) => ({ errors: texts });

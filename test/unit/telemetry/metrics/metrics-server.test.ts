@@ -3,8 +3,12 @@ import { Agent } from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { Secret } from '../../../../src/base/secret.ts';
-import { startMetricsServer } from '../../../../src/telemetry/metrics/metrics-server.ts';
-import { parseServerIdentity } from '../../../../src/telemetry/tls/certificates.ts';
+import { parseServerIdentity } from '../../../../src/telemetry/certificates.ts';
+import { serve } from '../../../../src/telemetry/http-server.ts';
+import {
+  plainMetricsServer,
+  TlsMetricsServer,
+} from '../../../../src/telemetry/metrics/metrics-server.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import { recordedLog } from '../../../support/telemetry/recorded-log.ts';
@@ -27,10 +31,10 @@ async function aServer(tls?: { checksClients: boolean }, expose = METRICS.expose
   const keys = { portKey: 'prometheus.port', addressKey: 'prometheus.address' };
   const { logger, lines, written } = recordedLog();
   const endpoint = { port, address: '127.0.0.1', ...keys };
-  const server = await startMetricsServer({ endpoint, tls }, { expose }, logger);
+  const context = tls && new TlsMetricsServer({ expose }, logger, tls);
+  const serving = await serve(context ?? plainMetricsServer({ expose }, logger), endpoint);
   const url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}/metrics`;
-  const { context } = server;
-  return { context, lines, written, url, endpoint, logger, [Symbol.dispose]: () => server.close() };
+  return { context, lines, written, url, endpoint, logger, ...serving };
 }
 
 /** A server that requires client certificates of the CA `clients`. */
@@ -78,7 +82,7 @@ test('a failed scrape is a 500 and a log line, and the next one works', async ()
 test('an address of another machine is an error that names its key', async () => {
   using server = await aServer();
   const endpoint = { ...server.endpoint, address: '192.0.2.1' };
-  await assert.rejects(startMetricsServer({ endpoint, tls: undefined }, METRICS, server.logger), {
+  await assert.rejects(serve(plainMetricsServer(METRICS, server.logger), endpoint), {
     message: '192.0.2.1 is not an address of this machine: correct prometheus.address',
   });
 });

@@ -4,16 +4,17 @@ import type { Socket } from 'node:net';
 import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { Secret } from '../../../../src/base/secret.ts';
-import { reportingUntrusted } from '../../../../src/vault/ca/vault-trust.ts';
+import { doubting, SYSTEM_TRUST } from '../../../../src/vault/ca/vault-trust.ts';
 import { vaultAgents } from '../../../../src/vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../../../../src/vault/client/vault-client.ts';
-import { isVaultError } from '../../../../src/vault/client/vault-error.ts';
+import { isVaultError, vaultFailure } from '../../../../src/vault/client/vault-error.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import {
   type AnsweringServer,
   answeringServer,
   json,
 } from '../../../support/servers/answering-server.ts';
+import { recordedLog } from '../../../support/telemetry/recorded-log.ts';
 import { until, within } from '../../../support/until.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
@@ -25,7 +26,7 @@ const ASK = { name: 'ask', method: 'GET', path: 'sys/health' } as const;
 /** A client that always uses the current CAs in `trust.pem`. */
 function trusting(first: string, { origin }: AnsweringServer) {
   const trust = { pem: first };
-  const agents = vaultAgents({ maxSockets: 4 }, () => ({ ca: trust.pem }));
+  const agents = vaultAgents({}, () => ({ ca: trust.pem }));
   return { trust, agents, vault: createVaultClient({ address: origin, agents }, systemClock) };
 }
 
@@ -119,21 +120,21 @@ test('S32 each configured certificate is trusted by itself, also an intermediate
 
 /** Sends a request, and returns the report about a certificate that is not accepted. */
 async function toldBy(vault: VaultClient, times: number, clock = virtualClock()) {
-  const told: string[] = [];
-  const telling = reportingUntrusted(vault, clock, (words) => told.push(words));
+  const { logger, lines } = recordedLog();
+  const doubt = doubting(SYSTEM_TRUST, clock, logger);
   for (let sent = 0; sent < times; sent += 1) {
-    await telling.send(ASK).catch((error: unknown) => assert.ok(isVaultError(error)));
+    doubt(await vault.send(ASK).catch(vaultFailure));
     clock.advance(10_000);
   }
-  telling.close();
-  return told;
+  vault.close();
+  return lines;
 }
 
 test('S32 a certificate that is not accepted is reported once in 30 s, and gets no request', async () => {
   await using server = await answeringServer(() => json({}), { https: freshIdentity });
   const told = await toldBy(trusting(old.caPem, server).vault, 6);
   assert.equal(told.length, 2);
-  assert.match(told[0] ?? '', /certificate/);
+  assert.match(told[0] ?? '', /^error: Vault cannot be verified: the certificate/);
   assert.equal(server.requests.length, 0);
 });
 

@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { type CaBundle, CaFetchError, caBundle } from '../../../../src/vault/ca/ca-bundle.ts';
-import { fileTrust, mountTrust, systemTrust } from '../../../../src/vault/ca/vault-trust.ts';
+import {
+  doubting,
+  fileTrust,
+  mountTrust,
+  SYSTEM_TRUST,
+} from '../../../../src/vault/ca/vault-trust.ts';
+import { RetryableVaultError } from '../../../../src/vault/client/vault-error.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import { namingLog } from '../../../support/telemetry/recorded-log.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
@@ -20,8 +26,10 @@ const LINES = {
   changed: /^error: vault.tls.vaultCABackends have changed their certificates since startup/,
   kept: /^warn: cannot read the CA certificates for Vault: .+; the old ones stay in use$/,
   unreadable: /^error: cannot read the CA certificates for Vault: pki.ca.pem: connection refused$/,
-  refused: /^error: Vault cannot be verified: (no|before it|self-signed)/,
+  refused: /^error: Vault cannot be verified: expired$/,
 };
+const cause = Object.assign(new Error('expired'), { code: 'CERT_HAS_EXPIRED' });
+const UNTRUSTED = new RetryableVaultError('unreachable', 'ask', 'expired', { cause });
 const pins = ({ fingerprints }: CaBundle) => `caSHA256: ["${fingerprints.join('", "')}"]`;
 
 test('S32 a bundle contains only certificates, each once', () => {
@@ -35,10 +43,10 @@ test('S32 a bundle contains only certificates, each once', () => {
 
 test('S32 the system’s CAs verify Vault if nothing else is configured', async () => {
   const { logger, reports } = namingLog(LINES);
-  const trust = systemTrust(logger);
+  const trust = SYSTEM_TRUST;
   await trust.ready;
   assert.deepEqual([trust.pem(), trust.missing()], [undefined, undefined]);
-  trust.doubt('no');
+  doubting(trust, virtualClock(), logger)(UNTRUSTED);
   trust.stop();
   assert.deepEqual(reports, [{ kind: 'refused' }]);
 });
@@ -49,8 +57,8 @@ function trustingFile() {
   const { logger, reports } = namingLog(LINES);
   const read = async () => file.content ?? assert.fail('ENOENT: no such file');
   const reading = { read, clock, random: () => 0.5 };
-  const trust = fileTrust({ path: '/ca.crt', first: ONE.pem }, reading, logger);
-  return { clock, file, reports, trust };
+  const trust = fileTrust({ path: '/ca.crt', pem: ONE.pem }, reading, logger);
+  return { clock, file, reports, trust, doubt: doubting(trust, clock, logger) };
 }
 
 test('S32 a changed file of certificates is read again, and its new content is pushed', async () => {
@@ -81,10 +89,10 @@ test('S32 a file without certificates keeps the old ones in use', async () => {
 });
 
 test('S32 if a certificate is not accepted, the file is read at once', async () => {
-  const { clock, file, trust } = trustingFile();
+  const { clock, file, trust, doubt } = trustingFile();
   await clock.advanceAsync(100);
   file.content = two.caPem;
-  trust.doubt('no');
+  doubt(UNTRUSTED);
   await clock.advanceAsync(0);
   assert.equal(trust.pem(), TWO.pem);
 });
@@ -111,7 +119,7 @@ function trustingMounts(first: Delivery = ONE, sha256: readonly string[] = []) {
     logger,
   });
   const kinds = () => reports.map(({ kind }) => kind);
-  return { clock, mounts, asked, reports, kinds, trust };
+  return { clock, mounts, asked, reports, kinds, trust, doubt: doubting(trust, clock, logger) };
 }
 
 test('S32 certificates from mounts are pinned, and their fingerprints reported', async () => {
@@ -173,11 +181,11 @@ test('S32 other certificates from the mounts are reported once, and not used', a
 });
 
 test('S32 if Vault’s certificate is not accepted, the mounts are checked, and nothing else changes', async () => {
-  const { clock, mounts, kinds, trust } = trustingMounts();
-  trust.doubt('before it was pinned');
-  await clock.advanceAsync(1_000);
+  const { clock, mounts, kinds, trust, doubt } = trustingMounts();
+  doubt(UNTRUSTED);
+  await clock.advanceAsync(30_000);
   mounts.looked = TWO;
-  trust.doubt('self-signed certificate in certificate chain');
+  doubt(UNTRUSTED);
   await clock.advanceAsync(0);
   assert.deepEqual(kinds(), ['refused', 'pinned', 'refused', 'changed']);
   assert.equal(trust.pem(), ONE.pem);

@@ -172,7 +172,7 @@ test('S30 a revoked token is recognised as soon as it is checked', async () => {
   await rig.passes(0);
   assert.equal(statusOf(rig), 'invalid');
   assert.match(rig.keeper.status().reason, /^invalid: look up the token: HTTP 403/);
-  assert.deepEqual(rig.reports.at(-1)?.kind, 'lost');
+  assert.deepEqual(kinds(rig).at(-1), 'lost');
 });
 
 test('checks cost Vault one request a second at most', async () => {

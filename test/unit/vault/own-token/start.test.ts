@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { InvalidTokenError } from '../../../../src/vault/own-token/rules.ts';
+import { InvalidTokenError } from '../../../../src/vault/own-token/keeper.ts';
 import type { InMemoryVault } from '../../../support/vault/in-memory-vault.ts';
 import {
   answering,
@@ -47,10 +47,9 @@ for (const [what, create, rules] of [
     const { outcome } = rig.start;
     assert.ok(outcome instanceof InvalidTokenError);
     assert.equal(outcome.message.includes(token), false);
-    const [broken] = rig.reports;
-    assert.ok(broken?.kind === 'broken');
-    assert.equal(broken.rules.length, rules);
-    for (const { wrong } of broken.rules) assert.ok(outcome.message.includes(wrong));
+    assert.deepEqual(kinds(rig), Array(rules).fill('broken'));
+    const wrongs = rig.lines.map((line) => line.replace("error: the controller's token ", ''));
+    for (const wrong of wrongs) assert.ok(outcome.message.includes(wrong));
   });
 }
 
@@ -59,8 +58,8 @@ test('S30 a periodic token without a token role is accepted if the configuration
   const rig = ownTokenRig({ source: 'fixed', skipRoleCheck: true, firstToken });
   await rig.passes(60_000);
   assert.deepEqual([rig.start.outcome, statusOf(rig), rig.isGood()], ['ready', 'valid', true]);
-  assert.ok(rig.reports[0]?.kind === 'accepted');
-  assert.deepEqual(rig.reports[0].limits, []);
+  assert.equal(kinds(rig)[0], 'accepted');
+  assert.doesNotMatch(rig.lines.join('\n'), /^warn/m);
 });
 
 test('S30 at the start, a token that Vault does not know ends the start, unless it is in a file, which can change', async () => {

@@ -73,7 +73,8 @@ test('S30 an invalid new token in the file does not replace a valid one', async 
     await rig.passes(30_000);
     assert.deepEqual([rig.keeper.token(), statusOf(rig), rig.isGood()], [good, 'valid', true]);
   }
-  assert.deepEqual([count(rig, 'broken'), count(rig, 'not-obtained')], [1, 4]);
+  // The root token breaks four rules.
+  assert.deepEqual([count(rig, 'broken'), count(rig, 'not-obtained')], [4, 4]);
   rig.writeToken(good?.reveal());
   await rig.passes(2_000);
   const before = rig.vault.requests.length;
@@ -90,7 +91,7 @@ test('S18 no report contains a token', async () => {
   rig.vault.revoke(bad);
   rig.writeToken(`${bad} and more`);
   await rig.passes(60_000);
-  const said = JSON.stringify([rig.reports, rig.keeper.status()]);
+  const said = JSON.stringify([rig.written, rig.keeper.status()]);
   assert.ok(said.length > 100);
   assert.equal(said.includes(bad), false);
 });
@@ -102,9 +103,9 @@ test('after a stop, nothing more is requested or reported', async () => {
     rig.vault.faults.order({ fault: { kind: 'hang' } });
     await rig.passes(6_000);
     rig.keeper.stop();
-    const [asked, reported] = [rig.vault.requests.length, rig.reports.length];
+    const [asked, reported] = [rig.vault.requests.length, rig.lines.length];
     await rig.passes(100_000);
-    assert.deepEqual([rig.vault.requests.length, rig.reports.length], [asked, reported]);
+    assert.deepEqual([rig.vault.requests.length, rig.lines.length], [asked, reported]);
     assert.equal(rig.clock.nextWake(), undefined);
   }
 });

@@ -1,25 +1,26 @@
 import { X509Certificate } from 'node:crypto';
-import { type Backoff, keepFresh, renewalDelay } from '../../base/backoff.ts';
-import type { Cancel, Timing } from '../../base/clock.ts';
-import { followText, type ReadTextFile, type TextSource } from '../../base/follow-file.ts';
-import type { Logger } from '../../base/logger.ts';
+import { keepFresh, renewalDelay } from '../base/backoff.ts';
+import type { Cancel, Timing } from '../base/clock.ts';
+import { followText, type ReadTextFile, type TextSource } from '../base/follow-file.ts';
+import type { Logger } from '../base/logger.ts';
 import {
-  type ClientCertificateFiles,
   certificateBundle,
   checkPrivateKey,
   type KeyPair,
   parseCertificates,
-} from '../../base/pem.ts';
-import { Secret } from '../../base/secret.ts';
+} from '../base/pem.ts';
+import { Secret } from '../base/secret.ts';
 
 interface RefreshParts extends Timing {
   readonly logger: Logger;
 }
 
-const REREAD_FILES_MS = 5_000;
-const FILE_RETRY: Backoff = { baseMs: 1_000, capMs: REREAD_FILES_MS };
-/** Longer than for files, to spare Vault. */
-const VAULT_RETRY: Backoff = { baseMs: 1_000, capMs: 60_000 };
+/** How often something is read again. */
+type Pace = Omit<TextSource, 'load'>;
+
+export const FROM_FILES: Pace = { everyMs: 5_000, retry: { baseMs: 1_000, capMs: 5_000 } };
+/** Slower, to spare Vault: the CA of a PKI mount changes once in years. */
+export const FROM_VAULT: Pace = { everyMs: 10 * 60_000, retry: { baseMs: 1_000, capMs: 60_000 } };
 
 /** The certificate and key of a TLS server. */
 export interface ServerIdentity extends KeyPair {
@@ -32,16 +33,11 @@ export interface ServerIdentity extends KeyPair {
  * @throws NoCertificatesError if there is no valid certificate
  * @throws UnfitKeyError if the key is invalid, or belongs to another certificate
  */
-export function parseServerIdentity(chain: string, key: Secret): ServerIdentity {
-  const bundle = certificateBundle(chain);
-  checkPrivateKey(key.reveal(), bundle);
-  const { validFromDate, validToDate } = new X509Certificate(bundle);
-  return {
-    chain: bundle,
-    key,
-    notBefore: validFromDate.getTime(),
-    notAfter: validToDate.getTime(),
-  };
+export function parseServerIdentity(pem: string, key: Secret): ServerIdentity {
+  const chain = certificateBundle(pem);
+  checkPrivateKey(key.reveal(), chain);
+  const { validFromDate, validToDate } = new X509Certificate(chain);
+  return { chain, key, notBefore: validFromDate.getTime(), notAfter: validToDate.getTime() };
 }
 
 /** The remaining lifetime in ms. If the clock is behind, the whole lifetime is the maximum. */
@@ -50,7 +46,7 @@ function lifeLeft({ notBefore, notAfter }: ServerIdentity, wallClock: number): n
 }
 
 interface IdentityFilesParts extends RefreshParts {
-  readonly files: Pick<ClientCertificateFiles, 'certFile' | 'keyFile'>;
+  readonly files: { readonly certFile: string; readonly keyFile: string };
   readonly read: ReadTextFile;
   readonly show: (identity: ServerIdentity) => void;
 }
@@ -59,18 +55,13 @@ interface IdentityFilesParts extends RefreshParts {
  * Loads a certificate and its key from two PEM files, and reloads them when they change. If they do
  * not match, the old ones stay in use. Returns a function that stops it.
  */
-export function keepIdentityOfFiles({
-  files: { certFile, keyFile },
-  read,
-  show,
-  logger,
-  ...timing
-}: IdentityFilesParts): Cancel {
+export function keepIdentityOfFiles(parts: IdentityFilesParts): Cancel {
+  const { files, read, show, logger } = parts;
+  const { certFile, keyFile } = files;
   let isLoaded = false;
   // Both at once, because they are replaced together.
   const load = async () => (await Promise.all([read(certFile), read(keyFile)])).join('\0');
-  const source = { load, everyMs: REREAD_FILES_MS, retry: FILE_RETRY };
-  const { stop } = followText(source, timing, {
+  const { stop } = followText({ load, ...FROM_FILES }, parts, {
     changed(text) {
       const [chain = '', key = ''] = text.split('\0');
       show(parseServerIdentity(chain, new Secret(key)));
@@ -113,7 +104,7 @@ export function keepIssuedIdentity(parts: IssuedIdentityParts): Cancel {
       metrics.certificateRenewalFailures.inc();
       logFailure(parts, current, { error, retryInMs: Math.round(retryInMs) });
     },
-    backoff: VAULT_RETRY,
+    backoff: FROM_VAULT.retry,
     clock,
     random,
   });
@@ -138,29 +129,12 @@ function logFailure(
   logger.error({ ...fields, notAfter }, 'the certificate of the metrics server has expired');
 }
 
-/** The CAs of client certificates, as PEM. */
-export interface ClientCaSource extends TextSource {
-  /** For messages. */
-  readonly name: string;
-}
-
-/** The CA of a PKI mount changes once in years. */
-const REREAD_MOUNTS_MS = 10 * 60_000;
-
-export function clientCasOfMounts(
-  mounts: readonly string[],
-  read: (mount: string) => Promise<string>,
-): ClientCaSource {
-  return {
-    name: mounts.join(', '),
-    load: async () => (await Promise.all(mounts.map(read))).join('\n'),
-    everyMs: REREAD_MOUNTS_MS,
-    retry: VAULT_RETRY,
-  };
-}
-
-export function clientCasOfFile(file: string, read: ReadTextFile): ClientCaSource {
-  return { name: file, load: () => read(file), everyMs: REREAD_FILES_MS, retry: FILE_RETRY };
+/** The files or PKI mounts that hold the CAs of client certificates. */
+export interface ClientCaSource {
+  readonly names: readonly string[];
+  /** Returns PEM. */
+  readonly read: (name: string) => Promise<string>;
+  readonly pace: Pace;
 }
 
 /**
@@ -168,24 +142,26 @@ export function clientCasOfFile(file: string, read: ReadTextFile): ClientCaSourc
  * stops it.
  */
 export function keepClientCas(
-  source: ClientCaSource,
+  { names, read, pace }: ClientCaSource,
   trust: (pem: string) => void,
   { logger, ...timing }: RefreshParts,
 ): Cancel {
+  const authorities = names.join(', ');
+  const subject = `the client CA for the metrics server (${authorities})`;
+  const load = async () => (await Promise.all(names.map((name) => read(name)))).join('\n');
   let isTrusted = false;
-  const { stop } = followText(source, timing, {
+  const { stop } = followText({ load, ...pace }, timing, {
     changed(text) {
       const certificates = parseCertificates(text);
       trust(certificates.join('\n'));
       isTrusted = true;
       if (certificates.some(isRoot)) return;
-      const message = `the client CA for the metrics server (${source.name}) is an intermediate without its root: all clients are refused until you add the root`;
-      logger.warn({ authorities: source.name }, message);
+      const message = `${subject} is an intermediate without its root: all clients are refused until you add the root`;
+      logger.warn({ authorities }, message);
     },
     failed(error) {
       const result = isTrusted ? 'the old one stays in use' : 'the metrics cannot be read yet';
-      const message = `cannot read the client CA for the metrics server (${source.name}); ${result}`;
-      logger.error({ error }, message);
+      logger.error({ error }, `cannot read ${subject}; ${result}`);
     },
   });
   return stop;
