@@ -1,10 +1,14 @@
-import type { IncomingMessage } from 'node:http';
+import { addAbortListener } from 'node:events';
+import http, { type ClientRequest, type IncomingMessage } from 'node:http';
+import https from 'node:https';
+import type { Socket } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
+import { closeIdle } from '../../base/connection-limit.ts';
 import { failedConnection } from '../../base/connection-problem.ts';
 import { fieldsIn } from '../../base/json.ts';
+import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
 import { readHead } from '../../base/read-head.ts';
 import type { KubeCredentials } from './credentials.ts';
-import { type HttpRequest, httpExchange } from './http-exchange.ts';
 import { byteCollector, MalformedJsonError, parseJson } from './json-stream.ts';
 import {
   FinalKubeError,
@@ -48,129 +52,155 @@ export interface KubeClient {
 /** etcd limits an object to 1.5 MB. In JSON, escaping can make it several times larger. */
 export const LARGEST_OBJECT_BYTES = 16 * 1024 * 1024;
 const LARGEST_REFUSAL_BYTES = 64 * 1024;
+/** How long a busy server may take to accept a watch, or to send the next part of an answer. */
+const BUSY_MS = 5_000;
+/** Time limit for the TCP and TLS handshakes. */
+const CONNECT_DEADLINE_MS = 10_000;
+/**
+ * Node then sends a TCP keepalive probe each second and gives up after 10: a dead peer is noticed
+ * after 25 s.
+ */
+const PROBE_AFTER_IDLE_MS = 15_000;
+/**
+ * Less than the 90 s after which kube-apiserver closes idle connections, so that it never closes
+ * one that is about to be used.
+ */
+const IDLE_SOCKET_MS = 60_000;
+const POOL = { keepAlive: true, timeout: IDLE_SOCKET_MS, maxFreeSockets: 4 };
 
 export function createKubeClient(credentials: KubeCredentials, clock: Clock): KubeClient {
-  const exchange = httpExchange(clock);
-  const open = new OpenRequests(clock);
+  const connections = new Connections(credentials, clock);
+  return {
+    stream: (request) => connections.stream(request),
+    async json(request) {
+      try {
+        const bytes = byteCollector('the answer', LARGEST_OBJECT_BYTES);
+        for await (const part of connections.stream(request)) bytes.add(part);
+        return parseJson(bytes.take());
+      } catch (error) {
+        request.signal?.throwIfAborted();
+        throw kubeError(request, error);
+      }
+    },
+    close: () => connections.close(),
+  };
+}
 
-  async function* stream(request: KubeRequest): AsyncGenerator<Buffer, void> {
+/** HTTP/1.1 over a pool of keep-alive connections. Changed TLS settings open new connections. */
+class Connections {
+  readonly #credentials: KubeCredentials;
+  readonly #clock: Clock;
+  readonly #agents = new Map<string, http.Agent>();
+  /** What ends each open request, and until when its silence is normal (ms, monotonic). */
+  readonly #open = new Map<AbortController, number>();
+
+  constructor(credentials: KubeCredentials, clock: Clock) {
+    this.#credentials = credentials;
+    this.#clock = clock;
+  }
+
+  async *stream(request: KubeRequest): AsyncGenerator<Buffer, void> {
+    const { deadlineMs } = request;
+    const isWatch = deadlineMs === undefined;
+    const clock = this.#clock;
     const sentAt = clock.now();
-    const limit = open.add(request);
+    const end = new AbortController();
+    const signal = request.signal ? AbortSignal.any([request.signal, end.signal]) : end.signal;
+    const late = () =>
+      end.abort(new Error(`no complete answer within ${Number(deadlineMs) / 1_000} s`));
+    const cancelDeadline = isWatch ? undefined : clock.callAt(sentAt + deadlineMs, late);
+    const heard = () => this.#open.set(end, clock.now() + (isWatch ? 0 : BUSY_MS));
+    this.#open.set(end, sentAt + BUSY_MS);
     try {
-      const access = await credentials.access().catch((cause: unknown) => {
+      const access = await this.#credentials.access().catch((cause: unknown) => {
         const detail = `no credentials: ${failedConnection(cause).detail}`;
         throw new FinalKubeError('unauthorized', request.name, detail, { cause });
       });
-      const answer = await exchange.send(httpRequest(access, request, limit.signal));
-      if (answer.statusCode === 401) credentials.refused();
+      const answer = await this.#send(request, access, signal);
+      if (answer.statusCode === 401) this.#credentials.refused();
       if (Number(answer.statusCode) >= 300) throw await refusal(request, access, answer);
-      limit.heard();
+      heard();
       request.onAccepted?.();
       for await (const chunk of answer) {
-        limit.heard();
+        heard();
         yield chunk;
       }
     } catch (error) {
       request.signal?.throwIfAborted();
-      const failure = kubeError(request, limit.signal.aborted ? limit.signal.reason : error);
-      const isWatch = request.deadlineMs === undefined;
-      if (failure.kind === 'unreachable' && !isWatch) open.endSilentSince(sentAt);
+      const failure = kubeError(request, signal.aborted ? signal.reason : error);
+      if (failure.kind === 'unreachable' && !isWatch) this.#endSilentSince(sentAt);
       throw failure;
     } finally {
-      limit.cancel();
+      cancelDeadline?.();
+      this.#open.delete(end);
     }
   }
-  const json = async (request: KubeRequest): Promise<unknown> => {
-    try {
-      const bytes = byteCollector('the answer', LARGEST_OBJECT_BYTES);
-      for await (const part of stream(request)) bytes.add(part);
-      return parseJson(bytes.take());
-    } catch (error) {
-      request.signal?.throwIfAborted();
-      throw kubeError(request, error);
-    }
-  };
-  return { stream, json, close: () => exchange.close() };
-}
 
-/** What can end a request besides its caller. */
-interface Limit {
-  readonly signal: AbortSignal;
-  heard(): void;
-  cancel(): void;
-}
-
-/** How long a busy server may take to accept a watch, or to send the next part of an answer. */
-const BUSY_MS = 5_000;
-
-/**
- * A connection can go silent without breaking, such as behind a proxy, and a watch may be silent for minutes
- * anyway. A failed request to the same server is a sign of that: requests without data since then are ended, and
- * their owners repeat them at once.
- */
-class OpenRequests {
-  readonly #clock: Clock;
-  readonly #open = new Set<{ busyUntil: number; readonly end: AbortController }>();
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  close(): void {
+    for (const agent of this.#agents.values()) agent.destroy();
   }
 
-  add({ deadlineMs, signal }: KubeRequest): Limit {
-    const clock = this.#clock;
-    const one = { busyUntil: clock.now() + BUSY_MS, end: new AbortController() };
-    this.#open.add(one);
-    const late = () =>
-      one.end.abort(new Error(`no complete answer within ${Number(deadlineMs) / 1_000} s`));
-    const stopTimer =
-      deadlineMs === undefined ? undefined : clock.callAt(clock.now() + deadlineMs, late);
-    const ended = one.end.signal;
-    return {
-      signal: signal === undefined ? ended : AbortSignal.any([signal, ended]),
-      heard: () => {
-        one.busyUntil = clock.now() + (deadlineMs === undefined ? 0 : BUSY_MS);
-      },
-      cancel: () => {
-        stopTimer?.();
-        this.#open.delete(one);
-      },
-    };
+  /** Resolves when the response headers have arrived. Does not follow redirects. */
+  #send(request: KubeRequest, access: KubeAccess, signal: AbortSignal): Promise<IncomingMessage> {
+    const { method = 'GET', path, query = {}, body } = request;
+    const { server, proxy, tls } = access;
+    const url = new URL(server.href.replace(/\/$/, '') + path);
+    url.search = new URLSearchParams(query).toString();
+    const payload = body && Buffer.from(JSON.stringify(body.value));
+    const headers = headersOf(request, access, payload);
+    const protocol = url.protocol === 'https:' ? https : http;
+    const route = `${url.protocol} ${proxy?.url.reveal()}`;
+    const agent =
+      this.#agents.get(route) ?? new protocol.Agent({ ...POOL, ...throughProxy(proxy) });
+    this.#agents.set(route, agent);
+    const timeout = proxy && PROXY_DEADLINE_MS;
+    // If one connection failed, the idle ones may be dead too, and a request on them would hang.
+    const dropIdle = () => this.#agents.forEach(closeIdle);
+    return new Promise((resolve, reject) => {
+      const outgoing = protocol.request(url, { method, headers, signal, agent, timeout, ...tls });
+      outgoing.on('response', (answer) => resolve(answer.once('error', dropIdle)));
+      outgoing.on('error', dropIdle).on('error', reject);
+      outgoing.once('socket', (socket) => watchOver(outgoing, socket, this.#clock));
+      // Node reports an abort only after a proxy has answered.
+      const waiting = addAbortListener(signal, () => reject(signal.reason));
+      outgoing.once('close', () => waiting[Symbol.dispose]());
+      outgoing.end(payload);
+    });
   }
 
-  /** @param time when the failed request was sent (ms, monotonic) */
-  endSilentSince(time: number): void {
+  /**
+   * A connection can go silent without breaking, such as behind a proxy, and a watch may be silent for minutes
+   * anyway. A failed request to the same server is a sign of that: requests without data since it was sent are
+   * ended, and their owners repeat them at once.
+   */
+  #endSilentSince(sentAt: number): void {
     const why = new Error('nothing heard since before another request to the API server failed');
-    for (const { busyUntil, end } of this.#open) if (busyUntil < time) end.abort(why);
+    for (const [end, busyUntil] of this.#open) if (busyUntil < sentAt) end.abort(why);
   }
 }
 
-function httpRequest(
-  access: KubeAccess,
-  { method = 'GET', path, query = {}, body }: KubeRequest,
-  signal: AbortSignal,
-): HttpRequest {
-  const url = new URL(access.server.href.replace(/\/$/, '') + path);
-  url.search = new URLSearchParams(query).toString();
-  const authorization = access.token && { authorization: `Bearer ${access.token.reveal()}` };
-  const payload = body && Buffer.from(JSON.stringify(body.value));
+function headersOf({ body }: KubeRequest, access: KubeAccess, payload: Buffer | undefined) {
   return {
-    url,
-    method,
-    tls: access.tls,
-    proxy: access.proxy,
-    headers: {
-      accept: 'application/json',
-      'user-agent': 'kubernetes-vault',
-      ...access.headers,
-      ...authorization,
-      ...(body && { 'content-type': body.contentType }),
-      // For DELETE, Node sends no content-length by itself, and the server would read the body as
-      // the next request.
-      ...(payload && { 'content-length': String(payload.length) }),
-    },
-    body: payload,
-    signal,
+    accept: 'application/json',
+    'user-agent': 'kubernetes-vault',
+    ...access.headers,
+    ...(access.token && { authorization: `Bearer ${access.token.reveal()}` }),
+    ...(body && { 'content-type': body.contentType }),
+    // For DELETE, Node sends no content-length by itself, and the server would read the body as
+    // the next request.
+    ...(payload && { 'content-length': String(payload.length) }),
   };
+}
+
+/** Limits the time to connect, and turns on TCP keepalive. */
+function watchOver(outgoing: ClientRequest, socket: Socket, clock: Clock): void {
+  if (!socket.connecting) return;
+  socket.setKeepAlive(true, PROBE_AFTER_IDLE_MS);
+  const cancel = clock.callAt(clock.now() + CONNECT_DEADLINE_MS, () => {
+    outgoing.destroy(new Error(`no connection within ${CONNECT_DEADLINE_MS / 1_000} s`));
+  });
+  socket.once('encrypted' in socket ? 'secureConnect' : 'connect', cancel);
+  socket.once('close', cancel);
 }
 
 async function refusal(
