@@ -1,14 +1,9 @@
-import type { Clock } from '../base/clock.ts';
 import { count, text } from '../base/json.ts';
-import type { Random } from '../base/random.ts';
-import type { KubeClient } from './api/kube-client.ts';
 import {
-  createLeaseApi,
   type LeaseApi,
   type LeaseContent,
   type LeaseId,
   type LeaseKind,
-  type LeasePlace,
   leaseFields,
   microTime,
 } from './lease-api.ts';
@@ -29,14 +24,6 @@ export interface KubeLease extends LeaseId {
   readonly claim: string | undefined;
 }
 
-/** The state of a Lease at one resource version. */
-export interface LeaseSight<Lease = KubeLease> {
-  /** The resource version at which it was observed. */
-  readonly version: string;
-  /** Undefined if the Lease does not exist. */
-  readonly lease: Lease | undefined;
-}
-
 /** The fields to write. Omitted fields keep their value. */
 export interface LeaseChange {
   /** Null releases the Lease. */
@@ -55,22 +42,13 @@ export interface LeaseChange {
 /** Access to the Lease that the leader holds. */
 export type LeasesApi = LeaseApi<KubeLease, LeaseChange>;
 
-const KIND: LeaseKind<KubeLease, LeaseChange> = {
+export const LEADER_LEASE: LeaseKind<KubeLease, LeaseChange> = {
   decode: decodeLease,
   content,
   // The leader renews every 1.5 s, so 3 s without an event mean that the watch is dead or there is
   // no leader.
   silenceMs: 3_000,
 };
-
-export function createLeasesApi(
-  client: KubeClient,
-  place: LeasePlace,
-  clock: Clock,
-  random: Random,
-): LeasesApi {
-  return createLeaseApi(KIND, client, place, clock, random);
-}
 
 /**
  * Invalid values count as missing, because people can edit the Lease.

@@ -1,12 +1,10 @@
 import { inBackground } from '../base/background.ts';
-import type { Clock } from '../base/clock.ts';
+import type { Timing } from '../base/clock.ts';
 import { type Fields, fields, text } from '../base/json.ts';
-import type { Random } from '../base/random.ts';
 import { MalformedJsonError } from './api/json-stream.ts';
 import type { KubeClient, KubeRequest } from './api/kube-client.ts';
 import { type KubeError, withRbacHint } from './api/kube-error.ts';
-import { decimalVersion, followObjects } from './follow-objects.ts';
-import type { LeaseSight } from './leader-lease.ts';
+import { decimalVersion, followObjects } from './list-watch.ts';
 import { asKubeError, Retries, type RetryPolicy } from './retries.ts';
 
 /** Reads and writes one Lease. Promises reject with KubeErrors, or the signal's reason. */
@@ -36,6 +34,14 @@ export interface LeaseId {
   readonly version: string;
 }
 
+/** The state of a Lease at one resource version. */
+export interface LeaseSight<Lease> {
+  /** The resource version at which it was observed. */
+  readonly version: string;
+  /** Undefined if the Lease does not exist. */
+  readonly lease: Lease | undefined;
+}
+
 /** Converts between a Lease object and what its users need. */
 export interface LeaseKind<Lease extends LeaseId, Change> {
   /** @throws MalformedJsonError without a UID or version, which compare-and-swap needs */
@@ -44,6 +50,18 @@ export interface LeaseKind<Lease extends LeaseId, Change> {
   content(change: Change, now: number): LeaseContent;
   /** A watch without data for this time (ms) counts as dead. */
   readonly silenceMs: number;
+}
+
+export interface LeasePlace {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The parts of a Lease to write. Undefined fields keep their value. */
+export interface LeaseContent {
+  /** Null removes an annotation. */
+  readonly annotations: Readonly<Record<string, string | null | undefined>>;
+  readonly spec: object;
 }
 
 /** Kubernetes answers 99 % of such requests within a second. */
@@ -55,8 +73,7 @@ export function createLeaseApi<Lease extends LeaseId, Change>(
   { decode, content, silenceMs }: LeaseKind<Lease, Change>,
   client: KubeClient,
   place: LeasePlace,
-  clock: Clock,
-  random: Random,
+  { clock, random }: Timing,
 ): LeaseApi<Lease, Change> {
   const path = `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(place.namespace)}/leases`;
   const one = `${path}/${encodeURIComponent(place.name)}`;
@@ -106,31 +123,12 @@ export function createLeaseApi<Lease extends LeaseId, Change>(
   };
 }
 
-export interface LeasePlace {
-  readonly namespace: string;
-  readonly name: string;
-}
-
-/** The parts of a Lease to write. Undefined fields keep their value. */
-export interface LeaseContent {
-  /** Null removes an annotation. */
-  readonly annotations: Readonly<Record<string, string | null | undefined>>;
-  readonly spec: object;
-}
-
-/** A new Lease (coordination.k8s.io/v1). */
-function newLease({ namespace, name }: LeasePlace, { annotations, spec }: LeaseContent) {
-  return {
-    apiVersion: 'coordination.k8s.io/v1',
-    kind: 'Lease',
-    metadata: {
-      namespace,
-      name,
-      labels: { 'app.kubernetes.io/managed-by': 'kubernetes-vault' },
-      annotations: withoutNulls(annotations),
-    },
-    spec,
-  };
+function newLease({ namespace, name }: LeasePlace, content: LeaseContent) {
+  const labels = { 'app.kubernetes.io/managed-by': 'kubernetes-vault' };
+  // In a new object, the API server would store null as an empty string.
+  const present = Object.entries(content.annotations).filter(([, value]) => value !== null);
+  const metadata = { namespace, name, labels, annotations: Object.fromEntries(present) };
+  return { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec: content.spec };
 }
 
 /**
@@ -141,24 +139,13 @@ function leasePatch({ uid, version }: LeaseId, { annotations, spec }: LeaseConte
   return { metadata: { uid, resourceVersion: version, annotations }, spec };
 }
 
-/** In a new object, the API server would store null as an empty string. */
-function withoutNulls(all: LeaseContent['annotations']): object {
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));
-}
-
 /** A Kubernetes MicroTime: RFC 3339 with exactly six digits after the second. For people: no decision reads it. */
 export function microTime(epochMs: number): string {
   return new Date(epochMs).toISOString().replace(/Z$/, '000Z');
 }
 
-/** The parts of a Lease that every kind of Lease has. */
-interface LeaseFields extends LeaseId {
-  readonly annotations: Fields;
-  readonly spec: Fields;
-}
-
 /** @throws MalformedJsonError without a UID or a decimal version, which compare-and-swap needs */
-export function leaseFields(value: unknown): LeaseFields {
+export function leaseFields(value: unknown): LeaseId & { annotations: Fields; spec: Fields } {
   const { metadata, spec } = fields(value);
   const { uid, resourceVersion, annotations } = fields(metadata);
   const known = text(uid);

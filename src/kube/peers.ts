@@ -5,34 +5,13 @@ import { elements, type Fields, fields, text } from '../base/json.ts';
 import type { Logger } from '../base/logger.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { isKubeError, withRbacHint } from './api/kube-error.ts';
-import { followObjects } from './follow-objects.ts';
-import { BOOKMARK_SILENCE_MS, type Collection } from './list-watch.ts';
+import { BOOKMARK_SILENCE_MS, type Collection, followObjects } from './list-watch.ts';
 import { asKubeError, Retries, type RetryPolicy, type RetryReport } from './retries.ts';
 
 /** A controller behind the headless Service. */
 export interface Peer {
   readonly ip: string;
   readonly podName: string | undefined;
-}
-
-/**
- * Removes duplicates and sorts. A dual-stack pod is in two slices, and an address that moved to
- * another pod may be listed twice for a moment.
- */
-function distinctPeers(peers: readonly Peer[]): Peer[] {
-  const seen = new Set<string>();
-  return peers.toSorted(inOrder).filter(({ ip, podName }) => {
-    const keys = podName === undefined ? [ip] : [ip, `pod ${podName}`];
-    const isNew = !keys.some((key) => seen.has(key));
-    for (const key of keys) seen.add(key);
-    return isNew;
-  });
-}
-
-function inOrder(a: Peer, b: Peer): number {
-  const families = Number(isIPv4(b.ip)) - Number(isIPv4(a.ip));
-  if (families !== 0) return families;
-  return a.ip < b.ip ? -1 : Number(a.ip > b.ip);
 }
 
 /**
@@ -179,4 +158,24 @@ function peer(address: unknown, { targetRef }: Fields): Peer[] {
   if (ip === undefined || isIP(ip) === 0) return [];
   const { kind, name } = fields(targetRef);
   return [{ ip, podName: kind === 'Pod' ? text(name) : undefined }];
+}
+
+/**
+ * Removes duplicates and sorts. A dual-stack pod is in two slices, and an address that moved to
+ * another pod may be listed twice for a moment.
+ */
+function distinctPeers(peers: readonly Peer[]): Peer[] {
+  const seen = new Set<string>();
+  return peers.toSorted(inOrder).filter(({ ip, podName }) => {
+    const keys = podName === undefined ? [ip] : [ip, `pod ${podName}`];
+    const isNew = !keys.some((key) => seen.has(key));
+    for (const key of keys) seen.add(key);
+    return isNew;
+  });
+}
+
+function inOrder(a: Peer, b: Peer): number {
+  const families = Number(isIPv4(b.ip)) - Number(isIPv4(a.ip));
+  if (families !== 0) return families;
+  return a.ip < b.ip ? -1 : Number(a.ip > b.ip);
 }

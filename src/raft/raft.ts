@@ -9,10 +9,10 @@ import { version } from '../base/version.ts';
 import type { RaftSettings } from '../config/settings.ts';
 import type { Election } from '../election/election.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
-import type { LeasePlace } from '../kube/lease-api.ts';
+import { createLeaseApi, type LeasePlace } from '../kube/lease-api.ts';
 import { listen } from '../telemetry/http-server.ts';
 import type { Metrics } from '../telemetry/metrics/metrics.ts';
-import { clusterLeasesApi } from './cluster/cluster-lease.ts';
+import { CLUSTER_LEASE } from './cluster/cluster-lease.ts';
 import { DEFAULT_CLUSTER_TIMES } from './cluster/messages.ts';
 import { DEFAULT_SETTINGS } from './consensus/core/io.ts';
 import { type RaftNode, startRaftNode } from './consensus/node/raft-node.ts';
@@ -84,10 +84,11 @@ export async function electByRaft(parts: ElectByRaftParts): Promise<Election & D
   const report = reportCluster({ logger, metrics, clock });
   const common = { ...parts, file, report };
   const directory = raftDirectory(settings.raftDir, randomUUID);
+  const clusterLease = { namespace, name: `${name}-cluster` };
   election = await startRaftElection({
     settings: { ...DEFAULT_CLUSTER_TIMES, ...names(self, settings) },
     kept: await directory.newest(),
-    api: clusterLeasesApi(kube, { namespace, name: `${name}-cluster` }, clock, random),
+    api: createLeaseApi(CLUSTER_LEASE, kube, clusterLease, { clock, random }),
     startFence: parts.startLease,
     startGossip: (hooks) => startGossip(common, `${namespace}/${name}`, hooks),
     open: (cluster) => directory.open(cluster),

@@ -4,9 +4,10 @@ import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../../src/kube/api/kube-error.ts';
-import { createLeasesApi, type KubeLease, type LeaseSight } from '../../src/kube/leader-lease.ts';
+import { type KubeLease, LEADER_LEASE } from '../../src/kube/leader-lease.ts';
+import { createLeaseApi, type LeaseSight } from '../../src/kube/lease-api.ts';
 import { followPeers } from '../../src/kube/peers.ts';
-import { clusterLeasesApi } from '../../src/raft/cluster/cluster-lease.ts';
+import { CLUSTER_LEASE } from '../../src/raft/cluster/cluster-lease.ts';
 import { until } from '../support/until.ts';
 import { type KubeFixture, LEASES, SLICES, slice } from './kube-fixture.ts';
 
@@ -22,8 +23,9 @@ export function ourClients(on: KubeFixture): void {
     const made = createKubeClient(credentials, systemClock);
     return { ...made, [Symbol.dispose]: () => made.close() };
   };
+  const timing = { clock: systemClock, random: systemRandom };
   const leases = (kube: KubeClient, name: string) =>
-    createLeasesApi(kube, { namespace: 'default', name }, systemClock, systemRandom);
+    createLeaseApi(LEADER_LEASE, kube, { namespace: 'default', name }, timing);
 
   test('S40 an election can create, take, renew, release and lose a Lease', async () => {
     using kube = client();
@@ -60,7 +62,7 @@ export function ourClients(on: KubeFixture): void {
   test('S46 the Lease of a Raft cluster starts, is suspected, ends and starts again', async () => {
     using kube = client();
     const place = { namespace: 'default', name: 'ours-cluster' };
-    const api = clusterLeasesApi(kube, place, systemClock, systemRandom);
+    const api = createLeaseApi(CLUSTER_LEASE, kube, place, timing);
     const cluster = { id: 'c-1', epoch: 1 };
     const starts = { suspectedBy: null, isNew: true } as const;
     const made = await api.create({ ...starts, cluster, holder: 'one' }, signal);
@@ -82,7 +84,7 @@ export function ourClients(on: KubeFixture): void {
   test('S42 a Lease is followed from before its creation until after its deletion', async () => {
     using kube = client();
     const api = leases(kube, 'sighted');
-    const sights: LeaseSight[] = [];
+    const sights: LeaseSight<KubeLease>[] = [];
     using _following = api.follow(
       (sight) => void sights.push(sight),
       (error) => assert.fail(error?.message ?? 'recovered'),
@@ -108,7 +110,7 @@ export function ourClients(on: KubeFixture): void {
     using _following = followPeers(
       kube,
       { namespace: 'default', service: 'ours' },
-      { clock: systemClock, random: systemRandom },
+      timing,
       (peers) => void told.push(peers.map(({ ip, podName }) => `${podName}@${ip}`).join()),
       { debug: fail, info: fail, warn: fail, error: fail },
     );

@@ -13,7 +13,8 @@ import { DEFAULT_TIMES } from '../../election/lease/messages.ts';
 import { startPeerServer } from '../../election/peer/server.ts';
 import { tcpTransport, watchPeer } from '../../election/peer/watch-peer.ts';
 import type { KubeClient } from '../../kube/api/kube-client.ts';
-import { createLeasesApi, type LeasesApi } from '../../kube/leader-lease.ts';
+import { LEADER_LEASE, type LeasesApi } from '../../kube/leader-lease.ts';
+import { createLeaseApi } from '../../kube/lease-api.ts';
 import { followPeers, type Peer } from '../../kube/peers.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
 import { logLeaseReport } from './log-reports.ts';
@@ -58,7 +59,7 @@ export async function startElection(
     namespace: settings.kubernetes.serviceNamespace,
     name: settings.kubernetes.service,
   };
-  const api = createLeasesApi(kube, service, clock, random);
+  const api = createLeaseApi(LEADER_LEASE, kube, service, { clock, random });
   const startLease = (hooks: Partial<LeaseHooks>) => startByLease(parts, roster, api, hooks);
   let election: Election;
   if (engine.kind === 'raft') {

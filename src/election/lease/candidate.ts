@@ -1,9 +1,10 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
-import type { KubeLease, LeaseSight } from '../../kube/leader-lease.ts';
+import type { KubeLease } from '../../kube/leader-lease.ts';
+import type { LeaseSight } from '../../kube/lease-api.ts';
 import type { Holder, LeaseAction, LeaseReport, LeaseSettings, TakeoverCause } from './messages.ts';
 
 /** The newest known state of the Lease. Replaced, never changed, so that it can be compared by identity. */
-export interface Known extends LeaseSight {
+export interface Known extends LeaseSight<KubeLease> {
   /** When this controller last saw the Lease change. */
   readonly changedAt: number;
 }

@@ -1,6 +1,6 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
-import type { KubeLease, LeaseChange, LeaseSight } from '../../kube/leader-lease.ts';
-import type { LeaseAnswer, LeaseRequest } from '../../kube/lease-api.ts';
+import type { KubeLease, LeaseChange } from '../../kube/leader-lease.ts';
+import type { LeaseAnswer, LeaseRequest, LeaseSight } from '../../kube/lease-api.ts';
 
 /** Times are in milliseconds on this machine's monotonic clock. */
 export interface LeaseSettings {
@@ -53,7 +53,7 @@ export type LeaseInput =
   /** Stop leading, release the Lease, and only watch until the next `campaign`. */
   | { readonly kind: 'step-down' }
   /** The watch has shown this state. It may be older than the answer to a write. */
-  | { readonly kind: 'seen'; readonly sight: LeaseSight }
+  | { readonly kind: 'seen'; readonly sight: LeaseSight<KubeLease> }
   /** The answer to the request with the same number. */
   | LeaseAnswer<KubeLease>
   /** The holder's process has ended: its peer port refused, or another process answered there. */

@@ -1,5 +1,6 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
-import type { LeaseChange, LeaseSight } from '../../kube/leader-lease.ts';
+import type { KubeLease, LeaseChange } from '../../kube/leader-lease.ts';
+import type { LeaseSight } from '../../kube/lease-api.ts';
 import { isNewerVersion } from '../../kube/lease-api.ts';
 import {
   type HoldCause,
@@ -130,7 +131,7 @@ function onSuccess(step: Step, verb: 'read' | 'write'): void {
 }
 
 /** Takes the state that the watch shows, unless a newer one is known. */
-export function onSeen(step: Step, sight: LeaseSight): void {
+export function onSeen(step: Step, sight: LeaseSight<KubeLease>): void {
   const { known } = step.state;
   if (known === undefined || isNewerVersion(sight.version, known.version)) learn(step, sight);
 }
@@ -139,7 +140,7 @@ export function onSeen(step: Step, sight: LeaseSight): void {
  * If nothing else was learned during the request, its answer counts even with an older version: an etcd
  * restored from a backup continues with lower versions.
  */
-function learnAnswer(step: Step, { basedOn }: Request, sight: LeaseSight): void {
+function learnAnswer(step: Step, { basedOn }: Request, sight: LeaseSight<KubeLease>): void {
   if (step.state.known === basedOn) learn(step, sight);
   else onSeen(step, sight);
 }
@@ -150,7 +151,7 @@ function learnAbsence(step: Step, { basedOn }: Request): void {
   if (known === basedOn) learn(step, { version: known?.version ?? '0', lease: undefined });
 }
 
-function learn(step: Step, { version, lease }: LeaseSight): void {
+function learn(step: Step, { version, lease }: LeaseSight<KubeLease>): void {
   const { state, settings, now } = step;
   const { known } = state;
   const isSame = known !== undefined && isSameLease(known.lease, lease);

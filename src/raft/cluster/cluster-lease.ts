@@ -1,13 +1,8 @@
-import type { Clock } from '../../base/clock.ts';
 import { text } from '../../base/json.ts';
-import type { Random } from '../../base/random.ts';
-import type { KubeClient } from '../../kube/api/kube-client.ts';
 import {
-  createLeaseApi,
   type LeaseApi,
   type LeaseContent,
   type LeaseKind,
-  type LeasePlace,
   leaseFields,
   microTime,
 } from '../../kube/lease-api.ts';
@@ -97,18 +92,9 @@ function clusterContent(change: ClusterLeaseChange, now: number): LeaseContent {
 /** The Lease that names the current cluster. */
 export type ClusterLeasesApi = LeaseApi<ClusterLease, ClusterLeaseChange>;
 
-const KIND: LeaseKind<ClusterLease, ClusterLeaseChange> = {
+export const CLUSTER_LEASE: LeaseKind<ClusterLease, ClusterLeaseChange> = {
   decode: decodeClusterLease,
   content: clusterContent,
   // This Lease rarely changes, so a silent watch is only replaced after half a minute.
   silenceMs: 30_000,
 };
-
-export function clusterLeasesApi(
-  client: KubeClient,
-  place: LeasePlace,
-  clock: Clock,
-  random: Random,
-): ClusterLeasesApi {
-  return createLeaseApi(KIND, client, place, clock, random);
-}

@@ -1,6 +1,5 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
-import type { LeaseSight } from '../../kube/leader-lease.ts';
-import type { LeaseAnswer, LeaseRequest } from '../../kube/lease-api.ts';
+import type { LeaseAnswer, LeaseRequest, LeaseSight } from '../../kube/lease-api.ts';
 import type { Change, RaftStatus } from '../consensus/core/io.ts';
 import type { ClusterName } from '../consensus/messages.ts';
 import type { ClusterLease, ClusterLeaseChange } from './cluster-lease.ts';

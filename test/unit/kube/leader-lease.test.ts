@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLeasesApi, decodeLease } from '../../../src/kube/leader-lease.ts';
+import { decodeLease, LEADER_LEASE } from '../../../src/kube/leader-lease.ts';
+import { createLeaseApi } from '../../../src/kube/lease-api.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
 import type { Fault } from '../../embedded/faults.ts';
 import {
@@ -20,7 +21,7 @@ const RULE = /403 no .*a Role in namespace default with .*leases.*get, list, wat
 
 function start() {
   const kube = inMemoryKube();
-  const api = createLeasesApi(kube.client, LEASE, kube.clock, kube.random);
+  const api = createLeaseApi(LEADER_LEASE, kube.client, LEASE, kube);
   const holders: string[] = [];
   const errors: string[] = [];
   const follow = () =>

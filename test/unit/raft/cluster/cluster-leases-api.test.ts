@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  clusterLeasesApi,
-  decodeClusterLease,
-} from '../../../../src/raft/cluster/cluster-lease.ts';
+import { createLeaseApi } from '../../../../src/kube/lease-api.ts';
+import { CLUSTER_LEASE, decodeClusterLease } from '../../../../src/raft/cluster/cluster-lease.ts';
 import { KINDS } from '../../../embedded/api-server/kinds.ts';
 import { inMemoryKube } from '../../../support/kube/in-memory-kube.ts';
 
@@ -27,7 +25,7 @@ function named(id: string, epoch: string, suspectedBy?: string) {
 
 test("the cluster's Lease has the cluster, its holder, and the process that suspects its loss", async () => {
   const { client, clock, random, server } = inMemoryKube();
-  const api = clusterLeasesApi(client, LEASE, clock, random);
+  const api = createLeaseApi(CLUSTER_LEASE, client, LEASE, { clock, random });
   const created = await api.create({ cluster: CLUSTER, holder: 'one', isNew: true }, signal);
   const suspected = await api.update(created, { suspectedBy: 'two' }, signal);
   assert.partialDeepStrictEqual(suspected, { cluster: CLUSTER, holder: 'one', suspectedBy: 'two' });
