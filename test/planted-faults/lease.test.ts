@@ -8,7 +8,7 @@ const FEW = { SEEDS: '10' };
 noticedBy('simulation/fleet-storm', FEW, [
   {
     title: 'takes the Lease from a holder that Raft did not elect',
-    file: `${LEASE}/roles.ts`,
+    file: `${LEASE}/lease-view.ts`,
     from: 'if (claim === undefined || holders === undefined) return false;',
     to: 'if (claim === undefined) return false;\n  if (holders === undefined) return true;',
   },
@@ -17,8 +17,8 @@ noticedBy('simulation/fleet-storm', FEW, [
 noticedBy('unit/election/lease/rules', {}, [
   {
     title: 'waits for the Lease to expire although Raft has elected it',
-    file: `${LEASE}/roles.ts`,
-    from: "if (isSuperseded(settings, claim, lease?.claim)) return { at: 0, kind, cause: 'superseded' };",
+    file: `${LEASE}/lease-view.ts`,
+    from: "if (this.#supersedes(claim, lease?.claim)) return { at: 0, cause: 'superseded' };",
     to: '',
   },
   {
@@ -36,56 +36,56 @@ noticedBy('unit/election/lease/rules', {}, [
   {
     title: 'does not remove the claim of the holder before',
     file: `${LEASE}/requests.ts`,
-    from: 'return state.known?.lease?.claim === undefined ? {} : { claim: null };',
+    from: 'return lease?.claim === undefined ? {} : { claim: null };',
     to: 'return {};',
   },
   {
     title: 'goes on leading by a write of an earlier term',
-    file: `${LEASE}/roles.ts`,
-    from: "if ('claim' in state.role && state.role.claim !== claim) endTerm(step, 'deposed');",
+    file: `${LEASE}/core.ts`,
+    from: "if ('claim' in this.#role && this.#role.claim !== claim) this.#endTerm('deposed', now);",
     to: '',
   },
   {
     title: 'lets a write of an earlier term start a later one',
-    file: `${LEASE}/roles.ts`,
+    file: `${LEASE}/core.ts`,
     from: "if ('claim' in role && role.claim !== claim) return;",
     to: '',
   },
   {
     title: 'does not mark the Lease after an election that a report of peers started',
     file: `${LEASE}/requests.ts`,
-    from: "cause === 'probe' || (cause === 'superseded' && isHolderGone(state))",
+    from: "cause === 'probe' || (cause === 'superseded' && isHolderGone)",
     to: "cause === 'probe'",
   },
   {
     title: 'passes reports of peers on to Raft although the Lease is marked',
-    file: `${LEASE}/roles.ts`,
-    from: 'claim !== undefined && isHolderGone(state)',
+    file: `${LEASE}/core.ts`,
+    from: 'claim !== undefined && view.isHolderGone',
     to: 'claim !== undefined',
   },
   {
     title: 'does not tell Raft that the process of its leader has ended',
-    file: `${LEASE}/roles.ts`,
-    from: "actions.push({ kind: 'leader-gone', claim });",
+    file: `${LEASE}/core.ts`,
+    from: "this.#actions.push({ kind: 'leader-gone', claim });",
     to: 'return;',
   },
   {
     title: 'never campaigns again after it stepped down',
-    file: `${LEASE}/roles.ts`,
-    from: "release(step, 'watching');",
-    to: "release(step, 'ended');",
+    file: `${LEASE}/core.ts`,
+    from: "this.#release('watching', now);",
+    to: "this.#release('ended', now);",
   },
   {
     title: 'keeps the Lease after it stepped down',
-    file: `${LEASE}/roles.ts`,
-    from: "release(step, 'watching');",
-    to: "step.state.role = { kind: 'watching' };",
+    file: `${LEASE}/core.ts`,
+    from: "return this.#release('watching', now);",
+    to: "this.#role = { kind: 'watching' };\n        return;",
   },
   {
     title: 'goes on leading after it stepped down',
-    file: `${LEASE}/roles.ts`,
-    from: "endTerm(step, 'deposed');\n  release",
-    to: 'release',
+    file: `${LEASE}/core.ts`,
+    from: "this.#endTerm('deposed', now);\n        return this.#release",
+    to: 'return this.#release',
   },
 ]);
 

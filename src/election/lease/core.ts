@@ -1,145 +1,252 @@
 import type { Core } from '../../base/driver.ts';
 import type { Leader } from '../election.ts';
-import { initialState, type LeaseState, type Move, report, type Step } from './candidate.ts';
-import type { Holder, LeaseAction, LeaseInput, LeaseSettings } from './messages.ts';
-import { onAnswer, onSeen, startRequest } from './requests.ts';
-import {
-  campaign,
-  endTerm,
-  finishHandOver,
-  forgetOldSigns,
-  handOver,
-  isLeaving,
-  moveOfRole,
-  onHolderGone,
-  stepDown,
-} from './roles.ts';
+import { LeaseView } from './lease-view.ts';
+import type { Holder, LeaseAction, LeaseInput, LeaseSettings, TermEnd } from './messages.ts';
+import { type Hold, type Purpose, Requests } from './requests.ts';
+
+type Role =
+  /** Knows the leader, but does not campaign. */
+  | { readonly kind: 'watching' }
+  | { readonly kind: 'standby'; readonly since: number; readonly claim: string | undefined }
+  | {
+      readonly kind: 'leading';
+      readonly beganAt: number;
+      readonly until: number;
+      readonly renewAt: number;
+      readonly claim: string | undefined;
+    }
+  /** Releases the Lease if this controller holds it, or gets it by a write that is still in flight. */
+  | { readonly kind: 'handing-over'; readonly until: number; readonly next: 'watching' | 'ended' }
+  | { readonly kind: 'ended' };
+
+/** The next thing to do, and when (ms, monotonic; 0: at once). */
+type Move = { readonly at: number } & (Purpose | { readonly kind: 'end' });
 
 /**
  * Decides when this controller takes, renews and releases the Lease, and until when it leads. Only the
  * changes of the Lease that it has seen, and its own clock, show whether another leader is alive
  * (docs/adr/0010).
  */
-export interface LeaseCore extends Core<LeaseInput, LeaseAction> {
+export class LeaseCore implements Core<LeaseInput, LeaseAction> {
+  readonly #settings: LeaseSettings;
+  readonly #view: LeaseView;
+  readonly #requests: Requests;
+  /** The actions of the current step. */
+  readonly #actions: LeaseAction[] = [];
+  #role: Role = { kind: 'watching' };
+  /** The holder that was reported last. */
+  #holder: Leader | undefined;
+  /** The holder whose peer port is watched. */
+  #following: Holder | undefined;
+
+  constructor(settings: LeaseSettings) {
+    this.#settings = settings;
+    this.#view = new LeaseView(settings, (now) => this.#onLeaseChanged(now));
+    this.#requests = new Requests(settings, this.#view, this.#actions);
+  }
+
+  step(input: LeaseInput, now: number, random: number): readonly LeaseAction[] {
+    if (this.#is('ended')) return [];
+    this.#passTime(now);
+    this.#handle(input, now, random);
+    this.#makeMove(now);
+    this.#reportHolder(now);
+    this.#followHolder();
+    if (this.#is('ended')) this.#actions.push({ kind: 'ended' });
+    return this.#actions.splice(0);
+  }
+
+  nextWake(): number | undefined {
+    const moveAt = this.#nextMove()?.at;
+    return 'until' in this.#role ? Math.min(this.#role.until, moveAt ?? Infinity) : moveAt;
+  }
+
   /** The known leader. This controller only while it leads. */
-  leader(): Leader | undefined;
+  leader(): Leader | undefined {
+    return this.#holder?.isUs && !this.#is('leading') ? undefined : this.#holder;
+  }
+
   /** The claim of the holder, which may be this controller. */
-  claim(): string | undefined;
-}
+  claim(): string | undefined {
+    const { holder, claim } = this.#view.lease ?? {};
+    return holder === undefined ? undefined : claim;
+  }
 
-export function createLeaseCore(settings: LeaseSettings): LeaseCore {
-  const state = initialState();
-  return {
-    step(input, now, random) {
-      if (state.role.kind === 'ended') return [];
-      const step: Step = { state, settings, now, random, actions: [] };
-      passTime(step);
-      handle(step, input);
-      makeMove(step);
-      reportHolder(step);
-      followHolder(step);
-      if (hasEnded(state)) step.actions.push({ kind: 'ended' });
-      return step.actions;
-    },
-    nextWake: () => nextWake(state, settings),
-    leader: () => leader(state, settings),
-    claim: () => claim(state),
-  };
-}
+  #is(kind: Role['kind']): boolean {
+    return this.#role.kind === kind;
+  }
 
-/** Comes before the input, because the process may have been paused for a long time (S44). */
-function passTime(step: Step): void {
-  const { state, now } = step;
-  const { role } = state;
-  if (role.kind === 'leading' && role.until <= now) endTerm(step, 'lapsed');
-  if (role.kind === 'handing-over' && role.endsAt <= now) finishHandOver(state);
-  forgetOldSigns(step);
-}
+  /** Comes before the input, because the process may have been paused for a long time (S44). */
+  #passTime(now: number): void {
+    const role = this.#role;
+    if (role.kind === 'leading' && role.until <= now) this.#endTerm('lapsed', now);
+    if (role.kind === 'handing-over' && role.until <= now) this.#finishHandOver();
+    this.#view.forgetOldSigns(now);
+  }
 
-function handle(step: Step, input: LeaseInput): void {
-  switch (input.kind) {
-    case 'wake':
+  #handle(input: LeaseInput, now: number, random: number): void {
+    switch (input.kind) {
+      case 'wake':
+        return;
+      case 'campaign':
+        return this.#campaign(input.claim, now);
+      case 'step-down':
+        if (this.#is('watching') || this.#is('handing-over')) return;
+        this.#endTerm('deposed', now);
+        return this.#release('watching', now);
+      case 'hand-over':
+        if (isLeaving(this.#role)) return;
+        this.#endTerm('handed-over', now);
+        return this.#release('ended', now);
+      case 'seen':
+        return this.#view.see(input.sight, now);
+      case 'holder-gone':
+        return this.#onHolderGone(input.holder, now);
+      case 'holder-silent':
+        this.#view.silent = { holder: input.holder, at: now };
+        return;
+      default:
+        return this.#onAnswer(input, now, random);
+    }
+  }
+
+  /** May lead from now on. With another claim than before, this controller was deposed in between. */
+  #campaign(claim: string | undefined, now: number): void {
+    if ('claim' in this.#role && this.#role.claim !== claim) this.#endTerm('deposed', now);
+    const role = this.#role;
+    if (role.kind === 'leading' || isLeaving(role)) return;
+    this.#role = { kind: 'standby', since: role.kind === 'standby' ? role.since : now, claim };
+  }
+
+  #release(next: 'watching' | 'ended', now: number): void {
+    this.#role = { kind: 'handing-over', until: now + this.#settings.handOverMs, next };
+    this.#requests.pausedUntil = 0;
+  }
+
+  /** The Lease is released, or there is no more time for it. */
+  #finishHandOver(): void {
+    if (this.#role.kind === 'handing-over') this.#role = { kind: this.#role.next };
+  }
+
+  #onLeaseChanged(now: number): void {
+    if (this.#view.lease !== undefined && !this.#view.isOurs) this.#endTerm('taken', now);
+    if (!this.#is('leading')) this.#requests.forgetOutdatedErrors();
+  }
+
+  /** Peers may report an ended process falsely, so another engine hears of it only if the Lease has no mark. */
+  #onHolderGone(holder: string, now: number): void {
+    const view = this.#view;
+    if (view.lease?.holder !== holder) return;
+    view.gone = { holder, at: now };
+    const { claim } = view.lease;
+    if (claim !== undefined && view.isHolderGone)
+      this.#actions.push({ kind: 'leader-gone', claim });
+  }
+
+  /** The role may have changed since the request started. Its answer still shows the state of the Lease. */
+  #onAnswer(answer: Extract<LeaseInput, { request: number }>, now: number, random: number): void {
+    const succeeded = this.#requests.onAnswer(answer, {
+      now,
+      random,
+      isStandby: this.#is('standby'),
+    });
+    if (succeeded === undefined) return;
+    const { purpose, startedAt } = succeeded;
+    if (purpose.kind === 'release') this.#finishHandOver();
+    if (purpose.kind !== 'hold') return;
+    this.#extendTerm(purpose, startedAt, now);
+    this.#actions.push({ kind: 'report', report: { kind: 'renewed', ms: now - startedAt } });
+  }
+
+  /**
+   * Starts or extends the term after a successful write. A write with an earlier claim does not count:
+   * the next one writes the current claim.
+   */
+  #extendTerm({ cause, claim }: Hold, startedAt: number, now: number): void {
+    const { renewDeadlineMs, renewEveryMs, retryMs } = this.#settings;
+    const role = this.#role;
+    if ('claim' in role && role.claim !== claim) return;
+    if (!this.#view.isOurs) {
+      // An admission webhook may have removed the holder again. Do not repeat that without a pause.
+      this.#requests.pausedUntil = now + retryMs;
       return;
-    case 'campaign':
-      return campaign(step, input.claim);
-    case 'step-down':
-      return stepDown(step);
-    case 'seen':
-      return onSeen(step, input.sight);
-    case 'holder-gone':
-      return onHolderGone(step, input.holder);
-    case 'holder-silent':
-      step.state.silent = { holder: input.holder, at: step.now };
-      return;
-    case 'hand-over':
-      return handOver(step);
-    default:
-      return onAnswer(step, input);
+    }
+    const until = startedAt + renewDeadlineMs;
+    if (until <= now || (role.kind !== 'leading' && role.kind !== 'standby')) return;
+    const beganAt = role.kind === 'leading' ? role.beganAt : now;
+    this.#role = { kind: 'leading', beganAt, until, renewAt: startedAt + renewEveryMs, claim };
+    this.#actions.push({ kind: 'lead', until });
+    if (role.kind === 'leading') return;
+    const takeover = cause === 'renewal' ? 'resumed' : cause;
+    this.#actions.push({ kind: 'report', report: { kind: 'term-began', cause: takeover } });
+  }
+
+  /** A leader becomes a standby. */
+  #endTerm(end: TermEnd, now: number): void {
+    if (this.#role.kind !== 'leading') return;
+    this.#role = { kind: 'standby', since: now, claim: this.#role.claim };
+    this.#actions.push({ kind: 'stop-leading' });
+    this.#actions.push({ kind: 'report', report: { kind: 'term-ended', end } });
+  }
+
+  #makeMove(now: number): void {
+    const move = this.#nextMove();
+    if (move === undefined || move.at > now) return;
+    if (move.kind === 'end') this.#finishHandOver();
+    else this.#requests.start(move, now);
+  }
+
+  #nextMove(): Move | undefined {
+    const { inFlight, pausedUntil } = this.#requests;
+    if (inFlight !== undefined) return undefined;
+    const move = this.#moveOfRole();
+    return move && { ...move, at: Math.max(move.at, pausedUntil) };
+  }
+
+  #moveOfRole(): Move | undefined {
+    const role = this.#role;
+    const { known, readAt, isOurs, isOutcomeUnknown } = this.#view;
+    switch (role.kind) {
+      case 'standby': {
+        const { since, claim } = role;
+        if (known === undefined) return { at: since + this.#settings.durationMs, kind: 'read' };
+        if (readAt !== undefined) return { at: readAt, kind: 'read' };
+        return { ...this.#view.takeover(known, claim), kind: 'hold', claim };
+      }
+      case 'leading': {
+        if (readAt !== undefined) return { at: readAt, kind: 'read' };
+        // A deleted Lease is created again at once, while standbys still wait for it to expire.
+        const at = known?.lease === undefined ? 0 : role.renewAt;
+        return { at, kind: 'hold', cause: 'renewal', claim: role.claim, beganAt: role.beganAt };
+      }
+      case 'handing-over':
+        if (!isOurs) return { at: 0, kind: isOutcomeUnknown ? 'read' : 'end' };
+        return { at: 0, kind: readAt === undefined ? 'release' : 'read' };
+      default:
+        return undefined;
+    }
+  }
+
+  /** The leader still counts as the holder while it recreates a deleted Lease. */
+  #reportHolder(now: number): void {
+    const { lease, isOurs: isUs } = this.#view;
+    if (lease === undefined && this.#is('leading')) return;
+    const holder = lease?.holder;
+    if (this.#holder?.identity === holder) return;
+    this.#holder = holder === undefined ? undefined : { identity: holder, since: now, isUs };
+    this.#actions.push({ kind: 'report', report: { kind: 'holder', holder, isUs } });
+  }
+
+  #followHolder(): void {
+    const holder = isLeaving(this.#role) ? undefined : this.#view.otherHolder;
+    const following = this.#following;
+    if (following?.identity === holder?.identity && following?.peer === holder?.peer) return;
+    this.#following = holder;
+    this.#actions.push({ kind: 'follow', holder });
   }
 }
 
-function makeMove(step: Step): void {
-  const { state, settings, now } = step;
-  const move = nextMove(state, settings);
-  if (move === undefined || move.at > now) return;
-  if (move.kind === 'end') finishHandOver(state);
-  else startRequest(step, move);
-}
-
-function nextMove(state: LeaseState, settings: LeaseSettings): Move | undefined {
-  if (state.request !== undefined) return undefined;
-  const move = moveOfRole(state, settings);
-  return move && { ...move, at: Math.max(move.at, state.pausedUntil) };
-}
-
-function nextWake(state: LeaseState, settings: LeaseSettings): number | undefined {
-  const { role } = state;
-  const times: number[] = [];
-  if (role.kind === 'leading') times.push(role.until);
-  if (role.kind === 'handing-over') times.push(role.endsAt);
-  const move = nextMove(state, settings);
-  if (move !== undefined) times.push(move.at);
-  return times.length === 0 ? undefined : Math.min(...times);
-}
-
-/** The leader still counts as the holder while it recreates a deleted Lease. */
-function reportHolder(step: Step): void {
-  const { state, settings, now } = step;
-  const lease = state.known?.lease;
-  if (lease === undefined && state.role.kind === 'leading') return;
-  const holder = lease?.holder;
-  if (state.holder?.identity === holder) return;
-  state.holder = holder === undefined ? undefined : { identity: holder, since: now };
-  report(step, { kind: 'holder', holder, isUs: holder === settings.identity });
-}
-
-function followHolder(step: Step): void {
-  const { state, settings, actions } = step;
-  const holder = otherHolder(state, settings);
-  const { following } = state;
-  if (following?.identity === holder?.identity && following?.peer === holder?.peer) return;
-  state.following = holder;
-  actions.push({ kind: 'follow', holder });
-}
-
-function otherHolder({ role, known }: LeaseState, { identity }: LeaseSettings): Holder | undefined {
-  if (isLeaving(role)) return undefined;
-  const { holder, peer } = known?.lease ?? {};
-  if (holder === undefined || peer === undefined || holder === identity) return undefined;
-  return { identity: holder, peer };
-}
-
-function hasEnded({ role }: LeaseState): boolean {
-  return role.kind === 'ended';
-}
-
-function leader({ role, holder }: LeaseState, settings: LeaseSettings): Leader | undefined {
-  if (holder === undefined) return undefined;
-  const isUs = holder.identity === settings.identity;
-  return isUs && role.kind !== 'leading' ? undefined : { ...holder, isUs };
-}
-
-function claim({ known }: LeaseState): string | undefined {
-  const { holder, claim } = known?.lease ?? {};
-  return holder === undefined ? undefined : claim;
+/** Whether this controller will not campaign again. */
+function isLeaving(role: Role): boolean {
+  return role.kind === 'ended' || (role.kind === 'handing-over' && role.next === 'ended');
 }

@@ -5,7 +5,7 @@ import type { LeasesApi } from '../../kube/leader-lease.ts';
 import { requestLease } from '../../kube/lease-api.ts';
 import { type Check, Readiness } from '../../telemetry/health.ts';
 import type { Election, Leader } from '../election.ts';
-import { createLeaseCore, type LeaseCore } from './core.ts';
+import { LeaseCore } from './core.ts';
 import type {
   Holder,
   LeaseAction,
@@ -66,7 +66,7 @@ export class LeaseElection implements Election {
 
   constructor(parts: LeaseElectionParts) {
     this.#parts = parts;
-    this.#core = createLeaseCore(parts.settings);
+    this.#core = new LeaseCore(parts.settings);
     this.#driver = drive({ ...parts, core: this.#core, perform: (one) => this.#perform(one) });
     this.#leaseWatch = parts.api.follow(
       (sight) => {

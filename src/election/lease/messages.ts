@@ -2,26 +2,41 @@ import type { KubeError } from '../../kube/api/kube-error.ts';
 import type { KubeLease, LeaseChange } from '../../kube/leader-lease.ts';
 import type { LeaseAnswer, LeaseRequest, LeaseSight } from '../../kube/lease-api.ts';
 
-/** Times are in milliseconds on this machine's monotonic clock. */
-export interface LeaseSettings {
+/** In milliseconds on this machine's monotonic clock. */
+export const DEFAULT_TIMES = {
+  /**
+   * A standby takes the Lease when it has not seen it change for this time. A quarter more than
+   * `renewDeadlineMs`, in case clocks run at different speeds (docs/adr/0010).
+   */
+  durationMs: 5_000,
+  /**
+   * The leader stops leading this long after the start of its last successful write. One renewal can
+   * hang, or ten can be refused.
+   */
+  renewDeadlineMs: 4_000,
+  /**
+   * The leader renews this long after the start of its last successful write. A renewal is a small
+   * write. It also shows each standby that its watch works.
+   */
+  renewEveryMs: 1_500,
+  /** A renewal that a standby has not seen after this additional time is late. */
+  lateMs: 600,
+  /** The pause after a write that failed for a reason that may pass. */
+  retryMs: 200,
+  /**
+   * A leader removes the mark of a takeover by probe after leading for this time (S43). If it fails
+   * before, the next takeover takes `durationMs`.
+   */
+  probeMarkMs: 30_000,
+  /** The longest time for releasing the Lease. */
+  handOverMs: 2_000,
+} as const;
+
+export interface LeaseSettings extends Readonly<Record<keyof typeof DEFAULT_TIMES, number>> {
   /** The pod's name, `_` and a random part, so that each process has its own. */
   readonly identity: string;
   /** The address of this controller's peer port, `host:port`. */
   readonly peer: string;
-  /** A standby takes the Lease when it has not seen it change for this time. */
-  readonly durationMs: number;
-  /** The leader stops leading this long after the start of its last successful write. */
-  readonly renewDeadlineMs: number;
-  /** The leader renews this long after the start of its last successful write. */
-  readonly renewEveryMs: number;
-  /** A renewal that a standby has not seen after this additional time is late. */
-  readonly lateMs: number;
-  /** The pause after a write that failed for a reason that may pass. */
-  readonly retryMs: number;
-  /** A leader removes the mark of a takeover by probe after leading for this time (S43). */
-  readonly probeMarkMs: number;
-  /** The longest time for releasing the Lease. */
-  readonly handOverMs: number;
   /** Undefined: no claim supersedes another. */
   readonly supersedes?: Supersedes | undefined;
 }
@@ -31,20 +46,6 @@ export interface LeaseSettings {
  * Claims are tags of another engine. This one only writes, compares and clears them (docs/adr/0016).
  */
 export type Supersedes = (claim: string, holders: string) => boolean;
-
-export const DEFAULT_TIMES = {
-  /** A quarter more than `renewDeadlineMs`, in case clocks run at different speeds (docs/adr/0010). */
-  durationMs: 5_000,
-  /** One renewal can hang, or ten can be refused. */
-  renewDeadlineMs: 4_000,
-  /** A renewal is a small write. It also shows each standby that its watch works. */
-  renewEveryMs: 1_500,
-  lateMs: 600,
-  retryMs: 200,
-  /** If the new leader fails within this time, the next takeover takes `durationMs`. */
-  probeMarkMs: 30_000,
-  handOverMs: 2_000,
-} as const;
 
 export type LeaseInput =
   | { readonly kind: 'wake' }

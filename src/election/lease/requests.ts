@@ -1,17 +1,35 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
 import type { KubeLease, LeaseChange } from '../../kube/leader-lease.ts';
-import type { LeaseSight } from '../../kube/lease-api.ts';
-import { isNewerVersion } from '../../kube/lease-api.ts';
-import {
-  type HoldCause,
-  isSameLease,
-  type Purpose,
-  type Request,
-  report,
-  type Step,
-} from './candidate.ts';
-import type { LeaseInput } from './messages.ts';
-import { endTerm, extendTerm, finishHandOver, isHolderGone } from './roles.ts';
+import type { LeaseAnswer } from '../../kube/lease-api.ts';
+import type { Known, LeaseView } from './lease-view.ts';
+import type { LeaseAction, LeaseSettings, TakeoverCause } from './messages.ts';
+
+/** A write of this controller as the holder. */
+export interface Hold {
+  readonly kind: 'hold';
+  readonly cause: TakeoverCause | 'renewal';
+  readonly claim: string | undefined;
+  /** When the term began. Undefined for a standby. */
+  readonly beganAt?: number;
+}
+
+export type Purpose = { readonly kind: 'read' } | { readonly kind: 'release' } | Hold;
+
+interface Request {
+  readonly purpose: Purpose;
+  readonly startedAt: number;
+  /** The state that it is based on: a write succeeds only if the Lease still has this version. */
+  readonly basedOn: Known | undefined;
+}
+
+/** The step in which an answer arrives. */
+interface Moment {
+  readonly now: number;
+  readonly random: number;
+  readonly isStandby: boolean;
+}
+
+type Verb = 'read' | 'write';
 
 /** How long the watch may take to show the change that a standby's write conflicted with. */
 const WATCH_MS = 250;
@@ -20,171 +38,125 @@ const SLOW_RETRY_MS = 2_000;
 /** Adds up to this share to a pause. */
 const JITTER = 0.25;
 
-export function startRequest(step: Step, purpose: Purpose): void {
-  const { state, now, actions } = step;
-  const id = ++state.requests;
-  const claim = 'claim' in state.role ? state.role.claim : undefined;
-  state.request = { id, startedAt: now, basedOn: state.known, claim, purpose };
-  if (purpose.kind === 'read') actions.push({ kind: 'read', request: id });
-  else if (purpose.kind === 'release')
-    write(step, id, { holder: null, peer: null, ...claimChange(step, undefined) });
-  else write(step, id, holding(step, purpose.cause, claim));
-}
+/** Reads and writes the Lease, one request at a time, and tells the view what each answer shows. */
+export class Requests {
+  inFlight: Request | undefined;
+  /** No request before this time, because the last one failed. */
+  pausedUntil = 0;
+  #lastId = 0;
+  readonly #failing = new Map<Verb, KubeError>();
+  readonly #settings: LeaseSettings;
+  readonly #view: LeaseView;
+  readonly #actions: LeaseAction[];
 
-function write({ state, actions }: Step, request: number, change: LeaseChange): void {
-  const lease = state.known?.lease;
-  if (lease === undefined) actions.push({ kind: 'create', request, change });
-  else {
-    const of = { uid: lease.uid, version: lease.version };
-    actions.push({ kind: 'update', request, of, change });
+  constructor(settings: LeaseSettings, view: LeaseView, actions: LeaseAction[]) {
+    this.#settings = settings;
+    this.#view = view;
+    this.#actions = actions;
   }
-}
 
-/** Renewals write all fields of the holder, so that they undo edits by hand. */
-function holding(step: Step, cause: HoldCause, claim: string | undefined): LeaseChange {
-  const { state, settings } = step;
-  const lease = state.known?.lease;
-  const change = {
-    holder: settings.identity,
-    peer: settings.peer,
-    durationSeconds: Math.ceil(settings.durationMs / 1_000),
-    isTakenByProbe: isDueToProbe(step, cause) || (state.isMarked && !mayRemoveMark(step)),
-    ...claimChange(step, claim),
-  };
-  if (lease?.holder === settings.identity) return change;
-  return { ...change, isAcquired: true, transitions: lease ? lease.transitions + 1 : 0 };
+  start(purpose: Purpose, now: number): void {
+    const { known, lease } = this.#view;
+    const request = ++this.#lastId;
+    this.inFlight = { purpose, startedAt: now, basedOn: known };
+    if (purpose.kind === 'read') return void this.#actions.push({ kind: 'read', request });
+    const change =
+      purpose.kind === 'hold'
+        ? this.#holding(purpose, now)
+        : { holder: null, peer: null, ...claimChange(lease, undefined) };
+    if (lease === undefined) return void this.#actions.push({ kind: 'create', request, change });
+    const of = { uid: lease.uid, version: lease.version };
+    this.#actions.push({ kind: 'update', request, of, change });
+  }
+
+  /** Returns the request if it has succeeded. */
+  onAnswer(answer: LeaseAnswer<KubeLease>, moment: Moment): Request | undefined {
+    const request = this.inFlight;
+    if (request === undefined || answer.request !== this.#lastId) return undefined;
+    this.inFlight = undefined;
+    if (answer.kind === 'failed') {
+      this.#onError(request, answer.error, moment);
+      return undefined;
+    }
+    this.#onSuccess(answer.kind === 'read' ? 'read' : 'write');
+    this.#view.learnAnswer(request.basedOn, answer.lease, moment.now);
+    this.#view.markUpToDate();
+    return request;
+  }
+
+  /**
+   * A standby may have nothing to ask any more after the Lease has changed, so no success would end its
+   * errors. If another controller could write the Lease, missing rights are outdated, too: all controllers
+   * use the same service account.
+   */
+  forgetOutdatedErrors(): void {
+    const isHeld = this.#view.lease?.holder !== undefined;
+    for (const [verb, error] of this.#failing) if (isHeld || error.retryable) this.#forget(verb);
+  }
+
+  /** Renewals write all fields of the holder, so that they undo edits by hand. */
+  #holding({ cause, claim, beganAt }: Hold, now: number): LeaseChange {
+    const { identity, peer, durationMs, probeMarkMs } = this.#settings;
+    const { lease, isOurs, isMarked, isHolderGone } = this.#view;
+    // A takeover by probe, or a Raft election that started early because of one.
+    const isDueToProbe = cause === 'probe' || (cause === 'superseded' && isHolderGone);
+    const mayRemoveMark = beganAt !== undefined && now - beganAt >= probeMarkMs;
+    const change = {
+      holder: identity,
+      peer,
+      durationSeconds: Math.ceil(durationMs / 1_000),
+      isTakenByProbe: isDueToProbe || (isMarked && !mayRemoveMark),
+      ...claimChange(lease, claim),
+    };
+    if (isOurs) return change;
+    return { ...change, isAcquired: true, transitions: lease ? lease.transitions + 1 : 0 };
+  }
+
+  #onError({ purpose, basedOn }: Request, error: KubeError, moment: Moment): void {
+    const { now, isStandby } = moment;
+    const view = this.#view;
+    if (purpose.kind === 'read') return this.#onFailure('read', error, moment);
+    if (error.kind === 'conflict') {
+      this.#onSuccess('write');
+      // The other write may even be our own, if only an error was received for it.
+      if (view.isSameLease(basedOn?.lease)) view.readAt = isStandby ? now + WATCH_MS : now;
+    } else if (error.kind === 'notFound' && basedOn?.lease !== undefined) {
+      this.#onSuccess('write');
+      view.learnAnswer(basedOn, undefined, now);
+    } else {
+      this.#onFailure('write', error, moment);
+      if (error.retryable && purpose.kind === 'hold') view.isOutcomeUnknown = true;
+      if (error.kind === 'rejected') view.readAt = now;
+    }
+  }
+
+  /** Pauses, and reports the error unless the last one was of the same kind. */
+  #onFailure(verb: Verb, error: KubeError, { now, random }: Moment): void {
+    this.pausedUntil = now + pauseMs(this.#settings, error) * (1 + JITTER * random);
+    const isNew = this.#failing.get(verb)?.kind !== error.kind;
+    this.#failing.set(verb, error);
+    if (isNew) this.#actions.push({ kind: 'report', report: { kind: 'failing', error } });
+  }
+
+  #onSuccess(verb: Verb): void {
+    this.pausedUntil = 0;
+    this.#forget(verb);
+  }
+
+  #forget(verb: Verb): void {
+    const wasLast = this.#failing.delete(verb) && this.#failing.size === 0;
+    if (wasLast) this.#actions.push({ kind: 'report', report: { kind: 'recovered' } });
+  }
 }
 
 /** Without a claim, removes the claim of the holder before. */
-function claimChange({ state }: Step, claim: string | undefined): Pick<LeaseChange, 'claim'> {
+function claimChange(lease: KubeLease | undefined, claim: string | undefined): LeaseChange {
   if (claim !== undefined) return { claim };
-  return state.known?.lease?.claim === undefined ? {} : { claim: null };
-}
-
-/** A takeover by probe, or a Raft election that started early because of one. */
-function isDueToProbe({ state }: Step, cause: HoldCause): boolean {
-  return cause === 'probe' || (cause === 'superseded' && isHolderGone(state));
-}
-
-function mayRemoveMark({ state: { role }, settings, now }: Step): boolean {
-  return role.kind === 'leading' && now - role.beganAt >= settings.probeMarkMs;
-}
-
-/** The role may have changed since the request started. Its answer still shows the state of the Lease. */
-export function onAnswer(step: Step, answer: Extract<LeaseInput, { request: number }>): void {
-  const { state } = step;
-  const { request } = state;
-  if (request === undefined || request.id !== answer.request) return;
-  state.request = undefined;
-  if (answer.kind === 'failed') return onError(step, request, answer.error);
-  const { lease } = answer;
-  onSuccess(step, answer.kind === 'read' ? 'read' : 'write');
-  if (lease === undefined) learnAbsence(step, request);
-  else learnAnswer(step, request, { version: lease.version, lease });
-  state.readAt = undefined;
-  state.isOutcomeUnknown = false;
-  const { purpose } = request;
-  if (purpose.kind === 'release') finishHandOver(state);
-  if (purpose.kind !== 'hold') return;
-  extendTerm(step, purpose.cause, request);
-  report(step, { kind: 'renewed', ms: step.now - request.startedAt });
-}
-
-function onError(step: Step, request: Request, error: KubeError): void {
-  const { state, now } = step;
-  const { purpose } = request;
-  if (purpose.kind === 'read') return onFailure(step, 'read', error);
-  if (error.kind === 'conflict') {
-    onSuccess(step, 'write');
-    if (!isSameLease(state.known?.lease, request.basedOn?.lease)) return;
-    // The other write may even be our own, if only an error was received for it.
-    state.readAt = state.role.kind === 'standby' ? now + WATCH_MS : now;
-    return;
-  }
-  if (error.kind === 'notFound' && request.basedOn?.lease !== undefined) {
-    onSuccess(step, 'write');
-    return learnAbsence(step, request);
-  }
-  onFailure(step, 'write', error);
-  if (error.retryable && purpose.kind === 'hold') state.isOutcomeUnknown = true;
-  if (error.kind === 'rejected') state.readAt = now;
-}
-
-/** Pauses, and reports the error unless the last one was of the same kind. */
-function onFailure(step: Step, verb: 'read' | 'write', error: KubeError): void {
-  const { state, now, random } = step;
-  state.pausedUntil = now + pauseMs(step, error) * (1 + JITTER * random);
-  const before = state.failing.get(verb);
-  state.failing.set(verb, error);
-  if (before?.kind !== error.kind) report(step, { kind: 'failing', error });
+  return lease?.claim === undefined ? {} : { claim: null };
 }
 
 /** A leader must renew in time, even if the server asks for a longer pause. */
-function pauseMs({ settings }: Step, error: KubeError): number {
+function pauseMs({ retryMs, renewEveryMs }: LeaseSettings, error: KubeError): number {
   if (!error.retryable) return SLOW_RETRY_MS;
-  return Math.min(Math.max(settings.retryMs, error.retryAfterMs), settings.renewEveryMs);
-}
-
-function onSuccess(step: Step, verb: 'read' | 'write'): void {
-  step.state.pausedUntil = 0;
-  forgetErrors(step, [verb]);
-}
-
-/** Takes the state that the watch shows, unless a newer one is known. */
-export function onSeen(step: Step, sight: LeaseSight<KubeLease>): void {
-  const { known } = step.state;
-  if (known === undefined || isNewerVersion(sight.version, known.version)) learn(step, sight);
-}
-
-/**
- * If nothing else was learned during the request, its answer counts even with an older version: an etcd
- * restored from a backup continues with lower versions.
- */
-function learnAnswer(step: Step, { basedOn }: Request, sight: LeaseSight<KubeLease>): void {
-  if (step.state.known === basedOn) learn(step, sight);
-  else onSeen(step, sight);
-}
-
-/** A 404 has no version, so it does not count if anything else was learned during the request. */
-function learnAbsence(step: Step, { basedOn }: Request): void {
-  const { known } = step.state;
-  if (known === basedOn) learn(step, { version: known?.version ?? '0', lease: undefined });
-}
-
-function learn(step: Step, { version, lease }: LeaseSight<KubeLease>): void {
-  const { state, settings, now } = step;
-  const { known } = state;
-  const isSame = known !== undefined && isSameLease(known.lease, lease);
-  state.known = { version, lease, changedAt: isSame ? known.changedAt : now };
-  if (isSame) return;
-  state.readAt = undefined;
-  state.isOutcomeUnknown = false;
-  if (lease !== undefined) {
-    state.isMarked = lease.isTakenByProbe;
-    if (lease.holder !== undefined) state.hasSeenHolder = true;
-    if (lease.holder !== settings.identity) endTerm(step, 'taken');
-  }
-  forgetOutdatedErrors(step);
-}
-
-/**
- * A standby may have nothing to ask any more after the Lease has changed, so no success would end its
- * errors. If another controller could write the Lease, missing rights are outdated, too: all controllers
- * use the same service account.
- */
-function forgetOutdatedErrors(step: Step): void {
-  const { role, failing, known } = step.state;
-  if (role.kind === 'leading') return;
-  const isHeld = known?.lease?.holder !== undefined;
-  forgetErrors(
-    step,
-    [...failing].flatMap(([verb, error]) => (isHeld || error.retryable ? [verb] : [])),
-  );
-}
-
-function forgetErrors(step: Step, verbs: readonly ('read' | 'write')[]): void {
-  const { failing } = step.state;
-  if (failing.size === 0) return;
-  for (const verb of verbs) failing.delete(verb);
-  if (failing.size === 0) report(step, { kind: 'recovered' });
+  return Math.min(Math.max(retryMs, error.retryAfterMs), renewEveryMs);
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createLeaseCore } from '../../../src/election/lease/core.ts';
+import { LeaseCore } from '../../../src/election/lease/core.ts';
 import {
   DEFAULT_TIMES,
   type LeaseAction,
@@ -17,9 +17,9 @@ import { type Inputs, numbers, option, type Subject, type Words } from './rules.
 /** A Lease core whose identity is `us`. Renewals each second make its rules easier to follow. */
 export function leaseCore(given: Words, random: () => number): Subject<LeaseInput> {
   const times = { ...DEFAULT_TIMES, renewEveryMs: 1_000, ...numbers(given) };
-  const core = createLeaseCore({ ...times, identity: 'us', peer: 'us:1', supersedes });
+  const core = new LeaseCore({ ...times, identity: 'us', peer: 'us:1', supersedes });
   const step = (input: LeaseInput, now: number) => core.step(input, now, random()).filter(isNews);
-  return { ...core, inputs: INPUTS, step };
+  return { inputs: INPUTS, step, nextWake: () => core.nextWake() };
 }
 
 /** Each renewal reports its time, and each change of the holder follows from the Lease. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLeaseCore } from '../../../../src/election/lease/core.ts';
+import { LeaseCore } from '../../../../src/election/lease/core.ts';
 import { DEFAULT_TIMES, type LeaseInput } from '../../../../src/election/lease/messages.ts';
 
 /** Returns the reports of each step, which the scripts of the rules leave out. */
 function lease() {
-  const core = createLeaseCore({ ...DEFAULT_TIMES, identity: 'us', peer: 'us:1' });
+  const core = new LeaseCore({ ...DEFAULT_TIMES, identity: 'us', peer: 'us:1' });
   return (now: number, input: LeaseInput) =>
     core
       .step(input, now, 0)
