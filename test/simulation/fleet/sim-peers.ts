@@ -1,8 +1,12 @@
 import type { Clock } from '../../../src/base/clock.ts';
 import type { Random } from '../../../src/base/random.ts';
-import type { ConnectionEnd } from '../../../src/election/peer/core.ts';
-import { encodeHello, HEARTBEAT_MS } from '../../../src/election/peer/server.ts';
-import type { PeerEvents, PeerTransport } from '../../../src/election/peer/watch-peer.ts';
+import {
+  type ConnectionEnd,
+  encodeHello,
+  HEARTBEAT_MS,
+  type PeerEvents,
+  type PeerTransport,
+} from '../../../src/election/peer-port.ts';
 import type { Member } from './sim-member.ts';
 
 /** Attacks on the network between controllers, as shares of the connections (0 to 1). */

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hostPort, parseHostPort } from '../../../../src/base/ip.ts';
-import { encodeHello } from '../../../../src/election/peer/server.ts';
-import { LONGEST_HELLO_BYTES, readHello } from '../../../../src/election/peer/watch-peer.ts';
+import { encodeHello, LONGEST_HELLO_BYTES, readHello } from '../../../../src/election/peer-port.ts';
 
 for (const host of ['10.0.0.1', '127.0.0.1', '::1', '2001:db8::7', '::ffff:10.0.0.1']) {
   test(`S41 the peer address of ${host} can be read back`, () => {

@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import {
-  type ConnectionEnd,
-  type PeerAction,
-  type PeerInput,
-  PeerWatch,
-} from '../../../../src/election/peer/core.ts';
+import type { ConnectionEnd } from '../../../../src/election/peer-port.ts';
+import { type PeerAction, type PeerInput, PeerWatch } from '../../../../src/election/peer-watch.ts';
 
 const HOLDER = 'controller-0_1';
 const OTHER = 'controller-0_2';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import type { ConnectionEnd } from '../../../../src/election/peer/core.ts';
-import {
-  type PeerEvents,
-  type PeerTransport,
-  watchPeer,
-} from '../../../../src/election/peer/watch-peer.ts';
+import type {
+  ConnectionEnd,
+  PeerEvents,
+  PeerTransport,
+} from '../../../../src/election/peer-port.ts';
+import { watchPeer } from '../../../../src/election/peer-watch.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const HOLDER = { identity: 'controller-0_1', peer: '10.0.0.1:45680' };

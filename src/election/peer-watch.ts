@@ -1,14 +1,9 @@
-import { type Backoff, backoffDelay } from '../../base/backoff.ts';
-import type { Core } from '../../base/driver.ts';
-
-/** How a connection ended that the other side closed, or that was never established. */
-export type ConnectionEnd =
-  /** Nothing listens on the port (ECONNREFUSED). */
-  | 'refused'
-  /** An established connection was closed or reset. */
-  | 'closed'
-  /** No answer or no route: this says nothing about the process. */
-  | 'failed';
+import { type Backoff, backoffDelay } from '../base/backoff.ts';
+import type { Timing } from '../base/clock.ts';
+import { type Core, type Driver, drive } from '../base/driver.ts';
+import { parseHostPort } from '../base/ip.ts';
+import type { Holder } from './lease/messages.ts';
+import { type ConnectionEnd, type Hello, type PeerTransport, readHello } from './peer-port.ts';
 
 /** `connection` is the number of the connection that the input is about. */
 export type PeerInput =
@@ -18,12 +13,6 @@ export type PeerInput =
   | { readonly kind: 'hello'; readonly connection: number; readonly hello: Hello | undefined }
   | { readonly kind: 'heartbeat'; readonly connection: number }
   | { readonly kind: 'ended'; readonly connection: number; readonly end: ConnectionEnd };
-
-export interface Hello {
-  readonly identity: string;
-  /** The peer sends a heartbeat this often. Undefined: it sends none, like versions before 1.0.0-alpha.3. */
-  readonly heartbeatMs: number | undefined;
-}
 
 export type PeerAction =
   | { readonly kind: 'connect'; readonly connection: number }
@@ -136,4 +125,43 @@ export class PeerWatch implements Core<PeerInput, PeerAction> {
     this.#silentAt = undefined;
     return [...actions, { kind: 'gone' }];
   }
+}
+
+/**
+ * Watches the process that holds the Lease, and calls `report` again and again while it has ended or is
+ * silent; `report` may dispose of the watch. Watches nothing unless the holder's peer is `address:port`:
+ * a host name from a Lease, which others can write, must not cause DNS queries.
+ */
+export function watchPeer(
+  holder: Holder,
+  report: (sign: 'gone' | 'silent') => void,
+  { transport, clock, random }: Timing & { readonly transport: PeerTransport },
+): Disposable {
+  const address = parseHostPort(holder.peer);
+  if (address === undefined) return new DisposableStack();
+  let open: Disposable | undefined;
+  const connectTo = (connection: number) => {
+    open = transport.connect(address, {
+      onHello: (line) => driver.feed({ kind: 'hello', connection, hello: readHello(line) }),
+      onHeartbeat: () => driver.feed({ kind: 'heartbeat', connection }),
+      onEnded: (end) => driver.feed({ kind: 'ended', connection, end }),
+    });
+  };
+  const driver: Driver<PeerInput> = drive({
+    core: new PeerWatch(holder.identity),
+    clock,
+    random,
+    perform(action) {
+      if (action.kind === 'connect') connectTo(action.connection);
+      else if (action.kind === 'close') open?.[Symbol.dispose]();
+      else report(action.kind);
+    },
+  });
+  driver.feed({ kind: 'wake' });
+  return {
+    [Symbol.dispose]() {
+      driver.stop();
+      open?.[Symbol.dispose]();
+    },
+  };
 }
