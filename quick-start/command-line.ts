@@ -26,12 +26,6 @@ Options:
   --help, --version
 `;
 
-/** A mistake on the command line; the message is for people. */
-export class UsageError extends Error {
-  override readonly name = 'UsageError';
-}
-
-type Verb = 'up' | 'status' | 'down';
 export type Kind = 'plain' | 'secured';
 
 /** What to install. */
@@ -44,7 +38,7 @@ export interface Choice {
 
 /** What a person asked for. */
 export interface Request extends Choice {
-  readonly verb: Verb;
+  readonly verb: 'up' | 'status' | 'down';
   readonly context: string | undefined;
   readonly kubectl: string;
   readonly timeoutMs: number;
@@ -66,15 +60,12 @@ const OPTIONS = {
   version: { type: 'boolean' },
 } as const;
 
-/**
- * Reads the words after the program's name.
- * @throws UsageError
- */
+/** @throws Error with a message for people, after a mistake */
 export function readCommandLine(
-  words: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
+  args: string[],
+  env: NodeJS.ProcessEnv,
 ): Request | 'help' | 'version' {
-  const { values, positionals } = parsed(words);
+  const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
   if (values.help || positionals[0] === 'help') return 'help';
   if (values.version) return 'version';
   return {
@@ -91,31 +82,22 @@ export function readCommandLine(
   };
 }
 
-function parsed(words: readonly string[]) {
-  try {
-    return parseArgs({ args: [...words], options: OPTIONS, allowPositionals: true });
-  } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
-  }
-}
-
-function verbOf([verb, ...more]: readonly string[]): Verb {
-  if (verb === undefined) throw new UsageError('say what to do: up, status or down');
-  if (more.length > 0)
-    throw new UsageError(`one thing at a time, not ${[verb, ...more].join(' ')}`);
+function verbOf([verb, ...more]: readonly string[]): Request['verb'] {
+  if (verb === undefined) throw new Error('say what to do: up, status or down');
+  if (more.length > 0) throw new Error(`one thing at a time, not ${[verb, ...more].join(' ')}`);
   if (verb === 'up' || verb === 'status' || verb === 'down') return verb;
-  throw new UsageError(`"${verb}" is not up, status or down`);
+  throw new Error(`"${verb}" is not up, status or down`);
 }
 
 /** HashiCorp's images are called vault, those of OpenBao by its name. */
 function cliOf(given: string | undefined, image = 'openbao'): Choice['cli'] {
   const name = given ?? (/(?:^|\/)vault(?:-enterprise)?(?:[:@]|$)/.test(image) ? 'vault' : 'bao');
   if (name === 'bao' || name === 'vault') return name;
-  throw new UsageError(`--vault-cli is bao or vault, not "${name}"`);
+  throw new Error(`--vault-cli is bao or vault, not "${name}"`);
 }
 
 function secondsOf(text: string): number {
   const seconds = Number(text);
   if (text.trim() !== '' && seconds > 0 && Number.isFinite(seconds)) return seconds;
-  throw new UsageError(`--timeout takes seconds, not "${text}"`);
+  throw new Error(`--timeout takes seconds, not "${text}"`);
 }

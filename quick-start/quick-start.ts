@@ -1,20 +1,18 @@
 import { createInterface } from 'node:readline/promises';
 import { systemClock } from '../src/base/clock.ts';
+import { messageOf } from '../src/base/errors.ts';
 import { version } from '../src/base/version.ts';
-import { HELP, readCommandLine, UsageError } from './command-line.ts';
+import { HELP, readCommandLine } from './command-line.ts';
 import { spawnKubectl } from './kubectl.ts';
 import { perform } from './perform.ts';
 
-async function main(): Promise<void> {
-  const request = readCommandLine(process.argv.slice(2), process.env);
-  if (request === 'help') return console.log(HELP.trimEnd());
-  if (request === 'version') return console.log(version());
-  process.exitCode = await perform(request, {
-    kubectl: spawnKubectl(request.kubectl, request.context),
-    clock: systemClock,
-    say: (text) => process.stdout.write(`${text}\n`),
-    agree: process.stdin.isTTY ? agree : undefined,
-  });
+function readOrExplain() {
+  try {
+    return readCommandLine(process.argv.slice(2), process.env);
+  } catch (error) {
+    console.error(`${messageOf(error)}\n\n${HELP}`);
+    return 'mistake';
+  }
 }
 
 async function agree(question: string): Promise<boolean> {
@@ -28,10 +26,15 @@ async function agree(question: string): Promise<boolean> {
 
 // A reader that closes the pipe early (`| head`) is no error. The program can be run again to continue.
 process.stdout.once('error', () => process.exit(1));
-try {
-  await main();
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error;
-  console.error(`${error.message}\n\n${HELP}`);
-  process.exitCode = 2;
+const request = readOrExplain();
+if (request === 'mistake') process.exitCode = 2;
+else if (request === 'help') console.log(HELP.trimEnd());
+else if (request === 'version') console.log(version());
+else {
+  process.exitCode = await perform(request, {
+    kubectl: spawnKubectl(request.kubectl, request.context),
+    clock: systemClock,
+    say: (text) => process.stdout.write(`${text}\n`),
+    agree: process.stdin.isTTY ? agree : undefined,
+  });
 }

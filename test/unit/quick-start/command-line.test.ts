@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { HELP, readCommandLine, UsageError } from '../../../quick-start/command-line.ts';
+import { HELP, readCommandLine } from '../../../quick-start/command-line.ts';
 import { spawnKubectl } from '../../../quick-start/kubectl.ts';
 import { ROOT } from '../../../quick-start/workloads.ts';
 
@@ -50,16 +50,16 @@ for (const [image, cli] of Object.entries(clis)) {
   });
 }
 
-for (const line of [
-  '',
-  'upp',
-  'up down',
-  'up --secure',
-  'up --timeout soon',
-  'up --vault-cli sh',
-]) {
+for (const [line, explanation] of [
+  ['', /say what to do/],
+  ['upp', /"upp" is not up, status or down/],
+  ['up down', /one thing at a time/],
+  ['up --secure', /Unknown option '--secure'/],
+  ['up --timeout soon', /--timeout takes seconds/],
+  ['up --vault-cli sh', /--vault-cli is bao or vault/],
+] as const) {
   test(`"${line}" is refused with an explanation`, () => {
-    assert.throws(() => readCommandLine(line.split(' ').filter(Boolean), {}), UsageError);
+    assert.throws(() => readCommandLine(line.split(' ').filter(Boolean), {}), explanation);
   });
 }
 
