@@ -1,8 +1,7 @@
 import type { Kind } from './command-line.ts';
-import { REMOVE_POLICY } from './injection.ts';
-import { command, get, type Kubectl, type KubeObject } from './kubectl.ts';
+import { command, get, type Kubectl, type KubeObject, manifest, Trouble } from './kubectl.ts';
 import type { Step } from './steps.ts';
-import { Trouble } from './trouble.ts';
+import { needsPolicies } from './workloads.ts';
 
 export const NAMESPACES = ['vault', 'kubernetes-vault', 'sample-app'] as const;
 
@@ -21,6 +20,11 @@ const MARK = 'kubernetes-vault-quick-start';
 
 export const THE_NAMESPACES = `namespaces ${NAMESPACES.join(' ')} --ignore-not-found`;
 const THE_REST = `${CLUSTER_WIDE.join(' ')} --ignore-not-found`;
+const POLICY_KINDS = ['mutating', 'validating'].flatMap((kind) => [
+  `${kind}admissionpolicies`,
+  `${kind}admissionpolicybindings`,
+]);
+const THE_POLICY = `${POLICY_KINDS.join(',')} -l ${MARK}`;
 
 export const markOf = ({ metadata }: KubeObject) => metadata.labels?.[MARK];
 const isLeaving = ({ metadata }: KubeObject) => metadata.deletionTimestamp !== undefined;
@@ -60,9 +64,8 @@ export function* createNamespaces(kind: Kind): Iterable<Step> {
 
   // Pod Security as in the manifests, because it must also apply to what is created before them.
   const labels = { [MARK]: kind, 'pod-security.kubernetes.io/enforce': 'restricted' };
-  const namespace = { apiVersion: 'v1', kind: 'Namespace' };
-  const items = NAMESPACES.map((name) => ({ ...namespace, metadata: { name, labels } }));
-  const input = () => JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+  const objects = NAMESPACES.map((name) => ({ kind: 'Namespace', metadata: { name, labels } }));
+  const input = () => manifest(...objects);
   const byHand = [
     ...NAMESPACES.map((name) => `kubectl create namespace ${name}`),
     `kubectl label namespace ${NAMESPACES.join(' ')} ${MARK}=${kind}`,
@@ -90,7 +93,13 @@ export function* down(): Iterable<Step> {
       throw new Trouble(what, 'find the release: helm list -A');
     },
   };
-  yield REMOVE_POLICY;
+  yield {
+    title: 'Remove the admission policy',
+    why: 'it is outside of the namespaces',
+    whySkip: needsPolicies,
+    isDone: async (kubectl) => (await get(kubectl, THE_POLICY)).length === 0,
+    run: [command(`delete ${THE_POLICY}`)],
+  };
   yield {
     title: 'Remove the cluster roles and their bindings',
     why: 'they are outside of the namespaces',

@@ -1,11 +1,9 @@
 import type { Kind, Request } from './command-line.ts';
-import { ANNOTATED_APP } from './injection.ts';
-import { type Kubectl, output } from './kubectl.ts';
+import { type Kubectl, output, readable, Trouble } from './kubectl.ts';
 import { down, NAMESPACES } from './namespaces.ts';
 import { status } from './status.ts';
 import { carryOut, heading, type World } from './steps.ts';
-import { readable, Trouble } from './trouble.ts';
-import { up } from './up.ts';
+import { ANNOTATED_APP, up } from './up.ts';
 import { getWorkload } from './workloads.ts';
 
 /** Runs the command, and returns the exit code of the program. */

@@ -1,9 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { Choice } from './command-line.ts';
-import { command, get, getField, type Kubectl } from './kubectl.ts';
+import { command, get, getField, type Kubectl, manifest, Trouble } from './kubectl.ts';
 import type { Check, Step, Verdict } from './steps.ts';
-import { Trouble } from './trouble.ts';
 import { Vault } from './vault.ts';
 import { type Pod, stuckContainer, withImages } from './workloads.ts';
 
@@ -92,19 +91,16 @@ async function judgeCaPod(kubectl: Kubectl): Promise<Verdict> {
 function tlsObjects(issued: string): string {
   const pem = (field: string) => `${JSON.parse(issued).data[field].trim()}\n`;
   const configMaps = VAULTS_CLIENTS.map((namespace) => ({
-    apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'vault-ca', namespace },
     data: { 'ca.crt': pem('issuing_ca') },
   }));
-  const secret = {
-    apiVersion: 'v1',
+  return manifest(...configMaps, {
     kind: 'Secret',
     type: 'kubernetes.io/tls',
     metadata: { name: 'vault-tls', namespace: 'vault' },
     stringData: { 'tls.crt': pem('certificate'), 'tls.key': pem('private_key') },
-  };
-  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [...configMaps, secret] });
+  });
 }
 
 /** Whether Vault's certificate is valid for another day, and each client has the CA that verifies it. */

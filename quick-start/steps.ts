@@ -1,6 +1,5 @@
 import { type Clock, pause } from '../src/base/clock.ts';
-import { type Command, type Kubectl, output } from './kubectl.ts';
-import { CommandFailed, Trouble } from './trouble.ts';
+import { type Command, CommandFailed, type Kubectl, output, Trouble } from './kubectl.ts';
 
 /** If Vault refuses one of its commands, the answer is no. */
 export type Check = (kubectl: Kubectl) => Promise<boolean>;

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import type { Choice } from './command-line.ts';
-import { annotatedApp, installPolicy } from './injection.ts';
 import { command, get, getField, type Kubectl, output } from './kubectl.ts';
 import { createNamespaces } from './namespaces.ts';
 import { externalCa, kubernetesAuth, metricsCertificates, vaultsPart } from './secured.ts';
 import type { Step } from './steps.ts';
 import { Vault } from './vault.ts';
-import { APP_LOGS, accessorsIn, apply, rollout } from './workloads.ts';
+import { APP_LOGS, accessorsIn, apply, needsPolicies, rollout } from './workloads.ts';
 
 /** The role_id in the sample app's pods. It is no secret. */
 export const ROLE_ID = '313b0821-4ff6-1df8-54dd-c3eea5d3b8b1';
+export const ANNOTATED_APP = 'annotated-app';
 const TOKEN_SECRET = 'kubernetes-vault-token -n kubernetes-vault';
 
 /** The steps from an empty cluster to a sample app with tokens. */
@@ -19,8 +19,17 @@ export function* up(choice: Choice): Iterable<Step> {
   const vault = new Vault(choice.cli);
 
   yield* createNamespaces(choice.kind);
-  if (isSecured) yield* externalCa(choice);
-  else yield installPolicy(choice);
+  if (isSecured) {
+    yield* externalCa(choice);
+  } else {
+    // This comes well before the app, because API servers take a second or two to load a policy.
+    yield {
+      title: 'Install the admission policy (Kubernetes 1.36 or later)',
+      why: 'it adds the init container to annotated pods',
+      whySkip: needsPolicies,
+      run: apply(choice, join(folder, 'injection')),
+    };
+  }
   yield {
     title: 'Start Vault',
     why: 'in development mode, it starts empty and unsealed',
@@ -51,7 +60,17 @@ export function* up(choice: Choice): Iterable<Step> {
   const roles = 'one becomes the leader, the others are standbys';
   yield rollout('kubernetes-vault', 'Wait for the controllers', roles);
   yield* appsHaveTokens(vault);
-  if (!isSecured) yield* annotatedApp(choice);
+  if (isSecured) return;
+
+  yield {
+    title: 'Start an app with two annotations (Kubernetes 1.36 or later)',
+    why: 'they ask for a secret in a variable',
+    whySkip: needsPolicies,
+    run: apply(choice, join(folder, ANNOTATED_APP)),
+  };
+  const why = 'it starts once it has its variable';
+  const wait = rollout(ANNOTATED_APP, 'Wait for that app', why, 'sample-app');
+  yield { ...wait, whySkip: needsPolicies };
 }
 
 /** What the app has in Vault: a secret, a policy to read it, and a role with that policy. */

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseGoDuration } from '../src/base/duration.ts';
 import { type Command, command, type Kubectl, output } from './kubectl.ts';
 import type { Check, Step } from './steps.ts';
 import { ROOT } from './workloads.ts';
@@ -30,9 +31,8 @@ export class Vault {
 
   /** Those of all valid tokens. */
   async accessors(kubectl: Kubectl): Promise<readonly string[]> {
-    return JSON.parse(
-      await output(kubectl, this.command('list -format=json auth/token/accessors')),
-    );
+    const list = this.command('list -format=json auth/token/accessors');
+    return JSON.parse(await output(kubectl, list));
   }
 
   enable(list: 'auth' | 'secrets', path: string, words = path): Work {
@@ -56,11 +56,8 @@ export class Vault {
 
   /** A policy in the folder of the manifests. */
   policy(folder: string, name: string, why: string): Step {
-    const from = join(
-      folder,
-      'policies',
-      `${name === 'kubernetes-vault' ? 'controller' : name}.hcl`,
-    );
+    const file = name === 'kubernetes-vault' ? 'controller' : name;
+    const from = join(folder, 'policies', `${file}.hcl`);
     const text = readFileSync(join(ROOT, from), 'utf8');
     // A checkout on Windows can have other line ends.
     const lines = (policy: string) => policy.replaceAll('\r\n', '\n').trim();
@@ -75,6 +72,6 @@ export class Vault {
 
 /** Vault answers with durations in seconds. */
 function asStored(value: string): string {
-  const [, count, unit] = /^(\d+)([mh])$/.exec(value) ?? [];
-  return unit === undefined ? value : String(Number(count) * (unit === 'h' ? 3_600 : 60));
+  const ms = parseGoDuration(value);
+  return ms === undefined ? value : String(ms / 1_000);
 }

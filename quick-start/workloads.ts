@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Choice } from './command-line.ts';
-import { type Command, command, get, type Kubectl, type KubeObject } from './kubectl.ts';
+import { type Command, command, get, type Kubectl, type KubeObject, output } from './kubectl.ts';
 import type { Step, Verdict } from './steps.ts';
 
 /** The project's folder. */
@@ -31,6 +31,12 @@ export function withImages(manifests: string, { imagePrefix, vaultImage, cli }: 
   return manifests
     .replace(/(?<=^[ -]*image: )\S+$|(?<=')kubernetes-vault-init:/gm, chosen)
     .replace(/(?<=^ *- )bao$/gm, cli);
+}
+
+/** On older clusters, the quick start has only the app with an init container of its own. */
+export async function needsPolicies(kubectl: Kubectl): Promise<string | undefined> {
+  const served = await output(kubectl, 'get --raw /apis/admissionregistration.k8s.io/v1');
+  return served.includes('mutatingadmissionpolicies') ? undefined : 'it needs Kubernetes 1.36';
 }
 
 type Deployment = KubeObject & {
@@ -67,10 +73,8 @@ export async function getWorkload(
   app: string,
   namespace = app,
 ): Promise<Workload> {
-  const items = await get<Deployment | Pod>(
-    kubectl,
-    `deployments,pods -n ${namespace} -l app=${app}`,
-  );
+  const what = `deployments,pods -n ${namespace} -l app=${app}`;
+  const items = await get<Deployment | Pod>(kubectl, what);
   const pods = items.filter((item) => item.kind === 'Pod');
   return {
     deployment: items.find((item) => item.kind === 'Deployment'),
@@ -92,9 +96,8 @@ export function judgeRollout({ deployment, pods }: Workload): Verdict {
   const what = `${ready} of ${spec.replicas} are ready`;
   const isCurrent = observedGeneration === metadata.generation && replicas === updatedReplicas;
   if (isCurrent && ready >= spec.replicas) return { state: 'ready', what };
-  const stuck = pods
-    .map((pod) => stuckContainer(pod, metadata.namespace ?? metadata.name))
-    .find(Boolean);
+  const namespace = metadata.namespace ?? metadata.name;
+  const stuck = pods.map((pod) => stuckContainer(pod, namespace)).find(Boolean);
   return stuck ?? refusedPods(deployment) ?? { state: 'waiting', what };
 }
 
