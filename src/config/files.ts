@@ -1,84 +1,98 @@
 import { type ClusterKeys, ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
 import { codeOf, messageOf } from '../base/errors.ts';
-import type { KeyPair } from '../base/pem.ts';
 import {
+  type ClientCertificateFiles,
   certificateBundle,
   checkPrivateKey,
   NoCertificatesError,
-  parseCertificates,
   UnfitKeyError,
 } from '../base/pem.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
-import { keyPath, type Path, type Problem, repeatable } from './problem.ts';
-import { file } from './values.ts';
-import { type Scalar, type Tree, valueAt } from './yaml/tree.ts';
+import { type Flaw, type Problem, repeatable } from './problem.ts';
+import { file } from './schema/values.ts';
+import { positionOf, scalarAt, type Tree } from './yaml/tree.ts';
 
-/** The content of the files that the configuration names. */
+/** The files whose content is needed at start. */
 export interface ConfiguredFiles {
   /** The PEM certificates, without other text of the file. */
-  readonly vaultCa: string | undefined;
-  /** The certificate that the controller shows to Vault, and its key. */
-  readonly vaultClient: KeyPair | undefined;
-  readonly clusterKeys: ClusterKeys | undefined;
+  readonly vaultCa: { readonly path: string; readonly pem: string } | undefined;
+  /** For a Vault that requires a client certificate. */
+  readonly vaultClient: ClientCertificateFiles | undefined;
+  readonly clusterKeys: { readonly path: string; readonly keys: ClusterKeys } | undefined;
 }
 
-const CREDENTIALS = [
-  ['vault', 'tokenFile'],
-  ['vault', 'auth', 'kubernetes', 'tokenFile'],
-  ['vault', 'auth', 'approle', 'secretIdFile'],
-];
-const VAULT_CA = ['vault', 'tls', 'caCert'];
-const VAULT_CLIENT = [
-  ['vault', 'tls', 'clientCert'],
-  ['vault', 'tls', 'clientKey'],
-] as const;
-const CLIENT_CA = ['prometheus', 'tls', 'caCert'];
-const METRICS_SERVER = [
-  ['prometheus', 'tls', 'certFile'],
-  ['prometheus', 'tls', 'certKey'],
-] as const;
-const CLUSTER_KEYS = ['cluster', 'keyFile'];
+const CREDENTIALS = ['tokenFile', 'auth.kubernetes.tokenFile', 'auth.approle.secretIdFile'];
 const FILE_OF_KEYS = 'file of keys (a line of `openssl rand -base64 32` for each)';
 
-/**
- * Checks all files that the configuration names, and returns the content of those that are needed
- * at start.
- */
+/** Checks all files that the configuration names, and adds what is wrong to `problems`. */
 export function readConfiguredFiles(
   tree: Tree,
   readFile: ReadFile,
-): { files: ConfiguredFiles; problems: readonly Problem[] } {
-  const problems: Problem[] = [];
-  const read = <T>(path: Path, parse: (content: string) => T, what = 'PEM file'): T | undefined => {
-    const named = valueAt(tree, path);
-    if (named?.kind !== 'scalar' || !file.safeParse(named.text).success) return undefined;
+  problems: Problem[],
+): ConfiguredFiles {
+  const read = <T extends object>(
+    key: string,
+    parse: (content: string) => T,
+    what = 'PEM file',
+  ) => {
+    const named = scalarAt(tree, key.split('.'));
+    if (named === undefined || !file.safeParse(named.text).success) return undefined;
     try {
-      return parse(readFile(named.text));
+      return { path: named.text, ...parse(readFile(named.text)) };
     } catch (error) {
-      problems.push(fileProblem(path, named, what, error));
+      const name = repeatable(named.expandedFrom ?? named.text);
+      problems.push({ at: positionOf(tree, key.split('.')), key, ...explain(error, name, what) });
       return undefined;
     }
   };
-  // Their content may change later, so only check that they can be read.
-  for (const path of CREDENTIALS) read(path, () => {}, 'file');
-  const identity = ([certFile, keyFile]: readonly [Path, Path]) => {
-    const chain = read(certFile, certificateBundle);
-    const key = read(keyFile, (content) => {
-      checkPrivateKey(content, chain);
-      return new Secret(content);
+  const certificates = (content: string) => ({ pem: certificateBundle(content) });
+  const identity = (ofCertificate: string, ofKey: string) => {
+    const chain = read(ofCertificate, certificates);
+    const key = read(ofKey, (content) => {
+      checkPrivateKey(content, chain?.pem);
+      return { secret: new Secret(content) };
     });
-    return chain === undefined || key === undefined ? undefined : { chain, key };
+    if (chain === undefined || key === undefined) return undefined;
+    return {
+      certFile: chain.path,
+      keyFile: key.path,
+      first: { chain: chain.pem, key: key.secret },
+    };
   };
+  // Their content may change later, so only check that they can be read.
+  for (const key of CREDENTIALS) read(`vault.${key}`, () => ({}), 'file');
   const files = {
-    vaultCa: read(VAULT_CA, certificateBundle),
-    vaultClient: identity(VAULT_CLIENT),
-    clusterKeys: read(CLUSTER_KEYS, parseClusterKeys, FILE_OF_KEYS),
+    vaultCa: read('vault.tls.caCert', certificates),
+    vaultClient: identity('vault.tls.clientCert', 'vault.tls.clientKey'),
+    clusterKeys: read(
+      'cluster.keyFile',
+      (text) => ({ keys: parseClusterKeys(text) }),
+      FILE_OF_KEYS,
+    ),
   };
-  read(CLIENT_CA, parseCertificates);
-  identity(METRICS_SERVER);
-  return { files, problems };
+  read('prometheus.tls.caCert', certificates);
+  identity('prometheus.tls.certFile', 'prometheus.tls.certKey');
+  return files;
+}
+
+function explain(error: unknown, name: string, what: string): Flaw {
+  const advice = adviceOnPem(error);
+  const wasRead = advice !== undefined || error instanceof ClusterKeysError;
+  return {
+    wrong: `the file "${name}" ${wasRead ? messageOf(error) : whyUnreadable(error)}`,
+    write: advice ?? `name a ${what} that this process can read, and mount it into the pod`,
+  };
+}
+
+/** Undefined if the error is not about the content of a PEM file. */
+function adviceOnPem(error: unknown): string | undefined {
+  if (error instanceof UnfitKeyError) return "name the certificate's own key, as unencrypted PEM";
+  if (!(error instanceof NoCertificatesError)) return undefined;
+  return error.cause === undefined
+    ? 'name a file with PEM certificates'
+    : 'replace that certificate with an intact copy, or remove it';
 }
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -94,25 +108,4 @@ const REASONS: Readonly<Record<string, string>> = {
 export function whyUnreadable(error: unknown): string {
   const code = codeOf(error);
   return REASONS[code] ?? `cannot be read (${sanitize(code)})`;
-}
-
-/** Undefined if the error is not about the content of a PEM file. */
-function adviceOnPem(error: unknown): string | undefined {
-  if (error instanceof UnfitKeyError) return "name the certificate's own key, as unencrypted PEM";
-  if (!(error instanceof NoCertificatesError)) return undefined;
-  return error.cause === undefined
-    ? 'name a file with PEM certificates'
-    : 'replace that certificate with an intact copy, or remove it';
-}
-
-function fileProblem(path: Path, named: Scalar, what: string, error: unknown): Problem {
-  const advice = adviceOnPem(error);
-  const wasRead = advice !== undefined || error instanceof ClusterKeysError;
-  const reason = wasRead ? messageOf(error) : whyUnreadable(error);
-  return {
-    at: named.at,
-    key: keyPath(path),
-    wrong: `the file "${repeatable(named.expandedFrom ?? named.text)}" ${reason}`,
-    write: advice ?? `name a ${what} that this process can read, and mount it into the pod`,
-  };
 }

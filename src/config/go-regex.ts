@@ -25,9 +25,7 @@ export function compileGoRegex(source: string): CompiledRegex {
 
 /** The same for a whole name, case-sensitive. */
 export function compileWholeGoRegex(source: string): CompiledRegex {
-  if (source.startsWith('(?i)')) {
-    return 'names are compared case-sensitively here: remove (?i)';
-  }
+  if (source.startsWith('(?i)')) return 'names are compared case-sensitively here: remove (?i)';
   const bare = compile(source, 'u');
   return bare instanceof RegExp ? new RegExp(`^(?:${bare.source})$`, 'u') : bare;
 }

@@ -1,22 +1,16 @@
 import type { Environment, ReadFile } from '../base/user-text.ts';
-import { endsInApiPath } from '../wire/vault-address.ts';
 import { readConfiguredFiles } from './files.ts';
-import { ignoredVariables } from './ignored-variables.ts';
-import { inFileOrder, MISSING, type Problem } from './problem.ts';
-import { contradictions, equalPorts, idleRaftKeys, TOKENS } from './rules.ts';
+import { type Flaw, inFileOrder, MISSING, type Problem } from './problem.ts';
+import { contradictions, TOKENS } from './rules.ts';
 import { checkValues } from './schema/check-values.ts';
 import { type Settings, toSettings } from './settings.ts';
+import { ignoredVariables, settingsWarnings, type Warning } from './warnings.ts';
 import { expandTree } from './yaml/expand.ts';
-import { parseTree } from './yaml/parse-tree.ts';
 import { foreignComment } from './yaml/syntax-problem.ts';
-import { isEmpty, isSet, type Mapping, type Tree } from './yaml/tree.ts';
+import { isEmpty, isSet, parseTree, type Tree } from './yaml/tree.ts';
 
 export type Loaded =
-  | {
-      readonly ok: true;
-      readonly settings: Settings;
-      readonly warnings: readonly { readonly key: string; readonly text: string }[];
-    }
+  | { readonly ok: true; readonly settings: Settings; readonly warnings: readonly Warning[] }
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 /**
@@ -30,25 +24,41 @@ export function loadSettings(text: string, environment: Environment, readFile: R
 }
 
 function load(text: string, environment: Environment, readFile: ReadFile): Loaded {
-  const parsed = parseTree(text);
-  const { tree } = parsed;
-  if (tree === undefined) return { ok: false, problems: parsed.problems };
-  if (tree.kind !== 'mapping') return { ok: false, problems: [noMapping(tree)] };
-  if (['apiVersion', 'kind'].every((key) => isSet(tree, [key]))) {
-    return { ok: false, problems: [{ ...MANIFEST, at: tree.at }] };
-  }
-  const expanded = expandTree(tree, environment);
-  const { config, problems: ofValues } = checkValues(expanded.tree);
-  const { files, problems: ofFiles } = readConfiguredFiles(expanded.tree, readFile);
-  const ofRules = [...contradictions(expanded.tree), ...equalPorts(expanded.tree)];
-  const problems = withoutConsequences([...ofValues, ...ofRules, ...ofFiles]);
-  const unread = [...parsed.problems, ...expanded.problems];
-  if (unread.length > 0 || problems.length > 0 || config === undefined) {
-    return { ok: false, problems: inFileOrder([...unread, ...withoutKeysOf(unread, problems)]) };
+  const unread: Problem[] = [];
+  const written = parseTree(text, unread);
+  if (written === undefined) return { ok: false, problems: unread };
+  const flaw = noConfiguration(written);
+  if (flaw !== undefined) return { ok: false, problems: [{ at: written.at, key: '', ...flaw }] };
+  const tree = expandTree(written, environment, unread);
+  const invalid: Problem[] = [];
+  const config = checkValues(tree, invalid);
+  invalid.push(...contradictions(tree));
+  const files = readConfiguredFiles(tree, readFile, invalid);
+  // If a value could not be read, further problems with the same key do not help.
+  const keys = new Set(unread.map(({ key }) => key));
+  const problems = [...unread, ...withoutConsequences(invalid).filter(({ key }) => !keys.has(key))];
+  if (problems.length > 0 || config === undefined) {
+    return { ok: false, problems: inFileOrder(problems) };
   }
   const settings = toSettings(config, files);
-  const warnings = settingsWarnings(settings, expanded.tree);
-  return { ok: true, settings, warnings: [...warnings, ...ignoredVariables(tree, environment)] };
+  const warnings = [...settingsWarnings(settings, tree), ...ignoredVariables(written, environment)];
+  return { ok: true, settings, warnings };
+}
+
+function noConfiguration(tree: Tree): Flaw | undefined {
+  if (isSet(tree, 'apiVersion') && isSet(tree, 'kind')) {
+    const wrong = 'this is a Kubernetes manifest, not the configuration inside it';
+    return { wrong, write: 'write only the settings, which begin with `vault:`' };
+  }
+  if (tree.kind === 'mapping') return undefined;
+  const nothing: Tree = { kind: 'mapping', at: tree.at, children: new Map() };
+  const missing: Problem[] = [];
+  checkValues(nothing, missing);
+  missing.push(...contradictions(nothing));
+  return {
+    wrong: isEmpty(tree) ? 'there are no settings' : 'the settings are not `key: value` lines',
+    write: `write at least ${missing.map(({ key }) => key).join(', ')}`,
+  };
 }
 
 /** A key that is misspelt, misplaced or in a section that cannot be read is not missing as well. */
@@ -62,91 +72,4 @@ function withoutConsequences(problems: readonly Problem[]): Problem[] {
     if (wrong !== MISSING) return true;
     return !(key === 'vault.token' ? TOKENS : [key]).some(isExplained);
   });
-}
-
-const MANIFEST = {
-  key: '',
-  wrong: 'this is a Kubernetes manifest, not the configuration inside it',
-  write: 'write only the settings, which begin with `vault:`',
-};
-
-function noMapping(tree: Exclude<Tree, Mapping>): Problem {
-  const nothing: Tree = { kind: 'mapping', at: tree.at, entries: new Map() };
-  const missing = [...checkValues(nothing).problems, ...contradictions(nothing)];
-  return {
-    at: tree.at,
-    key: '',
-    wrong: isEmpty(tree) ? 'there are no settings' : 'the settings are not `key: value` lines',
-    write: `write at least ${missing.map(({ key }) => key).join(', ')}`,
-  };
-}
-
-/** If a value could not be read, further problems with the same key do not help. */
-function withoutKeysOf(unread: readonly Problem[], problems: readonly Problem[]): Problem[] {
-  const keys = new Set(unread.map(({ key }) => key));
-  return problems.filter(({ key }) => !keys.has(key));
-}
-
-type Warning = readonly [applies: boolean, key: string, text: string];
-
-/** Valid settings, written in `tree`, that are risky or have no effect. */
-function settingsWarnings(settings: Settings, tree: Tree) {
-  const { vault, kubernetes, authorization, election } = settings;
-  const { watch } = kubernetes;
-  const warnings: readonly Warning[] = [
-    [
-      watch.kind === 'one' && watch.name === 'all',
-      'kubernetes.watchNamespace',
-      'means the namespace called "all"; for all namespaces, write "*"',
-    ],
-    ...vaultWarnings(vault),
-    [
-      authorization === undefined,
-      'authorization',
-      'is not set: anyone who may create pods in a watched namespace can get the credential of any AppRole; restrict this with authorization.rules',
-    ],
-    [authorization?.length === 0, 'authorization.rules', 'is empty: every pod is refused'],
-    [
-      election.kind === 'raft' && election.keyFile === undefined,
-      'cluster.insecure',
-      'lets anyone who can reach the cluster ports join and influence the election; set cluster.keyFile outside of tests',
-    ],
-  ];
-  const idle = 'has no effect: only `election: raft` uses it';
-  return [
-    ...warnings.flatMap(([applies, key, text]) => (applies ? [{ key, text }] : [])),
-    ...idleRaftKeys(tree).map((key) => ({ key, text: idle })),
-  ];
-}
-
-function vaultWarnings(vault: Settings['vault']): readonly Warning[] {
-  const isHttp = vault.url.protocol === 'http:';
-  const logsIn = vault.ownToken.kind === 'kubernetes' || vault.ownToken.kind === 'approle';
-  return [
-    [
-      isHttp,
-      'vault.addr',
-      "is an http:// address: anyone on the network path can read the controller's token and every credential; use https:// outside of tests",
-    ],
-    [
-      endsInApiPath(vault.url),
-      'vault.addr',
-      'ends in /v1, which is added to every request anyway: remove it, unless a proxy expects it',
-    ],
-    [
-      isHttp && vault.ca.kind === 'mounts',
-      'vault.tls.vaultCABackends',
-      'has no effect with an http:// address: there is no certificate to verify',
-    ],
-    [
-      isHttp && vault.clientCertificate !== undefined,
-      'vault.tls.clientCert',
-      'has no effect with an http:// address: Vault asks for no certificate',
-    ],
-    [
-      logsIn && vault.skipTokenRoleNameValidation,
-      'vault.skipTokenRoleNameValidation',
-      'has no effect with vault.auth: tokens from a login need no token role',
-    ],
-  ];
 }

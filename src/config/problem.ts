@@ -18,6 +18,8 @@ export interface Problem {
   readonly meant?: readonly string[];
 }
 
+export type Flaw = Pick<Problem, 'wrong' | 'write'>;
+
 export const MISSING = 'is required';
 
 /** The path to a value: keys of mappings and indexes of lists. */

@@ -6,8 +6,8 @@ import {
   DEFAULT_PEER_PORT,
   DEFAULT_RAFT_PORT,
 } from './schema/configuration.ts';
-import { port } from './values.ts';
-import { isEmpty, isSet, positionOf, type Tree, valueAt } from './yaml/tree.ts';
+import { parsePort } from './schema/values.ts';
+import { isSet, positionOf, scalarAt, type Tree, valueAt } from './yaml/tree.ts';
 
 /** The sources of the controller's token. Exactly one is required. */
 export const TOKENS = [
@@ -20,11 +20,9 @@ export const TOKENS = [
 /** The certificate of the metrics comes either from Vault or from files. */
 const ISSUED = ['prometheus.tls.vaultCertBackend', 'prometheus.tls.vaultCertRole'] as const;
 const OWN = ['prometheus.tls.certFile', 'prometheus.tls.certKey'] as const;
+const CLIENT_CAS = ['prometheus.tls.vaultCABackends', 'prometheus.tls.caCert'] as const;
 
-const EXCLUSIVE = [
-  ['vault.tls.vaultCABackends', 'vault.tls.caCert'],
-  ['prometheus.tls.vaultCABackends', 'prometheus.tls.caCert'],
-] as const;
+const EXCLUSIVE = [['vault.tls.vaultCABackends', 'vault.tls.caCert'], CLIENT_CAS] as const;
 const PAIRS = [['vault.tls.clientCert', 'vault.tls.clientKey'], ISSUED, OWN] as const;
 
 const KEEP_ONE = 'keep one of the two';
@@ -34,11 +32,11 @@ type Finding = readonly [key: string, wrong: string, write: string];
 type Has = (key: string) => boolean;
 
 /**
- * Finds settings that exclude or require each other. It only checks which keys are set, so it also
- * works if a value is invalid.
+ * Finds settings that exclude or require each other. It reads the tree, so it also works if a value
+ * is invalid.
  */
 export function contradictions(tree: Tree): Problem[] {
-  const has: Has = (key) => isSet(tree, key.split('.'));
+  const has: Has = (key) => isSet(tree, key);
   const findings = [
     ...oneToken(tree, has),
     ...EXCLUSIVE.filter((both) => both.every(has)).map(
@@ -48,12 +46,11 @@ export function contradictions(tree: Tree): Problem[] {
     ...completeCertificates(has),
     ...clientCasNeedCertificate(has),
     ...clusterNeedsKeys(tree, has),
+    ...equalPorts(tree, has),
   ];
-  return findings.map((finding) => problem(tree, finding));
-}
-
-function problem(tree: Tree, [key, wrong, write]: Finding): Problem {
-  return { at: positionOf(tree, key.split('.')), key, wrong, write };
+  return findings.map(([key, wrong, write]) => {
+    return { at: positionOf(tree, key.split('.')), key, wrong, write };
+  });
 }
 
 function oneToken(tree: Tree, has: Has): Finding[] {
@@ -93,8 +90,7 @@ function clientCasNeedCertificate(has: Has): Finding[] {
   const wrong =
     'asks for client certificates, but without a certificate of its own the endpoint is plain http';
   const write = 'write `certFile` and `certKey`, or `vaultCertBackend` and `vaultCertRole`';
-  const keys = ['prometheus.tls.vaultCABackends', 'prometheus.tls.caCert'];
-  return keys.filter(has).map((key) => [key, wrong, write]);
+  return CLIENT_CAS.filter(has).map((key) => [key, wrong, write]);
 }
 
 /**
@@ -112,14 +108,12 @@ function clusterNeedsKeys(tree: Tree, has: Has): Finding[] {
   return [['cluster.keyFile', 'is required with `election: raft`', write]];
 }
 
-/** Works on the raw tree, which may have errors. */
 function electsByRaft(tree: Tree): boolean {
   return textAt(tree, 'election').toLowerCase() === 'raft';
 }
 
 function textAt(tree: Tree, key: string): string {
-  const value = valueAt(tree, key.split('.'));
-  return value?.kind === 'scalar' ? value.text : '';
+  return scalarAt(tree, key.split('.'))?.text ?? '';
 }
 
 const HTTP = 80;
@@ -129,53 +123,28 @@ export function defaultMetricsPort(hasCertificate: boolean): number {
   return hasCertificate ? HTTPS : HTTP;
 }
 
-/** A port that this process listens on. `number` is undefined if the value is invalid. */
-interface UsedPort {
-  readonly key: string;
-  readonly number: number | undefined;
-  readonly isDefault: boolean;
-}
-
 /** Two listeners cannot share a port, including default ports. */
-export function equalPorts(tree: Tree): Problem[] {
-  const servesHttps = [ISSUED[0], OWN[0]].some((key) => isSet(tree, key.split('.')));
-  const ports: [key: string, otherwise: number][] = [
-    ['prometheus.port', defaultMetricsPort(servesHttps)],
-    ['health.port', DEFAULT_HEALTH_PORT],
-    ['peerPort', DEFAULT_PEER_PORT],
-  ];
-  if (electsByRaft(tree)) {
-    ports.push(
-      ['cluster.gossipPort', DEFAULT_GOSSIP_PORT],
-      ['cluster.raftPort', DEFAULT_RAFT_PORT],
-    );
-  }
-  const used = ports.map(([key, otherwise]) => usedPort(tree, key, otherwise));
-  return used.flatMap((one, index): Problem[] => {
-    const twin = used.slice(0, index).find(({ number }) => number === one.number);
-    return twin === undefined || one.number === undefined ? [] : [problem(tree, clash(one, twin))];
+function equalPorts(tree: Tree, has: Has): Finding[] {
+  const ofRaft = {
+    'cluster.gossipPort': DEFAULT_GOSSIP_PORT,
+    'cluster.raftPort': DEFAULT_RAFT_PORT,
+  };
+  const defaults = {
+    'prometheus.port': defaultMetricsPort(has(ISSUED[0]) || has(OWN[0])),
+    'health.port': DEFAULT_HEALTH_PORT,
+    peerPort: DEFAULT_PEER_PORT,
+    ...(electsByRaft(tree) && ofRaft),
+  };
+  const firstKeys = new Map<number, string>();
+  return Object.entries(defaults).flatMap(([key, otherwise]): Finding[] => {
+    const port = has(key) ? parsePort(textAt(tree, key)) : otherwise;
+    if (port === undefined) return [];
+    const twin = firstKeys.get(port) ?? key;
+    firstKeys.set(port, twin);
+    if (twin === key) return [];
+    // Reports the port that is set explicitly, because the user can change it there.
+    const [here, there] = has(key) ? [key, twin] : [twin, key];
+    const whose = has(there) ? there : `the default of ${there}`;
+    return [[here, `is port ${port}, as is ${whose}`, 'give each its own port']];
   });
-}
-
-function usedPort(tree: Tree, key: string, otherwise: number): UsedPort {
-  const value = valueAt(tree, key.split('.'));
-  if (value === undefined || isEmpty(value)) return { key, number: otherwise, isDefault: true };
-  return { key, number: port.safeParse(textAt(tree, key)).data, isDefault: false };
-}
-
-/** Reports the port that is set explicitly, because the user can change it there. */
-function clash(one: UsedPort, twin: UsedPort): Finding {
-  const [here, there] = one.isDefault ? [twin, one] : [one, twin];
-  const whose = there.isDefault ? `the default of ${there.key}` : there.key;
-  return [here.key, `is port ${one.number}, as is ${whose}`, 'give each its own port'];
-}
-
-/**
- * `raftDir` is missing here because every configuration of the original kubernetes-vault has it.
- */
-const OF_RAFT = ['keyFile', 'insecure', 'gossipPort', 'raftPort'].map((key) => `cluster.${key}`);
-
-/** Keys for Raft that are set but have no effect, because the Lease elects. */
-export function idleRaftKeys(tree: Tree): string[] {
-  return electsByRaft(tree) ? [] : OF_RAFT.filter((key) => isSet(tree, key.split('.')));
 }

@@ -1,12 +1,38 @@
 import { loadSettings } from '../../src/config/load-settings.ts';
 import { formatProblems, keyPath, type Path } from '../../src/config/problem.ts';
-import {
-  type DocumentedKey,
-  docAt,
-  documentedKeys,
-  type KeyDoc,
-} from '../../src/config/schema/key-docs.ts';
+import { knownKeys, schemaAt } from '../../src/config/schema/configuration.ts';
 import { replacePart } from './replace-part.ts';
+
+interface KeyDoc {
+  /** Such as `text`, `port` or `list of globs`. */
+  readonly type: string;
+  readonly meaning: string;
+  readonly example: string;
+  /** Undefined for required keys. */
+  readonly default: string | undefined;
+}
+
+function docAt(path: Path): KeyDoc {
+  const schema = schemaAt(path) ?? {};
+  const isRequired = schemaAt(path.slice(0, -1))?.required?.includes(String(path.at(-1)));
+  const otherwise = [schema['otherwise'], schema.default].find((one) => typeof one === 'string');
+  return {
+    type: schema.title ?? '',
+    meaning: schema.description ?? '',
+    example: String(schema['example']),
+    default: isRequired ? undefined : (otherwise ?? 'none'),
+  };
+}
+
+/** A key of the reference. In `path`, 0 stands for any item of a list. */
+export interface DocumentedKey {
+  readonly path: Path;
+  readonly doc: KeyDoc;
+}
+
+export function documentedKeys(): DocumentedKey[] {
+  return knownKeys().map((path) => ({ path, doc: docAt(path) }));
+}
 
 /** The page with its generated parts from the current code. */
 export function withGeneratedParts(page: string): string {
@@ -19,7 +45,7 @@ export function withGeneratedParts(page: string): string {
 /** A table for each section of the top level, and one for all other keys. */
 function reference(): string {
   const byTable = Map.groupBy(documentedKeys(), ({ path: [first = ''] }) =>
-    documentedKeys([first]).length > 1 ? String(first) : '',
+    knownKeys([first]).length > 1 ? String(first) : '',
   );
   return [...byTable].map(([section, keys]) => table(section, keys)).join('\n');
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { parseCommandLine } from '../../src/bin/command-line/parse.ts';
 import { keyPath } from '../../src/config/problem.ts';
-import { documentedKeys } from '../../src/config/schema/key-docs.ts';
+import { knownKeys } from '../../src/config/schema/configuration.ts';
 import { USAGE } from '../../src/init/usage.ts';
 import { describedValues } from '../chart/values-file.ts';
 import { listedMetrics } from './metrics-table.ts';
@@ -20,7 +20,7 @@ const found = (text: string, pattern: RegExp) =>
 export function publicNames(): Set<string> {
   const source = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
   const kinds: Readonly<Record<string, readonly string[]>> = {
-    key: documentedKeys().map(({ path }) => keyPath(path)),
+    key: knownKeys().map(keyPath),
     flag: flags(),
     variable: found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm),
     metric: listedMetrics().map(({ name, type, labels }) => [name, type, ...labels].join(' ')),

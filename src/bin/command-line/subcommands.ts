@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
-import { port } from '../../config/values.ts';
+import { port } from '../../config/schema/values.ts';
 import type { DoctorCommand } from '../../doctor/parts.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
 import { parseRoleName } from '../../wire/role-name.ts';

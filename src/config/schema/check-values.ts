@@ -1,29 +1,23 @@
 import type * as z from 'zod/mini';
 import { nearestName } from '../../base/nearest-name.ts';
 import { keyPath, MISSING, type Path, type Problem, repeatable } from '../problem.ts';
-import { Refusal } from '../values.ts';
-import { isEmpty, positionOf, type Tree, valueAt } from '../yaml/tree.ts';
-import { SCHEMA, type ValidConfiguration } from './configuration.ts';
-import { docAt, keysAt, sectionsWithKey } from './key-docs.ts';
-import { splitList } from './keys.ts';
+import { isEmpty, positionOf, positionOfKey, scalarAt, type Tree, valueAt } from '../yaml/tree.ts';
+import { keysAt, knownKeys, SCHEMA, schemaAt, type ValidConfiguration } from './configuration.ts';
+import { Refusal, splitList } from './values.ts';
 
-/** Checks each value by itself. Problems have their line, and say how to fix them. */
-export function checkValues(tree: Tree): {
-  config: ValidConfiguration | undefined;
-  problems: Problem[];
-} {
+/** Checks each value by itself. Adds what is wrong to `problems`, with its line and how to fix it. */
+export function checkValues(tree: Tree, problems: Problem[]): ValidConfiguration | undefined {
   const { data, error } = SCHEMA.safeParse(plain(tree, []), { reportInput: true });
-  return { config: data, problems: error?.issues.flatMap((issue) => explain(tree, issue)) ?? [] };
+  for (const issue of error?.issues ?? []) problems.push(...explain(tree, issue));
+  return data;
 }
 
 function plain(tree: Tree, path: Path): unknown {
   // Templates often leave empty keys. In `authorization`, a missing key would allow more.
   if (isEmpty(tree) && path[0] !== 'authorization') return undefined;
   if (tree.kind === 'scalar') return tree.text || null;
-  if (tree.kind === 'list') return tree.items.map((item, index) => plain(item, [...path, index]));
-  return Object.fromEntries(
-    [...tree.entries].map(([name, { value }]) => [name, plain(value, [...path, name])]),
-  );
+  const entries = [...tree.children].map(([step, child]) => [step, plain(child, [...path, step])]);
+  return tree.kind === 'list' ? entries.map(([, item]) => item) : Object.fromEntries(entries);
 }
 
 function explain(tree: Tree, issue: z.core.$ZodIssue): Problem[] {
@@ -45,10 +39,9 @@ function wrongShape(written: Tree | undefined, issue: z.core.$ZodIssue): string 
 
 function refused(tree: Tree, path: Path, { wrong, details }: Refusal): Problem {
   // The items of a list that is written as text are not in the tree.
-  const outer = valueAt(tree, path.slice(0, -1));
-  const isOnlyItem = outer?.kind === 'scalar' && splitList(outer.text).length === 1;
-  const written = valueAt(tree, path) ?? outer;
-  const expandedFrom = written?.kind === 'scalar' ? written.expandedFrom : undefined;
+  const listText = scalarAt(tree, path.slice(0, -1));
+  const isOnlyItem = listText !== undefined && splitList(listText.text).length === 1;
+  const expandedFrom = (listText ?? scalarAt(tree, path))?.expandedFrom;
   const mayRepeat = details.meant !== undefined && expandedFrom === undefined;
   const example = mayRepeat ? repeatable(details.meant) : details.example;
   const sentence = `${subject(details, expandedFrom)} ${wrong}`.trimStart();
@@ -71,14 +64,12 @@ function whatToWrite(path: Path, example: string | undefined): string {
   const keys = keysAt(path);
   if (keys.length > 0) return `write its keys below it, indented: ${keys.join(', ')}`;
   const name = path.at(-1);
-  const value = example ?? docAt(path).example;
+  const value = example ?? String(schemaAt(path)?.['example']);
   return typeof name === 'number' ? `write \`- ${value}\`` : `write \`${name}: ${value}\``;
 }
 
 function unknownKey(tree: Tree, section: Path, name: string): Problem {
-  const parent = valueAt(tree, section);
-  const entry = parent?.kind === 'mapping' ? parent.entries.get(name) : undefined;
-  const at = entry?.keyAt ?? positionOf(tree, section);
+  const at = positionOfKey(tree, [...section, name]);
   const key = keyPath([...section, name]);
   return { at, key, wrong: 'is not a known key', ...suggestion(section, name) };
 }
@@ -94,16 +85,22 @@ function suggestion(path: Path, written: string): Pick<Problem, 'write' | 'meant
     return { write, meant: [keyPath([...path, near])] };
   }
   const elsewhere = sectionsWithKey(name, path);
-  if (elsewhere.length > 0) {
-    const write = `it belongs to ${elsewhere.map(inSection).join(' or ')}`;
-    return {
-      write,
-      meant: elsewhere.map((section) => (section === '' ? name : `${section}.${name}`)),
-    };
-  }
-  return { write: `valid keys here are ${known.join(', ')}` };
+  if (elsewhere.length === 0) return { write: `valid keys here are ${known.join(', ')}` };
+  const meant = elsewhere.map((section) => (section === '' ? name : `${section}.${name}`));
+  return { write: `it belongs to ${elsewhere.map(inSection).join(' or ')}`, meant };
 }
 
 function inSection(section: string): string {
   return section === '' ? 'the top level' : `\`${section}\``;
+}
+
+/** The sections with a key or a section of this name. Prefers the top level, and sections inside `path`. */
+function sectionsWithKey(name: string, path: Path): string[] {
+  const places = knownKeys()
+    .map((key) => key.slice(0, key.indexOf(name) + 1))
+    .filter((place) => place.length > 0)
+    .map((place) => keyPath(place.slice(0, -1)).replace('[0]', ''));
+  const sections = [...new Set(places)];
+  const near = sections.filter((section) => section === '' || section.startsWith(keyPath(path)));
+  return near.length > 0 ? near : sections;
 }

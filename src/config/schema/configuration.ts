@@ -1,22 +1,133 @@
 import * as z from 'zod/mini';
+import type { Path } from '../problem.ts';
 import {
   approlePattern,
+  authMount,
+  duration,
   file,
-  flag,
+  fingerprint,
+  group,
   ipAddress,
+  key,
   kubernetesName,
   labelSelector,
+  list,
   namespacePattern,
   port,
   portOrOff,
+  secret,
+  section,
   serviceAccountPattern,
   text,
+  toggle,
+  vaultAddress,
   vaultPath,
   watchedNamespace,
+  withDefault,
   word,
-} from '../values.ts';
-import { group, key, list, section } from './keys.ts';
-import { VAULT } from './vault.ts';
+} from './values.ts';
+
+const KUBERNETES_LOGIN = group('Logs in with the service account.', {
+  role: key(vaultPath, {
+    title: 'text',
+    description: 'Role of the auth method.',
+    example: 'kubernetes-vault',
+  }),
+  mount: withDefault(authMount, 'kubernetes', { description: 'Path under `auth/`.' }),
+  tokenFile: key(z.optional(file), {
+    description: 'Use a projected token if the role has an audience.',
+    example: '/var/run/secrets/vault/token',
+    otherwise: 'the one that Kubernetes mounts',
+  }),
+});
+
+const APPROLE_LOGIN = group('Logs in with an AppRole.', {
+  roleId: key(text, {
+    description: 'The role_id.',
+    example: '675a50e7-cfe0-be76-e35f-49ec009731ea',
+  }),
+  secretIdFile: key(file, {
+    description: 'The secret_id, which must be reusable or regularly replaced.',
+    example: '/var/run/secrets/vault/secret-id',
+  }),
+  mount: withDefault(authMount, 'approle', { description: 'Path under `auth/`.' }),
+});
+
+/** One of these methods may be set. */
+const VAULT_AUTH = section('', {
+  kubernetes: z.optional(KUBERNETES_LOGIN),
+  approle: z.optional(APPROLE_LOGIN),
+});
+
+const METADATA = ['namespace', 'serviceAccount', 'pod'] as const;
+const FINGERPRINT = '3f'.repeat(32);
+
+const VAULT_TLS = section("Defaults to the system's CAs.", {
+  caCert: key(z.optional(file), {
+    description: "Vault's CAs.",
+    example: '/kubernetes-vault/ca.crt',
+  }),
+  vaultCABackends: key(z._default(list(vaultPath, 'root-ca'), []), {
+    title: 'list of mounts',
+    description: 'PKI mounts to fetch them from. `caCert` is safer.',
+    example: '[root-ca]',
+  }),
+  caSHA256: key(z._default(list(fingerprint, `"${FINGERPRINT}"`), []), {
+    title: 'list of fingerprints',
+    description: 'Pins the certificates those mounts may return.',
+    example: `["${FINGERPRINT}"]`,
+  }),
+  clientCert: key(z.optional(file), {
+    description: 'Client certificate with its intermediates. Needs `clientKey`.',
+    example: '/kubernetes-vault/client/tls.crt',
+  }),
+  clientKey: key(z.optional(file), {
+    description: 'Its private key.',
+    example: '/kubernetes-vault/client/tls.key',
+  }),
+});
+
+const VAULT = section('The connection to Vault, and what the controller requests.', {
+  addr: key(vaultAddress, {
+    description: "Vault's address, which must also work from the pods.",
+    example: 'https://vault.default:8200',
+  }),
+  token: key(z.optional(secret), {
+    description:
+      "The controller's token: write `$VAULT_TOKEN`, not the token itself. This, `tokenFile` or `auth` is required.",
+    example: '$VAULT_TOKEN',
+  }),
+  tokenFile: key(z.optional(file), {
+    description: 'The token, reloaded when it changes.',
+    example: '/var/run/secrets/vault/token',
+  }),
+  auth: VAULT_AUTH,
+  skipTokenRoleNameValidation: toggle('Accepts tokens created without a token role.'),
+  namespace: key(z.optional(vaultPath), {
+    title: 'path',
+    description: 'Vault namespace for the token and AppRoles.',
+    example: 'team-a',
+  }),
+  appRoleMount: withDefault(authMount, 'approle', {
+    description: "Where the apps' AppRoles are mounted.",
+  }),
+  wrappingTTL: withDefault(duration, '60s', {
+    description: 'Lifetime of a wrapping token.',
+    example: '90s',
+  }),
+  secretIdMetadata: key(z._default(list(word(METADATA), 'namespace'), []), {
+    title: `list of ${METADATA.map((name) => `\`${name}\``).join(', ')}`,
+    description:
+      'Tags secret_ids for the audit log. Varying values halve the login rate, and are unsafe in templated policies.',
+    example: '[namespace, pod]',
+  }),
+  bindToPodIP: withDefault(word(['off', 'secret-id', 'token']), 'off', {
+    description:
+      "Binds the secret_id, or its token too, to the pod's addresses, which Vault must see.",
+    example: 'secret-id',
+  }),
+  tls: VAULT_TLS,
+});
 
 const KUBERNETES = section('Which pods are served, and how the controllers find each other.', {
   watchNamespace: key(list(watchedNamespace, 'default', { atLeast: 1 }), {
@@ -58,10 +169,7 @@ const RULE = section('', {
     example: '["web-*"]',
     otherwise: 'all',
   }),
-  hostNetwork: key(z.prefault(flag, 'false'), {
-    description: 'Allows hostNetwork pods, which any process on their node can impersonate.',
-    example: 'true',
-  }),
+  hostNetwork: toggle('Allows hostNetwork pods, which any process on their node can impersonate.'),
 });
 
 const AUTHORIZATION = group(
@@ -126,18 +234,11 @@ const CLUSTER = section('Only for `election: raft`: how the controllers communic
     description: 'Shared keys, one per line. Required for Raft.',
     example: '/kubernetes-vault/cluster/keys',
   }),
-  insecure: key(z.prefault(flag, 'false'), {
-    description: 'For tests only: without keys, anyone can influence the election.',
-    example: 'true',
-  }),
-  gossipPort: key(z.prefault(port, String(DEFAULT_GOSSIP_PORT)), {
+  insecure: toggle('For tests only: without keys, anyone can influence the election.'),
+  gossipPort: withDefault(port, DEFAULT_GOSSIP_PORT, {
     description: 'Port for gossip (UDP and TCP), the same for all controllers.',
-    example: '45678',
   }),
-  raftPort: key(z.prefault(port, String(DEFAULT_RAFT_PORT)), {
-    description: 'Port for Raft (TCP).',
-    example: '45679',
-  }),
+  raftPort: withDefault(port, DEFAULT_RAFT_PORT, { description: 'Port for Raft (TCP).' }),
 });
 
 export const DEFAULT_HEALTH_PORT = 8_080;
@@ -145,24 +246,21 @@ export const DEFAULT_STATUS_PORT = 9_180;
 export const DEFAULT_PEER_PORT = 45_680;
 
 const HEALTH = section('', {
-  port: key(z.prefault(port, String(DEFAULT_HEALTH_PORT)), {
+  port: withDefault(port, DEFAULT_HEALTH_PORT, {
     description: 'Serves `/healthz` and `/readyz` over http on all addresses.',
     example: '8081',
   }),
 });
 
 const STATUS = section('', {
-  port: key(z.prefault(portOrOff, String(DEFAULT_STATUS_PORT)), {
+  port: withDefault(portOrOff, DEFAULT_STATUS_PORT, {
     description: 'Port of the status page, on 127.0.0.1 only. 0 turns it off.',
     example: '9181',
   }),
 });
 
 const TOKENS = section('', {
-  keepAlive: key(z.prefault(flag, 'false'), {
-    description: 'Renews and revokes pod tokens. Needs three extra policy rules.',
-    example: 'true',
-  }),
+  keepAlive: toggle('Renews and revokes pod tokens. Needs three extra policy rules.'),
 });
 
 /** The whole configuration. In its input, every single value is text. */
@@ -174,22 +272,45 @@ export const SCHEMA = section('', {
   prometheus: PROMETHEUS,
   health: HEALTH,
   status: STATUS,
-  election: key(z.prefault(word(['lease', 'raft']), 'lease'), {
+  election: withDefault(word(['lease', 'raft']), 'lease', {
     title: '`lease` or `raft`',
     description: 'How the controllers elect their leader.',
-    example: 'lease',
   }),
   cluster: CLUSTER,
-  peerPort: key(z.prefault(port, String(DEFAULT_PEER_PORT)), {
+  peerPort: withDefault(port, DEFAULT_PEER_PORT, {
     description: 'Lets standbys notice a lost leader immediately.',
-    example: '45680',
   }),
-  raftDir: key(z.prefault(text, '/var/lib/kubernetes-vault/'), {
+  raftDir: withDefault(text, '/var/lib/kubernetes-vault/', {
     title: 'directory',
     description: "This controller's own Raft data.",
-    example: '/var/lib/kubernetes-vault/',
   }),
 });
 
 /** A configuration in which each value is valid by itself. */
 export type ValidConfiguration = z.output<typeof SCHEMA>;
+
+type JsonSchema = z.core.JSONSchema.JSONSchema;
+
+/** Made on first use: a valid configuration does not need it. */
+let whole: JsonSchema | undefined;
+
+/** The JSON Schema at `path`, with its documentation. Undefined for unknown keys. */
+export function schemaAt(path: Path): JsonSchema | undefined {
+  whole ??= z.toJSONSchema(SCHEMA, { io: 'input' });
+  const step = path.at(-1);
+  if (step === undefined) return whole;
+  const outer = schemaAt(path.slice(0, -1));
+  const inner = typeof step === 'number' ? outer?.items : outer?.properties?.[step];
+  return typeof inner === 'object' && !Array.isArray(inner) ? inner : undefined;
+}
+
+/** The keys of the section at `path`. */
+export function keysAt(path: Path): string[] {
+  return Object.keys(schemaAt(path)?.properties ?? {});
+}
+
+/** The paths of all keys, in the order of the reference. 0 stands for any item of a list. */
+export function knownKeys(path: Path = []): Path[] {
+  const below = (at: Path) => keysAt(at).flatMap((key) => knownKeys([...at, key]));
+  return keysAt(path).length > 0 ? below(path) : [path, ...below([...path, 0])];
+}

@@ -1,68 +1,53 @@
-import type { Environment } from '../../base/user-text.ts';
-import { cleanText, unexpandedVariable } from '../../base/user-text.ts';
-import { keyPath, type Path, type Problem, repeatable } from '../problem.ts';
-import type { Entry, Scalar, Tree } from './tree.ts';
+import { cleanText, type Environment, unexpandedVariable } from '../../base/user-text.ts';
+import { type Flaw, keyPath, type Path, type Problem, repeatable } from '../problem.ts';
+import type { Tree } from './tree.ts';
 
 /**
  * Replaces `$NAME` and `${NAME}` in all values by environment variables, and cleans the result like
  * all text from people. `$$` is a dollar sign, and a `$` before anything else stays. Keys are not
- * changed.
+ * changed, nor are the values whose mistakes it adds to `problems`.
  */
-export function expandTree(
-  tree: Tree,
-  environment: Environment,
-): { tree: Tree; problems: readonly Problem[] } {
-  const problems: Problem[] = [];
-  return { tree: expand(tree, [], environment, problems), problems };
+export function expandTree(root: Tree, environment: Environment, problems: Problem[]): Tree {
+  const expand = (tree: Tree, path: Path): Tree => {
+    if (tree.kind === 'scalar') {
+      const { flaws, ...expanded } = expandScalar(tree.text, environment);
+      for (const flaw of flaws) problems.push({ at: tree.at, key: keyPath(path), ...flaw });
+      return flaws.length > 0 ? tree : { ...tree, ...expanded };
+    }
+    const children = new Map(tree.children);
+    for (const [step, child] of tree.children) children.set(step, expand(child, [...path, step]));
+    return { ...tree, children };
+  };
+  return expand(root, []);
 }
 
-function expand(tree: Tree, path: Path, environment: Environment, problems: Problem[]): Tree {
-  const inside = (value: Tree, step: string | number) =>
-    expand(value, [...path, step], environment, problems);
-  if (tree.kind === 'list') return { ...tree, items: tree.items.map(inside) };
-  if (tree.kind === 'mapping') {
-    const entries = [...tree.entries].map(([name, entry]): [string, Entry] => [
-      name,
-      { ...entry, value: inside(entry.value, name) },
-    ]);
-    return { ...tree, entries: new Map(entries) };
-  }
-  const { scalar, flaws } = expandScalar(tree, environment);
-  for (const flaw of flaws) problems.push({ at: tree.at, key: keyPath(path), ...flaw });
-  return flaws.length > 0 ? tree : scalar;
-}
-
-type Flaw = Pick<Problem, 'wrong' | 'write'>;
-
-function expandScalar(written: Scalar, environment: Environment) {
-  const { text: expanded, flaws } = expandText(written.text, environment);
+function expandScalar(written: string, environment: Environment) {
+  const { text: expanded, flaws } = expandText(written, environment);
   const text = cleanText(expanded);
-  const isExpanded = expanded !== written.text;
+  const isExpanded = expanded !== written;
   const unexpanded = unexpandedVariable(text);
   if (unexpanded !== undefined && !text.startsWith('~')) {
-    flaws.push(isExpanded ? unexpandedValue(written.text) : foreignNotation(unexpanded));
+    flaws.push(isExpanded ? unexpandedValue(written) : foreignNotation(unexpanded));
   }
-  if (!isExpanded) return { scalar: { ...written, text }, flaws };
+  if (!isExpanded) return { text, flaws };
   // A variable can hold what YAML reads as null.
-  const value = /^(?:~|null)$/i.test(text) ? '' : text;
-  return { scalar: { ...written, text: value, expandedFrom: written.text }, flaws };
+  return { text: /^(?:~|null)$/i.test(text) ? '' : text, expandedFrom: written, flaws };
 }
 
 /** Matches `$$`, `$NAME`, and `${` up to its brace, if there is one. */
-const VARIABLE = /\$(?:\$|(?<bare>[A-Za-z_]\w*)|\{(?<braced>[^}]*)(?<closed>\}?))/g;
+const VARIABLE = /\$(?:\$|([A-Za-z_]\w*)|\{([^}]*)(\}?))/g;
 const NAME = /^[A-Za-z_]\w*$/;
 /** What a shell accepts after a name: `${NAME:-default}`. */
 const WITH_DEFAULT = /^([A-Za-z_]\w*):?[-=+?]/;
 
 function expandText(text: string, environment: Environment): { text: string; flaws: Flaw[] } {
   const flaws: Flaw[] = [];
-  const expanded = text.replace(VARIABLE, (...match) => {
-    const groups: { bare?: string; braced?: string; closed?: string } = match.at(-1);
-    const name = groups.bare ?? groups.braced;
+  const expanded = text.replace(VARIABLE, (_, bare?: string, braced?: string, closed?: string) => {
+    const name = bare ?? braced;
     if (name === undefined) return '$';
-    if (groups.closed === '' || !NAME.test(name)) {
+    if (closed === '' || !NAME.test(name)) {
       const named = WITH_DEFAULT.exec(name)?.[1];
-      flaws.push(named === undefined || groups.closed === '' ? MALFORMED : withDefault(named));
+      flaws.push(named === undefined || closed === '' ? MALFORMED : withDefault(named));
       return '';
     }
     const value = Object.hasOwn(environment, name) ? environment[name] : undefined;

@@ -1,14 +1,10 @@
 import type { ErrorCode, YAMLError } from 'yaml';
 import type { Position, Problem } from '../problem.ts';
 
-interface Explanation extends Pick<Problem, 'wrong' | 'write'> {
-  readonly code?: ErrorCode;
-  /** Matches the library's message, where several causes have the same code. */
-  readonly says?: RegExp;
-}
+type Explanation<Sign> = readonly [sign: Sign, wrong: string, write: string];
 
 /** Lines that were not meant as YAML, by their text. */
-const FOREIGN: readonly (readonly [line: RegExp, wrong: string, write: string])[] = [
+const FOREIGN: readonly Explanation<RegExp>[] = [
   [/^ *\t/, 'tabs are not allowed here', 'indent with two spaces'],
   [/^(?:<{7}|={7}|>{7})/, 'this line is a Git conflict marker', 'resolve the conflict'],
   [/\{\{/, 'this line is a template that was not rendered', 'render the file, or write the value'],
@@ -35,94 +31,90 @@ export function foreignComment(text: string): Problem | undefined {
 
 /**
  * Common mistakes, explained in our own words: the library's messages quote the file or refer to
- * its API. The first match is used.
+ * its API. The first match is used: by its code, or by its message where several causes share a code.
  */
-const EXPLANATIONS: readonly Explanation[] = [
-  {
-    code: 'MULTIPLE_DOCS',
-    wrong: 'a second document starts here',
-    write: 'write one document; remove the `---` line and what does not belong to it',
-  },
-  {
-    code: 'NON_STRING_KEY',
-    wrong: 'a key is not plain text',
-    write: 'write `key: value`; a value that starts with `{` or `[` needs quotes if it is text',
-  },
-  {
-    code: 'TAG_RESOLVE_FAILED',
-    wrong: 'a value that starts with `!` is a tag, and this one is unknown',
-    write: 'put the value in quotes if it is text',
-  },
-  {
-    code: 'BAD_DQ_ESCAPE',
-    wrong: 'a backslash in double quotes starts an escape, and this one is unknown',
-    write: "use single quotes ('…'), where a backslash is only a backslash",
-  },
-  {
-    code: 'BAD_DIRECTIVE',
-    wrong: 'a line that starts with `%` is a directive, and this one is unknown',
-    write: 'remove it',
-  },
-  {
-    code: 'BAD_SCALAR_START',
-    wrong: 'a value cannot start with this character',
-    write: 'put the value in quotes',
-  },
-  {
-    code: 'BLOCK_AS_IMPLICIT_KEY',
-    wrong: 'this line has a second `: `, or the next line is indented too far',
-    write:
-      'put the value in quotes if it contains `: `; otherwise indent the next line like this one',
-  },
-  {
-    code: 'RESOURCE_EXHAUSTION',
-    wrong: 'the nesting is too deep',
-    write: 'no setting needs more than 4 levels',
-  },
-  { says: /closing.*quote/, wrong: 'a quote is not closed', write: 'close it on the same line' },
-  {
-    says: /end with a|flow collection/i,
-    wrong: 'a `[` or `{` is not closed',
-    write: 'close it with `]` or `}`',
-  },
-  {
-    says: /^Alias cannot/,
-    wrong: 'a value that starts with `*` needs quotes',
-    write: 'write `"*"`',
-  },
-  {
-    says: /Implicit (map )?keys? need/,
-    wrong: 'a key is missing its colon, or the indentation is wrong',
-    write: 'write `key: value`, indented like its neighbours',
-  },
-  {
-    code: 'BAD_INDENT',
-    wrong: 'the indentation does not match the lines around it',
-    write: 'start all keys of one section in the same column',
-  },
-  {
-    says: /^(?:Unexpected|Missing) /,
-    wrong: 'there is a missing or extra comma, quote or bracket before this',
-    write: 'write `{"key": "value", "other": ["a", "b"]}`',
-  },
+const EXPLANATIONS: readonly Explanation<ErrorCode | RegExp>[] = [
+  [
+    'MULTIPLE_DOCS',
+    'a second document starts here',
+    'write one document; remove the `---` line and what does not belong to it',
+  ],
+  [
+    'NON_STRING_KEY',
+    'a key is not plain text',
+    'write `key: value`; a value that starts with `{` or `[` needs quotes if it is text',
+  ],
+  [
+    'TAG_RESOLVE_FAILED',
+    'a value that starts with `!` is a tag, and this one is unknown',
+    'put the value in quotes if it is text',
+  ],
+  [
+    'BAD_DQ_ESCAPE',
+    'a backslash in double quotes starts an escape, and this one is unknown',
+    "use single quotes ('…'), where a backslash is only a backslash",
+  ],
+  [
+    'BAD_DIRECTIVE',
+    'a line that starts with `%` is a directive, and this one is unknown',
+    'remove it',
+  ],
+  ['BAD_SCALAR_START', 'a value cannot start with this character', 'put the value in quotes'],
+  [
+    'BLOCK_AS_IMPLICIT_KEY',
+    'this line has a second `: `, or the next line is indented too far',
+    'put the value in quotes if it contains `: `; otherwise indent the next line like this one',
+  ],
+  ['RESOURCE_EXHAUSTION', 'the nesting is too deep', 'no setting needs more than 4 levels'],
+  [/closing.*quote/, 'a quote is not closed', 'close it on the same line'],
+  [/end with a|flow collection/i, 'a `[` or `{` is not closed', 'close it with `]` or `}`'],
+  [/^Alias cannot/, 'a value that starts with `*` needs quotes', 'write `"*"`'],
+  [
+    /Implicit (map )?keys? need/,
+    'a key is missing its colon, or the indentation is wrong',
+    'write `key: value`, indented like its neighbours',
+  ],
+  [
+    'BAD_INDENT',
+    'the indentation does not match the lines around it',
+    'start all keys of one section in the same column',
+  ],
+  [
+    /^(?:Unexpected|Missing) /,
+    'there is a missing or extra comma, quote or bracket before this',
+    'write `{"key": "value", "other": ["a", "b"]}`',
+  ],
 ];
 
-/**
- * Explains an error of the YAML library. Never quotes the file, which may contain the token.
- * @param line the text of the line
- */
-export function syntaxProblem(error: YAMLError, at: Position, line: string): Problem {
-  const foreign = FOREIGN.find(([form]) => form.test(line));
-  if (foreign !== undefined) {
-    return { at, key: '', wrong: `not YAML: ${foreign[1]}`, write: foreign[2] };
-  }
-  const fits = ({ code, says }: Explanation) =>
-    (code === undefined || code === error.code) && (says === undefined || says.test(error.message));
-  const { wrong, write } = EXPLANATIONS.find(fits) ?? {
-    wrong: libraryWords(error.message),
-    write: 'write `key: value`; put the value in quotes if it is text with special characters',
-  };
+/** Explains the first error of the YAML library. Never quotes the file, which may contain the token. */
+export function syntaxProblem(
+  errors: readonly YAMLError[],
+  text: string,
+  positionAt: (offset: number) => Position,
+): Problem | undefined {
+  const error = firstError(errors, text);
+  if (error === undefined) return undefined;
+  const at = positionAt(error.pos[0]);
+  const [, wrong, write] = explain(error, text.split('\n')[at.line - 1] ?? '');
   return { at, key: '', wrong: `not YAML: ${wrong}`, write };
+}
+
+/**
+ * The first error in the file: it causes most others. In JSON, errors about the braces around it come before it,
+ * and say less.
+ */
+function firstError(errors: readonly YAMLError[], text: string): YAMLError | undefined {
+  const inOrder = errors.toSorted((a, b) => a.pos[0] - b.pos[0]);
+  const isExact = ({ code }: YAMLError) => code === 'UNEXPECTED_TOKEN' || code === 'MISSING_CHAR';
+  return (text.trimStart().startsWith('{') ? inOrder.find(isExact) : undefined) ?? inOrder[0];
+}
+
+function explain({ code, message }: YAMLError, line: string): Explanation<unknown> {
+  const known =
+    FOREIGN.find(([form]) => form.test(line)) ??
+    EXPLANATIONS.find(([sign]) => (sign instanceof RegExp ? sign.test(message) : sign === code));
+  const write = 'write `key: value`; put the value in quotes if it is text with special characters';
+  return known ?? [code, libraryWords(message), write];
 }
 
 /** The library's message, without the part that quotes the file. */

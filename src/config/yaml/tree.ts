@@ -1,66 +1,195 @@
-import type { Path, Position } from '../problem.ts';
+import * as yaml from 'yaml';
+import { cleanText } from '../../base/user-text.ts';
+import { keyPath, type Path, type Position, type Problem } from '../problem.ts';
+import { syntaxProblem } from './syntax-problem.ts';
 
 /** The parsed YAML with positions. Aliases and merges are resolved. */
-export type Tree = Mapping | List | Scalar;
-
-export interface Mapping {
-  readonly kind: 'mapping';
+export type Tree = (Collection | Scalar) & {
   readonly at: Position;
-  readonly entries: ReadonlyMap<string, Entry>;
+  /** Only the values of a mapping have a key. */
+  readonly keyAt?: Position;
+};
+
+interface Collection {
+  readonly kind: 'mapping' | 'list';
+  /** By key or by index. */
+  readonly children: ReadonlyMap<string | number, Tree>;
 }
 
-export interface Entry {
-  readonly keyAt: Position;
-  readonly value: Tree;
-}
-
-interface List {
-  readonly kind: 'list';
-  readonly at: Position;
-  readonly items: readonly Tree[];
-}
-
-export interface Scalar {
+interface Scalar {
   readonly kind: 'scalar';
-  readonly at: Position;
   /** As written, without quotes: to YAML, a token `007` is a number. Empty for null. */
   readonly text: string;
   /** The original text, if an environment variable has changed it. */
   readonly expandedFrom?: string;
 }
 
-export function valueAt(tree: Tree | undefined, path: Path): Tree | undefined {
-  let value = tree;
-  for (const step of path) value = value === undefined ? undefined : child(value, step);
-  return value;
+export function valueAt(tree: Tree, path: Path): Tree | undefined {
+  return path.reduce<Tree | undefined>(child, tree);
 }
 
-function child(tree: Tree, step: string | number): Tree | undefined {
-  if (tree.kind === 'mapping') return tree.entries.get(String(step))?.value;
-  return tree.kind === 'list' && typeof step === 'number' ? tree.items[step] : undefined;
+function child(tree: Tree | undefined, step: string | number): Tree | undefined {
+  return tree?.kind === 'scalar' ? undefined : tree?.children.get(step);
+}
+
+export function scalarAt(tree: Tree, path: Path): Scalar | undefined {
+  const value = valueAt(tree, path);
+  return value?.kind === 'scalar' ? value : undefined;
 }
 
 /** Whether the value is null, an empty string or an empty list. */
 export function isEmpty(tree: Tree): boolean {
   if (tree.kind === 'scalar') return tree.text === '';
-  return tree.kind === 'list' && tree.items.length === 0;
+  return tree.kind === 'list' && tree.children.size === 0;
 }
 
-/** Whether there is a value at `path` that is not empty. */
-export function isSet(tree: Tree, path: Path): boolean {
-  const value = valueAt(tree, path);
+/** Whether a key such as `vault.tls.caCert` has a value that is not empty. */
+export function isSet(tree: Tree, key: string): boolean {
+  const value = valueAt(tree, key.split('.'));
   return value !== undefined && !isEmpty(value);
 }
 
 /** The position to report for `path`: its value, or the deepest key of the path that exists. */
 export function positionOf(tree: Tree, path: Path): Position {
-  let at = tree.at;
-  let value = tree;
-  for (const step of path) {
-    const inner = child(value, step);
-    if (inner === undefined) return at;
-    at = value.kind === 'mapping' ? (value.entries.get(String(step))?.keyAt ?? at) : inner.at;
-    value = inner;
-  }
-  return value.at;
+  return valueAt(tree, path)?.at ?? positionOfKey(tree, path);
 }
+
+export function positionOfKey(tree: Tree, path: Path): Position {
+  const value = valueAt(tree, path);
+  return value === undefined ? positionOfKey(tree, path.slice(0, -1)) : (value.keyAt ?? value.at);
+}
+
+/**
+ * Far more than any configuration needs. Nested aliases can turn a short text into millions of
+ * values.
+ */
+const MOST_VALUES = 10_000;
+/** Far deeper than any configuration. */
+const DEEPEST = 32;
+
+/** The context of the traversal. */
+interface Walk {
+  readonly document: yaml.Document;
+  readonly positionAt: (offset: number) => Position;
+  readonly report: (at: Position, path: Path, wrong: string, write: string) => void;
+  /** The parents of the current node. An alias to one of them would never end. */
+  readonly around: Set<yaml.Node>;
+  values: number;
+}
+
+/**
+ * Parses YAML 1.2 (core schema, one document, merge keys), and adds its mistakes to `problems`.
+ * Returns no tree after a syntax error. After duplicate keys or invalid aliases it returns one, so
+ * that the other checks can run.
+ */
+export function parseTree(written: string, problems: Problem[]): Tree | undefined {
+  // No-break spaces come from web pages and word processors, code fences from Markdown.
+  const text = written.replaceAll('\u00a0', ' ').replace(/^```.*$/gm, '');
+  const lines = new yaml.LineCounter();
+  const document = yaml.parseDocument(text, {
+    lineCounter: lines,
+    prettyErrors: false,
+    uniqueKeys: false,
+    stringKeys: true,
+    schema: 'core',
+    resolveKnownTags: false,
+  });
+  const positionAt = (offset: number): Position => {
+    const { line, col } = lines.linePos(Math.min(offset, text.length));
+    return { line: Math.max(1, line), column: Math.max(1, col) };
+  };
+  const error = syntaxProblem([...document.errors, ...document.warnings], text, positionAt);
+  if (error !== undefined) {
+    problems.push(error);
+    return undefined;
+  }
+  const report: Walk['report'] = (at, path, wrong, write) =>
+    problems.push({ at, key: keyPath(path), wrong, write });
+  const walk: Walk = { document, positionAt, report, around: new Set(), values: 0 };
+  return toTree(walk, document.contents, [], positionAt(0));
+}
+
+/** @param outerAt the position to report for an empty value */
+function toTree(walk: Walk, node: yaml.Node | null, path: Path, outerAt: Position): Tree {
+  const [start, end] = node?.range ?? [0, 0];
+  const at = start === end ? outerAt : walk.positionAt(start);
+  if (node === null || !isRoomLeft(walk, path, at)) return scalar(at, '');
+  if (yaml.isAlias(node)) return follow(walk, node, path, at);
+  if (yaml.isScalar(node)) return scalar(at, node.value === null ? '' : (node.source ?? ''));
+  walk.around.add(node);
+  const tree = yaml.isMap(node)
+    ? toMapping(walk, node as YamlMapping, path, at)
+    : toList(walk, node, path, at);
+  walk.around.delete(node);
+  return tree;
+}
+
+function scalar(at: Position, text: string): Tree {
+  return { kind: 'scalar', at, text };
+}
+
+/** Counts the values, and reports it once if there are too many. */
+function isRoomLeft(walk: Walk, path: Path, at: Position): boolean {
+  walk.values += 1;
+  if (walk.values === MOST_VALUES + 1) {
+    const wrong = `the configuration has more than ${MOST_VALUES} values from here on`;
+    walk.report(at, path, wrong, 'use fewer aliases');
+  }
+  if (path.length === DEEPEST) {
+    const wrong = `is nested ${DEEPEST} levels deep`;
+    walk.report(at, path, wrong, 'no setting needs more than 4 levels');
+  }
+  return walk.values <= MOST_VALUES && path.length < DEEPEST;
+}
+
+function follow(walk: Walk, alias: yaml.Alias, path: Path, at: Position): Tree {
+  const target = alias.resolve(walk.document);
+  if (target !== undefined && !walk.around.has(target)) return toTree(walk, target, path, at);
+  const wrong =
+    target === undefined
+      ? 'a value that starts with `*` is an alias, but no matching anchor (`&name`) precedes it'
+      : 'is an alias of something that contains it';
+  walk.report(at, path, wrong, 'put the value in quotes if it is text');
+  return scalar(at, '');
+}
+
+function toList(walk: Walk, node: yaml.Node, path: Path, at: Position): Tree {
+  const nodes = yaml.isSeq<yaml.Node | null>(node) ? node.items : [];
+  const items = nodes.map((item, index) => {
+    const itemAt = item?.range ? walk.positionAt(item.range[0]) : at;
+    return toTree(walk, item, [...path, index], itemAt);
+  });
+  return { kind: 'list', at, children: new Map(items.entries()) };
+}
+
+type YamlMapping = yaml.YAMLMap<yaml.Scalar, yaml.Node | null>;
+
+function toMapping(walk: Walk, node: YamlMapping, path: Path, at: Position): Tree {
+  const own = new Map<string, Tree & { keyAt: Position }>();
+  const merged: Collection['children'][] = [];
+  for (const { key, value } of node.items) {
+    const keyAt = key.range ? walk.positionAt(key.range[0]) : at;
+    const name = cleanText(String(key.value));
+    const merges = name === '<<' && key.type === 'PLAIN';
+    const tree = toTree(walk, value, merges ? path : [...path, name], keyAt);
+    const first = own.get(name);
+    if (merges) {
+      const sources = tree.kind === 'list' ? [...tree.children.values()] : [tree];
+      const mappings = sources.flatMap((one) => (one.kind === 'mapping' ? [one.children] : []));
+      merged.push(...mappings);
+      if (mappings.length < sources.length) walk.report(keyAt, [...path, name], ...NO_MAPPING);
+    } else if (first === undefined) own.set(name, { ...tree, keyAt });
+    else {
+      const wrong = `is set a second time (first on line ${first.keyAt.line})`;
+      walk.report(keyAt, [...path, name], wrong, 'keep one of the two');
+    }
+  }
+  // The mapping's own keys take precedence over merged ones, and earlier merges over later ones.
+  const entries = [...merged.toReversed(), own].flatMap((children) => [...children]);
+  return { kind: 'mapping', at, children: new Map(entries) };
+}
+
+const NO_MAPPING = [
+  'merges something that is not a mapping',
+  'name an anchor of a mapping, such as `<<: *defaults`',
+] as const;

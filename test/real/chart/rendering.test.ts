@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { loadSettings } from '../../../src/config/load-settings.ts';
 import type { Path } from '../../../src/config/problem.ts';
 import { keyPath } from '../../../src/config/problem.ts';
-import { documentedKeys } from '../../../src/config/schema/key-docs.ts';
+import { knownKeys } from '../../../src/config/schema/configuration.ts';
 import { VALUE_RULES } from '../../../tools/chart/value-rules.ts';
 import { describedValues } from '../../../tools/chart/values-file.ts';
 import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
@@ -103,13 +103,8 @@ test('names that look like numbers stay text', async () => {
 
 test('every key of the configuration can be set by values', () => {
   const configs = [...rendered.values()].map(configOf);
-  const missing = documentedKeys().filter(
-    ({ path }) => !configs.some((config) => has(config, path)),
-  );
-  assert.deepEqual(
-    missing.map(({ path }) => keyPath(path)),
-    [],
-  );
+  const missing = knownKeys().filter((path) => !configs.some((config) => has(config, path)));
+  assert.deepEqual(missing.map(keyPath), []);
 });
 
 function valueIn(object: KubeObject, path: Path): unknown {

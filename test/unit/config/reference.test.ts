@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { keyPath } from '../../../src/config/problem.ts';
-import { type DocumentedKey, documentedKeys } from '../../../src/config/schema/key-docs.ts';
-import { withGeneratedParts } from '../../../tools/docs/configuration-parts.ts';
+import {
+  type DocumentedKey,
+  documentedKeys,
+  withGeneratedParts,
+} from '../../../tools/docs/configuration-parts.ts';
 import { load, problemsOf } from '../../support/config/load.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 

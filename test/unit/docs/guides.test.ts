@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parse, parseDocument } from 'yaml';
 import { version } from '../../../src/base/version.ts';
 import { keyPath } from '../../../src/config/problem.ts';
-import { documentedKeys } from '../../../src/config/schema/key-docs.ts';
+import { knownKeys } from '../../../src/config/schema/configuration.ts';
 import { USAGE } from '../../../src/init/usage.ts';
 import {
   readScenarios,
@@ -88,7 +88,7 @@ function asPattern(event: string): RegExp {
 const KEY = /`((?:vault|kubernetes|authorization|prometheus|health|cluster)\.[\w.]+)`/g;
 
 test('the keys in the README and the guides exist in the configuration or the chart', () => {
-  const keys = documentedKeys().map(({ path }) => keyPath(path));
+  const keys = knownKeys().map(keyPath);
   const values = parseDocument(read('deploy/helm/kubernetes-vault/values.yaml'));
   const checks = sectionOf(read('docs/guide/doctor.md'), 'The checks');
   const isKnown = (key: string) =>

@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
 import * as z from 'zod/mini';
-import { parseGoDuration } from '../base/duration.ts';
-import { compileGlob, type Pattern, type WatchedNamespaces } from '../base/pattern.ts';
-import { Secret } from '../base/secret.ts';
-import { credentialProblem, isPem, parseBoolean } from '../base/user-text.ts';
-import { parseAuthMount, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
-import { compileGoRegex, compileWholeGoRegex } from './go-regex.ts';
+import { parseGoDuration } from '../../base/duration.ts';
+import { compileGlob, type Pattern, type WatchedNamespaces } from '../../base/pattern.ts';
+import { Secret } from '../../base/secret.ts';
+import { credentialProblem, isPem, parseBoolean } from '../../base/user-text.ts';
+import { parseAuthMount, parseMountPath, readVaultAddress } from '../../wire/vault-address.ts';
+import { compileGoRegex, compileWholeGoRegex } from '../go-regex.ts';
 
 interface Details {
   /** The refused text, if the message may begin with it. */
@@ -56,7 +56,7 @@ export const file = value('file', (text) =>
   isPem(text) ? new Refusal('holds the content of a file, not its path') : readLine(text),
 );
 
-export const flag = reading('boolean', parseBoolean, 'is neither true nor false');
+const flag = reading('boolean', parseBoolean, 'is neither true nor false');
 
 /** One of a few words, whatever its case. */
 export function word<const T extends string>(words: readonly T[]) {
@@ -67,29 +67,23 @@ export function word<const T extends string>(words: readonly T[]) {
   ).check(z.meta({ enum: words }));
 }
 
-export const port = reading(
-  'port',
-  (text) => {
-    const number = Number(text);
-    return Number.isInteger(number) && number > 0 && number < 65_536 ? number : undefined;
-  },
-  'is not a port, a whole number from 1 to 65535',
-);
+export function parsePort(text: string): number | undefined {
+  const number = Number(text);
+  return Number.isInteger(number) && number > 0 && number < 65_536 ? number : undefined;
+}
+
+export const port = reading('port', parsePort, 'is not a port, a whole number from 1 to 65535');
 
 export const portOrOff = reading(
   'port',
-  (text) => (text === '0' ? 0 : port.safeParse(text).data),
+  (text) => (text === '0' ? 0 : parsePort(text)),
   'is neither a port, a whole number from 1 to 65535, nor 0 for none',
 );
 
-export const ipAddress = reading(
-  'IP address',
-  (text) => {
-    const address = text.replace(/^\[(.*)\]$/, '$1');
-    return isIP(address) === 0 ? undefined : address;
-  },
-  'is not an IP address',
-);
+export const ipAddress = value('IP address', (text) => {
+  const address = text.replace(/^\[(.*)\]$/, '$1');
+  return isIP(address) === 0 ? new Refusal('is not an IP address', { text }) : address;
+});
 
 /** A credential. Messages never show it. */
 export const secret = value('text', (text) => {
@@ -116,12 +110,8 @@ const LONGEST_MS = 2 ** 63 / 1e6;
  */
 export const duration = value('duration', (text) => {
   const ms = /^\d+(\.\d+)?$/.test(text) ? Number(text) * 1_000 : parseGoDuration(text);
-  if (ms === undefined) {
-    return new Refusal(
-      'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number',
-      { text },
-    );
-  }
+  const wrong = 'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number';
+  if (ms === undefined) return new Refusal(wrong, { text });
   if (ms <= 0) return new Refusal('is not positive', { text });
   if (ms < 1_000) return new Refusal('is shorter than a second', { text });
   return ms > LONGEST_MS ? new Refusal('is too long', { text }) : ms;
@@ -243,3 +233,59 @@ export const labelSelector = value('label selector', (text) => {
   const wrong = 'is not a requirement such as app=web, tier!=test, env in (a, b), team or !legacy';
   return new Refusal(wrong, { text: unfit, isPart: true });
 });
+
+/** The documentation of a key, for the reference, the chart's schema and error messages. */
+interface About {
+  /** Such as `list of globs`. By default, the title of the value's schema. */
+  readonly title?: string;
+  readonly description: string;
+  /** A value in YAML syntax. */
+  readonly example: string;
+  /** Describes a default that cannot be written as a value. */
+  readonly otherwise?: string;
+}
+
+export function key<S extends z.ZodMiniType>(schema: S, about: About): S {
+  return schema.check(z.meta({ ...about }));
+}
+
+/** A key that may be left out. Its default is also its example, unless `about` has a better one. */
+export function withDefault<T>(
+  schema: z.ZodMiniType<T, string>,
+  otherwise: string | number,
+  about: Omit<About, 'example'> & Partial<About>,
+) {
+  return key(z.prefault(schema, String(otherwise)), { example: String(otherwise), ...about });
+}
+
+/** A boolean that is false by default. */
+export function toggle(description: string) {
+  return withDefault(flag, 'false', { description, example: 'true' });
+}
+
+/** Keys that belong together. Any other key among them is an error. */
+export function group<S extends z.core.$ZodShape>(description: string, keys: S) {
+  return z.strictObject(keys).check(z.describe(description));
+}
+
+/** A group that may be left out. Each of its keys then counts as missing. */
+export function section<S extends z.core.$ZodShape>(description: string, keys: S) {
+  const orNoKeys = z.transform((written) => written ?? {});
+  return z.pipe(orNoKeys, group(description, keys));
+}
+
+/** Values, of which `example` is one. */
+export function list<S extends z.ZodMiniType>(item: S, example: string, { atLeast = 0 } = {}) {
+  const items = z.array(item.check(z.meta({ example }))).check(z.minLength(atLeast));
+  return z.pipe(z.transform(itemsOf), items).check(z.meta({ type: ['string', 'array'] }));
+}
+
+/** Instead of a list, people also write one value, or several with commas. */
+function itemsOf(written: unknown): unknown {
+  return typeof written === 'string' ? splitList(written) : written;
+}
+
+/** A regular expression may contain commas. */
+export function splitList(text: string): string[] {
+  return text.startsWith('~') ? [text] : text.split(',').map((item) => item.trim());
+}
