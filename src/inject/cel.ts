@@ -1,30 +1,25 @@
 import { type ASTNode, Environment } from '@marcbachmann/cel-js';
 import { messageOf } from '../base/errors.ts';
+import type { Fields } from '../base/json.ts';
+import { InputError } from './manifests.ts';
 
-/** The names that an expression can use, such as `object`. Integers are bigints. */
-export type Activation = Readonly<Record<string, unknown>>;
-
-const compiled = new Map<string, (activation: Activation) => unknown>();
-
-/** The policy does not fail on valid objects, but nothing has validated a manifest yet. */
-export class CelError extends Error {
-  override readonly name = 'CelError';
-}
+const compiled = new Map<string, (activation: Fields) => unknown>();
 
 /**
  * Evaluates an expression of our admission policies as the API server does.
- * @throws CelError
+ * @param activation the names that it can use, such as `object`. Integers are bigints.
+ * @throws InputError: the policy does not fail on valid objects, but nothing has validated a manifest yet
  */
-export function evaluate(expression: string, activation: Activation): unknown {
+export function evaluate(expression: string, activation: Fields): unknown {
   try {
     const program = compiled.get(expression) ?? environment.parse(expression);
     compiled.set(expression, program);
     return program(activation);
   } catch (cause) {
-    if (cause instanceof CelError) throw cause;
+    if (cause instanceof InputError) throw cause;
     const [reason] = messageOf(cause).split('\n');
     const advice = 'check the manifests with `kubectl apply --dry-run=server`';
-    throw new CelError(`the policy cannot read an object (${reason}): ${advice}`, { cause });
+    throw new InputError(`the policy cannot read an object (${reason}): ${advice}`, { cause });
   }
 }
 

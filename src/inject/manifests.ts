@@ -1,6 +1,8 @@
 import { type Document, parseAllDocuments, stringify, type Tags } from 'yaml';
 import { messageOf } from '../base/errors.ts';
 import { elements, type Fields, fields } from '../base/json.ts';
+import type { KubeClient } from '../kube/api/kube-client.ts';
+import { collectionAt, listAll } from '../kube/list-watch.ts';
 
 /** A mistake in what `inject` was given. The message says what to do. */
 export class InputError extends Error {
@@ -51,23 +53,52 @@ function objectOf(document: Document, file: string): Fields {
   }
 }
 
+const TEMPLATE = ['spec', 'template'];
+
+/** Where objects of each kind have their pod. */
+export const POD_PATHS: ReadonlyMap<unknown, readonly string[]> = new Map([
+  ['Pod', []],
+  ['Deployment', TEMPLATE],
+  ['StatefulSet', TEMPLATE],
+  ['DaemonSet', TEMPLATE],
+  ['ReplicaSet', TEMPLATE],
+  ['ReplicationController', TEMPLATE],
+  ['Job', TEMPLATE],
+  ['CronJob', ['spec', 'jobTemplate', ...TEMPLATE]],
+]);
+
+const WORKLOADS = {
+  'apis/apps/v1': ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  'apis/batch/v1': ['CronJob', 'Job'],
+  'api/v1': ['ReplicationController', 'Pod'],
+};
+
 /**
- * Applies the steps of the policy's patch: each value is added at its JSON pointer, and null removes a field.
- * @param prefix the path from `object` to its pod
+ * Each app of a namespace once: a Deployment, but not its ReplicaSets and pods.
+ * @throws KubeError
  */
-export function applyPatch(
-  object: Fields,
-  prefix: readonly string[],
-  patch: readonly Fields[],
-): void {
-  const asJson = (_: string, value: unknown) => (typeof value === 'bigint' ? Number(value) : value);
-  for (const [pointer, added] of patch.flatMap((step) => Object.entries(step))) {
-    const value: unknown = JSON.parse(JSON.stringify(added, asJson));
-    const path = [...prefix, ...pointer.split('/').slice(1)];
-    const key = path.pop()?.replaceAll('~1', '/') ?? '';
-    const parent = path.reduce<object>((outer, step) => Reflect.get(outer, step), object);
-    if (Array.isArray(parent)) parent.splice(key === '-' ? parent.length : Number(key), 0, value);
-    else if (value === null) Reflect.deleteProperty(parent, key);
-    else Reflect.set(parent, key, value);
-  }
+export async function workloadsOf(client: KubeClient, namespace: string): Promise<Fields[]> {
+  const lists = Object.entries(WORKLOADS).flatMap(([api, kinds]) =>
+    kinds.map(async (kind) => {
+      const path = `/${api}/namespaces/${namespace}/${kind.toLowerCase()}s`;
+      const items = await listAll(collectionAt(client, path, fields));
+      return items.filter(isOutermost).map((item) => ({ ...beforeInjection(item), kind }));
+    }),
+  );
+  return (await Promise.all(lists)).flat();
+}
+
+function isOutermost(object: Fields): boolean {
+  const owners = elements(fields(object['metadata'])['ownerReferences']);
+  return !owners.some((owner) => POD_PATHS.has(fields(owner)['kind']));
+}
+
+/** A running pod has the status and the mounts that the injector has added. */
+function beforeInjection(object: Fields): Fields {
+  const status = 'vault.hashicorp.com/agent-inject-status';
+  if (!(status in fields(fields(object['metadata'])['annotations']))) return object;
+  const added = [status, 'volumeMounts'];
+  return JSON.parse(
+    JSON.stringify(object, (key, value) => (added.includes(key) ? undefined : value)),
+  );
 }

@@ -1,11 +1,14 @@
 import { elements, type Fields, fields, text } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
 import { evaluate } from './cel.ts';
 
 /** Our MutatingAdmissionPolicy (deploy/helm/kubernetes-vault/files/injection/policy.yaml): its expressions by name. */
-export interface Policy {
+interface Policy {
   readonly conditions: Readonly<Record<string, string>>;
   readonly variables: Readonly<Record<string, string>>;
 }
+
+export type Policies = readonly [Policy, ...Policy[]];
 
 /** Our policies among these objects. There is one for each installation. */
 export function policiesIn(objects: readonly unknown[]): Policy[] {
@@ -23,29 +26,11 @@ export function policiesIn(objects: readonly unknown[]): Policy[] {
     .filter(({ conditions, variables }) => 'watched' in conditions && 'roleIds' in variables);
 }
 
-export function covers({ conditions }: Policy, namespace: string): boolean {
-  return evaluate(conditions['watched'] ?? 'false', { request: { namespace } }) === true;
-}
-
-const TEMPLATE = ['spec', 'template'];
-
-/** Where objects of each kind have their pod. */
-export const POD_PATHS: ReadonlyMap<unknown, readonly string[]> = new Map([
-  ['Pod', []],
-  ['Deployment', TEMPLATE],
-  ['StatefulSet', TEMPLATE],
-  ['DaemonSet', TEMPLATE],
-  ['ReplicaSet', TEMPLATE],
-  ['ReplicationController', TEMPLATE],
-  ['Job', TEMPLATE],
-  ['CronJob', ['spec', 'jobTemplate', ...TEMPLATE]],
-]);
-
 /** The label that switches on the annotations of the Vault Agent Injector in a namespace. */
 export const AGENT_LABEL = 'pod.boostport.com/vault-agent-annotations';
 
 /** The variables of the policy that this program reads. The policy explains them. */
-export interface Review {
+interface Review {
   readonly env: Readonly<Record<string, string>>;
   readonly asksUs: boolean;
   readonly asksAgent: boolean;
@@ -58,22 +43,45 @@ export interface Review {
   readonly patch: readonly Fields[];
 }
 
-export interface Namespace {
-  readonly name: string;
-  /** Whether it has AGENT_LABEL. */
-  readonly agentAnnotations: boolean;
+/** A pod or workload, and what the policy makes of it. */
+export interface App {
+  /** Such as `Deployment shop/web`. */
+  readonly title: string;
+  readonly namespace: string;
+  /** Whether a controller watches the namespace. */
+  readonly isWatched: boolean;
+  readonly review: Review;
 }
 
-/** What the policy makes of a pod or workload. As in the API server, a variable is evaluated when it is first read. */
-export function review(policy: Policy, object: Fields, namespace: Namespace): Review {
+/** @param hasLabel whether the namespace has AGENT_LABEL */
+export function appOf(
+  object: Fields,
+  policies: Policies,
+  defaultNamespace: string,
+  hasLabel: boolean,
+): App {
+  const metadata = fields(object['metadata']);
+  const namespace = text(metadata['namespace']) ?? defaultNamespace;
+  const name = text(metadata['name'] ?? metadata['generateName']) ?? '';
+  const covers = ({ conditions }: Policy) =>
+    evaluate(conditions['watched'] ?? 'false', { request: { namespace } }) === true;
+  const watching = policies.find(covers);
+  return {
+    title: sanitize(`${text(object['kind'])} ${namespace}/${name}`),
+    namespace,
+    isWatched: watching !== undefined,
+    review: review(watching ?? policies[0], object, namespace, hasLabel),
+  };
+}
+
+/** As in the API server, a variable is evaluated when it is first read. */
+function review(policy: Policy, object: Fields, namespace: string, hasLabel: boolean): Review {
   const variables = {};
   const activation = {
     variables,
     object: JSON.parse(JSON.stringify(object), asDecoded),
-    request: { kind: { kind: text(object['kind']) }, namespace: namespace.name },
-    namespaceObject: {
-      metadata: { labels: namespace.agentAnnotations ? { [AGENT_LABEL]: 'enabled' } : {} },
-    },
+    request: { kind: { kind: text(object['kind']) }, namespace },
+    namespaceObject: { metadata: { labels: hasLabel ? { [AGENT_LABEL]: 'enabled' } : {} } },
   };
   for (const [name, expression] of Object.entries(policy.variables)) {
     let value: unknown;
@@ -88,4 +96,25 @@ function asDecoded(_: string, value: unknown): unknown {
   return typeof value === 'number' && Number.isInteger(value)
     ? BigInt(value)
     : (value ?? undefined);
+}
+
+/**
+ * Applies the steps of the policy's patch: each value is added at its JSON pointer, and null removes a field.
+ * @param prefix the path from `object` to its pod
+ */
+export function applyPatch(
+  object: Fields,
+  prefix: readonly string[],
+  patch: readonly Fields[],
+): void {
+  const asJson = (_: string, value: unknown) => (typeof value === 'bigint' ? Number(value) : value);
+  for (const [pointer, added] of patch.flatMap((step) => Object.entries(step))) {
+    const value: unknown = JSON.parse(JSON.stringify(added, asJson));
+    const path = [...prefix, ...pointer.split('/').slice(1)];
+    const key = path.pop()?.replaceAll('~1', '/') ?? '';
+    const parent = path.reduce<object>((outer, step) => Reflect.get(outer, step), object);
+    if (Array.isArray(parent)) parent.splice(key === '-' ? parent.length : Number(key), 0, value);
+    else if (value === null) Reflect.deleteProperty(parent, key);
+    else Reflect.set(parent, key, value);
+  }
 }

@@ -1,15 +1,7 @@
 import { fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { parseRoleName } from '../wire/role-name.ts';
-import { AGENT_LABEL, type Review } from './policy.ts';
-
-/** A workload, and what the policy makes of it. */
-export interface App {
-  /** Such as `Deployment shop/web`. */
-  readonly title: string;
-  readonly namespace: string;
-  readonly review: Review;
-}
+import { AGENT_LABEL, type App } from './policy.ts';
 
 /**
  * Says which apps of the Vault Agent Injector can move. The report is a shell script: it creates their AppRoles, and

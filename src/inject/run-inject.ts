@@ -1,13 +1,11 @@
 import { messageOf } from '../base/errors.ts';
-import { type Fields, fields, text } from '../base/json.ts';
-import { sanitize } from '../base/sanitize.ts';
+import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
-import { CelError } from './cel.ts';
-import { installedPolicies, workloadsOf } from './cluster.ts';
-import { applyPatch, InputError, type Manifest, parseManifests } from './manifests.ts';
-import { covers, POD_PATHS, type Policy, policiesIn, review } from './policy.ts';
-import { type App, migrationReport } from './report.ts';
+import { collectionAt, listAll } from '../kube/list-watch.ts';
+import { InputError, type Manifest, POD_PATHS, parseManifests, workloadsOf } from './manifests.ts';
+import { applyPatch, appOf, type Policies, policiesIn } from './policy.ts';
+import { migrationReport } from './report.ts';
 
 export interface InjectCommand {
   /** `-` is the standard input. */
@@ -20,7 +18,7 @@ export interface InjectCommand {
   readonly report?: boolean;
 }
 
-export interface InjectParts {
+interface InjectParts {
   readonly read: (file: string) => Promise<string>;
   /** Called only if the cluster has to be asked. */
   readonly connect: () => KubeClient;
@@ -33,30 +31,26 @@ const EXIT = { done: 0, noCluster: 1, badInput: 2 } as const;
 /** `kubernetes-vault inject`: runs the admission policy on manifests. Prints all of them or none. */
 export async function runInject(command: InjectCommand, parts: InjectParts): Promise<number> {
   try {
-    const policies = await findPolicies(command, parts);
+    const policies = await findPolicies(command.policy, parts);
     parts.print(await (command.report ? report : inject)(command, parts, policies));
     return EXIT.done;
   } catch (error) {
-    if (!(error instanceof InputError || error instanceof CelError || isKubeError(error)))
-      throw error;
+    if (!(error instanceof InputError || isKubeError(error))) throw error;
     parts.complain(`${error.message.replace(/^/gm, 'error: ')}\n`);
     return isKubeError(error) ? EXIT.noCluster : EXIT.badInput;
   }
 }
 
-async function inject(
-  command: InjectCommand,
-  parts: InjectParts,
-  policies: Policies,
-): Promise<string> {
-  const manifests = await readManifests(command.filename ?? ['-'], parts);
+async function inject(command: InjectCommand, parts: InjectParts, policies: Policies) {
+  const { filename = ['-'], namespace, agentAnnotations = false } = command;
+  const manifests = await readManifests(filename, parts);
   const mistakes: string[] = [];
   for (const object of manifests.flatMap(({ objects }) => objects)) {
     const path = POD_PATHS.get(object['kind']);
     if (path === undefined) continue;
-    const { title, namespace, review } = appOf(object, command, policies);
+    const { title, isWatched, review } = appOf(object, policies, namespace, agentAnnotations);
     const warnings = review.warnings.map((warning) => `${title}: ${warning}`);
-    if (!policies.some((policy) => covers(policy, namespace))) {
+    if (!isWatched) {
       const advice = 'name the right one with --namespace, or add it to watchNamespace';
       if (review.asksUs) mistakes.push(`${title}: no controller watches its namespace: ${advice}`);
     } else if (review.asksUs && warnings.length > 0) {
@@ -70,60 +64,42 @@ async function inject(
   return manifests.map((manifest) => manifest.print()).join('');
 }
 
-async function report(
-  command: InjectCommand,
-  parts: InjectParts,
-  [policy]: Policies,
-): Promise<string> {
-  const objects =
-    command.filename === undefined
-      ? await workloadsOf(parts.connect(), command.namespace)
-      : (await readManifests(command.filename, parts)).flatMap((manifest) => manifest.objects);
+async function report(command: InjectCommand, parts: InjectParts, [policy]: Policies) {
+  const { filename, namespace } = command;
+  const objects = filename
+    ? await readObjects(filename, parts)
+    : await workloadsOf(parts.connect(), namespace);
   // The report is about the time after its own commands, when the AppRoles exist.
   const prepared = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
   const apps = objects
     .filter((object) => POD_PATHS.has(object['kind']))
-    .map((object) => appOf(object, { ...command, agentAnnotations: true }, [prepared]));
+    .map((object) => appOf(object, [prepared], namespace, true));
   return migrationReport(apps);
 }
 
-function appOf(object: Fields, command: InjectCommand, policies: Policies): App {
-  const metadata = fields(object['metadata']);
-  const namespace = text(metadata['namespace']) ?? command.namespace;
-  const name = text(metadata['name'] ?? metadata['generateName']) ?? '';
-  const title = sanitize(`${text(object['kind'])} ${namespace}/${name}`);
-  const policy = policies.find((one) => covers(one, namespace)) ?? policies[0];
-  const agentAnnotations = command.agentAnnotations ?? false;
-  return {
-    title,
-    namespace,
-    review: review(policy, object, { name: namespace, agentAnnotations }),
-  };
+const POLICIES = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies';
+const ADVICE =
+  'Save the output of `helm template` with your values and injection.enabled=true, and name that file with --policy';
+
+async function findPolicies(file: string | undefined, parts: InjectParts): Promise<Policies> {
+  const objects = file === undefined ? await readCluster(parts) : await readObjects([file], parts);
+  const [first, ...others] = policiesIn(objects);
+  if (first !== undefined) return [first, ...others];
+  throw new InputError(`${file ?? 'the cluster'} has no kubernetes-vault policy. ${ADVICE}`);
 }
 
-type Policies = readonly [Policy, ...Policy[]];
-
-async function findPolicies(
-  { policy: file }: InjectCommand,
-  parts: InjectParts,
-): Promise<Policies> {
-  const advice =
-    'Save the output of `helm template` with your values and injection.enabled=true, and name that file with --policy';
-  let found: Policy[];
-  if (file !== undefined) {
-    found = policiesIn((await readManifests([file], parts)).flatMap(({ objects }) => objects));
-  } else {
-    try {
-      found = await installedPolicies(parts.connect());
-    } catch (error) {
-      throw new InputError(
-        `cannot read the policy from the cluster (${messageOf(error)}). ${advice}`,
-      );
-    }
+/** The cluster's admission policies. Kubernetes has none before 1.36. */
+async function readCluster({ connect }: InjectParts): Promise<readonly Fields[]> {
+  try {
+    return await listAll(collectionAt(connect(), POLICIES, fields));
+  } catch (error) {
+    const problem = `cannot read the policy from the cluster (${messageOf(error)})`;
+    throw new InputError(`${problem}. ${ADVICE}`);
   }
-  const [first, ...others] = found;
-  if (first !== undefined) return [first, ...others];
-  throw new InputError(`${file ?? 'the cluster'} has no kubernetes-vault policy. ${advice}`);
+}
+
+async function readObjects(files: readonly string[], parts: InjectParts): Promise<Fields[]> {
+  return (await readManifests(files, parts)).flatMap(({ objects }) => objects);
 }
 
 async function readManifests(files: readonly string[], { read }: InjectParts): Promise<Manifest[]> {
