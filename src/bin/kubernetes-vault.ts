@@ -14,67 +14,49 @@ import { loadRaft } from './controller/election.ts';
 
 const EXIT = { stopped: 0, failed: 1, badConfiguration: 2 } as const;
 
-const command = parseCommandLine(process.argv.slice(2), {
-  environment: process.env,
-  version: version(),
-  readFile: readTextSync,
-});
-if (command.kind === 'exit') {
-  (command.code === EXIT.stopped ? process.stdout : process.stderr).write(command.output);
-  process.exitCode = command.code;
-} else {
-  process.exitCode = await carryOut(command);
-}
+const variables = process.env;
+const print = (text: string) => process.stdout.write(text);
+const complain = (text: string) => process.stderr.write(text);
+const onDemand = () => import('./command-line/on-demand.ts');
+
+const inputs = { environment: variables, version: version(), readFile: readTextSync };
+process.exitCode = await carryOut(parseCommandLine(process.argv.slice(2), inputs));
 
 /** The other commands are loaded on demand, so the controller does not need memory for them. */
-function carryOut(command: Exclude<CommandLine, { kind: 'exit' }>): Promise<number> {
+async function carryOut(command: CommandLine): Promise<number> {
   switch (command.kind) {
-    case 'doctor':
-      return doctor(command);
+    case 'exit':
+      (command.code === EXIT.stopped ? print : complain)(command.output);
+      return command.code;
+    case 'doctor': {
+      const { runDoctor } = await onDemand();
+      const isTerminal = Boolean(process.stdout.isTTY);
+      return runDoctor(command.options, command, { variables, isTerminal, print });
+    }
     case 'inject':
-      return import('./command-line/on-demand.ts').then(({ inject }) => inject(command.options));
+      return (await onDemand()).inject(command.options);
     case 'status':
-      return import('./command-line/on-demand.ts').then(({ status }) => status(command.options));
-    case 'members':
-      return members(command);
+      return (await onDemand()).status(command.options);
+    case 'members': {
+      const { runMembers } = await loadRaft();
+      const environment = { variables, clock: systemClock, print, complain };
+      return runMembers({ ...command, ...command.options }, environment);
+    }
     case 'run':
       return run(command);
   }
 }
 
-async function members(command: Extract<CommandLine, { kind: 'members' }>): Promise<number> {
-  const { options, configName, configText } = command;
-  const { runMembers } = await loadRaft();
-  return await runMembers(
-    { ...options, configName, configText },
-    {
-      variables: process.env,
-      clock: systemClock,
-      print: (text) => process.stdout.write(text),
-      complain: (text) => process.stderr.write(text),
-    },
-  );
-}
-
-async function doctor(command: Extract<CommandLine, { kind: 'doctor' }>): Promise<number> {
-  const { runDoctor } = await import('./command-line/on-demand.ts');
-  return await runDoctor(command.options, command, {
-    variables: process.env,
-    isTerminal: Boolean(process.stdout.isTTY),
-    print: (text) => process.stdout.write(text),
-  });
-}
-
 async function run(command: Extract<CommandLine, { kind: 'run' }>): Promise<number> {
-  const loaded = loadSettings(command.configText, process.env, readTextSync);
+  const loaded = loadSettings(command.configText, variables, readTextSync);
   if (!loaded.ok) {
-    process.stderr.write(formatProblems(command.configName, loaded.problems));
+    complain(formatProblems(command.configName, loaded.problems));
     return EXIT.badConfiguration;
   }
   const logger = createLog(command.logLevel, systemClock, standardOutput());
   logStart(logger, command.configName, loaded);
   try {
-    const controller = await startController(loaded.settings, { variables: process.env, logger });
+    const controller = await startController(loaded.settings, { variables, logger });
     limitHeapGrowth();
     try {
       const signal = await Promise.race([untilSignal('SIGTERM', 'SIGINT'), controller.failed]);

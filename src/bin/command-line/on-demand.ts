@@ -1,4 +1,32 @@
-/** One file of the build for all three: each further one splits the controller's own code, and slows its start. */
+/**
+ * The commands that the controller does not load. They are one file of the build: each further one
+ * splits the controller's own code, and slows its start.
+ */
+import { readFile } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
+import { systemClock } from '../../base/clock.ts';
+import { decodeText } from '../../base/user-text.ts';
+import { type InjectCommand, runInject } from '../../inject/run-inject.ts';
+import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
+import { createKubeClient } from '../../kube/api/kube-client.ts';
+
 export { runDoctor } from '../../doctor/run-doctor.ts';
-export { inject } from './inject.ts';
 export { status } from './status.ts';
+
+/** Runs `kubernetes-vault inject` on this machine, and returns the exit code. */
+export async function inject(command: InjectCommand): Promise<number> {
+  const { env, stdin, stdout, stderr } = process;
+  using clients = new DisposableStack();
+  return await runInject(command, {
+    async read(file) {
+      if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
+      return decodeText(await (file === '-' ? buffer(stdin) : readFile(file)));
+    },
+    connect() {
+      const credentials = findCredentials(env, serviceAccountDir(env), systemClock);
+      return clients.adopt(createKubeClient(credentials, systemClock), (client) => client.close());
+    },
+    print: (text) => stdout.write(text),
+    complain: (text) => stderr.write(text),
+  });
+}
