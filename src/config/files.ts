@@ -32,49 +32,39 @@ export function readConfiguredFiles(
   readFile: ReadFile,
   problems: Problem[],
 ): ConfiguredFiles {
-  const read = <T extends object>(
-    key: string,
-    parse: (content: string) => T,
-    what = 'PEM file',
-  ) => {
+  const read = <T>(key: string, parse: (text: string) => T, what = 'PEM file') => {
     const named = scalarAt(tree, key.split('.'));
     if (named === undefined || !file.safeParse(named.text).success) return undefined;
     try {
-      return { path: named.text, ...parse(readFile(named.text)) };
+      return { path: named.text, content: parse(readFile(named.text)) };
     } catch (error) {
       const name = repeatable(named.expandedFrom ?? named.text);
       problems.push({ at: positionOf(tree, key.split('.')), key, ...explain(error, name, what) });
       return undefined;
     }
   };
-  const certificates = (content: string) => ({ pem: certificateBundle(content) });
   const identity = (ofCertificate: string, ofKey: string) => {
-    const chain = read(ofCertificate, certificates);
-    const key = read(ofKey, (content) => {
-      checkPrivateKey(content, chain?.pem);
-      return { secret: new Secret(content) };
+    const chain = read(ofCertificate, certificateBundle);
+    const key = read(ofKey, (text) => {
+      checkPrivateKey(text, chain?.content);
+      return new Secret(text);
     });
     if (chain === undefined || key === undefined) return undefined;
-    return {
-      certFile: chain.path,
-      keyFile: key.path,
-      first: { chain: chain.pem, key: key.secret },
-    };
+    const first = { chain: chain.content, key: key.content };
+    return { certFile: chain.path, keyFile: key.path, first };
   };
   // Their content may change later, so only check that they can be read.
-  for (const key of CREDENTIALS) read(`vault.${key}`, () => ({}), 'file');
-  const files = {
-    vaultCa: read('vault.tls.caCert', certificates),
-    vaultClient: identity('vault.tls.clientCert', 'vault.tls.clientKey'),
-    clusterKeys: read(
-      'cluster.keyFile',
-      (text) => ({ keys: parseClusterKeys(text) }),
-      FILE_OF_KEYS,
-    ),
-  };
-  read('prometheus.tls.caCert', certificates);
+  for (const key of CREDENTIALS) read(`vault.${key}`, () => {}, 'file');
+  const ca = read('vault.tls.caCert', certificateBundle);
+  const vaultClient = identity('vault.tls.clientCert', 'vault.tls.clientKey');
+  const keys = read('cluster.keyFile', parseClusterKeys, FILE_OF_KEYS);
+  read('prometheus.tls.caCert', certificateBundle);
   identity('prometheus.tls.certFile', 'prometheus.tls.certKey');
-  return files;
+  return {
+    vaultCa: ca && { path: ca.path, pem: ca.content },
+    vaultClient,
+    clusterKeys: keys && { path: keys.path, keys: keys.content },
+  };
 }
 
 function explain(error: unknown, name: string, what: string): Flaw {

@@ -48,9 +48,8 @@ export function contradictions(tree: Tree): Problem[] {
     ...clusterNeedsKeys(tree, has),
     ...equalPorts(tree, has),
   ];
-  return findings.map(([key, wrong, write]) => {
-    return { at: positionOf(tree, key.split('.')), key, wrong, write };
-  });
+  const at = (key: string) => positionOf(tree, key.split('.'));
+  return findings.map(([key, wrong, write]) => ({ at: at(key), key, wrong, write }));
 }
 
 function oneToken(tree: Tree, has: Has): Finding[] {
