@@ -1,26 +1,15 @@
-import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Term } from '../../base/term.ts';
 import type { Settings } from '../../config/settings.ts';
-import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
-import { createKubeClient } from '../../kube/api/kube-client.ts';
+import type { PodEvent } from '../../kube/pod-events.ts';
 import { type Check, startHealthServer } from '../../telemetry/health.ts';
-import {
-  createDelivery,
-  keepTokensAlive,
-  podsCheck,
-  startReporting,
-  watchPods,
-} from './delivery.ts';
+import { type Context, createContext } from './context.ts';
+import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startElection } from './election.ts';
-import { processMetrics, serveMetrics } from './metrics.ts';
+import { serveMetrics } from './metrics.ts';
+import { podReadiness, watchPods } from './pod-watch.ts';
 import { serveStatus } from './status.ts';
 import { openVault } from './vault.ts';
-
-export interface ControllerEnvironment {
-  readonly variables: Readonly<Record<string, string | undefined>>;
-  readonly logger: Logger;
-}
 
 export interface Controller {
   /** @throws CaFetchError, InvalidTokenError: errors that only a restart can fix */
@@ -41,34 +30,36 @@ const EVENTS_MS = 2_000;
  */
 export async function startController(
   settings: Settings,
-  { variables, logger }: ControllerEnvironment,
+  { variables, logger }: Pick<Context, 'variables' | 'logger'>,
 ): Promise<Controller> {
-  const common = { settings, variables, clock: systemClock, logger, metrics: processMetrics() };
-  const { clock, metrics } = common;
-  metrics.credentials.unrestricted.set(settings.authorization === undefined ? 1 : 0);
-  const accountDir = serviceAccountDir(variables);
+  const context = createContext(settings, variables, logger);
+  context.metrics.credentials.unrestricted.set(settings.authorization === undefined ? 1 : 0);
   using starting = new DisposableStack();
-  const kube = createKubeClient(findCredentials(variables, accountDir, clock), clock);
-  starting.defer(() => kube.close());
-  const vault = starting.use(
-    openVault({ ...common, settings: settings.vault, serviceAccountDir: accountDir }),
-  );
-  starting.use(await serveMetrics({ ...common, vault: vault.client }));
-  const reporting = starting.use(startReporting({ ...common, kube }));
-  const delivery = createDelivery({ ...common, vault, report: reporting.report });
-  const tokens = starting.use(keepTokensAlive(common, vault, kube));
+  starting.defer(() => context.kube.close());
+  const vault = starting.use(openVault(context));
+  starting.use(await serveMetrics({ ...context, vault: vault.client }));
+  const reporting = starting.use(startReporting(context));
+  const delivery = createDelivery(context, vault, reporting.report);
+  const tokens = starting.use(keepTokensAlive(context, vault));
   const onTerm = (term: Term) => {
     delivery.lead(term);
     tokens?.lead(term);
   };
-  const { election, roster } = starting.use(await startElection({ ...common, kube, onTerm }));
-  const pods = podsCheck();
-  const checks = [CONFIG_CHECK, vault.check, pods, election.check];
+  const { election, roster } = starting.use(await startElection({ ...context, onTerm }));
+  const pods = podReadiness();
+  const podsCheck = { name: 'pods', state: () => pods.state() };
+  const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
   starting.use(await serveHealth(settings.health.port, checks, logger));
   const shown = { vault, delivery, tokens, election, roster, checks, history: reporting.history };
-  starting.use(await serveStatus({ ...common, kube, ...shown }));
-  const watch = starting.use(watchPods({ ...common, kube, check: pods, delivery, tokens }));
-  const ready = Promise.all([vault.ready, watch.pendingListed]);
+  starting.use(await serveStatus({ ...context, ...shown }));
+  const pendingListed = Promise.withResolvers<void>();
+  const onPodEvent = (event: PodEvent) => {
+    delivery.take(event);
+    tokens?.take(event);
+    if (event.kind === 'pending-listed') pendingListed.resolve();
+  };
+  starting.use(watchPods(context, pods, onPodEvent));
+  const ready = Promise.all([vault.ready, pendingListed.promise]);
   const campaigning = ready.then(() => election.campaign());
   const started = starting.move();
   return {

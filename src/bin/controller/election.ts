@@ -1,35 +1,23 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
-import { type Clock, every } from '../../base/clock.ts';
+import { every } from '../../base/clock.ts';
 import { hostPort, ownAddresses } from '../../base/ip.ts';
-import type { Logger } from '../../base/logger.ts';
-import { systemRandom as random } from '../../base/random.ts';
 import type { Term } from '../../base/term.ts';
-import type { Settings } from '../../config/settings.ts';
+import type { Environment } from '../../base/user-text.ts';
 import type { Election } from '../../election/election.ts';
 import { LeaseElection, type LeaseHooks } from '../../election/lease/lease-election.ts';
 import { DEFAULT_TIMES } from '../../election/lease/messages.ts';
+import { reportLease } from '../../election/lease/reporter.ts';
 import { startPeerServer, tcpTransport } from '../../election/peer-port.ts';
 import { watchPeer } from '../../election/peer-watch.ts';
-import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { LEADER_LEASE, type LeasesApi } from '../../kube/leader-lease.ts';
 import { createLeaseApi } from '../../kube/lease-api.ts';
 import { followPeers, type Peer } from '../../kube/peers.ts';
-import type { Metrics } from '../../telemetry/metrics/metrics.ts';
-import { logLeaseReport } from './log-reports.ts';
-import { measureElection } from './metrics.ts';
+import type { Context } from './context.ts';
 import { KEEP_CONNECTED_MS } from './vault.ts';
 
-interface ElectionParts {
-  readonly settings: Pick<Settings, 'kubernetes' | 'peerPort' | 'election'>;
-  readonly variables: Readonly<Record<string, string | undefined>>;
-  readonly kube: KubeClient;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
-  readonly onTerm: (term: Term) => void;
-}
+type ElectionParts = Context & { readonly onTerm: (term: Term) => void };
 
 /** What this controller has seen of the others. */
 export interface Roster {
@@ -48,7 +36,7 @@ export interface Roster {
 export async function startElection(
   parts: ElectionParts,
 ): Promise<{ readonly election: Election; readonly roster: Roster } & Disposable> {
-  const { settings, variables, kube, clock, logger, metrics } = parts;
+  const { settings, variables, kube, clock, random, logger, metrics } = parts;
   const { peerPort: port, election: engine } = settings;
   const self = selfOf(variables);
   const roster: Roster = { self, peers: [], leaders: [] };
@@ -94,26 +82,25 @@ export function loadRaft(): Promise<typeof import('../../raft/raft.ts')> {
 /** This process, as the others see it. After a restart it counts as another one. */
 type Self = ReturnType<typeof selfOf>;
 
-function selfOf(variables: ElectionParts['variables']) {
+function selfOf(variables: Environment) {
   const pod = variables['HOSTNAME'] || hostname();
   return { pod, identity: `${pod}_${randomUUID()}`, address: ownAddress(variables) };
 }
 
 /** POD_IP from the manifest (downward API), or else the first address of this machine. */
-function ownAddress(variables: ElectionParts['variables']): string {
+function ownAddress(variables: Environment): string {
   const podIp = variables['POD_IP'] ?? '';
   if (isIP(podIp) !== 0) return podIp;
   return ownAddresses(networkInterfaces())[0] ?? '127.0.0.1';
 }
 
 function startByLease(
-  { settings, clock, logger, metrics, onTerm }: ElectionParts,
+  { settings, clock, random, logger, metrics, onTerm }: ElectionParts,
   roster: Roster,
   api: LeasesApi,
   { onRenewed, supersedes, ...hooks }: Partial<LeaseHooks>,
 ): LeaseElection {
   const { identity, address } = roster.self;
-  const measure = measureElection(metrics, clock);
   const peer = hostPort(address, settings.peerPort);
   return new LeaseElection({
     api,
@@ -126,8 +113,7 @@ function startByLease(
       if (report.kind === 'holder' && report.holder !== undefined) {
         roster.leaders = [...roster.leaders.slice(-1), report.holder];
       }
-      measure(report);
-      logLeaseReport(logger, report);
+      reportLease({ logger, metrics, clock }, report);
     },
     clock,
     random,
@@ -137,7 +123,7 @@ function startByLease(
 
 /** Calls `see` with the controllers behind the Service, whenever they change. */
 function followControllers(
-  { settings, kube, clock, logger, metrics }: ElectionParts,
+  { settings, kube, clock, random, logger, metrics }: Context,
   roster: Roster,
   see: (controllers: readonly Peer[]) => void,
 ): Disposable {

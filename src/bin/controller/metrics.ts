@@ -1,13 +1,6 @@
-import { readdirSync } from 'node:fs';
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
-import type { Clock } from '../../base/clock.ts';
 import { readText as read } from '../../base/follow-file.ts';
 import { ownAddresses, unfitPodIp } from '../../base/ip.ts';
-import type { Logger } from '../../base/logger.ts';
-import { systemRandom } from '../../base/random.ts';
-import { version } from '../../base/version.ts';
-import type { Settings } from '../../config/settings.ts';
-import type { LeaseReport } from '../../election/lease/messages.ts';
 import {
   FROM_FILES,
   FROM_VAULT,
@@ -17,34 +10,12 @@ import {
   type ServerIdentity,
 } from '../../telemetry/certificates.ts';
 import { serve } from '../../telemetry/http-server.ts';
-import { createMetrics, type Metrics } from '../../telemetry/metrics/metrics.ts';
 import { plainMetricsServer, TlsMetricsServer } from '../../telemetry/metrics/metrics-server.ts';
 import type { VaultClient } from '../../vault/client/vault-client.ts';
 import { issueCertificate, readCaCertificate } from '../../vault/pki.ts';
+import type { Context } from './context.ts';
 
-/** The metrics of this process. */
-export function processMetrics(): Metrics {
-  const build = { version: version(), runtime: process.version };
-  return createMetrics(build, {
-    residentBytes: () => process.memoryUsage.rss(),
-    cpuSeconds() {
-      const { user, system } = process.cpuUsage();
-      return (user + system) / 1e6;
-    },
-    // Outside Linux the metric has no value.
-    openFiles: () =>
-      process.platform === 'linux' ? readdirSync('/proc/self/fd').length : Number.NaN,
-    startedAt: Date.now() / 1_000 - process.uptime(),
-  });
-}
-
-interface ServeMetricsParts {
-  readonly settings: Pick<Settings, 'prometheus' | 'kubernetes'>;
-  readonly metrics: Metrics;
-  readonly vault: VaultClient;
-  readonly logger: Logger;
-  readonly clock: Clock;
-}
+type ServeMetricsParts = Context & { readonly vault: VaultClient };
 
 /** @throws ListenError */
 export async function serveMetrics(parts: ServeMetricsParts): Promise<Disposable> {
@@ -64,11 +35,11 @@ export async function serveMetrics(parts: ServeMetricsParts): Promise<Disposable
 
 /** Keeps the server's certificate and the CAs of its clients up to date. */
 function keepCertificates(
-  { settings, metrics, vault, logger, clock }: ServeMetricsParts,
+  { settings, metrics, vault, logger, clock, random }: ServeMetricsParts,
   server: TlsMetricsServer,
   running: DisposableStack,
 ): void {
-  const upkeep = { logger, clock, random: systemRandom };
+  const upkeep = { logger, clock, random };
   const { certificate, clients } = settings.prometheus;
   const show = (identity: ServerIdentity) => {
     server.setIdentity(identity);
@@ -113,32 +84,4 @@ export function certificateNames(service: string, address: string | undefined, h
 /** False for wildcard and link-local addresses. */
 function isReachable(ip: string): boolean {
   return unfitPodIp(ip, true) === undefined;
-}
-
-/** Counts what the Lease election reports. */
-export function measureElection(
-  { election, cluster }: Pick<Metrics, 'election' | 'cluster'>,
-  clock: Clock,
-): (report: LeaseReport) => void {
-  return (report) => {
-    switch (report.kind) {
-      case 'holder':
-        election.leader.reset();
-        election.leaderSince.reset();
-        if (report.holder === undefined) return;
-        cluster.raftLeaderChanges.inc();
-        election.leader.set({ leader: report.holder }, 1);
-        return election.leaderSince.set(clock.wallClock() / 1_000);
-      case 'term-began':
-        election.terms.inc({ cause: report.cause });
-        return election.leading.set(1);
-      case 'term-ended':
-        election.termEnds.inc({ end: report.end });
-        return election.leading.set(0);
-      case 'renewed':
-        return election.renewals.observe(report.ms / 1_000);
-      default:
-        return;
-    }
-  };
 }

@@ -1,14 +1,9 @@
-import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
-import type { Logger } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import type { Environment } from '../../base/user-text.ts';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
-import type { Settings } from '../../config/settings.ts';
 import type { DeliveryController } from '../../delivery/controller.ts';
 import type { Target } from '../../delivery/pusher.ts';
 import type { Election } from '../../election/election.ts';
-import type { KubeClient } from '../../kube/api/kube-client.ts';
 import { createPodsApi, podScope } from '../../kube/pods-api.ts';
 import { BEING_SERVED, groupPods, type Listed, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
@@ -25,20 +20,14 @@ import {
 import type { Check } from '../../telemetry/health.ts';
 import { serve } from '../../telemetry/http-server.ts';
 import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
-import type { Metrics } from '../../telemetry/metrics/metrics.ts';
 import { decodeClaimingPod } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
+import type { Context } from './context.ts';
 import { eligibilityOptions } from './delivery.ts';
 import type { Roster } from './election.ts';
 import type { VaultAccess } from './vault.ts';
 
-interface StatusParts {
-  readonly settings: Settings;
-  readonly variables: Environment;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
-  readonly kube: KubeClient;
+interface StatusParts extends Context {
   readonly vault: VaultAccess;
   readonly delivery: DeliveryController;
   readonly tokens: KeepAlive | undefined;

@@ -1,9 +1,7 @@
-import { type Clock, every } from '../../base/clock.ts';
+import { every } from '../../base/clock.ts';
 import { readText as read } from '../../base/follow-file.ts';
-import type { Logger } from '../../base/logger.ts';
 import type { KeyPair } from '../../base/pem.ts';
-import { systemRandom as random } from '../../base/random.ts';
-import type { Settings } from '../../config/settings.ts';
+import { serviceAccountDir } from '../../kube/api/credentials.ts';
 import { keepIdentityOfFiles } from '../../telemetry/certificates.ts';
 import type { Check, CheckState } from '../../telemetry/health.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
@@ -24,17 +22,7 @@ import {
 import { FinalVaultError, isVaultError } from '../../vault/client/vault-error.ts';
 import { routesOf } from '../../vault/client/vault-route.ts';
 import { TokenKeeper } from '../../vault/own-token/keeper.ts';
-
-interface VaultAccessParts {
-  readonly settings: Settings['vault'];
-  /** The environment, which may name a proxy. */
-  readonly variables: Readonly<Record<string, string | undefined>>;
-  /** Contains the service account's credentials. */
-  readonly serviceAccountDir: string;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: Pick<Metrics, 'credentials' | 'onScrape'>;
-}
+import type { Context } from './context.ts';
 
 /** The controller's access to Vault: the CA certificates that verify it, and a valid token. */
 export interface VaultAccess extends Disposable {
@@ -58,11 +46,11 @@ export interface VaultAccess extends Disposable {
 export const KEEP_CONNECTED_MS = 15_000;
 
 /** First obtains the CA certificates for Vault, then a token, and keeps both up to date. */
-export function openVault(parts: VaultAccessParts): VaultAccess {
-  const { settings, clock, logger, metrics } = parts;
+export function openVault(context: Context): VaultAccess {
+  const { settings, clock, logger, metrics } = context;
   const open = new DisposableStack();
-  const { trust, agents, certificate } = connectionTo(parts, open);
-  const { address, namespace } = settings;
+  const { trust, agents, certificate } = connectionTo(context, open);
+  const { address, namespace } = settings.vault;
   const doubt = doubting(trust, clock, logger);
   const onEnd = (error: unknown, request: VaultRequest) => {
     doubt(error);
@@ -71,7 +59,7 @@ export function openVault(parts: VaultAccessParts): VaultAccess {
   };
   const token = () => keeper.token();
   const client = createVaultClient({ address, agents, namespace, token, onEnd }, clock);
-  const keeper: TokenKeeper = keeperFor(parts, client);
+  const keeper: TokenKeeper = keeperFor(context, client);
   open.defer(() => keeper.stop());
   metrics.onScrape(() => keeper.measure());
   const ready = trust.ready.then(() => {
@@ -123,13 +111,13 @@ function readiness(trust: VaultTrust, keeper: TokenKeeper): CheckState {
 }
 
 /** The connections to Vault, and the CA certificates that verify it. */
-function connectionTo(parts: VaultAccessParts, open: DisposableStack) {
-  const { settings, variables, logger } = parts;
+function connectionTo(context: Context, open: DisposableStack) {
+  const { settings, variables, logger } = context;
   const routes = routesOf(variables);
-  const notice = routes(settings.url)?.notice;
+  const notice = routes(settings.vault.url)?.notice;
   if (notice !== undefined) logger.info({}, notice);
-  const certificate = followClientCertificate(parts, open);
-  const trust = trustFor(parts, () => ({ routes, clientCertificate: certificate() }));
+  const certificate = followClientCertificate(context, open);
+  const trust = trustFor(context, () => ({ routes, clientCertificate: certificate() }));
   open.defer(() => trust.stop());
   const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
   const agents = vaultAgents({ routes }, tls);
@@ -138,21 +126,21 @@ function connectionTo(parts: VaultAccessParts, open: DisposableStack) {
 }
 
 /** The client certificate for Vault, if one is configured. It follows its files. */
-function followClientCertificate(parts: VaultAccessParts, open: DisposableStack) {
-  const { clientCertificate: files } = parts.settings;
+function followClientCertificate(context: Context, open: DisposableStack) {
+  const { clientCertificate: files } = context.settings.vault;
   if (files === undefined) return () => undefined;
   let current = files.first;
   const show = (next: KeyPair) => {
     // A new object would open new connections.
     if (next.chain !== current.chain || next.key.reveal() !== current.key.reveal()) current = next;
   };
-  open.defer(keepIdentityOfFiles({ ...parts, files, read, show, random }));
+  open.defer(keepIdentityOfFiles({ ...context, files, read, show }));
   return () => current;
 }
 
-function trustFor(parts: VaultAccessParts, connection: () => CaMounts['connection']): VaultTrust {
-  const { settings, clock, logger } = parts;
-  const { ca, address, namespace, url } = settings;
+function trustFor(context: Context, connection: () => CaMounts['connection']): VaultTrust {
+  const { settings, clock, random, logger } = context;
+  const { ca, address, namespace, url } = settings.vault;
   if (ca.kind === 'file') return fileTrust(ca, { read, clock, random }, logger);
   // An http:// address has no certificate. The start has already warned about it.
   if (ca.kind === 'system' || url.protocol === 'http:') return SYSTEM_TRUST;
@@ -162,8 +150,9 @@ function trustFor(parts: VaultAccessParts, connection: () => CaMounts['connectio
   return mountTrust({ fetch, look, sha256: ca.sha256, clock, random, logger });
 }
 
-function keeperFor(parts: VaultAccessParts, client: VaultClient): TokenKeeper {
-  const { ownToken: source, skipTokenRoleNameValidation: skipRoleCheck } = parts.settings;
-  const metrics = parts.metrics.credentials;
-  return new TokenKeeper({ ...parts, client, source, skipRoleCheck, metrics, read, random });
+function keeperFor(context: Context, client: VaultClient): TokenKeeper {
+  const { ownToken: source, skipTokenRoleNameValidation: skipRoleCheck } = context.settings.vault;
+  const metrics = context.metrics.credentials;
+  const files = { read, serviceAccountDir: serviceAccountDir(context.variables) };
+  return new TokenKeeper({ ...context, ...files, client, source, skipRoleCheck, metrics });
 }

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countWatchEnds, podsCheck } from '../../../src/bin/controller/delivery.ts';
-import { logLeaseReport } from '../../../src/bin/controller/log-reports.ts';
-import { measureElection } from '../../../src/bin/controller/metrics.ts';
+import { podReadiness, reportPodWatch } from '../../../src/bin/controller/pod-watch.ts';
 import { measureVaultUp } from '../../../src/bin/controller/vault.ts';
 import type { LeaseReport } from '../../../src/election/lease/messages.ts';
+import { reportLease } from '../../../src/election/lease/reporter.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
 import type { PodWatchReport } from '../../../src/kube/follow-pods.ts';
 import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
@@ -48,14 +47,15 @@ const ELECTION_LINES: readonly [LeaseReport, ...lines: string[]][] = [
 for (const [report, ...said] of ELECTION_LINES) {
   test(`S40 the log of the election says: ${said[0] ?? `nothing for ${report.kind}`}`, () => {
     const log = recordedLog();
-    logLeaseReport(log.logger, report);
+    reportLease({ logger: log.logger, metrics: newMetrics(), clock: virtualClock() }, report);
     assert.deepEqual(log.lines, said);
   });
 }
 
 test('S40 the metrics show the leader, whether this controller leads, and why', async () => {
   const metrics = newMetrics();
-  const report = measureElection(metrics, virtualClock());
+  const outputs = { logger: recordedLog().logger, metrics, clock: virtualClock() };
+  const report = (one: LeaseReport) => reportLease(outputs, one);
   const of = async (name: string, labels = {}) => sampleOf(await metrics.expose(), name, labels);
 
   report({ kind: 'holder', holder: 'a_1', isUs: false });
@@ -188,33 +188,44 @@ test('S30 the metrics count renewals, and show the granted and the remaining TTL
 
 const noRoute = new RetryableKubeError('unreachable', 'watch pods', 'no route');
 
+const tooOld = new FinalKubeError('gone', 'watch pods', 'too old');
+
+function podWatch() {
+  const outputs = { logger: recordedLog().logger, metrics: newMetrics() };
+  const readiness = podReadiness();
+  const stateAfter = (report: PodWatchReport) => {
+    reportPodWatch(outputs, readiness, report);
+    return readiness.state();
+  };
+  return { ...outputs, stateAfter };
+}
+
 test('not ready until all pods are listed, and while they cannot be watched', () => {
-  const check = podsCheck();
-  check.heard({ kind: 'sync-started' });
-  check.heard({ kind: 'pending-listed' });
-  assert.deepEqual(check.state(), { reason: 'not all pods have been listed yet' });
-  check.heard({ kind: 'sync-finished' });
-  assert.equal(check.state(), 'ok');
-  check.reported({ kind: 'failing', verb: 'watch', error: noRoute, retryInMs: 1 });
-  assert.deepEqual(check.state(), { reason: noRoute.message });
-  check.reported({ kind: 'recovered', verb: 'watch' });
-  assert.equal(check.state(), 'ok');
-  check.heard({ kind: 'sync-started' });
-  assert.equal(check.state(), 'ok', 'while a later list goes on, the old one is good');
+  const { stateAfter } = podWatch();
+  const unlisted = { reason: 'not all pods have been listed yet' };
+  assert.deepEqual(stateAfter({ kind: 'watch-ended', error: undefined }), unlisted);
+  assert.equal(stateAfter({ kind: 'synced', pods: 1, ms: 1 }), 'ok');
+  const failing = stateAfter({ kind: 'failing', verb: 'watch', error: noRoute, retryInMs: 1 });
+  assert.deepEqual(failing, { reason: noRoute.message });
+  assert.equal(stateAfter({ kind: 'recovered', verb: 'watch' }), 'ok');
+  assert.equal(stateAfter({ kind: 'relisting', error: tooOld }), 'ok', 'the old list stays good');
 });
 
-test('a watch that ends is counted by how it ended, and nothing else is', () => {
-  const counted: unknown[] = [];
-  const watchRestarts = { inc: (labels: { cause: string }) => void counted.push(labels.cause) };
-  const reports: PodWatchReport[] = [
-    { kind: 'watch-ended', error: undefined },
-    { kind: 'watch-ended', error: noRoute },
-    { kind: 'watch-ended', error: new FinalKubeError('gone', 'watch pods', 'too old') },
-    { kind: 'relisting', error: new FinalKubeError('gone', 'watch pods', 'too old') },
-    { kind: 'failing', verb: 'watch', error: noRoute, retryInMs: 1 },
-    { kind: 'recovered', verb: 'watch' },
-    { kind: 'synced', pods: 1, ms: 1 },
-  ];
-  for (const report of reports) countWatchEnds({ watchRestarts }, report);
-  assert.deepEqual(counted, ['timeout', 'error', 'expired']);
+const WATCH_ENDS: readonly [PodWatchReport, ...causes: string[]][] = [
+  [{ kind: 'watch-ended', error: undefined }, 'timeout'],
+  [{ kind: 'watch-ended', error: noRoute }, 'error'],
+  [{ kind: 'watch-ended', error: tooOld }, 'expired'],
+  [{ kind: 'relisting', error: tooOld }],
+  [{ kind: 'failing', verb: 'watch', error: noRoute, retryInMs: 1 }],
+  [{ kind: 'recovered', verb: 'watch' }],
+  [{ kind: 'synced', pods: 1, ms: 1 }],
+];
+
+test('a watch that ends is counted by how it ended, and nothing else is', async () => {
+  for (const [report, ...causes] of WATCH_ENDS) {
+    const { stateAfter, metrics } = podWatch();
+    stateAfter(report);
+    const counted = (await metrics.expose()).match(/(?<=restarts_total\{cause=")\w+(?="\} 1$)/gm);
+    assert.deepEqual(counted ?? [], causes);
+  }
 });

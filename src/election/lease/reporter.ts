@@ -1,7 +1,14 @@
+import type { Clock } from '../../base/clock.ts';
 import { formatDuration } from '../../base/duration.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { LeaseReport, TakeoverCause, TermEnd } from '../../election/lease/messages.ts';
-import type { PodWatchReport } from '../../kube/follow-pods.ts';
+import type { Metrics } from '../../telemetry/metrics/metrics.ts';
+import type { LeaseReport, TakeoverCause, TermEnd } from './messages.ts';
+
+interface Outputs {
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly clock: Clock;
+}
 
 const BEGAN: Readonly<Record<TakeoverCause, string>> = {
   free: 'no controller held the Lease',
@@ -21,26 +28,29 @@ const ENDED: Readonly<Record<TermEnd, string>> = {
 /** A write has at most 1250 ms. */
 const SLOW_WRITE_MS = 750;
 
-export function logLeaseReport(logger: Logger, report: LeaseReport): void {
+/** Shows the election in the log and in the metrics. */
+export function reportLease(outputs: Outputs, report: LeaseReport): void {
+  const { logger } = outputs;
+  const { election } = outputs.metrics;
   switch (report.kind) {
-    case 'holder': {
-      const { holder, isUs } = report;
-      if (isUs) return;
-      const message =
-        holder === undefined ? 'no controller holds the Lease' : `the leader is ${holder}`;
-      return logger.info({ leader: holder }, message);
-    }
+    case 'holder':
+      return reportHolder(outputs, report.holder, report.isUs);
     case 'term-began': {
       const { cause } = report;
+      election.terms.inc({ cause });
+      election.leading.set(1);
       return logger.info({ cause }, `this controller became the leader: ${BEGAN[cause]}`);
     }
     case 'term-ended': {
       const { end } = report;
+      election.termEnds.inc({ end });
+      election.leading.set(0);
       const message = `this controller stopped leading: ${ENDED[end]}`;
       return end === 'lapsed' ? logger.warn({ end }, message) : logger.info({ end }, message);
     }
     case 'renewed': {
       const { ms } = report;
+      election.renewals.observe(ms / 1_000);
       if (ms < SLOW_WRITE_MS) return;
       return logger.warn({ ms }, `writing the Lease took ${formatDuration(ms)}`);
     }
@@ -51,21 +61,14 @@ export function logLeaseReport(logger: Logger, report: LeaseReport): void {
   }
 }
 
-export function logPodWatchReport(logger: Logger, report: PodWatchReport): void {
-  switch (report.kind) {
-    case 'failing': {
-      const { verb, error, retryInMs } = report;
-      return logger.error({ error, retryInMs }, `cannot ${verb} pods: ${error.detail}`);
-    }
-    case 'recovered':
-      return logger.info({}, `can ${report.verb} pods again`);
-    case 'watch-ended':
-      return logger.debug({ error: report.error }, 'the watch ended: resuming it');
-    case 'relisting':
-      return logger.info({ error: report.error }, 'the watch cannot be resumed: listing all pods');
-    case 'synced': {
-      const { pods, ms } = report;
-      return logger.info({ pods, ms }, `listed ${pods} pods in ${formatDuration(ms)}; watching`);
-    }
-  }
+function reportHolder(outputs: Outputs, leader: string | undefined, isUs: boolean): void {
+  const { logger, metrics, clock } = outputs;
+  const { election, cluster } = metrics;
+  election.leader.reset();
+  election.leaderSince.reset();
+  if (leader === undefined) return logger.info({}, 'no controller holds the Lease');
+  cluster.raftLeaderChanges.inc();
+  election.leader.set({ leader }, 1);
+  election.leaderSince.set(clock.wallClock() / 1_000);
+  if (!isUs) logger.info({ leader }, `the leader is ${leader}`);
 }

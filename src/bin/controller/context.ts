@@ -1,0 +1,42 @@
+import { readdirSync } from 'node:fs';
+import { systemClock, type Timing } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import { systemRandom } from '../../base/random.ts';
+import type { Environment } from '../../base/user-text.ts';
+import { version } from '../../base/version.ts';
+import type { Settings } from '../../config/settings.ts';
+import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
+import { createKubeClient, type KubeClient } from '../../kube/api/kube-client.ts';
+import { createMetrics, type Metrics } from '../../telemetry/metrics/metrics.ts';
+
+/** What every part of the controller works with. */
+export interface Context extends Timing {
+  readonly settings: Settings;
+  readonly variables: Environment;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly kube: KubeClient;
+}
+
+/** @throws Error if the environment names no API server */
+export function createContext(settings: Settings, variables: Environment, logger: Logger): Context {
+  const [clock, random] = [systemClock, systemRandom];
+  const credentials = findCredentials(variables, serviceAccountDir(variables), clock);
+  const kube = createKubeClient(credentials, clock);
+  return { settings, variables, logger, metrics: processMetrics(), kube, clock, random };
+}
+
+function processMetrics(): Metrics {
+  const build = { version: version(), runtime: process.version };
+  return createMetrics(build, {
+    residentBytes: () => process.memoryUsage.rss(),
+    cpuSeconds() {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1e6;
+    },
+    // Outside Linux the metric has no value.
+    openFiles: () =>
+      process.platform === 'linux' ? readdirSync('/proc/self/fd').length : Number.NaN,
+    startedAt: Date.now() / 1_000 - process.uptime(),
+  });
+}

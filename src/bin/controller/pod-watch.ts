@@ -1,0 +1,60 @@
+import { formatDuration } from '../../base/duration.ts';
+import { followPods, isExpiredVersion, type PodWatchReport } from '../../kube/follow-pods.ts';
+import type { PodEvent } from '../../kube/pod-events.ts';
+import { createPodsApi, podScope } from '../../kube/pods-api.ts';
+import { Readiness } from '../../telemetry/health.ts';
+import { decodeClaimingPod } from '../../tokens/claim.ts';
+import type { Context } from './context.ts';
+
+/** Ready when all pods have been listed and are being watched. */
+export function podReadiness(): Readiness<'list' | 'watch'> {
+  return new Readiness('not all pods have been listed yet');
+}
+
+type PodReadiness = ReturnType<typeof podReadiness>;
+
+/** Lists and watches the pods that the settings select. */
+export function watchPods(
+  context: Context,
+  readiness: PodReadiness,
+  sink: (event: PodEvent) => void,
+): Disposable {
+  const { settings, kube, clock, random } = context;
+  const { watch, podSelector } = settings.kubernetes;
+  const decode = settings.tokens.keepAlive ? decodeClaimingPod : undefined;
+  const pods = createPodsApi(kube, podScope(watch), podSelector, decode);
+  const report = (one: PodWatchReport) => reportPodWatch(context, readiness, one);
+  return followPods({ pods, clock, random, sink, report });
+}
+
+/** Shows the state of the watch in the log, in the metrics and at `/readyz`. */
+export function reportPodWatch(
+  { logger, metrics }: Pick<Context, 'logger' | 'metrics'>,
+  readiness: PodReadiness,
+  report: PodWatchReport,
+): void {
+  switch (report.kind) {
+    case 'failing': {
+      const { verb, error, retryInMs } = report;
+      readiness.trouble(verb, error);
+      return logger.error({ error, retryInMs }, `cannot ${verb} pods: ${error.detail}`);
+    }
+    case 'recovered':
+      readiness.trouble(report.verb, undefined);
+      return logger.info({}, `can ${report.verb} pods again`);
+    case 'watch-ended': {
+      const { error } = report;
+      const failure = error && (isExpiredVersion(error) ? 'expired' : 'error');
+      metrics.cluster.watchRestarts.inc({ cause: failure ?? 'timeout' });
+      return logger.debug({ error }, 'the watch ended: resuming it');
+    }
+    case 'relisting':
+      // It stays ready: while pods are listed again, the known ones stay valid.
+      return logger.info({ error: report.error }, 'the watch cannot be resumed: listing all pods');
+    case 'synced': {
+      const { pods, ms } = report;
+      readiness.seen();
+      return logger.info({ pods, ms }, `listed ${pods} pods in ${formatDuration(ms)}; watching`);
+    }
+  }
+}
