@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ANNOTATION } from '../src/kube/pod-facts.ts';
-import { KUBELET_ENV_FILE } from '../src/secrets/kubelet-env.ts';
+import { KUBELET_ENV_FILE } from '../src/secrets/annotations.ts';
 import { encodeToken } from '../src/wire/termination.ts';
 import { injected, policyWith, prepareInitContainer } from '../test/support/inject/inject.ts';
 import { builtProgram } from '../test/support/installation/programs.ts';

@@ -1,17 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../base/sanitize.ts';
-import type { Environment } from '../base/user-text.ts';
-import { parseBoolean } from '../base/user-text.ts';
-import { isFileName, parseSecrets, type SecretFile } from './grammar.ts';
-import { KUBELET_ENV_FILE } from './kubelet-env.ts';
-
-/** What the pod's annotations ask for. */
-export interface Annotated {
-  readonly files: readonly SecretFile[];
-  /** The path of each is the name of its variable. */
-  readonly variables: readonly SecretFile[];
-}
+import { type Environment, parseBoolean } from '../base/user-text.ts';
+import { EndError } from '../wire/termination.ts';
+import { isFileName, type ParsedSecrets, parseSecrets, type SecretFile } from './grammar.ts';
 
 /** Reports a problem with a variable or an annotation. */
 export type Complain = (origin: string, problem: string) => void;
@@ -19,31 +11,29 @@ export type Complain = (origin: string, problem: string) => void;
 /** Annotations without their prefix. */
 type Annotations = ReadonlyMap<string, string>;
 
+/** The file from which the kubelet takes the app's variables (`fileKeyRef`), at each start of a container. */
+export const KUBELET_ENV_FILE = '.vault-env';
+
 /** The beginning of a line from which the admission policy takes the name of a variable, or a line that it skips. */
 const VARIABLE_LINE = /^[ \t]*[A-Za-z_][\w.-]*\s*[=[]|^\s*(?:#|$)/;
 const WRITE_VARIABLE = 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password';
 
-/** @param folder a downward API volume with a file for each annotation, named like it */
+/**
+ * What the pod's annotations ask for. The path of a variable is its name.
+ * @param folder a downward API volume with a file for each annotation, named like it
+ */
 export function readAnnotations(
   folder: string,
   environment: Environment,
   complain: Complain,
-): Annotated {
+): Record<'files' | 'variables', readonly SecretFile[]> {
   const ours = annotationsIn(join(folder, 'pod.boostport.com'));
   const agent = annotationsIn(join(folder, 'vault.hashicorp.com'));
   if (ours.size + agent.size === 0)
     complain('ANNOTATIONS_PATH', 'names a folder without annotations');
   const lines = (name: string): readonly SecretFile[] => {
-    const refuse = (problem: string) => complain(`the annotation ${name}`, problem);
-    const written = ours.get(name)?.trimStart() ?? '';
-    const bad =
-      name === 'vault-env'
-        ? written.split('\n').findIndex((line) => !VARIABLE_LINE.test(line))
-        : -1;
-    if (bad >= 0) refuse(`line ${bad + 1}: ${WRITE_VARIABLE}`);
-    const text = bad >= 0 ? undefined : expand(written, environment, refuse);
-    const { files, problems } = parseSecrets(text ?? '', '{{', ['vault-token', KUBELET_ENV_FILE]);
-    for (const { line, problem } of problems) refuse(`line ${line}: ${problem}`);
+    const { files, problems } = parseLines(name, ours.get(name)?.trimStart() ?? '', environment);
+    for (const problem of problems) complain(`the annotation ${name}`, problem);
     return files;
   };
   const variables = lines('vault-env');
@@ -60,22 +50,21 @@ function annotationsIn(folder: string): Annotations {
   return new Map(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
 }
 
-/** Expands `$(NAME)`, which the kubelet does in variables but not in files. Undefined if a name is unknown. */
-function expand(
-  text: string,
-  environment: Environment,
-  refuse: (problem: string) => void,
-): string | undefined {
+function parseLines(annotation: string, text: string, environment: Environment): ParsedSecrets {
+  const bad = text.split('\n').findIndex((line) => !VARIABLE_LINE.test(line));
+  if (annotation === 'vault-env' && bad >= 0) {
+    return { files: [], problems: [`line ${bad + 1}: ${WRITE_VARIABLE}`] };
+  }
+  // The kubelet expands `$(NAME)` in variables, but not in files.
   let unknown: string | undefined;
   const expanded = text.replace(/^[ \t]*#.*|\$\(([A-Za-z_][\w.-]*)\)/gm, (all, name?: string) => {
     const value = name === undefined ? all : environment[name];
     if (value === undefined) unknown ??= all;
     return value ?? all;
   });
-  if (unknown === undefined) return expanded;
+  if (unknown === undefined) return parseSecrets(expanded, '{{', ['vault-token', KUBELET_ENV_FILE]);
   const known = '$(POD_NAME), $(POD_NAMESPACE), $(POD_SERVICE_ACCOUNT), $(POD_IP) or $(HOST_IP)';
-  refuse(`has ${sanitize(unknown)}, which is unknown: use ${known}`);
-  return undefined;
+  return { files: [], problems: [`has ${sanitize(unknown)}, which is unknown: use ${known}`] };
 }
 
 /** The files that the Vault Agent Injector would write, with its defaults for names, modes and content. */
@@ -95,14 +84,24 @@ function agentFiles(annotations: Annotations, complain: Complain): SecretFile[] 
       option('agent-inject-file') ?? (parseBoolean(keepsCase) ? name : name.toLowerCase());
     const path = join('.', file);
     if (!path.split('/').every(isFileName)) {
-      complain(
-        `the annotation agent-inject-file-${name}`,
-        'is not the name of a file in the volume',
-      );
+      const origin = `the annotation agent-inject-file-${name}`;
+      complain(origin, 'is not the name of a file in the volume');
     }
     const secret = JSON.stringify(option('agent-inject-secret')?.trim());
     const text = option('agent-inject-template') ?? `{{ with secret ${secret} }}${body}{{ end }}`;
     const mode = Number.parseInt(option('agent-inject-perms') ?? '644', 8);
     return { path, mode, source: { kind: 'template', text } };
   });
+}
+
+/**
+ * A kubelet before 1.35 would start the app with empty variables, and say nothing.
+ * @param userAgent of its probe, such as `kube-probe/1.34`
+ */
+export function oldKubelet(userAgent: string | undefined): EndError | undefined {
+  const minor = Number(/^kube-probe\/1\.(\d{1,2})\b/.exec(userAgent ?? '')?.[1]);
+  if (!(minor < 35)) return undefined;
+  const problem = `vault-env needs kubelet 1.35, and this node has 1.${minor}`;
+  const advice = 'upgrade the node, or ask for files with vault-secrets';
+  return new EndError('bad-settings', `${problem}: ${advice}`);
 }

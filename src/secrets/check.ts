@@ -1,30 +1,23 @@
 import type { Environment } from '../base/user-text.ts';
-import { planSecrets, requestsOf } from './plan.ts';
-import type { Wanted } from './read-secret.ts';
-import { policyLine } from './request.ts';
+import { planSecrets, requestsOf, wantedBy } from './plan.ts';
+import { policyLine, type Wanted } from './request.ts';
 
-/** The result of `kubernetes-vault-init check`. */
-interface Checked {
-  readonly text: string;
-  readonly isGood: boolean;
-}
-
-/** Says which files the pod will have, and which policy they need. Asks no Vault. */
-export function checkSecrets(environment: Environment): Checked {
-  const { plan, problems } = planSecrets(withVariables(environment), {
+/** `kubernetes-vault-init check`: says which files the pod will have, and which policy they need. Asks no Vault. */
+export function checkSecrets(environment: Environment): { text: string; isGood: boolean } {
+  const plan = planSecrets(withVariables(environment), {
     mode: environment['RETRIEVE_TOKEN']?.toLowerCase() === 'false' ? 'secret-id' : 'token',
     keepRenewing: environment['KEEP_RENEWING']?.toLowerCase() !== 'false',
     credentialsPath: environment['CREDENTIALS_PATH'] ?? '',
     tokenFile: environment['TOKEN_FILE'],
   });
-  if (problems.length > 0) {
-    const lines = problems.map(({ variable, problem }) => `${variable} ${problem}\n`);
+  if (plan.problems.length > 0) {
+    const lines = plan.problems.map(({ variable, problem }) => `${variable} ${problem}\n`);
     return { text: lines.join(''), isGood: false };
   }
   const width = Math.max(...plan.files.map(({ path }) => path.length));
-  const files = plan.files.map(({ path, wanted }) => {
-    const sources = new Set(wanted.map(({ request }) => request.path));
-    return `  ${path.padEnd(width)}  ${[...sources].join(', ')}`.trimEnd();
+  const files = plan.files.map((file) => {
+    const sources = new Set(wantedBy(file).map(({ request }) => request.path));
+    return `  ${file.path.padEnd(width)}  ${[...sources].join(', ')}`.trimEnd();
   });
   const requests = requestsOf(plan);
   const policy = new Set(requests.map(({ request }) => `  ${policyLine(request)}`));

@@ -14,27 +14,22 @@ import type { Logger } from '../base/logger.ts';
 import { CredentialFileError, orFail } from '../init/credential-files.ts';
 import { createFile, randomName } from '../init/files.ts';
 import type { RetryParts } from '../init/retry.ts';
-import type { RenderedFile } from './formats.ts';
+import type { RenderedFile } from './render.ts';
 
 /** Points to the folder with the current set, as in the volumes that the kubelet projects. */
 const DATA = '..data';
 
-/** What became of the sets in the volume. */
-export interface Replaced {
-  /** The folder of the set before, which readers may still use; undefined if there was none. */
-  readonly previous: string | undefined;
-}
-
 /**
  * Replaces all files at once: writes them to a new folder, and then lets one link point there. Leaves everything as it
  * is if no byte differs (undefined), or if the new set cannot be written.
+ * @returns the folder of the set before, if there was one, which readers may still use
  * @throws CredentialFileError
  */
 export function replaceFiles(
   root: string,
   files: readonly RenderedFile[],
   defaultMode: number,
-): Replaced | undefined {
+): { readonly previous: string | undefined } | undefined {
   const previous = currentSet(root);
   if (previous !== undefined && isSame(join(root, previous), files)) return undefined;
   const folder = newName();
@@ -110,12 +105,7 @@ function change(path: string, act: (path: string) => void): void {
 const KEEP_PREVIOUS_MS = 60_000;
 
 /** Removes the previous set when no app can be about to read it. */
-export function removePreviousLater(
-  { clock, log }: RetryParts,
-  root: string,
-  { previous }: Replaced,
-): void {
-  if (previous === undefined) return;
+export function removeLater({ clock, log }: RetryParts, root: string, previous: string): void {
   clock.callAt(clock.now() + KEEP_PREVIOUS_MS, () => removeSet(root, previous, log));
 }
 
@@ -155,12 +145,9 @@ function isSame(folder: string, files: readonly RenderedFile[]): boolean {
   try {
     const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
     const present = names.filter((name) => lstatSync(join(folder, name)).isFile());
-    return (
-      present.length === files.length &&
-      files.every(({ path, content }) =>
-        readFileSync(join(folder, path)).equals(Buffer.from(content as string)),
-      )
-    );
+    const isThere = ({ path, content }: RenderedFile) =>
+      readFileSync(join(folder, path)).equals(Buffer.from(content));
+    return present.length === files.length && files.every(isThere);
   } catch {
     return false;
   }

@@ -1,7 +1,7 @@
 import { sanitize } from '../base/sanitize.ts';
 import { cleanText, unexpandedVariable } from '../base/user-text.ts';
 import { isAllowedMode } from '../init/variables.ts';
-import { looksLikeKv, requestProblem, type SecretRequest } from './request.ts';
+import { looksLikeKv, requestProblem, type SecretRequest, type Wanted } from './request.ts';
 
 /** One line of `VAULT_SECRETS`: a file, or a folder of files, and what goes into it. */
 export interface SecretFile {
@@ -9,53 +9,35 @@ export interface SecretFile {
   readonly path: string;
   /** Octal, as chmod takes it; undefined for CREDENTIALS_MODE. */
   readonly mode: number | undefined;
-  readonly source: SecretSource | TemplateSource;
+  readonly source: SecretSource | { readonly kind: 'template'; readonly text: string };
 }
 
-/** Fields of one answer from Vault. */
-export interface SecretSource {
+/** Fields of one answer from Vault. The file of a missing optional secret is left out. */
+export interface SecretSource extends Wanted {
   readonly kind: 'secret';
-  readonly request: SecretRequest;
   /** A field's name, or a JSON pointer if it begins with `/`; undefined for all fields. */
   readonly field: string | undefined;
   /** The only fields to write; undefined for all. */
   readonly only: readonly string[] | undefined;
   readonly base64: boolean;
-  /** Whether the file is left out if Vault has nothing at the path. */
-  readonly optional: boolean;
-}
-
-/** Text with `{{ … }}`. */
-export interface TemplateSource {
-  readonly kind: 'template';
-  readonly text: string;
-}
-
-/** A line that cannot be used, and why. */
-export interface LineProblem {
-  /** Counted from 1. */
-  readonly line: number;
-  readonly problem: string;
 }
 
 export interface ParsedSecrets {
   readonly files: readonly SecretFile[];
-  readonly problems: readonly LineProblem[];
+  /** Each begins with the number of its line. */
+  readonly problems: readonly string[];
 }
 
 const MOST_LINES = 100;
 /** Files that the init container writes itself. */
-const RESERVED: readonly string[] = [
-  'vault-token',
-  'vault-secret-id',
-  'vault-wrapped-secret-id',
-  'ca.crt',
-];
+const RESERVED = ['vault-token', 'vault-secret-id', 'vault-wrapped-secret-id', 'ca.crt'];
 const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\])?\s*=\s*(?<source>.*)$/;
+const TARGET = /^(?<written>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
 /** NAME="a value with spaces", or anything up to the next space. */
 const WORD = /\w+=(?:"[^"]*"|'[^']*')(?!\S)|\S+/g;
 /** A path and then another `FILE = `, or `FILE = ` and a path after a template. */
 const NEXT_LINE = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\//;
+const STRAY_QUOTE = /^["'`“‘]|["'`”’]$/;
 const FOLDED =
   'this looks like several lines in one: give each file its own line, and in YAML write | instead of >';
 
@@ -65,47 +47,46 @@ const FOLDED =
  */
 export function parseSecrets(text: string, delimiter: string, reserved = RESERVED): ParsedSecrets {
   const files: SecretFile[] = [];
-  const problems: LineProblem[] = [];
+  const problems: string[] = [];
   for (const [index, raw] of text.split(/\r?\n/).entries()) {
     const trimmed = raw.trim();
     if (trimmed === '' || trimmed.startsWith('#')) continue;
     if (files.length + problems.length === MOST_LINES) {
-      problems.push({ line: index + 1, problem: `there are more than ${MOST_LINES} files` });
+      problems.push(`line ${index + 1}: there are more than ${MOST_LINES} files`);
       break;
     }
     try {
       const file = parseLine(trimmed, delimiter, reserved);
-      requireNew(file.path, files);
+      const other = files.find(({ path }) => overlap(path, file.path))?.path;
+      if (other !== undefined) {
+        throw new LineError(`the file ${file.path} is a duplicate: another line writes ${other}`);
+      }
       files.push(file);
     } catch (error) {
       if (!(error instanceof LineError)) throw error;
-      problems.push({ line: index + 1, problem: error.message });
+      problems.push(`line ${index + 1}: ${error.message}`);
     }
   }
   return { files, problems };
 }
 
-class LineError extends Error {
-  override readonly name = 'LineError';
-}
+class LineError extends Error {}
 
-function parseLine(line: string, delimiter: string, reserved: readonly string[]): SecretFile {
+function parseLine(line: string, delimiter: string, reserved: string[]): SecretFile {
   const { file: name = '', options = '', source = '' } = LINE.exec(cleanText(line))?.groups ?? {};
   const file = cleanText(name);
   if (file === '' || source === '') {
     throw new LineError('write FILE = PATH, such as db.json = database/creds/shop');
   }
   if (NEXT_LINE.test(source)) throw new LineError(FOLDED);
-  const problem = /^["'`“‘]|["'`”’]$/.test(file)
-    ? 'has a stray quote'
-    : fileProblem(file, reserved);
+  const problem = STRAY_QUOTE.test(file) ? 'has a stray quote' : fileProblem(file, reserved);
   if (problem !== undefined) throw new LineError(`the file ${sanitize(file)} ${problem}`);
   const { mode, ...rest } = parseOptions(options);
-  const unexpanded = source.includes(delimiter) ? undefined : unexpandedVariable(line);
-  if (unexpanded !== undefined) {
-    throw new LineError(`define the variable ${unexpanded} before VAULT_SECRETS in the same list`);
-  }
   if (!source.includes(delimiter)) {
+    const variable = unexpandedVariable(line);
+    if (variable !== undefined) {
+      throw new LineError(`define the variable ${variable} before VAULT_SECRETS in the same list`);
+    }
     return { path: file, mode, source: parseSource(source, rest, file.endsWith('/')) };
   }
   if (file.endsWith('/')) throw new LineError('a folder takes a path in Vault, not a template');
@@ -120,8 +101,8 @@ export function fileProblem(path: string, reserved = RESERVED): string | undefin
   if (path.startsWith('/')) return 'is absolute: name it relative to CREDENTIALS_PATH';
   const [first = '', ...others] = path.replace(/\/$/, '').split('/');
   if (reserved.includes(first)) return 'has the name of a file that the init container writes';
-  const bad = [first, ...others].find((name) => !isFileName(name));
-  return bad === undefined ? undefined : 'has a part that cannot be the name of a file';
+  const isGood = isFileName(first) && others.every(isFileName);
+  return isGood ? undefined : 'has a part that cannot be the name of a file';
 }
 
 /** `..data` and other names with two dots in front hold the sets of files. */
@@ -130,59 +111,39 @@ export function isFileName(name: string): boolean {
   return name !== '' && isPlain && Buffer.byteLength(name) <= 255;
 }
 
-/** Two lines must not write the same file, nor one a file where the other needs a folder. */
-function requireNew(path: string, files: readonly SecretFile[]): void {
-  const other = files.find((file) => overlap(path, file.path));
-  if (other === undefined) return;
-  throw new LineError(`the file ${path} is a duplicate: another line writes ${other.path}`);
-}
-
 /** Whether one is the other, or a folder with the other in it. */
 export function overlap(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) => `${path.replace(/\/$/, '')}/`) as [string, string];
-  return a.startsWith(b) || b.startsWith(a);
+  const asFolder = (path: string) => `${path.replace(/\/$/, '')}/`;
+  return asFolder(one).startsWith(asFolder(other)) || asFolder(other).startsWith(asFolder(one));
 }
 
-type Options = Pick<SecretSource, 'only' | 'base64' | 'optional'> & Pick<SecretFile, 'mode'>;
+type Options = Pick<SecretSource, 'only' | 'base64' | 'optional'>;
 
-function parseOptions(text: string): Options {
-  let options: Options = { mode: undefined, only: undefined, base64: false, optional: false };
-  for (const word of text.split(/\s+/).filter((one) => one !== '')) {
-    if (word === 'base64' || word === 'optional') options = { ...options, [word]: true };
-    else if (word.startsWith('only=')) options = { ...options, only: listOf(word.slice(5)) };
-    else options = { ...options, mode: modeOf(word) };
+function parseOptions(text: string): Options & Pick<SecretFile, 'mode'> {
+  const words: string[] = text.match(/\S+/g) ?? [];
+  let mode: number | undefined;
+  let only: string[] | undefined;
+  for (const word of words) {
+    if (word.startsWith('only=')) only = word.slice(5).split(',').filter(Boolean);
+    else if (word !== 'base64' && word !== 'optional') mode = modeOf(word);
+    if (only?.length === 0) throw new LineError('only= names no field: write only=A,B');
   }
-  return options;
-}
-
-function listOf(text: string): string[] {
-  const names = text.split(',').filter((name) => name !== '');
-  if (names.length > 0) return names;
-  throw new LineError('only= names no field: write only=A,B');
+  return { mode, only, base64: words.includes('base64'), optional: words.includes('optional') };
 }
 
 function modeOf(word: string): number {
-  const mode = /^0?[0-7]{3}$/.test(word) ? Number.parseInt(word, 8) : undefined;
-  if (mode === undefined) {
+  if (!/^0?[0-7]{3}$/.test(word)) {
     const known = 'an octal mode, base64, optional and only=A,B';
     throw new LineError(`the option ${sanitize(word)} is unknown: the options are ${known}`);
   }
+  const mode = Number.parseInt(word, 8);
   if (isAllowedMode(mode)) return mode;
   throw new LineError(`the mode ${word} is not within 0664 and readable by the file's owner`);
 }
 
-function parseSource(
-  text: string,
-  options: Omit<Options, 'mode'>,
-  isFolder: boolean,
-): SecretSource {
+function parseSource(text: string, options: Options, isFolder: boolean): SecretSource {
   const [target = '', ...words] = cleanText(text).match(WORD) ?? [];
-  const {
-    path: written = '',
-    query = '',
-    field,
-  } = /^(?<path>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/.exec(cleanText(target))?.groups ??
-  {};
+  const { written = '', query = '', field } = TARGET.exec(cleanText(target))?.groups ?? {};
   const path = cleanText(written).replace(/^\/+|\/+$/g, '');
   if (!path.includes('/')) {
     // The text is not repeated: it may be an argument, and so a password.

@@ -5,10 +5,7 @@ import { sanitize } from '../base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../base/user-text.ts';
 import type { Settings } from '../init/settings.ts';
 import { EnvironmentReader, type Problem, timeout } from '../init/variables.ts';
-import { EndError } from '../wire/termination.ts';
-import { type Complain, readAnnotations } from './annotations.ts';
-import { type RenderedFile, renderSecret, UnusableSecretError } from './formats.ts';
-import { type GatherParts, gather } from './gather.ts';
+import { type Complain, KUBELET_ENV_FILE, readAnnotations } from './annotations.ts';
 import {
   fileProblem,
   overlap,
@@ -16,27 +13,16 @@ import {
   type SecretFile,
   type SecretSource,
 } from './grammar.ts';
-import { KUBELET_ENV_FILE, kubeletEnvFile } from './kubelet-env.ts';
-import { fieldsOf, type SecretAnswer, type Wanted } from './read-secret.ts';
-import { keyOf, type SecretRequest } from './request.ts';
+import { keyOf, type Wanted } from './request.ts';
 import { parseRestartables, type Restartable } from './restarts.ts';
-import {
-  parseTemplate,
-  renderTemplate,
-  type Template,
-  TemplateError,
-} from './template/template.ts';
+import type { Delimiters } from './template/scan.ts';
+import { parseTemplate, type Template } from './template/template.ts';
 
-/** What Vault has for a request; undefined if the secret is optional and does not exist. */
-export type Read = (wanted: Wanted) => Promise<SecretAnswer | undefined>;
-
-export interface PlannedFile {
-  /** Relative to the credentials' folder; ends with `/` for a folder of files. */
-  readonly path: string;
-  /** What it needs whatever the secrets contain. */
-  readonly wanted: readonly Wanted[];
-  /** @throws EndError if a secret does not fit, and what `read` throws */
-  render(read: Read): Promise<readonly RenderedFile[]>;
+export interface PlannedFile extends Omit<SecretFile, 'source'> {
+  readonly source:
+    | SecretSource
+    | { readonly kind: 'template'; readonly template: Template }
+    | { readonly kind: 'variables'; readonly variables: readonly PlannedFile[] };
 }
 
 /** What the variables about secrets ask for. */
@@ -48,17 +34,17 @@ export interface SecretPlan {
   readonly notifyUrl: URL | undefined;
   /** Restarted after each change. */
   readonly restartables: readonly Restartable[];
+  /** If there are any, the plan must not be used. */
+  readonly problems: readonly Problem[];
 }
 
 const DEFAULT_REFRESH_MS = 5 * 60_000;
 
+type Refuse = (problem: string) => void;
 type PlanSettings = Pick<Settings, 'mode' | 'keepRenewing' | 'credentialsPath' | 'tokenFile'>;
 
 /** Reads the variables about secrets, and the templates, and reports all problems at once. */
-export function planSecrets(
-  environment: Environment,
-  settings: PlanSettings,
-): { readonly plan: SecretPlan; readonly problems: readonly Problem[] } {
+export function planSecrets(environment: Environment, settings: PlanSettings): SecretPlan {
   const problems: Problem[] = [];
   const complain: Complain = (variable, problem) => void problems.push({ variable, problem });
   const reader = new EnvironmentReader(environment);
@@ -75,7 +61,10 @@ export function planSecrets(
     ({ path }) => join(settings.credentialsPath, path) === settings.tokenFile,
   );
   if (clash !== undefined) complain('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
-  const refreshMs = reader.parsed('SECRETS_REFRESH', timeout) ?? DEFAULT_REFRESH_MS;
+  const refreshMs = Math.max(
+    1_000,
+    reader.parsed('SECRETS_REFRESH', timeout) ?? DEFAULT_REFRESH_MS,
+  );
   const notifyUrl = reader.parsed('NOTIFY_URL', ownUrl);
   const restartables = parseRestartables(environment['RESTART_CONTAINERS'] ?? '', complain);
   const refuse = (variables: readonly string[], but: string) => {
@@ -85,15 +74,10 @@ export function planSecrets(
   if (annotations !== undefined) {
     refuse(['VAULT_SECRETS', 'TEMPLATES_PATH'], 'the annotations name the secrets: remove it');
   } else if (!settings.keepRenewing) {
-    refuse(
-      ['SECRETS_REFRESH', 'NOTIFY_URL'],
-      'secrets are read only once: KEEP_RENEWING is not true',
-    );
+    const but = 'secrets are read only once: KEEP_RENEWING is not true';
+    refuse(['SECRETS_REFRESH', 'NOTIFY_URL'], but);
   }
-  return {
-    plan: { files, refreshMs: Math.max(1_000, refreshMs), notifyUrl, restartables },
-    problems: [...problems, ...reader.problems],
-  };
+  return { files, refreshMs, notifyUrl, restartables, problems: [...problems, ...reader.problems] };
 }
 
 /** The pod's own ports alone, so that the sidecar sends nothing to anything else. */
@@ -117,143 +101,74 @@ function planFiles(
     return [];
   }
   const { files, problems } = parseSecrets(environment['VAULT_SECRETS'] ?? '', left);
-  for (const { line, problem } of problems) complain('VAULT_SECRETS', `line ${line}: ${problem}`);
-  const planned: PlannedFile[] = [];
-  const template = (variable: string, path: string, text: string, mode?: number) => {
-    try {
-      planned.push(templateFile(path, mode, parseTemplate(text, { left, right }), environment));
-    } catch (error) {
-      // In VAULT_SECRETS, a template has a single line, which has another number there.
-      const place = variable === 'VAULT_SECRETS' ? /^line 1, / : /^$/;
-      complain(variable, `${sanitize(path)}: ${messageOf(error).replace(place, '')}`);
-    }
-  };
-  for (const file of files) {
-    const { path, mode, source } = file;
-    if (source.kind === 'secret') planned.push(secretFile(file, source));
-    else template('VAULT_SECRETS', path, source.text, mode);
-  }
+  for (const problem of problems) complain('VAULT_SECRETS', problem);
+  // In VAULT_SECRETS, a template has a single line, which has another number there.
+  const inLine = (mistake: string) =>
+    complain('VAULT_SECRETS', mistake.replace(': line 1, ', ': '));
+  const inFolder = (problem: string) => complain('TEMPLATES_PATH', problem);
+  const planned = files.flatMap((file) => planFile(file, inLine, { left, right }));
   const folder = reader.text('TEMPLATES_PATH');
-  for (const [name, text] of folder === undefined ? [] : templatesIn(folder, complain)) {
-    const other = planned.find(({ path }) => overlap(path, name));
-    const problem = other === undefined ? fileProblem(name) : 'is written by VAULT_SECRETS, too';
-    if (problem !== undefined) complain('TEMPLATES_PATH', `${sanitize(name)} ${problem}`);
-    else template('TEMPLATES_PATH', name, text);
+  for (const file of folder === undefined ? [] : templatesIn(folder, inFolder)) {
+    const isTaken = planned.some(({ path }) => overlap(path, file.path));
+    const problem = isTaken ? 'is written by VAULT_SECRETS, too' : fileProblem(file.path);
+    if (problem !== undefined) inFolder(`${sanitize(file.path)} ${problem}`);
+    else planned.push(...planFile(file, inFolder, { left, right }));
   }
   return planned;
 }
 
 /** A variable is planned like a file of its name. All of them together make the kubelet's file. */
-function planAnnotated(
-  folder: string,
-  environment: Environment,
-  complain: Complain,
-): PlannedFile[] {
-  const plan = (file: SecretFile): PlannedFile[] => {
-    const { path, mode, source } = file;
-    if (source.kind === 'secret') return [secretFile(file, source)];
-    try {
-      return [templateFile(path, mode, parseTemplate(source.text), environment)];
-    } catch (error) {
-      complain('the template', `for ${sanitize(path)}: ${messageOf(error)}`);
-      return [];
-    }
-  };
+function planAnnotated(folder: string, environment: Environment, complain: Complain) {
+  const refuse = (mistake: string) => complain('the template', `for ${mistake}`);
   const annotated = readAnnotations(folder, environment, complain);
-  const [files, variables] = [annotated.files.flatMap(plan), annotated.variables.flatMap(plan)];
-  if (variables.length === 0) return files;
-  const render = async (read: Read) => {
-    const values: RenderedFile[] = [];
-    for (const variable of variables) values.push(...(await variable.render(read)));
-    return [kubeletEnvFile(values)];
-  };
-  const wanted = variables.flatMap((variable) => variable.wanted);
-  return [...files, { path: KUBELET_ENV_FILE, wanted, render }];
+  const files = annotated.files.flatMap((file) => planFile(file, refuse));
+  const variables = annotated.variables.flatMap((file) => planFile(file, refuse));
+  const source = { kind: 'variables', variables } as const;
+  if (variables.length > 0) files.push({ path: KUBELET_ENV_FILE, mode: 0o400, source });
+  return files;
 }
 
-/** Names and texts. The kubelet keeps a ConfigMap's files in folders that begin with two dots. */
-function templatesIn(folder: string, complain: Complain): [string, string][] {
+/** Nothing for a template with a mistake. */
+function planFile(file: SecretFile, refuse: Refuse, delimiters?: Delimiters): PlannedFile[] {
+  const { path, mode, source } = file;
+  if (source.kind === 'secret') return [{ path, mode, source }];
   try {
-    const names = readdirSync(folder).filter((name) => !name.startsWith('..'));
-    if (names.length === 0) complain('TEMPLATES_PATH', 'names an empty folder');
-    return names.map((name) => [name, decodeUnicode(readFileSync(join(folder, name)))]);
+    const template = parseTemplate(source.text, delimiters);
+    return [{ path, mode, source: { kind: 'template', template } }];
   } catch (error) {
-    complain('TEMPLATES_PATH', `names a folder that cannot be read: ${messageOf(error)}`);
+    refuse(`${sanitize(path)}: ${messageOf(error)}`);
     return [];
   }
 }
 
-function secretFile({ path, mode }: SecretFile, source: SecretSource): PlannedFile {
-  const wanted = { request: source.request, optional: source.optional };
-  return {
-    path,
-    wanted: [wanted],
-    async render(read) {
-      const answer = await read(wanted);
-      if (answer === undefined) return [];
-      try {
-        return renderSecret(path, mode, source, fieldsOf(answer));
-      } catch (error) {
-        throw error instanceof UnusableSecretError ? unusable(path, error) : error;
-      }
-    },
-  };
+/** The kubelet keeps a ConfigMap's files in folders that begin with two dots. */
+function templatesIn(folder: string, refuse: Refuse): SecretFile[] {
+  try {
+    const names = readdirSync(folder).filter((name) => !name.startsWith('..'));
+    if (names.length === 0) refuse('names an empty folder');
+    return names.map((path) => {
+      const text = decodeUnicode(readFileSync(join(folder, path)));
+      return { path, mode: undefined, source: { kind: 'template', text } };
+    });
+  } catch (error) {
+    refuse(`names a folder that cannot be read: ${messageOf(error)}`);
+    return [];
+  }
 }
 
-function templateFile(
-  path: string,
-  mode: number | undefined,
-  template: Template,
-  environment: Environment,
-): PlannedFile {
-  return {
-    path,
-    wanted: template.requests.map((request) => ({ request, optional: false })),
-    async render(read) {
-      const answerTo = async (request: SecretRequest) =>
-        (await read({ request, optional: false }))?.json ?? {};
-      try {
-        return [{ path, mode, content: await renderTemplate(template, answerTo, environment) }];
-      } catch (error) {
-        throw error instanceof TemplateError ? unusable(path, error) : error;
-      }
-    },
-  };
-}
-
-function unusable(path: string, { message }: Error): EndError {
-  return new EndError('secret-unusable', `cannot write ${path}: ${message}`);
+/** What a file needs whatever the secrets contain. */
+export function wantedBy({ source }: PlannedFile): Wanted[] {
+  if (source.kind === 'secret') return [source];
+  if (source.kind === 'variables') return source.variables.flatMap(wantedBy);
+  return source.template.requests.map((request) => ({ request, optional: false }));
 }
 
 /** Every request once. A secret that one file needs is not optional for the others. */
 export function requestsOf({ files }: SecretPlan): Wanted[] {
   const requests = new Map<string, Wanted>();
-  for (const { request, optional } of files.flatMap(({ wanted }) => wanted)) {
-    const key = keyOf(request);
-    const known = requests.get(key);
-    requests.set(key, { request, optional: optional && (known?.optional ?? true) });
+  for (const { request, optional } of files.flatMap(wantedBy)) {
+    const known = requests.get(keyOf(request));
+    requests.set(keyOf(request), { request, optional: optional && (known?.optional ?? true) });
   }
   return [...requests.values()];
-}
-
-/** The content of all files, and the secrets that went into them, by the `keyOf` their request. */
-export interface Rendering {
-  readonly files: RenderedFile[];
-  readonly sources: Map<string, Wanted & { readonly answer: SecretAnswer | undefined }>;
-}
-
-/** @throws EndError */
-export async function renderFiles(plan: SecretPlan, parts: GatherParts): Promise<Rendering> {
-  const { files, sources }: Rendering = { files: [], sources: new Map() };
-  const read: Read = async (wanted) => {
-    const key = keyOf(wanted.request);
-    // A template can ask for more, by what is in another secret.
-    if (parts.answers.get(key) === undefined && !wanted.optional) await gather(parts, [wanted]);
-    // All files get the same answer, even if its successor arrives in between.
-    const { answer = parts.answers.get(key), optional = true } = sources.get(key) ?? {};
-    sources.set(key, { ...wanted, optional: optional && wanted.optional, answer });
-    return answer;
-  };
-  for (const file of plan.files) files.push(...(await file.render(read)));
-  return { files, sources };
 }

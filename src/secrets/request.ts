@@ -9,6 +9,12 @@ export interface SecretRequest {
   readonly args: Readonly<Record<string, string>> | undefined;
 }
 
+export interface Wanted {
+  readonly request: SecretRequest;
+  /** Whether the secret may be missing. */
+  readonly optional: boolean;
+}
+
 export function keyOf({ path, query, args }: SecretRequest): string {
   const sorted = args && Object.entries(args).sort(([a], [b]) => (a < b ? -1 : 1));
   return JSON.stringify([path, query, sorted]);

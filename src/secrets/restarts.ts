@@ -93,25 +93,22 @@ export class Restarts {
   }
 
   /** Answers a liveness probe: why it fails, or undefined if it succeeds. */
-  async probe(name: string, request: IncomingMessage): Promise<string | undefined> {
+  async probe(container: string, request: IncomingMessage): Promise<string | undefined> {
     const { clock, log } = this.#parts;
-    const container = this.#containers.find((one) => one.name === name);
-    if (container === undefined) return 'RESTART_CONTAINERS has no such container';
-    const stale = this.#stale.get(name);
+    const known = this.#containers.find(({ name }) => name === container);
+    if (known === undefined) return 'RESTART_CONTAINERS has no such container';
+    const stale = this.#stale.get(container);
     if (stale === undefined || clock.now() < stale.dueAt) {
-      const reason = container.probe && (await forward(container.probe, request));
-      if (reason) log.warn({ container: name, reason }, "the app's own liveness probe has failed");
+      const reason = known.probe && (await forward(known.probe, request));
+      if (reason) log.warn({ container, reason }, "the app's own liveness probe has failed");
       return reason;
     }
     stale.failures += 1;
-    if (stale.failures >= container.threshold) {
-      log.info(
-        { container: name },
-        'the kubelet will now restart the container with its new secrets',
-      );
-      this.#stale.delete(name);
+    if (stale.failures >= known.threshold) {
+      log.info({ container }, 'the kubelet will now restart the container with its new secrets');
+      this.#stale.delete(container);
       this.#lastAt = clock.now();
-      this.#note(() => rmSync(this.#marker(name), { force: true }));
+      this.#note(() => rmSync(this.#marker(container), { force: true }));
     }
     return 'a secret has changed';
   }
@@ -124,10 +121,8 @@ export class Restarts {
     try {
       change();
     } catch (error) {
-      this.#parts.log.warn(
-        { reason: messageOf(error) },
-        'could not record a restart in the volume',
-      );
+      const reason = messageOf(error);
+      this.#parts.log.warn({ reason }, 'could not record a restart in the volume');
     }
   }
 }

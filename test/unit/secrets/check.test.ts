@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { checkSecrets } from '../../../src/secrets/check.ts';
-import { kubeletEnvFile } from '../../../src/secrets/kubelet-env.ts';
+import { kubeletLine } from '../../../src/secrets/render.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 function problems(environment: Readonly<Record<string, string>>): string {
@@ -113,6 +113,6 @@ test('values that the kubelet would misread are refused', () => {
     [Buffer.from([0xff]), /binary data/],
     ['é'.repeat(32 * 1024), /more than 63 KiB/],
   ] as const) {
-    assert.throws(() => kubeletEnvFile([{ path: 'A', mode: undefined, content }]), problem);
+    assert.throws(() => kubeletLine({ path: 'A', mode: undefined, content }), problem);
   }
 });

@@ -4,15 +4,12 @@ import { test } from 'node:test';
 import { parseEnv } from 'node:util';
 import fc from 'fast-check';
 import { parse } from 'yaml';
-import {
-  renderSecret,
-  type SecretData,
-  UnusableSecretError,
-} from '../../../src/secrets/formats.ts';
+import type { Fields } from '../../../src/base/json.ts';
 import { parseSecrets } from '../../../src/secrets/grammar.ts';
+import { renderSecret, UnusableSecretError } from '../../../src/secrets/render.ts';
 import { anyCharacter } from '../../support/any-character.ts';
 
-function render(line: string, data: SecretData): Record<string, string | Buffer> {
+function render(line: string, data: Fields): Record<string, string | Buffer> {
   const [file] = parseSecrets(line, '{{').files;
   assert.ok(file?.source.kind === 'secret', line);
   const files = renderSecret(file.path, file.mode, file.source, data);

@@ -135,8 +135,8 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
 for (const [line, problem] of Object.entries(REFUSED)) {
   test(`refuses ${line}`, () => {
     const { files, problems } = parseSecrets(`# a comment\n\n${line}\n`, '{{');
-    assert.deepEqual([files.length, problems.length, problems[0]?.line], [0, 1, 3]);
-    assert.match(problems[0]?.problem ?? '', problem);
+    assert.deepEqual([files.length, problems.length, problems[0]?.slice(0, 8)], [0, 1, 'line 3: ']);
+    assert.match(problems[0]?.slice(8) ?? '', problem);
   });
 }
 
@@ -148,7 +148,7 @@ test('refuses two lines for one file, also as a folder and a file in it', () => 
     ['a/b', 'a'],
   ]) {
     const { problems } = parseSecrets(`${one} = x/y\n${other} = x/z`, '{{');
-    assert.match(problems[0]?.problem ?? '', /is a duplicate/, `${one} ${other}`);
+    assert.match(problems[0] ?? '', /is a duplicate/, `${one} ${other}`);
   }
   assert.deepEqual(parseSecrets('a/b = x/y\na/c = x/y\nab = x/y', '{{').problems, []);
 });
@@ -157,7 +157,7 @@ test('refuses more than 100 lines', () => {
   const lines = Array.from({ length: 102 }, (_, index) => `f${index} = a/b`).join('\n');
   const { files, problems } = parseSecrets(lines, '{{');
   assert.equal(files.length, 100);
-  assert.deepEqual(problems, [{ line: 101, problem: 'there are more than 100 files' }]);
+  assert.deepEqual(problems, ['line 101: there are more than 100 files']);
 });
 
 test('any line has a result, and no file is outside of its folder', () => {

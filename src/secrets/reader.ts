@@ -1,31 +1,30 @@
+import { backoffDelay } from '../base/backoff.ts';
+import { pause } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
+import { messageOf } from '../base/errors.ts';
+import { type Fields, fields, isObject } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
+import { limitOf } from '../init/renewal.ts';
 import type { RetryParts } from '../init/retry.ts';
 import type { Access } from '../init/secret-files.ts';
 import { ask, parseFields } from '../vault/client/vault-client.ts';
-import { FinalVaultError, isVaultError } from '../vault/client/vault-error.ts';
+import { FinalVaultError, isVaultError, type VaultError } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
-import { isObject, type SecretData } from './formats.ts';
-import { type Lifetime, lifetimeOf } from './lifetime.ts';
-import { looksLikeKv, type SecretRequest, WOULD_OVERWRITE } from './request.ts';
+import { keepDigits, lifetimeOf, type SecretAnswer } from './answer.ts';
+import {
+  keyOf,
+  looksLikeAction,
+  looksLikeKv,
+  policyLine,
+  type SecretRequest,
+  type Wanted,
+  WOULD_OVERWRITE,
+} from './request.ts';
 
-export interface Wanted {
-  readonly request: SecretRequest;
-  /** Whether the secret may be missing. */
-  readonly optional: boolean;
-}
-
-/** What Vault answered to a request for a secret. */
-export interface SecretAnswer {
-  readonly request: SecretRequest;
-  /** As Vault sent it; numbers that JavaScript would change are what `JSON.rawJSON` makes. */
-  readonly json: SecretData;
-  readonly lifetime: Lifetime;
-  /** On the clock. Renewals move it. */
-  endsAt: number;
-}
-
+const BETWEEN_ATTEMPTS = { baseMs: 100, capMs: 2_000 };
+/** A standby may not know the token or the secret yet. */
+const REFUSED_FOR_MS = 2_000;
 const QUICK_MS = 10_000;
 /** Vault's own limit for a request. A client that gives up sooner can leave an account behind at each attempt. */
 const SLOW_MS = 90_000;
@@ -34,8 +33,10 @@ const PUBLIC_ARGUMENT = /^(?:common_name|alt_names|(?:ip|uri)_sans|valid_princip
 /** `generic` is the former name of KV, and `plugin` can be any engine. */
 const STORES_ARGUMENTS = /\bkv|cubbyhole|^generic$|^plugin$/;
 
-/** Sends the requests for secrets, with one token. */
+/** Sends the requests for secrets, with one token, and holds the latest answers. */
 export class SecretReader {
+  /** By the `keyOf` their request; undefined for an optional secret that does not exist. */
+  readonly answers = new Map<string, SecretAnswer | undefined>();
   access: Access;
   readonly #parts: RetryParts;
   /** Paths of KV version 2 that lack their `data/`, and the complete ones. */
@@ -48,14 +49,85 @@ export class SecretReader {
     this.access = access;
   }
 
-  /** Whether the token has a limited number of uses, and the secrets have taken them all. */
-  get isUsedUp(): boolean {
-    const { uses } = this.access.login;
-    return uses > 0 && this.#sent >= uses;
+  /**
+   * Adds the answers for all secrets. Those that make a lease come last: each can be another user in a database.
+   * @param deadlineAt until then, requests are repeated while Vault is unavailable; without it, they are sent once
+   * @throws EndError if one of them cannot be read
+   */
+  async gather(all: readonly Wanted[], deadlineAt?: number): Promise<void> {
+    const errors: EndError[] = [];
+    const add = async (wanted: Wanted) => {
+      try {
+        const answer = await this.#readWithRetries(wanted, deadlineAt, () => errors.length > 0);
+        this.answers.set(keyOf(wanted.request), answer);
+      } catch (error) {
+        if (!(error instanceof EndError)) throw error;
+        errors.push(error);
+      }
+    };
+    await Promise.all(all.filter((wanted) => !makesLease(wanted)).map(add));
+    if (errors.length === 0) await Promise.all(all.filter(makesLease).map(add));
+    const [first] = errors;
+    if (first === undefined) return;
+    throw new EndError(first.reason, [...new Set(errors.map(messageOf))].join('; '));
+  }
+
+  /** Repeats a request while Vault is unavailable, and for a moment while it refuses. */
+  async #readWithRetries(wanted: Wanted, deadlineAt: number | undefined, isInVain: () => boolean) {
+    const { clock, random, log } = this.#parts;
+    const { token, uses } = this.access.login;
+    let refusedUntil = Number.POSITIVE_INFINITY;
+    for (let failures = 1; ; failures += 1) {
+      try {
+        return await this.read(wanted, deadlineAt && deadlineAt - clock.now());
+      } catch (error) {
+        if (!isVaultError(error)) throw error;
+        if (!error.retryable) {
+          // Retries would use up a limited token, and hide the first reason.
+          const patience = error.kind === 'rejected' || uses > 0 ? 0 : REFUSED_FOR_MS;
+          refusedUntil = Math.min(refusedUntil, clock.now() + patience);
+        }
+        const reason = sanitize(error.message, [token]);
+        const isOver = isInVain() || clock.now() >= (deadlineAt ?? 0);
+        const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
+        if (isOver || clock.now() + delay >= refusedUntil) {
+          log.error({ reason }, 'could not read a secret');
+          throw this.#endOf(error, this.#completed(wanted.request));
+        }
+        log.debug({ reason }, 'could not read a secret: retrying');
+        await pause(clock, delay);
+      }
+    }
+  }
+
+  /** What an operator can do. Contains nothing of Vault's words, which may repeat an argument. */
+  #endOf({ kind, detail }: VaultError, request: SecretRequest): EndError {
+    const { role, login } = this.access;
+    const path = sanitize(request.path);
+    const isUsedUp = login.uses > 0 && this.#sent >= login.uses;
+    const limit = isUsedUp || detail.includes('batch token') ? limitOf(login) : undefined;
+    if (limit !== undefined && (kind === 'denied' || kind === 'rejected')) {
+      return new EndError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);
+    }
+    if (kind === 'denied') {
+      const line = policyLine(request);
+      return new EndError('secret-denied', `the policy of the AppRole ${role} needs: ${line}`);
+    }
+    if (kind === 'missing') {
+      const advice = 'create it, correct the path, or mark its file [optional]';
+      return new EndError('secret-missing', `Vault has no secret at ${path}: ${advice}`);
+    }
+    if (kind === 'rejected') {
+      const advice = "the init container's log says why";
+      return new EndError('secret-rejected', `Vault rejected the request for ${path}: ${advice}`);
+    }
+    const problem = `Vault did not deliver ${path} in time (${kind})`;
+    const advice = 'check Vault, and the network between it and the pod';
+    return new EndError('vault-unavailable', `${problem}: ${advice}`);
   }
 
   /** The request as it is sent, and as a policy must allow it. */
-  completed(request: SecretRequest): SecretRequest {
+  #completed(request: SecretRequest): SecretRequest {
     const path = request.args === undefined ? this.#dataPaths.get(request.path) : undefined;
     return { ...request, path: path ?? request.path };
   }
@@ -66,7 +138,7 @@ export class SecretReader {
    * @throws VaultError, or EndError
    */
   async read(wanted: Wanted, withinMs: number = SLOW_MS): Promise<SecretAnswer | undefined> {
-    const request = this.completed(wanted.request);
+    const request = this.#completed(wanted.request);
     if (request.args !== undefined) await this.#requireNoKv(request.path);
     try {
       return await this.#send(request, withinMs);
@@ -116,12 +188,12 @@ export class SecretReader {
         date = Date.parse(header);
       },
     });
-    const { data, auth }: SecretData = text === '' ? {} : parseFields(name, text).values;
+    const { data, auth }: Fields = text === '' ? {} : parseFields(name, text).values;
     if (!isObject(data ?? auth)) {
       const problem = `Vault accepted the request to ${name}, but returned no secret: correct the path`;
       throw new EndError('secret-unusable', problem);
     }
-    const json: SecretData = JSON.parse(text, keepDigits);
+    const json: Fields = JSON.parse(text, keepDigits);
     const lifetime = lifetimeOf(request, json, this.#timeAtVault(date));
     return { request, json, lifetime, endsAt: this.#parts.clock.now() + lifetime.ms };
   }
@@ -133,11 +205,9 @@ export class SecretReader {
     const offMs = Math.abs(now - date);
     if (offMs > 60_000 && !this.#isClockReported) {
       this.#isClockReported = true;
-      const off = `${formatDuration(Math.round(offMs / 60_000) * 60_000)} ${now > date ? 'ahead of' : 'behind'}`;
-      log.warn(
-        {},
-        `this node's clock is ${off} Vault's, so the app may reject valid certificates: check NTP on both`,
-      );
+      const off = formatDuration(Math.round(offMs / 60_000) * 60_000);
+      const problem = `this node's clock is ${off} ${now > date ? 'ahead of' : 'behind'} Vault's`;
+      log.warn({}, `${problem}, so the app may reject valid certificates: check NTP on both`);
     }
     return offMs > 2_000 ? date : now;
   }
@@ -152,17 +222,13 @@ export class SecretReader {
       );
     }
     // A KV plugin can be registered under any name.
-    const hasKvVersion = isObject(options) && 'version' in options;
-    if (STORES_ARGUMENTS.test(type) || hasKvVersion) throw refusal(WOULD_OVERWRITE);
+    if (STORES_ARGUMENTS.test(type) || 'version' in fields(options)) throw refusal(WOULD_OVERWRITE);
   }
 
   async #findDataPath(path: string): Promise<boolean> {
-    const {
-      path: at,
-      type,
-      options,
-    } = await this.#mountOf(path, ['missing', 'rejected', 'denied', 'malformed']);
-    const isVersioned = type === 'kv' && isObject(options) && options['version'] === '2';
+    const mount = await this.#mountOf(path, ['missing', 'rejected', 'denied', 'malformed']);
+    const { path: at, type, options } = mount;
+    const isVersioned = type === 'kv' && fields(options)['version'] === '2';
     if (!isVersioned || typeof at !== 'string') return false;
     if (!path.startsWith(at) || path.startsWith(`${at}data/`)) return false;
     this.#dataPaths.set(path, `${at}data/${path.slice(at.length)}`);
@@ -174,7 +240,7 @@ export class SecretReader {
    * spending a use.
    * @param unknownAfter the kinds of errors that give an empty result
    */
-  async #mountOf(of: string, unknownAfter: readonly string[]): Promise<SecretData> {
+  async #mountOf(of: string, unknownAfter: readonly string[]): Promise<Fields> {
     const { vault, login } = this.access;
     const path = `sys/internal/ui/mounts/${of}`;
     const name = `read ${sanitize(path)}`;
@@ -188,30 +254,12 @@ export class SecretReader {
   }
 }
 
-function bodyOf(args: Readonly<Record<string, string>>): SecretData {
-  const guarded = ([name, text]: [string, string]) => [
-    name,
-    PUBLIC_ARGUMENT.test(name) ? text : new Secret(text),
-  ];
-  return Object.fromEntries(Object.entries(args).map(guarded));
+function makesLease({ request }: Wanted): boolean {
+  return request.args !== undefined || looksLikeAction(request.path);
 }
 
-declare global {
-  interface JSON {
-    rawJSON(text: string): unknown;
-  }
-}
-
-/** Numbers that JavaScript would round or shorten are written as Vault sent them. */
-function keepDigits(_name: string, value: unknown, context?: { readonly source?: string }) {
-  const source = context?.source;
-  if (typeof value !== 'number' || source === undefined || String(value) === source) return value;
-  return JSON.rawJSON(source);
-}
-
-/** The fields of the secret itself: KV version 2 has them beside its metadata, and a new token is in `auth`. */
-export function fieldsOf({ json }: SecretAnswer): SecretData {
-  const fields = [json['data'], json['auth']].find(isObject) ?? {};
-  const { data, metadata } = fields;
-  return isObject(data) && isObject(metadata) && 'version' in metadata ? data : fields;
+function bodyOf(args: Readonly<Record<string, string>>): Fields {
+  const guard = (name: string, text: string) =>
+    PUBLIC_ARGUMENT.test(name) ? text : new Secret(text);
+  return Object.fromEntries(Object.entries(args).map(([name, text]) => [name, guard(name, text)]));
 }

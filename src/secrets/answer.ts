@@ -1,6 +1,16 @@
 import { X509Certificate } from 'node:crypto';
-import { isObject, type SecretData } from './formats.ts';
+import { type Fields, fields, isObject } from '../base/json.ts';
 import type { SecretRequest } from './request.ts';
+
+/** What Vault answered to a request for a secret. */
+export interface SecretAnswer {
+  readonly request: SecretRequest;
+  /** As Vault sent it; numbers that JavaScript would change are what `JSON.rawJSON` makes. */
+  readonly json: Fields;
+  readonly lifetime: Lifetime;
+  /** On the clock. Renewals move it. */
+  endsAt: number;
+}
 
 /**
  * How a secret ends.
@@ -9,16 +19,42 @@ import type { SecretRequest } from './request.ts';
  * - `rotated`: Vault replaces it after `ms`, so its successor cannot be fetched in advance
  * - `lasting`: never
  */
-export interface Lifetime {
+interface Lifetime {
   readonly kind: 'leased' | 'expiring' | 'rotated' | 'lasting';
   readonly ms: number;
+}
+
+declare global {
+  interface JSON {
+    rawJSON(text: string): unknown;
+  }
+}
+
+/** Numbers that JavaScript would round or shorten are written as Vault sent them. */
+export function keepDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
+  const source = context?.source;
+  if (typeof value !== 'number' || source === undefined || String(value) === source) return value;
+  return JSON.rawJSON(source);
+}
+
+/** The fields of the secret itself: KV version 2 has them beside its metadata, and a new token is in `auth`. */
+export function fieldsOf({ json }: SecretAnswer): Fields {
+  const outer = fields(json['data'] ?? json['auth']);
+  return isObject(outer['data']) && 'version' in fields(outer['metadata']) ? outer['data'] : outer;
+}
+
+/** An answer without what differs at each reading: its ID, and the `ttl` of a static role. */
+export function valuesOf(answer: SecretAnswer): string {
+  const { lease_id, data, auth } = answer.json;
+  const isRotated = answer.lifetime.kind === 'rotated';
+  return JSON.stringify([lease_id, auth, isRotated ? { ...fieldsOf(answer), ttl: 0 } : data]);
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
 const LASTING: Lifetime = { kind: 'lasting', ms: NEVER };
 
 /** @param now when Vault answered, by its own clock, in ms since the Unix epoch */
-export function lifetimeOf(request: SecretRequest, answer: SecretData, now: number): Lifetime {
+export function lifetimeOf(request: SecretRequest, answer: Fields, now: number): Lifetime {
   const { auth, data, lease_id: id, lease_duration: duration } = answer;
   if (isObject(auth)) {
     return { kind: auth['orphan'] ? 'expiring' : 'leased', ms: msOf(auth['lease_duration']) };
