@@ -1,6 +1,6 @@
 import { print } from './format.ts';
-import { functions, LONGEST, loop, requireShort, TESTS } from './functions.ts';
-import type { Node, Operand, Pipe } from './parse.ts';
+import { functions, LONGEST, loop, requireShort } from './functions.ts';
+import type { Block, Command, Node, Operand, Pipe } from './parse.ts';
 import {
   Fields,
   inCall,
@@ -15,9 +15,12 @@ import {
 } from './values.ts';
 
 /** Answers the functions that read secrets and variables. */
-export type Ask = (name: string, args: readonly Value[]) => Value;
+type Ask = (name: string, args: readonly Value[]) => Value;
+type Named = Extract<Operand, { name: string }>;
 
 const MOST_STEPS = 1_000_000;
+/** These may be given a missing field, to test it. So may `and` and `or`. */
+const TESTS = new Set(['not', 'eq', 'ne', 'sprig_default']);
 const OUTSIDE = new Missing(
   'there is no secret here: put {{with secret "PATH"}} … {{end}} around it',
 );
@@ -66,13 +69,13 @@ class Evaluation {
     this.#write(print(present(value, pipe.at)), pipe.at);
   }
 
-  #choose({ kind, pipe, body, otherwise }: Extract<Node, { body: unknown }>, dot: Value) {
+  #choose({ kind, pipe, body, otherwise }: Block, dot: Value) {
     const value = this.#pipe(pipe, dot);
     if (!isTrue(value)) return this.run(otherwise, dot);
     return this.run(body, kind === 'with' ? value : dot);
   }
 
-  #range({ pipe, body, otherwise }: Extract<Node, { body: unknown }>, dot: Value) {
+  #range({ pipe, body, otherwise }: Block, dot: Value) {
     const items = entriesOf(this.#pipe({ ...pipe, variables: [] }, dot), pipe.at);
     if (items.length === 0) return this.run(otherwise, dot);
     const [first, second] = pipe.variables;
@@ -106,15 +109,14 @@ class Evaluation {
     return value;
   }
 
-  #command([first, ...rest]: readonly [Operand, ...Operand[]], dot: Value, piped?: Value): Value {
-    if (first.term.kind === 'function') return this.#call(first, rest, dot, piped);
+  #command([first, ...rest]: Command, dot: Value, piped?: Value): Value {
+    if (first.kind === 'function') return this.#call(first, rest, dot, piped);
     if (rest.length === 0) return this.#operand(first, dot);
     throw new Problem('only a function can be followed by values', rest[0]?.at);
   }
 
-  #call({ at, term, fields }: Operand, operands: readonly Operand[], dot: Value, piped?: Value) {
+  #call({ name, at, fields }: Named, operands: readonly Operand[], dot: Value, piped?: Value) {
     this.#step(at);
-    const name = 'name' in term ? term.name : '';
     if (name === 'and' || name === 'or') return this.#decide(name === 'or', operands, dot, piped);
     const values = operands.map((operand) => {
       const value = this.#operand(operand, dot);
@@ -143,22 +145,17 @@ class Evaluation {
   }
 
   #operand(operand: Operand, dot: Value): Value {
-    const { at, term, fields } = operand;
-    this.#step(at);
-    switch (term.kind) {
-      case 'function':
-        return this.#call(operand, [], dot);
-      case 'value':
-        return takeFields(term.value, fields, at);
-      case 'dot':
-        return takeFields(dot, fields, at);
-      case 'pipe':
-        return takeFields(this.#pipe(term.pipe, dot), fields, at);
-      case 'variable': {
-        const variable = this.#variables.findLast(({ name }) => name === term.name);
-        return takeFields(variable?.value ?? null, fields, at);
-      }
-    }
+    this.#step(operand.at);
+    if (operand.kind === 'function') return this.#call(operand, [], dot);
+    return takeFields(this.#term(operand, dot), operand.fields, operand.at);
+  }
+
+  /** What the fields are taken from. */
+  #term(operand: Operand, dot: Value): Value {
+    if (operand.kind === 'dot') return dot;
+    if (operand.kind === 'value') return operand.value;
+    if (operand.kind === 'pipe') return this.#pipe(operand.pipe, dot);
+    return this.#variables.findLast(({ name }) => name === operand.name)?.value ?? null;
   }
 }
 
@@ -193,13 +190,9 @@ function present(value: Value, at: number): Value {
 }
 
 function entriesOf(value: Value, at: number): readonly (readonly [Value, Value])[] {
-  if (typeof value === 'bigint')
-    return entriesOf(
-      inCall('range', at, () => loop(value)),
-      at,
-    );
   if (isMap(value)) return [...value];
-  if (isList(value)) return value.map((item, index) => [BigInt(index), item]);
+  const list = typeof value === 'bigint' ? inCall('range', at, () => loop(value)) : value;
+  if (isList(list)) return list.map((item, index) => [BigInt(index), item]);
   if (value === null || value instanceof Missing) return [];
   throw new Problem(`range takes a map or a list, not ${kindOf(value)}`, at);
 }

@@ -1,10 +1,10 @@
 import {
-  DataNumber,
   isList,
   isMap,
   isTrue,
   kindOf,
   Problem,
+  textOf,
   toBytes,
   toText,
   type Value,
@@ -12,14 +12,12 @@ import {
 
 /** What Go prints for a value: `%v`. */
 export function print(value: Value): string {
-  if (typeof value === 'string') return value;
   if (typeof value === 'number') return printFloat(value);
-  if (value instanceof DataNumber) return value.text;
   if (isList(value)) return `[${value.map(print).join(' ')}]`;
   if (isMap(value)) {
     return `map[${[...value].map(([key, item]) => `${key}:${print(item)}`).join(' ')}]`;
   }
-  return typeof value === 'object' ? '<nil>' : String(value);
+  return textOf(value) ?? (typeof value === 'object' ? '<nil>' : String(value));
 }
 
 /** The shortest digits that mean this number, with an exponent from a million on. */
@@ -32,13 +30,9 @@ function printFloat(value: number): string {
 
 /** Puts a space between two values if neither is a string. */
 export function printAll(values: readonly Value[]): string {
-  const isText = (value: Value | undefined) =>
-    typeof value === 'string' || value instanceof DataNumber;
-  return values
-    .map(
-      (value, i) => (i > 0 && !isText(value) && !isText(values[i - 1]) ? ' ' : '') + print(value),
-    )
-    .join('');
+  const isText = values.map((value) => textOf(value) !== undefined);
+  const gap = (index: number) => (index === 0 || isText[index] || isText[index - 1] ? '' : ' ');
+  return values.map((value, index) => gap(index) + print(value)).join('');
 }
 
 const WIDEST = 1000;
@@ -68,16 +62,16 @@ export function printf(format: Value = null, ...values: readonly Value[]): strin
 
 /** @returns undefined where Go has no sensible text */
 function printAs(verb: string, value: Value): string | undefined {
-  const isText = typeof value === 'string' || value instanceof DataNumber;
-  const text = value === null ? undefined : print(value);
-  const isWhole = !(typeof value === 'string') && /^-?\d+$/.test(text ?? '');
-  if (verb === 'v') return text;
-  if (verb === 's') return isText ? text : undefined;
-  if (verb === 'd') return isWhole && typeof value !== 'number' ? text : undefined;
-  if (verb === 't') return typeof value === 'boolean' ? text : undefined;
+  const text = textOf(value);
+  if (verb === 'v') return value === null ? undefined : print(value);
+  if (verb === 't') return typeof value === 'boolean' ? print(value) : undefined;
+  if (verb === 'd') {
+    const mayBeWhole = typeof value !== 'string' && typeof value !== 'number';
+    return mayBeWhole && /^-?\d+$/.test(print(value)) ? print(value) : undefined;
+  }
   // What people write because parseJSON makes 1e+06 of a million.
   if (verb === '.0f') return typeof value === 'number' ? roundToEven(value) : undefined;
-  if (!isText || text === undefined) return undefined;
+  if (verb === 's' || text === undefined) return text;
   if (verb === 'q') return quote(text);
   if (verb === 'x') return Buffer.from(text, 'latin1').toString('hex');
   const length = /^\.(\d+)s$/.exec(verb)?.[1];
@@ -90,17 +84,9 @@ function roundToEven(value: number): string {
   return BigInt(isTie && rounded % 2 !== 0 ? rounded - 1 : rounded).toString();
 }
 
-const SHORT_ESCAPES: Readonly<Record<string, string>> = {
-  '\x07': '\\a',
-  '\b': '\\b',
-  '\f': '\\f',
-  '\n': '\\n',
-  '\r': '\\r',
-  '\t': '\\t',
-  '\v': '\\v',
-  '"': '\\"',
-  '\\': '\\\\',
-};
+/** The characters that Go writes as a backslash and a letter, and these letters in the same order. */
+const ESCAPED = '\x07\b\f\n\r\t\v"\\';
+const LETTERS = 'abfnrtv"\\';
 
 /** An escape of Go and YAML. JSON and Java know only the short one. */
 export function unicodeEscape(character: string): string {
@@ -111,50 +97,43 @@ export function unicodeEscape(character: string): string {
 /** A string as Go source, for `%q`. */
 export function quote(text: string): string {
   const escaped = toText(text).replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
-    const code = character.codePointAt(0) ?? 0;
-    const hex = code.toString(16);
-    if (code < 0x80) return SHORT_ESCAPES[character] ?? `\\x${hex.padStart(2, '0')}`;
-    return code < 0x10000 ? `\\u${hex.padStart(4, '0')}` : `\\U${hex.padStart(8, '0')}`;
+    if (ESCAPED.includes(character)) return `\\${LETTERS[ESCAPED.indexOf(character)]}`;
+    const code = character.charCodeAt(0);
+    return code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : unicodeEscape(character);
   });
   return `"${toBytes(escaped)}"`;
 }
 
-export interface JsonStyle {
-  /** Go escapes `<`, `>` and `&` unless it is told not to. */
-  readonly escapesHtml: boolean;
-  readonly isPretty: boolean;
+const ESCAPE =
+  /\\(?:x(?<byte>[\da-fA-F]{2})|(?<octal>[0-3][0-7]{2})|u(?<short>[\da-fA-F]{4})|U(?<long>[\da-fA-F]{8})|(?<letter>[abfnrtv\\"']))|\\/g;
+
+/** The bytes of a string literal of Go. @throws Problem */
+export function unquote(quoted: string, at: number): string {
+  const inner = toBytes(quoted.slice(1, -1));
+  if (quoted.startsWith('`')) return inner.replaceAll('\r', '');
+  return inner.replace(ESCAPE, (_escape, ...rest) => {
+    const { byte, octal, short, long, letter }: Record<string, string | undefined> = rest.at(-1);
+    if (letter !== undefined) return ESCAPED[LETTERS.indexOf(letter)] ?? letter;
+    if (byte !== undefined) return String.fromCharCode(Number.parseInt(byte, 16));
+    if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
+    const code = Number.parseInt(short ?? long ?? 'none', 16);
+    if (code <= 0x10ffff) return toBytes(String.fromCodePoint(code));
+    throw new Problem(`write \\\\ for a backslash in a string, or put the string into \`…\``, at);
+  });
 }
 
-export function toJson(value: Value, style: JsonStyle, margin = '\n'): string {
-  const inner = style.isPretty ? `${margin}  ` : '';
-  const around = (open: string, items: readonly string[], close: string) =>
-    items.length === 0
-      ? open + close
-      : `${open}${inner}${items.join(`,${inner}`)}${style.isPretty ? margin : ''}${close}`;
-  if (typeof value === 'string') return jsonText(value, style);
-  if (value instanceof DataNumber) return value.text;
-  if (isList(value)) {
-    return around(
-      '[',
-      value.map((item) => toJson(item, style, inner)),
-      ']',
-    );
+/** @param margin what starts each line; empty for a single line */
+export function toJson(value: Value, margin = ''): string {
+  if (typeof value === 'string') {
+    return toBytes(JSON.stringify(toText(value)).replace(/[\u2028\u2029]/g, unicodeEscape));
   }
-  if (!isMap(value)) return typeof value === 'object' ? 'null' : String(value);
-  const colon = style.isPretty ? ': ' : ':';
-  const entries = [...value].map(
-    ([key, item]) => jsonText(key, style) + colon + toJson(item, style, inner),
-  );
-  return around('{', entries, '}');
-}
-
-function jsonText(text: string, { escapesHtml }: JsonStyle): string {
-  const special = escapesHtml ? /[<>&\u2028\u2029]/g : /[\u2028\u2029]/g;
-  const json = JSON.stringify(toText(text)).replace(
-    special,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
-  return toBytes(json);
+  const inner = margin && `${margin}  `;
+  const joined = (items: string[]) =>
+    items.length === 0 ? '' : inner + items.join(`,${inner}`) + margin;
+  if (isList(value)) return `[${joined(value.map((item) => toJson(item, inner)))}]`;
+  if (!isMap(value)) return textOf(value) ?? (typeof value === 'object' ? 'null' : String(value));
+  const colon = margin === '' ? ':' : ': ';
+  return `{${joined([...value].map(([key, item]) => toJson(key) + colon + toJson(item, inner)))}}`;
 }
 
 /** YAML in the style of Go's library, except that long lines are not folded. */

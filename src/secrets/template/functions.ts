@@ -1,7 +1,6 @@
 import { hash } from 'node:crypto';
-import { type JsonStyle, print, printAll, printf, quote, toJson, toYaml } from './format.ts';
+import { print, printAll, printf, quote, toJson, toYaml, unicodeEscape } from './format.ts';
 import {
-  DataNumber,
   fromJson,
   isList,
   isMap,
@@ -9,6 +8,7 @@ import {
   kindOf,
   Missing,
   Problem,
+  textOf,
   toBytes,
   toText,
   trim,
@@ -30,90 +30,75 @@ const LONGEST_LOOP = 10_000;
 export const SPECIAL_FUNCTIONS: readonly string[] =
   'and or secret pkiCert env mustEnv envOrDefault'.split(' ');
 
+const CALLS: Readonly<Record<string, Call>> = {
+  not: ofValues((value) => !isTrue(value)),
+  eq: (first = null, ...others) => others.some((other) => isEqual(first, other)),
+  ne: ofValues((a, b) => !isEqual(a, b)),
+  lt: ofValues(isLess),
+  le: ofValues((a, b) => !isLess(b, a)),
+  gt: ofValues((a, b) => isLess(b, a)),
+  ge: ofValues((a, b) => !isLess(a, b)),
+  len: ofValues((value) => BigInt(isMap(value) ? value.size : itemsOf(value).length)),
+  index: (value = null, ...keys) => keys.reduce(itemOf, value),
+  slice,
+  loop,
+  sprig_default: ofValues((other, value) => (isTrue(value) ? value : other)),
+  sprig_quote: ofValues((value) => (value === null ? '' : quote(print(value)))),
+  in: ofValues(isIn),
+  contains: ofValues((part, whole) => isIn(whole, part)),
+  print: (...values) => printAll(values),
+  println: (...values) => `${values.map(print).join(' ')}\n`,
+  printf,
+  urlquery: (...values) => escapeUrl(printAll(values)),
+  html: ofStrings((text) => text.replace(/["'&<>]/g, (found) => `&${HTML[found]};`)),
+  toJSON: ofValues((value) => escapeHtmlInJson(toJson(value))),
+  toJSONPretty: ofValues((value) => escapeHtmlInJson(toJson(value, '\n'))),
+  toUnescapedJSON: ofValues((value) => toJson(value)),
+  toUnescapedJSONPretty: ofValues((value) => toJson(value, '\n')),
+  toYAML: ofValues((value) => toYaml(value)),
+  sha256Hex: ofStrings((text) => hash('sha256', Buffer.from(text, 'latin1'))),
+  parseJSON: ofStrings(parseJson),
+  parseBool: ofStrings(parseBool),
+  parseInt: ofStrings((text) => integerOf(text || 0n)),
+  base64Encode: ofStrings((text) => Buffer.from(text, 'latin1').toString('base64')),
+  base64Decode: ofStrings(decodeBase64),
+  toUpper: ofStrings((text) => eachCharacter(text, (character) => character.toUpperCase())),
+  toLower: ofStrings((text) => eachCharacter(text, (character) => character.toLowerCase())),
+  trimSpace: ofStrings((text) => trim(SPACE, text)),
+  trim: ofStrings((cut, text) => trim(cut, text)),
+  trimPrefix: ofStrings((start, text) => text.slice(text.startsWith(start) ? start.length : 0)),
+  trimSuffix: ofStrings((end, text) =>
+    text.endsWith(end) ? text.slice(0, text.length - end.length) : text,
+  ),
+  replaceAll: ofStrings(replaceAll),
+  split: ofStrings((separator, text) => split(separator, trim(SPACE, text))),
+  join: ofValues((separator, list) => join(stringsOf(list), stringOf(separator))),
+  indent: ofValues((spaces, text) => indent(positionOf(spaces), stringOf(text))),
+  add: ofIntegers((a, b) => a + b),
+  subtract: ofIntegers((a, b) => a - b),
+  multiply: ofIntegers((a, b) => a * b),
+  divide: ofIntegers((a, b) => a / b),
+  modulo: ofIntegers((a, b) => a % b),
+};
+
 /** The functions of text/template and of consul-template that files of secrets need. */
-export const functions: ReadonlyMap<string, Call> = new Map<string, Call>([
-  ['not', exactly(1, (value = null) => !isTrue(value))],
-  ['eq', (first = null, ...others) => others.some((other) => isEqual(first, other))],
-  ['ne', exactly(2, (a = null, b = null) => !isEqual(a, b))],
-  ['lt', exactly(2, (a = null, b = null) => isLess(a, b))],
-  ['le', exactly(2, (a = null, b = null) => !isLess(b, a))],
-  ['gt', exactly(2, (a = null, b = null) => isLess(b, a))],
-  ['ge', exactly(2, (a = null, b = null) => !isLess(a, b))],
-  ['len', exactly(1, (value = null) => BigInt(isMap(value) ? value.size : itemsOf(value).length))],
-  ['index', (value = null, ...keys) => keys.reduce(itemOf, value)],
-  ['slice', slice],
-  ['loop', loop],
-  ['sprig_default', exactly(2, (other = null, value = null) => (isTrue(value) ? value : other))],
-  ['sprig_quote', exactly(1, (value = null) => (value === null ? '' : quote(print(value))))],
-  ['in', exactly(2, (whole = null, part = null) => isIn(whole, part))],
-  ['contains', exactly(2, (part = null, whole = null) => isIn(whole, part))],
-  ['print', (...values) => printAll(values)],
-  ['println', (...values) => `${values.map(print).join(' ')}\n`],
-  ['printf', printf],
-  ['urlquery', (...values) => escapeUrl(printAll(values))],
-  ['html', ofStrings((text) => text.replace(/["'&<>]/g, (found) => `&${HTML[found]};`))],
-  ['toJSON', jsonAs({ escapesHtml: true, isPretty: false })],
-  ['toJSONPretty', jsonAs({ escapesHtml: true, isPretty: true })],
-  ['toUnescapedJSON', jsonAs({ escapesHtml: false, isPretty: false })],
-  ['toUnescapedJSONPretty', jsonAs({ escapesHtml: false, isPretty: true })],
-  ['toYAML', exactly(1, (value = null) => toYaml(value))],
-  ['sha256Hex', ofStrings((text) => hash('sha256', Buffer.from(text, 'latin1')))],
-  ['parseJSON', ofStrings(parseJson)],
-  ['parseBool', ofStrings(parseBool)],
-  ['parseInt', ofStrings((text) => integerOf(text || 0n))],
-  ['base64Encode', ofStrings((text) => Buffer.from(text, 'latin1').toString('base64'))],
-  ['base64Decode', ofStrings(decodeBase64)],
-  ['toUpper', ofStrings((text) => eachCharacter(text, (character) => character.toUpperCase()))],
-  ['toLower', ofStrings((text) => eachCharacter(text, (character) => character.toLowerCase()))],
-  ['trimSpace', ofStrings((text) => trim(SPACE, text))],
-  ['trim', ofStrings((cut, text) => trim(cut, text))],
-  ['trimPrefix', ofStrings((start, text) => text.slice(text.startsWith(start) ? start.length : 0))],
-  [
-    'trimSuffix',
-    ofStrings((end, text) => (text.endsWith(end) ? text.slice(0, text.length - end.length) : text)),
-  ],
-  ['replaceAll', ofStrings(replaceAll)],
-  ['split', ofStrings((separator, text) => split(separator, trim(SPACE, text)))],
-  [
-    'join',
-    exactly(2, (separator = null, list = null) => join(stringsOf(list), stringOf(separator))),
-  ],
-  [
-    'indent',
-    exactly(2, (spaces = null, text = null) => indent(positionOf(spaces), stringOf(text))),
-  ],
-  ['add', ofIntegers((a, b) => a + b)],
-  ['subtract', ofIntegers((a, b) => a - b)],
-  ['multiply', ofIntegers((a, b) => a * b)],
-  ['divide', ofIntegers((a, b) => a / b)],
-  ['modulo', ofIntegers((a, b) => a % b)],
-]);
+export const functions: ReadonlyMap<string, Call> = new Map(Object.entries(CALLS));
 
-/** These may be given a missing field, to test it. */
-export const TESTS: ReadonlySet<string> = new Set([
-  'and',
-  'or',
-  'not',
-  'eq',
-  'ne',
-  'sprig_default',
-]);
-
-function exactly(count: number, call: Call): Call {
+/** A function that takes exactly as many values as it has parameters. */
+function ofValues(call: Call, count = call.length): Call {
   return (...values) => {
     if (values.length === count) return call(...values);
     throw new Problem(`takes ${count} ${count === 1 ? 'value' : 'values'}, not ${values.length}`);
   };
 }
 
-/** A function that takes only strings. A number of a secret counts as one. */
 function ofStrings(call: (...texts: string[]) => Value): Call {
-  return exactly(call.length, (...values) => call(...values.map(stringOf)));
+  return ofValues((...values) => call(...values.map(stringOf)), call.length);
 }
 
 /** Go's template functions take the second operand first: `5 | subtract 2` is 3. */
 function ofIntegers(compute: (a: bigint, b: bigint) => bigint): Call {
-  return exactly(2, (second = null, first = null) => {
+  return ofValues((second, first) => {
     try {
       return BigInt.asIntN(64, compute(integerOf(first), integerOf(second)));
     } catch (error) {
@@ -122,13 +107,9 @@ function ofIntegers(compute: (a: bigint, b: bigint) => bigint): Call {
   });
 }
 
-function jsonAs(style: JsonStyle): Call {
-  return exactly(1, (value = null) => toJson(value, style));
-}
-
 function stringOf(value: Value): string {
-  if (typeof value === 'string') return value;
-  if (value instanceof DataNumber) return value.text;
+  const text = textOf(value);
+  if (text !== undefined) return text;
   throw new Problem(`takes a string, not ${kindOf(value)}`);
 }
 
@@ -167,11 +148,10 @@ function isLess(one: Value, other: Value): boolean {
   return a < b;
 }
 
+/** A missing field is compared as null. */
 function comparable(value: Value): string | boolean | bigint | number | null {
-  if (value instanceof DataNumber) return value.text;
-  if (value === null || value instanceof Missing) return null;
-  if (typeof value !== 'object') return value;
-  throw new Problem(`cannot compare ${kindOf(value)}`);
+  if (isList(value) || isMap(value)) throw new Problem(`cannot compare ${kindOf(value)}`);
+  return typeof value === 'object' ? (textOf(value) ?? null) : value;
 }
 
 function requireSameKind(a: Value, b: Value): void {
@@ -207,19 +187,18 @@ function slice(whole: Value = null, ...bounds: Value[]): Value {
 }
 
 /** The numbers from the first, or from 0, up to the last, which is left out. */
-export function loop(...bounds: Value[]): Value {
+export function loop(...bounds: Value[]): Value[] {
   const [to = 0n, from = 0n] = bounds.map(integerOf).reverse();
   if (to - from > LONGEST_LOOP) throw new Problem(`counts at most ${LONGEST_LOOP} numbers`);
   return Array.from({ length: Number(to - from) }, (_, index) => from + BigInt(index));
 }
 
-const HTML: Readonly<Record<string, string>> = {
-  '"': '#34',
-  "'": '#39',
-  '&': 'amp',
-  '<': 'lt',
-  '>': 'gt',
-};
+const HTML: Record<string, string> = { '"': '#34', "'": '#39', '&': 'amp', '<': 'lt', '>': 'gt' };
+
+/** Go does this unless it is told not to. */
+function escapeHtmlInJson(json: string): string {
+  return json.replace(/[<>&]/g, unicodeEscape);
+}
 
 function escapeUrl(text: string): string {
   return text.replace(/[^\w.~-]/g, (byte) => {

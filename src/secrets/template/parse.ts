@@ -1,18 +1,20 @@
+import { unquote } from './format.ts';
 import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
-import { literalNumber, literalText } from './literals.ts';
-import { type Delimiters, notExpected, type Piece, scan, type Token } from './scan.ts';
+import { type Action, notExpected, type Token } from './scan.ts';
 import { Problem, toBytes, type Value } from './values.ts';
 
 export type Node =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'print'; readonly pipe: Pipe }
   | { readonly kind: 'break' | 'continue' }
-  | {
-      readonly kind: 'if' | 'with' | 'range';
-      readonly pipe: Pipe;
-      readonly body: readonly Node[];
-      readonly otherwise: readonly Node[];
-    };
+  | Block;
+
+export interface Block {
+  readonly kind: (typeof BLOCKS)[number];
+  readonly pipe: Pipe;
+  readonly body: readonly Node[];
+  readonly otherwise: readonly Node[];
+}
 
 /** Commands, each of which gets the result of the one before it as its last argument. */
 export interface Pipe {
@@ -20,70 +22,69 @@ export interface Pipe {
   /** The variables that get the result; `range` can have two. */
   readonly variables: readonly string[];
   readonly assigns: boolean;
-  readonly commands: readonly (readonly [Operand, ...Operand[]])[];
+  readonly commands: readonly Command[];
 }
+
+export type Command = readonly [Operand, ...Operand[]];
 
 /** A value, then the fields that are taken from it. */
-export interface Operand {
-  readonly at: number;
-  readonly term:
-    | { readonly kind: 'value'; readonly value: Value }
-    | { readonly kind: 'dot' }
-    | { readonly kind: 'variable' | 'function'; readonly name: string }
-    | { readonly kind: 'pipe'; readonly pipe: Pipe };
-  readonly fields: readonly string[];
-}
+export type Operand = Term & { readonly at: number; readonly fields: readonly string[] };
 
-type Action = Extract<Piece, { kind: 'action' }>;
+type Term =
+  | { readonly kind: 'value'; readonly value: Value }
+  | { readonly kind: 'dot' }
+  | { readonly kind: 'variable' | 'function'; readonly name: string }
+  | { readonly kind: 'pipe'; readonly pipe: Pipe };
 
 const DEEPEST = 50;
 const MOST_VALUES = 100;
 const BLOCKS = ['if', 'with', 'range'] as const;
 
-/** @throws Problem */
-export function parse(source: string, delimiters: Delimiters): readonly Node[] {
-  const parser = new Parser(scan(source, delimiters));
-  const { nodes, end } = parser.block();
-  if (end === undefined) return nodes;
-  throw new Problem(`there is no if, with or range for this ${end.tokens[0]?.text}`, end.at);
-}
-
-class Parser {
-  readonly #pieces: readonly Piece[];
-  #next = 0;
+export class Parser {
+  readonly #pieces: Iterator<string | Action, undefined>;
+  /** Of the current action, which starts at `#at`. */
   #tokens: readonly Token[] = [];
-  #token = 0;
-  /** Where the current action starts. */
+  #position = 0;
   #at = 0;
   #depth = 0;
   #ranges = 0;
-  #variables = ['$'];
+  readonly #variables = ['$'];
 
-  constructor(pieces: readonly Piece[]) {
-    this.#pieces = pieces;
+  constructor(pieces: readonly (string | Action)[]) {
+    this.#pieces = pieces.values();
   }
 
-  /** What comes before the next `else` or `end` of this level, and that action. */
-  block(): { readonly nodes: readonly Node[]; readonly end: Action | undefined } {
+  /** @throws Problem */
+  template(): Node[] {
+    const nodes = this.#nodes();
+    if (this.#token === undefined) return nodes;
+    throw new Problem(`there is no if, with or range for this ${this.#token.text}`, this.#at);
+  }
+
+  get #token(): Token | undefined {
+    return this.#tokens[this.#position];
+  }
+
+  /** Stops at the next `else` or `end` of this level, or at the end of the template. */
+  #nodes(): Node[] {
     const nodes: Node[] = [];
-    for (;;) {
-      const piece = this.#pieces[this.#next++];
-      if (piece === undefined) return { nodes, end: undefined };
-      if (piece.kind === 'text') {
-        if (piece.text !== '') nodes.push({ kind: 'text', text: toBytes(piece.text) });
+    for (let piece = this.#pieces.next(); !piece.done; piece = this.#pieces.next()) {
+      if (typeof piece.value === 'string') {
+        nodes.push({ kind: 'text', text: toBytes(piece.value) });
         continue;
       }
-      this.#tokens = piece.tokens;
-      this.#token = 0;
-      this.#at = piece.at;
-      if (this.#peek('else') || this.#peek('end')) return { nodes, end: piece };
-      nodes.push(this.#action());
+      this.#tokens = piece.value.tokens;
+      this.#at = piece.value.at;
+      this.#position = 0;
+      if (this.#peek('else') || this.#peek('end')) break;
+      nodes.push(this.#node());
     }
+    return nodes;
   }
 
-  #action(): Node {
+  #node(): Node {
     const block = BLOCKS.find((keyword) => this.#take(keyword));
-    if (block !== undefined) return this.#control(block);
+    if (block !== undefined) return this.#block(block);
     const jump = (['break', 'continue'] as const).find((keyword) => this.#take(keyword));
     if (jump === undefined) return { kind: 'print', pipe: this.#wholePipe(false) };
     if (this.#ranges === 0) throw new Problem(`${jump} is only allowed inside range`, this.#at);
@@ -91,41 +92,39 @@ class Parser {
     return { kind: jump };
   }
 
-  #control(kind: (typeof BLOCKS)[number]): Node {
+  #block(kind: Block['kind']): Block {
     const opened = this.#at;
     const known = this.#variables.length;
     this.#deeper(opened);
     const pipe = this.#wholePipe(kind === 'range');
     if (kind === 'range') this.#ranges++;
-    let { nodes: body, end } = this.block();
+    const body = this.#nodes();
     if (kind === 'range') this.#ranges--;
-    let otherwise: readonly Node[] = [];
+    const otherwise = this.#otherwise(kind, opened);
+    this.#depth--;
+    // Variables end with their block.
+    this.#variables.length = known;
+    return { kind, pipe, body, otherwise };
+  }
+
+  /** Reads from the end of a block's body up to and including its `end`. */
+  #otherwise(kind: Block['kind'], opened: number): Node[] {
+    let nodes: Node[] = [];
     if (this.#take('else')) {
       const chained = BLOCKS.find((keyword) => kind !== 'range' && this.#take(keyword));
-      if (chained !== undefined) {
-        // The `end` of the chained block is the end of this one, too.
-        otherwise = [this.#control(chained)];
-        this.#close(known);
-        return { kind, pipe, body, otherwise };
-      }
+      // The `end` of the chained block is the end of this one, too.
+      if (chained !== undefined) return [this.#block(chained)];
       this.#requireEnd();
-      ({ nodes: otherwise, end } = this.block());
+      nodes = this.#nodes();
     }
-    if (end === undefined) throw new Problem(`this ${kind} has no end`, opened);
-    if (!this.#take('end')) throw new Problem('this else comes after another else', end.at);
+    if (this.#peek('else')) throw new Problem('this else comes after another else', this.#at);
+    if (!this.#take('end')) throw new Problem(`this ${kind} has no end`, opened);
     this.#requireEnd();
-    this.#close(known);
-    return { kind, pipe, body, otherwise };
+    return nodes;
   }
 
   #deeper(at: number): void {
     if (++this.#depth > DEEPEST) throw new Problem(`more than ${DEEPEST} levels are nested`, at);
-  }
-
-  /** Variables end with their block. */
-  #close(known: number): void {
-    this.#depth--;
-    this.#variables.length = known;
   }
 
   #wholePipe(ranges: boolean): Pipe {
@@ -135,67 +134,68 @@ class Parser {
   }
 
   #pipe(ranges: boolean): Pipe {
-    const at = this.#tokens[this.#token]?.at ?? this.#at;
+    const at = this.#token?.at ?? this.#at;
     const { variables, assigns } = this.#targets(ranges);
-    const commands: [Operand, ...Operand[]][] = [];
-    do {
-      const first = this.#operand();
-      if (first === undefined) throw new Problem('a value is missing here', this.#place());
-      const command: [Operand, ...Operand[]] = [first];
-      for (let next = this.#operand(); next !== undefined; next = this.#operand()) {
-        command.push(next);
-        if (command.length > MOST_VALUES) throw new Problem('too many values', next.at);
-      }
-      if (commands.length > 0 && first.term.kind !== 'function') {
-        throw new Problem('only a function can follow "|"', first.at);
-      }
+    const commands = [this.#command()];
+    while (this.#take('|')) {
+      const command = this.#command();
+      const [first] = command;
+      if (first.kind !== 'function') throw new Problem('only a function can follow "|"', first.at);
       commands.push(command);
-    } while (this.#take('|'));
+    }
     if (!assigns) this.#variables.push(...variables);
     return { at, variables, assigns, commands };
   }
 
+  #command(): Command {
+    const first = this.#operand();
+    if (!first) throw new Problem('a value is missing here', this.#token?.at ?? this.#at);
+    const command: [Operand, ...Operand[]] = [first];
+    for (let next = this.#operand(); next !== undefined; next = this.#operand()) {
+      command.push(next);
+      if (command.length > MOST_VALUES) throw new Problem('too many values', next.at);
+    }
+    return command;
+  }
+
   /** `$name :=`, `$name =` or, in a range, `$key, $value :=`. */
   #targets(ranges: boolean): Pick<Pipe, 'variables' | 'assigns'> {
-    const start = this.#token;
+    const start = this.#position;
     const names: string[] = [];
     do {
-      const token = this.#tokens[this.#token++];
+      const token = this.#tokens[this.#position++];
       if (token?.kind !== 'variable') break;
       names.push(token.text);
       const assigns = this.#take('=');
       if (!assigns && !this.#take(':=')) continue;
-      const unknown = names.find((name) => assigns && !this.#variables.includes(name));
-      if (unknown !== undefined) throw this.#undeclared(unknown, token.at);
+      if (assigns) for (const name of names) this.#requireDeclared(name, token.at);
       return { variables: names, assigns };
     } while (ranges && names.length < 2 && this.#take(','));
-    this.#token = start;
+    this.#position = start;
     return { variables: [], assigns: false };
   }
 
   #operand(): Operand | undefined {
-    const token = this.#tokens[this.#token];
+    const token = this.#token;
     if (token === undefined || this.#peek('|') || this.#peek(')')) return undefined;
-    this.#token++;
+    this.#position++;
     const term = this.#term(token);
-    const fields: string[] = [];
-    if (token.kind === 'field') fields.push(toBytes(token.text.slice(1)));
-    for (let next = this.#tokens[this.#token]; next?.kind === 'field' && !next.spaced; ) {
-      fields.push(toBytes(next.text.slice(1)));
-      next = this.#tokens[++this.#token];
+    const fields = token.kind === 'field' ? [token.text] : [];
+    for (; this.#token?.kind === 'field' && !this.#token.spaced; this.#position++) {
+      fields.push(this.#token.text);
     }
-    return { at: token.at, term, fields };
+    return { ...term, at: token.at, fields: fields.map((field) => toBytes(field.slice(1))) };
   }
 
-  #term({ kind, text, at }: Token): Operand['term'] {
+  #term({ kind, text, at }: Token): Term {
     if (kind === 'field' || text === '.') return { kind: 'dot' };
     if (kind === 'variable') {
-      if (!this.#variables.includes(text)) throw this.#undeclared(text, at);
+      this.#requireDeclared(text, at);
       return { kind, name: text };
     }
     if (kind === 'word') return wordOf(text, at);
     if (kind === 'number') return { kind: 'value', value: literalNumber(text, at) };
-    if (kind === 'text') return { kind: 'value', value: literalText(text, at) };
+    if (kind === 'text') return { kind: 'value', value: unquote(text, at) };
     if (text !== '(') throw notExpected(text, at);
     this.#deeper(at);
     const pipe = this.#pipe(false);
@@ -204,32 +204,42 @@ class Parser {
     return { kind: 'pipe', pipe };
   }
 
-  #undeclared(name: string, at: number): Problem {
-    return new Problem(`${name} does not exist here: declare it with ${name} := …`, at);
+  #requireDeclared(name: string, at: number): void {
+    if (this.#variables.includes(name)) return;
+    throw new Problem(`${name} does not exist here: declare it with ${name} := …`, at);
   }
 
+  /** A string has its quotes, so it is never taken for a keyword or a sign. */
   #peek(text: string): boolean {
-    const token = this.#tokens[this.#token];
-    return token?.text === text && (token.kind === 'word' || token.kind === 'sign');
+    return this.#token?.text === text;
   }
 
   #take(text: string): boolean {
     const found = this.#peek(text);
-    if (found) this.#token++;
+    if (found) this.#position++;
     return found;
   }
 
-  #place(): number {
-    return this.#tokens[this.#token]?.at ?? this.#at;
-  }
-
   #requireEnd(): void {
-    const rest = this.#tokens[this.#token];
-    if (rest !== undefined) throw notExpected(rest.text, rest.at);
+    if (this.#token !== undefined) throw notExpected(this.#token.text, this.#token.at);
   }
 }
 
-function wordOf(name: string, at: number): Operand['term'] {
+/** An int or a float of Go. @throws Problem */
+function literalNumber(text: string, at: number): Value {
+  const [, sign, digits = ''] = /^([+-]?)(.*)$/.exec(text.replaceAll('_', '')) ?? [];
+  try {
+    const isFloat = !/^0x/i.test(digits) && /[.e]/i.test(digits);
+    const octal = digits.replace(/^0(?=\d)/, '0o');
+    const value = isFloat ? Number(digits) : BigInt(octal);
+    if (Number.isNaN(value)) throw new SyntaxError();
+    return sign === '-' ? -value : value;
+  } catch {
+    throw new Problem(`${text} is not a number: write a string as "…"`, at);
+  }
+}
+
+function wordOf(name: string, at: number): Term {
   if (name === 'true' || name === 'false') return { kind: 'value', value: name === 'true' };
   if (name === 'nil') return { kind: 'value', value: null };
   if (functions.has(name) || SPECIAL_FUNCTIONS.includes(name)) return { kind: 'function', name };

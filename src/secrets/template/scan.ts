@@ -15,10 +15,11 @@ export interface Token {
   readonly spaced: boolean;
 }
 
-/** A template is text and actions. */
-export type Piece =
-  | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'action'; readonly tokens: readonly Token[]; readonly at: number };
+/** What stands between the delimiters. */
+export interface Action {
+  readonly tokens: readonly Token[];
+  readonly at: number;
+}
 
 /** The kinds of tokens; the first that fits is right. */
 const KINDS: readonly (readonly [Token['kind'], RegExp])[] = [
@@ -36,9 +37,9 @@ const LONGEST_NAME = 100;
 /** Go trims these four characters, and JavaScript more. */
 const TRIMMED = ' \t\r\n';
 
-/** @throws Problem */
-export function scan(source: string, { left, right }: Delimiters): Piece[] {
-  const pieces: Piece[] = [];
+/** Splits a template into texts and actions. @throws Problem */
+export function scan(source: string, { left, right }: Delimiters): (string | Action)[] {
+  const pieces: (string | Action)[] = [];
   let from = 0;
   let trims = false;
   for (;;) {
@@ -46,10 +47,11 @@ export function scan(source: string, { left, right }: Delimiters): Piece[] {
     const text = source.slice(from, at === -1 ? undefined : at);
     const trimsEnd =
       at !== -1 && /^-[ \t\r\n]/.test(source.slice(at + left.length, at + left.length + 2));
-    pieces.push({ kind: 'text', text: trim(TRIMMED, text, trims, trimsEnd) });
+    const kept = trim(TRIMMED, text, trims, trimsEnd);
+    if (kept !== '') pieces.push(kept);
     if (at === -1) return pieces;
     const action = scanAction(source, at, at + left.length + (trimsEnd ? 1 : 0), right);
-    if (action.tokens.length > 0) pieces.push({ kind: 'action', tokens: action.tokens, at });
+    if (action.tokens.length > 0) pieces.push({ tokens: action.tokens, at });
     ({ end: from, trims } = action);
   }
 }

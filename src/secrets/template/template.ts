@@ -1,15 +1,15 @@
+import type { Fields as Json } from '../../base/json.ts';
 import type { Environment } from '../../base/user-text.ts';
 import { keyOf, requestProblem, type SecretRequest } from '../request.ts';
 import { evaluate } from './evaluate.ts';
-import { type Node, type Operand, type Pipe, parse } from './parse.ts';
-import type { Delimiters } from './scan.ts';
+import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
+import { type Delimiters, scan } from './scan.ts';
 import {
   Fields,
   fromJson,
   inCall,
   isList,
   isMap,
-  numberIn,
   Problem,
   toBytes,
   toText,
@@ -21,7 +21,7 @@ import {
  * Answers with the JSON of Vault: `data`, `lease_id` and so on. To keep all digits of numbers, parse
  * it so that they are what `JSON.rawJSON` makes.
  */
-export type ReadSecret = (request: SecretRequest) => Promise<Readonly<Record<string, unknown>>>;
+export type ReadSecret = (request: SecretRequest) => Promise<Json>;
 
 /** A template that was parsed. */
 export interface Template {
@@ -62,7 +62,7 @@ export function parseTemplate(source: string, delimiters: Delimiters = BRACES): 
     if (source.length > LONGEST_SOURCE) throw new Problem('a template cannot exceed 1 MiB');
     const damaged = source.search(/[\0\uFFFD]/);
     if (damaged >= 0) throw new Problem('this is not UTF-8: save the template as UTF-8', damaged);
-    const nodes = parse(source, delimiters);
+    const nodes = new Parser(scan(source, delimiters)).template();
     return { source, nodes, requests: certainRequests(nodes) };
   });
 }
@@ -72,16 +72,27 @@ export function parseTemplate(source: string, delimiters: Delimiters = BRACES): 
  * @throws TemplateError, and what `read` throws
  */
 export async function renderTemplate(
-  template: Template,
+  { source, nodes }: Template,
   read: ReadSecret,
   environment: Environment = {},
 ): Promise<Buffer> {
-  const answers = new Map<string, Value>();
+  const answers = new Map<string, Fields>();
+  const ask = (name: string, args: readonly Value[]): Value => {
+    if (name !== 'secret' && name !== 'pkiCert') return variableOf(name, args, environment);
+    const request = requestOf(args);
+    const answer = answers.get(keyOf(request));
+    if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
+    if (answers.size < MOST_SECRETS) throw new Unanswered(request);
+    throw new Problem(`is used for more than ${MOST_SECRETS} secrets`);
+  };
+  // Starts again with each answer, so that everything but `read` is synchronous.
   for (;;) {
-    // Starts again with each answer, so that everything but `read` is synchronous.
-    const result = withPlace(template.source, () => attempt(template.nodes, answers, environment));
-    if (typeof result === 'string') return Buffer.from(result, 'latin1');
-    answers.set(keyOf(result), answerOf(await read(result)));
+    try {
+      return withPlace(source, () => Buffer.from(evaluate(nodes, ask), 'latin1'));
+    } catch (error) {
+      if (!(error instanceof Unanswered)) throw error;
+      answers.set(keyOf(error.request), answerOf(await read(error.request)));
+    }
   }
 }
 
@@ -102,33 +113,9 @@ class Unanswered extends Error {
   }
 }
 
-/** The whole text, or the first request that has no answer yet. */
-function attempt(
-  nodes: readonly Node[],
-  answers: ReadonlyMap<string, Value>,
-  environment: Environment,
-): string | SecretRequest {
-  try {
-    return evaluate(nodes, (name, args) => {
-      if (name !== 'secret' && name !== 'pkiCert') return variableOf(name, args, environment);
-      const request = requestOf(args);
-      const answer = answers.get(keyOf(request));
-      if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
-      if (answers.size < MOST_SECRETS) throw new Unanswered(request);
-      throw new Problem(`is used for more than ${MOST_SECRETS} secrets`);
-    });
-  } catch (error) {
-    if (error instanceof Unanswered) return error.request;
-    throw error;
-  }
-}
-
 /** `env`, `mustEnv` and `envOrDefault`. */
-function variableOf(
-  how: string,
-  [name, fallback = '']: readonly Value[],
-  from: Environment,
-): Value {
+function variableOf(how: string, args: readonly Value[], from: Environment): Value {
+  const [name, fallback = ''] = args;
   if (typeof name !== 'string') throw new Problem('takes the name of a variable');
   const value = Object.hasOwn(from, name) ? from[name] : undefined;
   if (how === 'mustEnv' && !value) throw new Problem('needs this variable in the init container');
@@ -155,7 +142,7 @@ function requestOf(values: readonly Value[]): SecretRequest {
 }
 
 /** Vault Agent gives what is around `data` the names of Go's fields: `lease_id` is `.LeaseID`. */
-function answerOf({ data, auth, ...others }: Readonly<Record<string, unknown>>): Value {
+function answerOf({ data, auth, ...others }: Json): Fields {
   return new Fields([
     ...goFields({ ...others, warnings: others['warnings'] ?? [] }),
     ['Auth', auth ? new Fields(goFields(auth)) : null],
@@ -164,18 +151,19 @@ function answerOf({ data, auth, ...others }: Readonly<Record<string, unknown>>):
 }
 
 function goFields(json: object): [string, Value][] {
+  const intOrFloat = (text: string) => (/^-?\d+$/.test(text) ? BigInt(text) : Number(text));
   return Object.entries(json).map(([name, value]) => [
     name.replace(/(?:^|_)(id$|ttl$|[a-z])/g, (_, start: string) => start.toUpperCase()),
-    fromJson(value, numberIn),
+    fromJson(value, intOrFloat),
   ]);
 }
 
 /** `pkiCert` gives each part as PEM that ends with a line break. */
-function certificateOf(answer: Value): Value {
-  const data = isMap(answer) ? answer.get('Data') : undefined;
+function certificateOf(answer: Fields): Value {
+  const data = answer.get('Data') ?? null;
   const pemsIn = (name: string) => {
-    const found = data !== undefined && isMap(data) ? data.get(name) : undefined;
-    const pems = found !== undefined && isList(found) ? found : [found];
+    const found = isMap(data) ? (data.get(name) ?? null) : null;
+    const pems = isList(found) ? found : [found];
     return pems.flatMap((pem) => (typeof pem === 'string' ? `${pem.trimEnd()}\n` : []));
   };
   const [Cert = '', Key = '', CA = ''] = ['certificate', 'private_key', 'issuing_ca'].map(
@@ -200,18 +188,15 @@ function certainRequests(nodes: readonly Node[]): SecretRequest[] {
 
 function requestsIn(pipe: Pipe): SecretRequest[] {
   return pipe.commands.flatMap(([first, ...operands], index) => {
-    const name = first.term.kind === 'function' ? first.term.name : '';
+    const name = first.kind === 'function' ? first.name : '';
     const certain = name === 'and' || name === 'or' ? operands.slice(0, 1) : operands;
-    const inner = [first, ...certain].flatMap(({ term }) =>
-      term.kind === 'pipe' ? requestsIn(term.pipe) : [],
-    );
-    const texts = operands.flatMap(({ term }) => (term.kind === 'value' ? [term.value] : []));
+    const inner = [first, ...certain].flatMap((one) => ('pipe' in one ? requestsIn(one.pipe) : []));
+    const texts = operands.flatMap((one) => (one.kind === 'value' ? [one.value] : []));
     const isKnown = isRequest(first) && index === 0 && texts.length === operands.length;
     return isKnown ? [...inner, inCall(name, first.at, () => requestOf(texts))] : inner;
   });
 }
 
 function isRequest(operand: Operand | undefined): boolean {
-  const term = operand?.term;
-  return term?.kind === 'function' && (term.name === 'secret' || term.name === 'pkiCert');
+  return operand?.kind === 'function' && (operand.name === 'secret' || operand.name === 'pkiCert');
 }

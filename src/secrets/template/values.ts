@@ -11,7 +11,7 @@ export type Value =
   | ReadonlyMap<string, Value>;
 
 /** A number of a secret. Vault Agent keeps it as text: `1.50` stays `1.50`, and 0 is not empty. */
-export class DataNumber {
+class DataNumber {
   readonly text: string;
 
   constructor(text: string) {
@@ -77,7 +77,7 @@ export function trim(cut: string, text: string, atStart = true, atEnd = true): s
 /** JSON from Vault nests a few levels; this keeps the stack small. */
 const DEEPEST = 100;
 
-/** @param numberOf the value of a number: its JSON text, and what JavaScript made of it */
+/** @param numberOf makes a value of a number's text */
 export function fromJson(
   json: unknown,
   numberOf: (text: string) => Value = (text) => new DataNumber(text),
@@ -97,17 +97,18 @@ export function fromJson(
   return new Map(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** An int or a float of Go. */
-export function numberIn(text: string): bigint | number {
-  return /^-?\d+$/.test(text) ? BigInt(text) : Number(text);
-}
-
 export function isMap(value: Value): value is ReadonlyMap<string, Value> {
   return value instanceof Map;
 }
 
 export function isList(value: Value): value is readonly Value[] {
   return Array.isArray(value);
+}
+
+/** A number of a secret counts as a string. Undefined for other values. */
+export function textOf(value: Value | undefined): string | undefined {
+  if (value instanceof DataNumber) return value.text;
+  return typeof value === 'string' ? value : undefined;
 }
 
 /** Whether `if` takes it for true: what is not empty, 0 or absent. */
