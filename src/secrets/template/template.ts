@@ -91,7 +91,9 @@ export async function renderTemplate(
       return withPlace(source, () => Buffer.from(evaluate(nodes, ask), 'latin1'));
     } catch (error) {
       if (!(error instanceof Unanswered)) throw error;
-      answers.set(keyOf(error.request), answerOf(await read(error.request)));
+      const json = await read(error.request);
+      const answer = withPlace(source, () => answerOf(json));
+      answers.set(keyOf(error.request), answer);
     }
   }
 }

@@ -194,6 +194,12 @@ test('sizes and depths are limited', async () => {
   }
 });
 
+test('a secret that is nested too deeply is a TemplateError, which a sidecar survives', async () => {
+  const data = { a: JSON.parse(`${'['.repeat(101)}${']'.repeat(101)}`) };
+  const rendering = renderTemplate(parseTemplate('{{secret "a"}}'), async () => ({ data }));
+  await assert.rejects(rendering, { name: 'TemplateError', message: /more than 100 levels deep/ });
+});
+
 test('a YAML parser reads from toYAML what the secret holds', async () => {
   const template = parseTemplate('{{(secret "a").Data | toYAML}}\n');
   const unit = fc.constantFrom(
