@@ -121,7 +121,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
 };
 
 export function notExpected(text: string, at: number): Problem {
-  const instead = INSTEAD[text] === undefined ? '' : `: write ${INSTEAD[text]}`;
+  const instead = Object.hasOwn(INSTEAD, text) ? `: write ${INSTEAD[text]}` : '';
   return new Problem(`${sanitize(text)} is not expected here${instead}`, at);
 }
 

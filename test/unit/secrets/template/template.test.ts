@@ -51,6 +51,7 @@ const MISTAKES: Readonly<Record<string, string>> = {
   '{{"a" | writeToFile "b" "" "" "0644"}}':
     'line 1, column 9: there is no function writeToFile here: a template writes only its own file: make a template for each file',
   '{{constructor}}': 'line 1, column 3: there is no function constructor here',
+  '{{if 1}}{{end valueOf}}': 'line 1, column 15: valueOf is not expected here',
   '{{ .user': 'line 1, column 1: this action is not closed: write }}',
   '{{ "a }}': 'line 1, column 4: this string has no closing quote',
   '{{/* a }}': 'line 1, column 3: this comment is not closed: write */',
