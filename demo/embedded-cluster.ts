@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { systemClock } from '../src/base/clock.ts';
-import { systemRandom } from '../src/base/random.ts';
+import { systemClock, systemRandom } from '../src/base/clock.ts';
 import { startVault } from '../test/embedded/vault-server/start-vault.ts';
 import { startEmbeddedPlane } from '../test/support/installation/servers/embedded-plane.ts';
 import { AdminClient } from '../test/support/real/admin-client.ts';

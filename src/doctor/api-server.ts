@@ -8,10 +8,10 @@ import { PROXY_DEADLINE_MS, throughProxy } from '../base/proxy.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { KubeCredentials } from '../kube/api/credentials.ts';
 import type { KubeClient, KubeRequest } from '../kube/api/kube-client.ts';
-import type { KubeError } from '../kube/api/kube-error.ts';
+import { asKubeError, isKubeError, type KubeError } from '../kube/api/kube-error.ts';
 import type { KubeAccess } from '../kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../kube/api/kubeconfig-user.ts';
-import { asKubeError } from '../kube/retries.ts';
+import { collectionAt, listAll } from '../kube/list-watch.ts';
 import { about, type Finding } from './finding.ts';
 import { checkCertificate, checkClock, httpProbe, type SeenCertificate } from './probe.ts';
 
@@ -80,4 +80,30 @@ function checkVersion(origin: string, status: number, body: string): Finding {
   if (status === 401 || status === 403) return it.ok(`${origin} answers`);
   const remedy = 'check what is running at that address: it is not a working API server';
   return it.failed(`${origin} answers with HTTP ${status} and no version`, remedy);
+}
+
+/**
+ * Names the nodes that would leave the variables of `vault-env` empty. There is no finding without the right to list
+ * nodes, which comes with the admission policy, or if the API server is old enough to refuse such pods itself.
+ */
+export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
+  if (client === undefined) return [];
+  const server = await ask(client, { name: 'get the version', path: '/version' });
+  if (isKubeError(server) || isTooOld(server['gitVersion'])) return [];
+  const all = collectionAt(client, '/api/v1/nodes', (node) => ({
+    name: text(fields(fields(node)['metadata'])['name']),
+    version: text(fields(fields(fields(node)['status'])['nodeInfo'])['kubeletVersion']),
+  }));
+  const nodes = await listAll(all).catch(asKubeError);
+  if (isKubeError(nodes) || nodes.length === 0) return [];
+  const it = about('kubernetes.kubelets');
+  const old = nodes.filter(({ version }) => isTooOld(version));
+  if (old.length === 0) return [it.ok('all of them support vault-env')];
+  const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));
+  const reason = `${old.length} of ${nodes.length} do not support vault-env: ${names}`;
+  return [it.warning(reason, 'upgrade these nodes to 1.35, or ask for files with vault-secrets')];
+}
+
+function isTooOld(version: unknown): boolean {
+  return Number(/^v1\.(\d+)/.exec(text(version) ?? '')?.[1]) < 35;
 }

@@ -7,8 +7,8 @@ import { impersonating, type KubeCredentials } from '../kube/api/credentials.ts'
 import { createKubeClient, type KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../kube/api/kube-error.ts';
 import { ask, examineApiServer } from './api-server.ts';
+import type { DoctorParts } from './context.ts';
 import { about, type Finding } from './finding.ts';
-import type { DoctorParts } from './parts.ts';
 import { isUsable } from './probe.ts';
 
 /** Has clients for further checks, unless no further requests are possible. */

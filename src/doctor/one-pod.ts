@@ -6,17 +6,17 @@ import { sanitize } from '../base/sanitize.ts';
 import type { Target } from '../delivery/pusher.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
+import { podScope } from '../kube/follow-pods.ts';
 import { isStartedSidecar, type PodFacts } from '../kube/pod-facts.ts';
-import { podScope } from '../kube/pods-api.ts';
 import { RISKS, vaultAccessors } from '../tokens/accessors.ts';
 import { type ClaimingPod, decodeClaimingPod, hasEnded, KEEP_ALIVE } from '../tokens/claim.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { ask } from './api-server.ts';
+import type { DoctorParts } from './context.ts';
 import { checkElectionForPod, examineElection } from './election.ts';
 import { about, type Finding } from './finding.ts';
 import { examineKubernetes } from './kubernetes.ts';
-import type { DoctorParts } from './parts.ts';
 import {
   checkSteps,
   eligibilityIfRunning,

@@ -10,13 +10,13 @@ import {
   type IneligibleReason,
 } from '../delivery/eligibility.ts';
 import { explainIneligible } from '../delivery/reporters/explain.ts';
+import type { PodScope } from '../kube/follow-pods.ts';
 import {
   isStartedSidecar,
   named,
   type PodFacts,
   type RunningContainer,
 } from '../kube/pod-facts.ts';
-import type { PodScope } from '../kube/pods-api.ts';
 import type { ClaimingPod } from '../tokens/claim.ts';
 import { type About, about, type Finding } from './finding.ts';
 

@@ -8,14 +8,14 @@ import {
   serviceAccountDir,
   usesServiceAccount,
 } from '../kube/api/credentials.ts';
-import { createPodsApi, podScope } from '../kube/pods-api.ts';
+import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { parseRoleName } from '../wire/role-name.ts';
+import { examineKubelets } from './api-server.ts';
+import type { DoctorCommand, DoctorParts } from './context.ts';
 import { examineElection, examineRaftDir } from './election.ts';
 import { about, type Finding, hasFailed, headline, renderJson, renderTable } from './finding.ts';
-import { examineKubelets } from './kubernetes/kubelets.ts';
 import { examineKubernetes } from './kubernetes.ts';
 import { examinePod } from './one-pod.ts';
-import type { DoctorCommand, DoctorParts } from './parts.ts';
 import { examineVault } from './vault.ts';
 import { examineAppRole, examineKeepAlive, examinePki } from './vault-policy.ts';
 import { examinePods } from './waiting-pods.ts';

@@ -5,13 +5,12 @@ import {
   isNormalAtStart,
 } from '../delivery/eligibility.ts';
 import { explainIneligible } from '../delivery/reporters/explain.ts';
-import { isKubeError } from '../kube/api/kube-error.ts';
+import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { type Collection, listAll } from '../kube/list-watch.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
-import { asKubeError } from '../kube/retries.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
+import type { DoctorParts } from './context.ts';
 import { about, type Finding } from './finding.ts';
-import type { DoctorParts } from './parts.ts';
 
 /** The running and pending pods in the watched namespaces. */
 interface PodsFacts {

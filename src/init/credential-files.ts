@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { codeOf, messageOf } from '../base/errors.ts';
 import { Secret } from '../base/secret.ts';
-import type { ClientToken } from '../vault/login.ts';
+import type { ClientToken } from '../vault/token.ts';
 import type { Files } from './files.ts';
 import type { Mode, Settings } from './settings.ts';
 import type { Target } from './target.ts';

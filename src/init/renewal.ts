@@ -3,8 +3,7 @@ import { pause } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
 import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
-import type { ClientToken } from '../vault/login.ts';
-import { lookupSelf, renewSelf } from '../vault/token.ts';
+import { type ClientToken, lookupSelf, renewSelf } from '../vault/token.ts';
 import { expiresSoon } from '../wire/expiry.ts';
 import type { RetryParts } from './retry.ts';
 

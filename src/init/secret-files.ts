@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Environment } from '../base/user-text.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
-import type { ClientToken } from '../vault/login.ts';
+import type { ClientToken } from '../vault/token.ts';
 import type { EndError } from '../wire/termination.ts';
 import type { Renewal } from './renewal.ts';
 import type { RetryParts } from './retry.ts';

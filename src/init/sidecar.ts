@@ -1,5 +1,5 @@
 import { pause } from '../base/clock.ts';
-import type { ClientToken } from '../vault/login.ts';
+import type { ClientToken } from '../vault/token.ts';
 import type { Expiry } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
 import { CredentialFileError, writeCa, writeCredential } from './credential-files.ts';

@@ -10,9 +10,8 @@ import {
 } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
-import { vaultAgents } from '../vault/client/vault-agents.ts';
+import { type FindRoute, vaultAgents } from '../vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
-import type { FindRoute } from '../vault/client/vault-route.ts';
 import { BadPushError, type Push } from '../wire/push.ts';
 import { isHeaderText, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
 import { DEFAULT_MOUNT, type Pins, pemFile } from './pins.ts';

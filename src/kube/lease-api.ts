@@ -3,9 +3,9 @@ import type { Timing } from '../base/clock.ts';
 import { type Fields, fields, text } from '../base/json.ts';
 import { MalformedJsonError } from './api/json-stream.ts';
 import type { KubeClient, KubeRequest } from './api/kube-client.ts';
-import { type KubeError, withRbacHint } from './api/kube-error.ts';
+import { asKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
 import { decimalVersion, followObjects } from './list-watch.ts';
-import { asKubeError, Retries, type RetryPolicy } from './retries.ts';
+import { Retries, type RetryPolicy } from './retries.ts';
 
 /** Reads and writes one Lease. Promises reject with KubeErrors, or the signal's reason. */
 export interface LeaseApi<Lease extends LeaseId, Change> {

@@ -3,12 +3,13 @@ import { count, elements, fields, text } from '../base/json.ts';
 import { lineSplitter, listScanner, MalformedJsonError, parseJson } from './api/json-stream.ts';
 import { type KubeClient, LARGEST_OBJECT_BYTES } from './api/kube-client.ts';
 import {
+  asKubeError,
   type KubeError,
   RetryableKubeError,
   refusalError,
   withRbacHint,
 } from './api/kube-error.ts';
-import { asKubeError, type Retries } from './retries.ts';
+import type { Retries } from './retries.ts';
 
 type Query = Readonly<Record<string, string>>;
 

@@ -4,9 +4,9 @@ import { pause, type Timing } from '../base/clock.ts';
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import type { Logger } from '../base/logger.ts';
 import type { KubeClient } from './api/kube-client.ts';
-import { isKubeError, withRbacHint } from './api/kube-error.ts';
+import { asKubeError, isKubeError, withRbacHint } from './api/kube-error.ts';
 import { BOOKMARK_SILENCE_MS, type Collection, followObjects } from './list-watch.ts';
-import { asKubeError, Retries, type RetryPolicy, type RetryReport } from './retries.ts';
+import { Retries, type RetryPolicy, type RetryReport } from './retries.ts';
 
 /** A controller behind the headless Service. */
 export interface Peer {

@@ -1,6 +1,6 @@
 import { type Backoff, backoffDelay } from '../base/backoff.ts';
 import { pause, type Timing } from '../base/clock.ts';
-import { isKubeError, type KubeError, type KubeErrorKind } from './api/kube-error.ts';
+import type { KubeError, KubeErrorKind } from './api/kube-error.ts';
 
 export interface RetryPolicy {
   readonly backoff: Backoff;
@@ -69,10 +69,4 @@ export class Retries {
     this.#reported = undefined;
     this.#report({ kind: 'recovered' });
   }
-}
-
-/** @throws any other error: the reason of a signal, or a bug */
-export function asKubeError(error: unknown): KubeError {
-  if (isKubeError(error)) return error;
-  throw error;
 }

@@ -1,10 +1,9 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Server } from 'node:net';
-import type { Clock } from '../base/clock.ts';
-import { readText } from '../base/follow-file.ts';
+import { type Clock, systemRandom as random } from '../base/clock.ts';
 import { hostPort } from '../base/ip.ts';
+import { readText } from '../base/keep-fresh.ts';
 import type { Logger } from '../base/logger.ts';
-import { systemRandom as random } from '../base/random.ts';
 import { version } from '../base/version.ts';
 import type { RaftSettings } from '../config/settings.ts';
 import type { Election } from '../election/election.ts';

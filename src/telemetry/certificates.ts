@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
-import { keepFresh, renewalDelay } from '../base/backoff.ts';
+import { renewalDelay } from '../base/backoff.ts';
 import type { Cancel, Timing } from '../base/clock.ts';
-import { followText, type ReadTextFile, type TextSource } from '../base/follow-file.ts';
+import { followText, keepFresh, type ReadTextFile, type TextSource } from '../base/keep-fresh.ts';
 import type { Logger } from '../base/logger.ts';
 import {
   certificateBundle,

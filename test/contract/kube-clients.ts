@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemClock } from '../../src/base/clock.ts';
-import { systemRandom } from '../../src/base/random.ts';
+import { systemClock, systemRandom } from '../../src/base/clock.ts';
 import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../../src/kube/api/kube-error.ts';
 import { type KubeLease, LEADER_LEASE } from '../../src/kube/leader-lease.ts';

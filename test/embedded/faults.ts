@@ -1,5 +1,4 @@
-import type { Cancel, Clock } from '../../src/base/clock.ts';
-import type { Random } from '../../src/base/random.ts';
+import type { Cancel, Clock, Random } from '../../src/base/clock.ts';
 import { type Handler, type Responder, type SimRequest, send } from './exchange.ts';
 
 /** What can happen to a request instead of, or on top of, being served. */

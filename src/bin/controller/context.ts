@@ -1,7 +1,6 @@
 import { readdirSync } from 'node:fs';
-import { systemClock, type Timing } from '../../base/clock.ts';
+import { systemClock, systemRandom, type Timing } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { systemRandom } from '../../base/random.ts';
 import type { Environment } from '../../base/user-text.ts';
 import { version } from '../../base/version.ts';
 import type { Settings } from '../../config/settings.ts';

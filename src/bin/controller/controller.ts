@@ -1,7 +1,7 @@
 import type { Logger } from '../../base/logger.ts';
 import type { Term } from '../../base/term.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { PodEvent } from '../../kube/pod-events.ts';
+import type { PodEvent } from '../../kube/pod-facts.ts';
 import { type Check, startHealthServer } from '../../telemetry/health.ts';
 import { type Context, createContext } from './context.ts';
 import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';

@@ -1,6 +1,6 @@
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
-import { readText as read } from '../../base/follow-file.ts';
 import { ownAddresses, unfitPodIp } from '../../base/ip.ts';
+import { readText as read } from '../../base/keep-fresh.ts';
 import {
   FROM_FILES,
   FROM_VAULT,

@@ -1,7 +1,12 @@
 import { formatDuration } from '../../base/duration.ts';
-import { followPods, isExpiredVersion, type PodWatchReport } from '../../kube/follow-pods.ts';
-import type { PodEvent } from '../../kube/pod-events.ts';
-import { createPodsApi, podScope } from '../../kube/pods-api.ts';
+import {
+  createPodsApi,
+  followPods,
+  isExpiredVersion,
+  type PodWatchReport,
+  podScope,
+} from '../../kube/follow-pods.ts';
+import type { PodEvent } from '../../kube/pod-facts.ts';
 import { Readiness } from '../../telemetry/health.ts';
 import { decodeClaimingPod } from '../../tokens/claim.ts';
 import type { Context } from './context.ts';

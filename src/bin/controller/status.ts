@@ -4,7 +4,7 @@ import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import type { DeliveryController } from '../../delivery/controller.ts';
 import type { Target } from '../../delivery/pusher.ts';
 import type { Election } from '../../election/election.ts';
-import { createPodsApi, podScope } from '../../kube/pods-api.ts';
+import { createPodsApi, podScope } from '../../kube/follow-pods.ts';
 import { BEING_SERVED, groupPods, type Listed, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
 import { askSidecar, Survey } from '../../status/collect/expiring.ts';

@@ -1,5 +1,5 @@
 import { every } from '../../base/clock.ts';
-import { readText as read } from '../../base/follow-file.ts';
+import { readText as read } from '../../base/keep-fresh.ts';
 import type { KeyPair } from '../../base/pem.ts';
 import { serviceAccountDir } from '../../kube/api/credentials.ts';
 import { keepIdentityOfFiles } from '../../telemetry/certificates.ts';
@@ -13,14 +13,13 @@ import {
   SYSTEM_TRUST,
   type VaultTrust,
 } from '../../vault/ca/vault-trust.ts';
-import { vaultAgents } from '../../vault/client/vault-agents.ts';
+import { routesOf, vaultAgents } from '../../vault/client/vault-agents.ts';
 import {
   createVaultClient,
   type VaultClient,
   type VaultRequest,
 } from '../../vault/client/vault-client.ts';
 import { FinalVaultError, isVaultError } from '../../vault/client/vault-error.ts';
-import { routesOf } from '../../vault/client/vault-route.ts';
 import { TokenKeeper } from '../../vault/own-token/keeper.ts';
 import type { Context } from './context.ts';
 

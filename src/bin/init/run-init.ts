@@ -1,8 +1,7 @@
 import { writeFileSync, writeSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, systemRandom } from '../../base/clock.ts';
 import { ownAddresses } from '../../base/ip.ts';
-import { systemRandom } from '../../base/random.ts';
 import { readTextSync } from '../../base/user-text.ts';
 import { nodeFiles } from '../../init/files.ts';
 import { run } from '../../init/init-container.ts';

@@ -48,6 +48,12 @@ export function isKubeError(error: unknown): error is KubeError {
   return error instanceof RetryableKubeError || error instanceof FinalKubeError;
 }
 
+/** @throws any other error: the reason of a signal, or a bug */
+export function asKubeError(error: unknown): KubeError {
+  if (isKubeError(error)) return error;
+  throw error;
+}
+
 const KIND_OF_STATUS: Readonly<Record<number, FinalKind>> = {
   401: 'unauthorized',
   403: 'forbidden',

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { KubeClient } from '../api/kube-client.ts';
-import { asKubeError } from '../retries.ts';
+import { asKubeError } from '../api/kube-error.ts';
 
 /** Text for an Event, which users read with `kubectl describe pod`. */
 export interface PodNotice {

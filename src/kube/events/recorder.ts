@@ -2,8 +2,8 @@ import { inBackground, Sleeper } from '../../base/background.ts';
 import type { Cancel, Timing } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { TokenBucket } from '../../base/token-bucket.ts';
-import type { KubeError } from '../api/kube-error.ts';
-import { asKubeError, Retries, type RetryPolicy } from '../retries.ts';
+import { asKubeError, type KubeError } from '../api/kube-error.ts';
+import { Retries, type RetryPolicy } from '../retries.ts';
 import { type Entry, EventQueue, MAX_PODS, RANK, RecentMap } from './event-queue.ts';
 import {
   EVENTS_RBAC_RULE,

@@ -1,6 +1,6 @@
 import { parseClusterKeys } from '../../base/cluster-keys.ts';
 import { messageOf } from '../../base/errors.ts';
-import { type FileReading, followFile } from '../../base/follow-file.ts';
+import { type FileReading, followFile } from '../../base/keep-fresh.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { RaftSettings } from '../../config/settings.ts';
 

@@ -1,6 +1,5 @@
-import type { Clock } from '../../base/clock.ts';
+import type { Clock, Random } from '../../base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../base/driver.ts';
-import type { Random } from '../../base/random.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';
 
 export interface DiscoveryParts {

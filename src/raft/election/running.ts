@@ -1,6 +1,5 @@
-import type { Clock } from '../../base/clock.ts';
+import type { Clock, Random } from '../../base/clock.ts';
 import type { WakeTimer } from '../../base/driver.ts';
-import type { Random } from '../../base/random.ts';
 import type { LeaseElection, LeaseHooks } from '../../election/lease/lease-election.ts';
 import { requestLease } from '../../kube/lease-api.ts';
 import type { ClusterLeasesApi } from '../cluster/cluster-lease.ts';

@@ -6,7 +6,7 @@ import {
   type FollowedText,
   followFile,
   followText,
-} from '../../base/follow-file.ts';
+} from '../../base/keep-fresh.ts';
 import type { Logger } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { isUntrusted } from '../client/http-round-trip.ts';

@@ -11,8 +11,14 @@ import {
 } from 'node:tls';
 import { closeIdle } from '../../base/connection-limit.ts';
 import { type KeyPair, parseCertificates } from '../../base/pem.ts';
-import { PROXY_DEADLINE_MS, throughProxy, type WebProxy } from '../../base/proxy.ts';
-import type { FindRoute } from './vault-route.ts';
+import {
+  PROXY_DEADLINE_MS,
+  parseProxy,
+  proxyVariable,
+  throughProxy,
+  type WebProxy,
+} from '../../base/proxy.ts';
+import { cleanText } from '../../base/user-text.ts';
 
 /** A firewall or load balancer in between may have dropped a connection that was idle for longer. */
 const LONGEST_IDLE_MS = 30_000;
@@ -146,4 +152,32 @@ function checkVaultIdentity(host: string, shown: PeerCertificate): Error | undef
 /** SNI is never an IP address, and has no dot at its end (RFC 6066, section 3). */
 function serverNameOf(host: string): string | undefined {
   return host.startsWith('[') || isIP(host) !== 0 ? undefined : host.replace(/\.$/, '');
+}
+
+/** A route to Vault that is not the usual, direct one. */
+interface Route {
+  /** Undefined: the variable is ignored, and the route is direct. */
+  readonly proxy: WebProxy | undefined;
+  /** For the log. */
+  readonly notice: string;
+}
+
+/** Undefined: directly, and no variable says otherwise. */
+export type FindRoute = (url: URL) => Route | undefined;
+
+const OWN = 'VAULT_PROXY_ADDR';
+
+/** VAULT_PROXY_ADDR overrides HTTPS_PROXY, HTTP_PROXY and NO_PROXY, as in Vault's own client. */
+export function routesOf(environment: NodeJS.ProcessEnv): FindRoute {
+  return (url) => {
+    const variable = environment[OWN] ? OWN : proxyVariable(environment, url);
+    if (variable === undefined) return undefined;
+    const proxy = parseProxy(variable, cleanText(environment[variable] ?? ''));
+    const toAvoid = variable === OWN ? 'unset that variable' : `add ${url.hostname} to NO_PROXY`;
+    const notice =
+      proxy === undefined
+        ? `${variable} is ignored, and Vault reached directly: it is not the address of an http:// or https:// proxy`
+        : `Vault is reached through ${proxy.name}; to reach it directly, ${toAvoid}`;
+    return { proxy, notice };
+  };
 }

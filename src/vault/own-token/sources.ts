@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
-import type { ReadTextFile } from '../../base/follow-file.ts';
+import type { ReadTextFile } from '../../base/keep-fresh.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { type OwnTokenSettings, Secret } from '../../base/secret.ts';
 import { credentialProblem } from '../../base/user-text.ts';
 import { saysSecretIdRejected } from '../../wire/answer.ts';
 import type { CallOptions, VaultClient } from '../client/vault-client.ts';
 import { FinalVaultError } from '../client/vault-error.ts';
-import { loginAppRole, loginKubernetes } from '../login.ts';
+import { loginAppRole, loginKubernetes } from '../token.ts';
 
 /** Makes a new token each time. Throws VaultError, or UnreadableCredentialError. */
 export type LogIn = (options?: CallOptions) => Promise<Secret>;

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock } from '../../../src/base/clock.ts';
+import type { Clock, Random } from '../../../src/base/clock.ts';
 import { isObject } from '../../../src/base/json.ts';
-import type { Random } from '../../../src/base/random.ts';
 import { uuid } from '../identifiers.ts';
 import { plainText } from '../json.ts';
 import { alreadyExists, badRequest, conflict, invalid, notFound } from './api-error.ts';

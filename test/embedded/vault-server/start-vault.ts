@@ -1,5 +1,4 @@
-import type { Clock } from '../../../src/base/clock.ts';
-import type { Random } from '../../../src/base/random.ts';
+import type { Clock, Random } from '../../../src/base/clock.ts';
 import { type HttpOptions, type SimServer, serveHttp } from '../http-server.ts';
 import { vaultHandler } from './handler.ts';
 import { createVaultServer, type VaultServer } from './vault-server.ts';

@@ -5,7 +5,7 @@ import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { systemClock } from '../../../src/base/clock.ts';
-import { examineKubelets } from '../../../src/doctor/kubernetes/kubelets.ts';
+import { examineKubelets } from '../../../src/doctor/api-server.ts';
 import { AGENT_LABEL } from '../../../src/inject/policy.ts';
 import { findCredentials } from '../../../src/kube/api/credentials.ts';
 import { createKubeClient } from '../../../src/kube/api/kube-client.ts';

@@ -1,5 +1,4 @@
-import type { Clock } from '../../../src/base/clock.ts';
-import type { Random } from '../../../src/base/random.ts';
+import type { Clock, Random } from '../../../src/base/clock.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
 import { checkAnswer, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';

@@ -1,5 +1,4 @@
-import type { Clock } from '../../../src/base/clock.ts';
-import type { Random } from '../../../src/base/random.ts';
+import type { Clock, Random } from '../../../src/base/clock.ts';
 import {
   type ConnectionEnd,
   encodeHello,

@@ -1,4 +1,4 @@
-import type { Random } from '../../../src/base/random.ts';
+import type { Random } from '../../../src/base/clock.ts';
 import type { Endpoint } from '../../../src/raft/gossip/messages.ts';
 import type { VirtualClock } from '../../support/virtual-clock.ts';
 import type { Gossiper } from './gossiper.ts';

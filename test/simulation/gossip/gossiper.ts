@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Cancel } from '../../../src/base/clock.ts';
-import type { Random } from '../../../src/base/random.ts';
+import type { Cancel, Random } from '../../../src/base/clock.ts';
 import { LAN_RULES } from '../../../src/raft/gossip/core/settings.ts';
 import type { Endpoint, Message, Ping, PushPull } from '../../../src/raft/gossip/messages.ts';
 import { createSerf, type Serf } from '../../../src/raft/gossip/serf/serf.ts';

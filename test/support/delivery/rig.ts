@@ -5,7 +5,7 @@ import { DeliveryController } from '../../../src/delivery/controller.ts';
 import type { CredentialSource, WrappingToken } from '../../../src/delivery/credential-source.ts';
 import type { ProbeOutcome, Pusher, PushOutcome, Target } from '../../../src/delivery/pusher.ts';
 import type { PodRef, Report, VaultProblem } from '../../../src/delivery/report.ts';
-import type { PodEvent } from '../../../src/kube/pod-events.ts';
+import type { PodEvent } from '../../../src/kube/pod-facts.ts';
 import {
   FinalVaultError,
   RetryableVaultError,

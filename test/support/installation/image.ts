@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { type Clock, systemClock } from '../../../src/base/clock.ts';
-import { systemRandom } from '../../../src/base/random.ts';
+import { type Clock, systemClock, systemRandom } from '../../../src/base/clock.ts';
 import { nodeFiles } from '../../../src/init/files.ts';
 import { run } from '../../../src/init/init-container.ts';
 import { asksForSecrets } from '../../../src/init/settings.ts';

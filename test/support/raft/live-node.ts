@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { systemClock } from '../../../src/base/clock.ts';
-import { systemRandom } from '../../../src/base/random.ts';
+import { systemClock, systemRandom } from '../../../src/base/clock.ts';
 import { DEFAULT_SETTINGS } from '../../../src/raft/consensus/core/io.ts';
 import type { Entry } from '../../../src/raft/consensus/messages.ts';
 import { type RaftNode, startRaftNode } from '../../../src/raft/consensus/node/raft-node.ts';

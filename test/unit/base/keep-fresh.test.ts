@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { type FreshParts, keepFresh, renewalDelay } from '../../../src/base/backoff.ts';
-import { followFile } from '../../../src/base/follow-file.ts';
+import { renewalDelay } from '../../../src/base/backoff.ts';
+import { type FreshParts, followFile, keepFresh } from '../../../src/base/keep-fresh.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const HOUR = 3_600_000;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { readText } from '../../../src/base/follow-file.ts';
+import { readText } from '../../../src/base/keep-fresh.ts';
 import { sanitize } from '../../../src/base/sanitize.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import {

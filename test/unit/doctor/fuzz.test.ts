@@ -10,7 +10,7 @@ import {
 } from '../../../src/doctor/kubernetes.ts';
 import { examineLastEvent, findPod } from '../../../src/doctor/one-pod.ts';
 import { checkSteps } from '../../../src/doctor/pod-steps.ts';
-import { podScope } from '../../../src/kube/pods-api.ts';
+import { podScope } from '../../../src/kube/follow-pods.ts';
 import { anyCharacter } from '../../support/any-character.ts';
 import { aPod } from '../../support/delivery/pods.ts';
 import { answering } from '../../support/doctor/answering-client.ts';

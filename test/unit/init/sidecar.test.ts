@@ -4,7 +4,7 @@ import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { Sidecar } from '../../../src/init/sidecar.ts';
 import { EXIT } from '../../../src/init/usage.ts';
-import type { ClientToken } from '../../../src/vault/login.ts';
+import type { ClientToken } from '../../../src/vault/token.ts';
 import { aTarget, filesInMemory, initSettings } from '../../support/init/parts.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { type InMemoryVault, inMemoryVault } from '../../support/vault/in-memory-vault.ts';

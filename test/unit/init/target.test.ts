@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { targets } from '../../../src/init/target.ts';
-import { loginAppRole } from '../../../src/vault/login.ts';
 import { unwrapSecretId } from '../../../src/vault/secret-id.ts';
+import { loginAppRole } from '../../../src/vault/token.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 

@@ -4,6 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import type { KubeErrorKind } from '../../../src/kube/api/kube-error.ts';
+import { createPodsApi, podScope } from '../../../src/kube/follow-pods.ts';
 import {
   type Collection,
   listPage,
@@ -11,7 +12,6 @@ import {
   watchOnce,
 } from '../../../src/kube/list-watch.ts';
 import type { PodFacts } from '../../../src/kube/pod-facts.ts';
-import { createPodsApi, podScope } from '../../../src/kube/pods-api.ts';
 import { inMemoryKube, refusal } from '../../support/kube/in-memory-kube.ts';
 import { aPod } from '../../support/kube/pods.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
 import { Secret } from '../../../src/base/secret.ts';
+import { routesOf } from '../../../src/vault/client/vault-agents.ts';
 import {
   createVaultClient,
   type VaultClientOptions,
 } from '../../../src/vault/client/vault-client.ts';
 import { isVaultError } from '../../../src/vault/client/vault-error.ts';
-import { routesOf } from '../../../src/vault/client/vault-route.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';

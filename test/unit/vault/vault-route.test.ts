@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
+import { routesOf } from '../../../src/vault/client/vault-agents.ts';
 import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
-import { routesOf } from '../../../src/vault/client/vault-route.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
 import { webProxyTo } from '../../support/servers/web-proxy.ts';

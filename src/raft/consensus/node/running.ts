@@ -1,8 +1,7 @@
 import type { Server } from 'node:net';
-import type { Clock } from '../../../base/clock.ts';
+import type { Clock, Random } from '../../../base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../../base/driver.ts';
 import { messageOf } from '../../../base/errors.ts';
-import type { Random } from '../../../base/random.ts';
 import type {
   OutgoingRequest,
   PeerStatus,

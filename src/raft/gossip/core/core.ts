@@ -1,4 +1,4 @@
-import type { Random } from '../../../base/random.ts';
+import type { Random } from '../../../base/clock.ts';
 import type { Endpoint, Message, RemoteNode } from '../messages.ts';
 import { exchangeOn, handlePushed, merge, push } from './exchange.ts';
 import { type GossipState, initialState, report, type Step, toRemote } from './member-list.ts';

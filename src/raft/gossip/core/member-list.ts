@@ -1,4 +1,4 @@
-import type { Random } from '../../../base/random.ts';
+import type { Random } from '../../../base/clock.ts';
 import type { Endpoint, Message, NodeState, RemoteNode, Versions } from '../messages.ts';
 import { type BroadcastQueue, broadcastQueue } from './broadcast-queue.ts';
 import type { Suspicion } from './membership.ts';

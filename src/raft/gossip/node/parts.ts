@@ -1,5 +1,4 @@
-import type { Clock } from '../../../base/clock.ts';
-import type { Random } from '../../../base/random.ts';
+import type { Clock, Random } from '../../../base/clock.ts';
 import { sanitize } from '../../../base/sanitize.ts';
 import type { GossipReport } from '../core/surface.ts';
 import type { Endpoint } from '../messages.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../../../base/random.ts';
+import type { Random } from '../../../base/clock.ts';
 import type { GossipSettings } from '../core/settings.ts';
 import type { GossipInput } from '../core/surface.ts';
 import type { Endpoint } from '../messages.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../../../base/random.ts';
+import type { Random } from '../../../base/clock.ts';
 import { createGossipCore, type GossipCore } from '../core/core.ts';
 import type { GossipAction } from '../core/surface.ts';
 import type { PushPull } from '../messages.ts';

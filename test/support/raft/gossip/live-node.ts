@@ -1,8 +1,7 @@
 import { createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
-import { systemClock } from '../../../../src/base/clock.ts';
+import { systemClock, systemRandom } from '../../../../src/base/clock.ts';
 import { hostPort } from '../../../../src/base/ip.ts';
-import { systemRandom } from '../../../../src/base/random.ts';
 import { startGossipNode } from '../../../../src/raft/gossip/node/gossip-node.ts';
 import type { GossipNodeParts, NodeReport } from '../../../../src/raft/gossip/node/parts.ts';
 import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/surface.ts';

@@ -4,8 +4,8 @@ import { checkPort, examineLastEvent, findPod } from '../../../../src/doctor/one
 import { checkMounts, checkSteps } from '../../../../src/doctor/pod-steps.ts';
 import type { SeenCertificate, TlsProbe } from '../../../../src/doctor/probe.ts';
 import { FinalKubeError } from '../../../../src/kube/api/kube-error.ts';
+import { podScope } from '../../../../src/kube/follow-pods.ts';
 import { decodePod } from '../../../../src/kube/pod-facts.ts';
-import { podScope } from '../../../../src/kube/pods-api.ts';
 import { answering } from '../../../support/doctor/answering-client.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
 import { aPod } from '../../../support/kube/pods.ts';

@@ -2,14 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Secret } from '../../../../src/base/secret.ts';
 import { isVaultError } from '../../../../src/vault/client/vault-error.ts';
-import { loginAppRole, loginKubernetes } from '../../../../src/vault/login.ts';
 import {
   destroySecretId,
   lookupWrappingToken,
   mintSecretId,
   unwrapSecretId,
 } from '../../../../src/vault/secret-id.ts';
-import { lookupSelf, readTokenRole, renewSelf, revokeSelf } from '../../../../src/vault/token.ts';
+import {
+  loginAppRole,
+  loginKubernetes,
+  lookupSelf,
+  readTokenRole,
+  renewSelf,
+  revokeSelf,
+} from '../../../../src/vault/token.ts';
 import { json } from '../../../support/servers/answering-server.ts';
 import { against } from '../../../support/vault/against.ts';
 import {

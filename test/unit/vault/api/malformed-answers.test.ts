@@ -2,13 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { createVaultClient, type VaultClient } from '../../../../src/vault/client/vault-client.ts';
-import { loginAppRole, loginKubernetes } from '../../../../src/vault/login.ts';
 import {
   lookupWrappingToken,
   mintSecretId,
   unwrapSecretId,
 } from '../../../../src/vault/secret-id.ts';
-import { lookupSelf, readTokenRole, renewSelf } from '../../../../src/vault/token.ts';
+import {
+  loginAppRole,
+  loginKubernetes,
+  lookupSelf,
+  readTokenRole,
+  renewSelf,
+} from '../../../../src/vault/token.ts';
 import { answeringServer } from '../../../support/servers/answering-server.ts';
 import { against } from '../../../support/vault/against.ts';
 import {

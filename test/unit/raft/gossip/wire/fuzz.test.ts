@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
-import type { Random } from '../../../../../src/base/random.ts';
+import type { Random } from '../../../../../src/base/clock.ts';
 import { NONCE_BYTES, open, seal } from '../../../../../src/raft/gossip/wire/keyring.ts';
 import { decodeMessage, encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
 import {

@@ -1,8 +1,45 @@
 import { readFile } from 'node:fs/promises';
-import { type Backoff, keepFresh } from './backoff.ts';
-import type { Timing } from './clock.ts';
+import { inBackground } from './background.ts';
+import { type Backoff, backoffDelay } from './backoff.ts';
+import { type Cancel, pause, type Timing } from './clock.ts';
 import { messageOf } from './errors.ts';
 import { decodeText } from './user-text.ts';
+
+export interface FreshParts<T> extends Timing {
+  readonly load: () => Promise<T>;
+  /** Returns in how many ms to load again. An exception counts as a failure. */
+  readonly onLoaded: (value: T) => number;
+  /** The value from before stays in use. */
+  readonly onFailed: (error: unknown, retryInMs: number) => void;
+  readonly backoff: Backoff;
+}
+
+/**
+ * Loads a value now, reloads it when it is due, and retries after failures with backoff. Returns a
+ * function that stops it.
+ */
+export function keepFresh<T>(parts: FreshParts<T>): Cancel {
+  const { load, onLoaded, onFailed, backoff, clock, random } = parts;
+  const running = inBackground(async (signal) => {
+    let failures = 0;
+    while (!signal.aborted) {
+      let waitMs: number;
+      try {
+        const value = await load();
+        if (signal.aborted) return;
+        waitMs = onLoaded(value);
+        failures = 0;
+      } catch (error) {
+        if (signal.aborted) return;
+        failures += 1;
+        waitMs = backoffDelay(backoff, failures, random());
+        onFailed(error, waitMs);
+      }
+      await pause(clock, waitMs, signal);
+    }
+  });
+  return () => running[Symbol.dispose]();
+}
 
 /** Reads a text file; throws what Node throws. */
 export type ReadTextFile = (path: string) => Promise<string>;
