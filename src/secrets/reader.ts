@@ -73,7 +73,7 @@ export class SecretReader {
   }
 
   /** Repeats a request while Vault is unavailable, and for a moment while it refuses. */
-  async #readWithRetries(wanted: Wanted, deadlineAt: number | undefined, isInVain: () => boolean) {
+  async #readWithRetries(wanted: Wanted, deadlineAt: number | undefined, isGivenUp: () => boolean) {
     const { clock, random, log } = this.#parts;
     const { token, uses } = this.access.login;
     let refusedUntil = Number.POSITIVE_INFINITY;
@@ -88,7 +88,7 @@ export class SecretReader {
           refusedUntil = Math.min(refusedUntil, clock.now() + patience);
         }
         const reason = sanitize(error.message, [token]);
-        const isOver = isInVain() || clock.now() >= (deadlineAt ?? 0);
+        const isOver = isGivenUp() || clock.now() >= (deadlineAt ?? 0);
         const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
         if (isOver || clock.now() + delay >= refusedUntil) {
           log.error({ reason }, 'could not read a secret');
