@@ -2,14 +2,10 @@ import { dirname, join } from 'node:path';
 import { codeOf, messageOf } from '../base/errors.ts';
 import { Secret } from '../base/secret.ts';
 import type { ClientToken } from '../vault/token.ts';
+import { EndError } from '../wire/termination.ts';
 import type { Files } from './files.ts';
 import type { Mode, Settings } from './settings.ts';
 import type { Target } from './target.ts';
-
-/** The credential could not be written: its own file has not appeared, but `ca.crt` and the token file may have. */
-export class CredentialFileError extends Error {
-  override readonly name = 'CredentialFileError';
-}
 
 type FileSettings = Pick<
   Settings,
@@ -53,7 +49,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 
 /**
  * Finds out before a push arrives whether its credential can be written.
- * @throws CredentialFileError if a directory is missing or cannot be written to, or if a file cannot be replaced
+ * @throws EndError if a directory is missing or cannot be written to, or if a file cannot be replaced
  */
 export function requireDirectories(files: Files, settings: FileSettings): void {
   const { credentialsPath, tokenFile, mode } = settings;
@@ -68,7 +64,7 @@ export function requireDirectories(files: Files, settings: FileSettings): void {
 /**
  * Writes the CA bundle that verified Vault (or removes one that did not), the token file, and the
  * credential last. All are whole on the disk before the first gets its name.
- * @throws CredentialFileError
+ * @throws EndError: the credential's own file has not appeared, but the other two may have
  */
 export function writeCredential(
   files: Files,
@@ -111,7 +107,7 @@ function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: 
 
 /**
  * Replaces `ca.crt` alone, if that file is ours.
- * @throws CredentialFileError
+ * @throws EndError
  */
 export function writeCa(files: Files, settings: FileSettings, ca: string): void {
   if (!settings.writeCa) return;
@@ -123,7 +119,7 @@ function inDirectory({ credentialsPath }: FileSettings, name: string, text: stri
   return { variable: 'CREDENTIALS_PATH', path, content: new Secret(text) };
 }
 
-/** @throws CredentialFileError that says what to do about an error of Node */
+/** @throws EndError that says what to do about an error of Node */
 export function orFail(variable: Content['variable'], path: string, act: () => void): void {
   try {
     act();
@@ -131,7 +127,7 @@ export function orFail(variable: Content['variable'], path: string, act: () => v
     const code = codeOf(cause) || 'no code';
     const advice = ADVICE[code] ?? messageOf(cause);
     const message = `cannot write ${path} (${variable}): ${advice} (${code})`;
-    throw new CredentialFileError(message, { cause });
+    throw new EndError('write-failed', message);
   }
 }
 

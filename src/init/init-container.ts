@@ -9,7 +9,7 @@ import type { ClientToken } from '../vault/token.ts';
 import type { Answer } from '../wire/answer.ts';
 import type { Push } from '../wire/push.ts';
 import { EndError, encodeEnd, encodeToken, NO_TOKEN } from '../wire/termination.ts';
-import { type Credential, CredentialFileError, requireDirectories } from './credential-files.ts';
+import { type Credential, requireDirectories } from './credential-files.ts';
 import { checkToken, deliver } from './exchange.ts';
 import type { Files } from './files.ts';
 import { Intake, type Job } from './intake.ts';
@@ -63,9 +63,9 @@ export async function run(machine: Machine): Promise<number> {
     const sidecar = settings.keepRenewing ? new Sidecar(parts) : undefined;
     return await serve({ ...parts, sidecar, until: clock.now() + settings.timeoutMs });
   } catch (error) {
-    const end = endOf(error);
-    log.error({}, end.message);
-    writeTermination(encodeEnd(end));
+    if (!(error instanceof EndError)) throw error;
+    log.error({}, error.message);
+    writeTermination(encodeEnd(error));
     return EXIT.failed;
   }
 }
@@ -84,13 +84,6 @@ function refuse(
   return EXIT.badSettings;
 }
 
-/** @throws any other error: it is a bug */
-function endOf(error: unknown): EndError {
-  if (error instanceof EndError) return error;
-  if (error instanceof CredentialFileError) return new EndError('write-failed', error.message);
-  throw error;
-}
-
 /** What this run of the init container is made of. */
 interface Work extends Machine {
   readonly settings: Settings;
@@ -105,7 +98,7 @@ interface Work extends Machine {
   sidecarExit?: Promise<number>;
 }
 
-/** @throws EndError, or CredentialFileError */
+/** @throws EndError */
 async function serve(work: Work): Promise<number> {
   const { clock, log, settings, ownAddresses } = work;
   const { mode, timeoutMs, listenAddress, listenPort } = settings;

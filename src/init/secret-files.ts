@@ -39,7 +39,7 @@ export interface Upkeep {
 export interface SecretFiles {
   /**
    * Reads the secrets and writes their files as one set. Repeats what fails until `deadlineAt` (on the clock).
-   * @throws EndError, or CredentialFileError
+   * @throws EndError
    */
   deliver(access: Access, deadlineAt: number): Promise<void>;
   /** Of the secrets that were delivered. `shortestMs` is Infinity if none expires. */

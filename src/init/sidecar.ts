@@ -2,7 +2,7 @@ import { pause } from '../base/clock.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { Expiry } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
-import { CredentialFileError, writeCa, writeCredential } from './credential-files.ts';
+import { writeCa, writeCredential } from './credential-files.ts';
 import type { Files } from './files.ts';
 import { limitOf, Renewal } from './renewal.ts';
 import { type RetryParts, revoke } from './retry.ts';
@@ -100,7 +100,7 @@ export class Sidecar {
     try {
       write();
     } catch (error) {
-      if (!(error instanceof CredentialFileError)) throw error;
+      if (!(error instanceof EndError)) throw error;
       this.#parts.log.warn({ reason: error.message }, warning);
     }
   }

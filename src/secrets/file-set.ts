@@ -11,9 +11,10 @@ import {
 import { dirname, join } from 'node:path';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
-import { CredentialFileError, orFail } from '../init/credential-files.ts';
+import { orFail } from '../init/credential-files.ts';
 import { createFile, randomName } from '../init/files.ts';
 import type { RetryParts } from '../init/retry.ts';
+import { EndError } from '../wire/termination.ts';
 import type { RenderedFile } from './render.ts';
 
 /** Points to the folder with the current set, as in the volumes that the kubelet projects. */
@@ -23,7 +24,7 @@ const DATA = '..data';
  * Replaces all files at once: writes them to a new folder, and then lets one link point there. Leaves everything as it
  * is if no byte differs (undefined), or if the new set cannot be written.
  * @returns the folder of the set before, if there was one, which readers may still use
- * @throws CredentialFileError
+ * @throws EndError
  */
 export function replaceFiles(
   root: string,
@@ -88,7 +89,7 @@ function removeSet(root: string, folder: string, log: Logger): void {
 
 /**
  * Replaces or removes a file. A volume that outlives its pod can hold those of another user.
- * @throws CredentialFileError
+ * @throws EndError
  */
 function change(path: string, act: (path: string) => void): void {
   try {
@@ -97,7 +98,7 @@ function change(path: string, act: (path: string) => void): void {
     const owner = lstatSync(path, { throwIfNoEntry: false })?.uid;
     if (owner === undefined || owner === process.geteuid?.()) throw cause;
     const advice = `delete it, set runAsUser: ${owner}, or use an emptyDir volume`;
-    throw new CredentialFileError(`${path} belongs to user ${owner}: ${advice}`, { cause });
+    throw new EndError('write-failed', `${path} belongs to user ${owner}: ${advice}`);
   }
 }
 

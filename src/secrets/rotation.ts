@@ -3,7 +3,6 @@ import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { CredentialFileError } from '../init/credential-files.ts';
 import { FULL_TTL } from '../init/renewal.ts';
 import type { SecretFilesParts, SecretRotation, Upkeep } from '../init/secret-files.ts';
 import { roundTrip } from '../vault/client/http-round-trip.ts';
@@ -210,7 +209,7 @@ export class Rotation implements SecretRotation {
       this.#start(this.#notify());
       return true;
     } catch (error) {
-      if (!(error instanceof EndError || error instanceof CredentialFileError)) throw error;
+      if (!(error instanceof EndError)) throw error;
       log.error({ reason: error.message }, 'could not replace the files: keeping the old ones');
       this.#reportExpired();
       return false;

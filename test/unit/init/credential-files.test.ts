@@ -17,7 +17,6 @@ import { test } from 'node:test';
 import { Secret } from '../../../src/base/secret.ts';
 import {
   type Credential,
-  CredentialFileError,
   requireDirectories,
   writeCredential,
 } from '../../../src/init/credential-files.ts';
@@ -182,7 +181,9 @@ test('S27 if any step fails, there is an old credential or none, but never a par
       if (before === 'old') writeFileSync(join(directory.path, 'vault-token'), 'old');
       const files = failingFiles(failing, 'ENOSPC');
       const tokenFile = join(directory.path, 'bare');
-      assert.throws(() => directory.write({ ca: PEM, tokenFile, files }), CredentialFileError);
+      assert.throws(() => directory.write({ ca: PEM, tokenFile, files }), {
+        reason: 'write-failed',
+      });
       const left = directory.list().filter((name) => !['ca.crt', 'bare'].includes(name));
       assert.deepEqual(left, before === 'old' ? ['vault-token'] : [], `step ${failing}`);
       if (before === 'old') assert.equal(directory.read('vault-token'), 'old');
@@ -198,7 +199,7 @@ test('S27 an existing file or link with a temporary name is not written to', () 
     const directory = aDirectory();
     const path = join(directory.path, '.random-1');
     make(path);
-    assert.throws(() => directory.write(), CredentialFileError);
+    assert.throws(() => directory.write(), { reason: 'write-failed' });
     assert.equal(existsSync(join(directory.path, 'vault-token')), false);
   }
 });

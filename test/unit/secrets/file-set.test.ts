@@ -12,7 +12,6 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
-import { CredentialFileError } from '../../../src/init/credential-files.ts';
 import { removeLeftovers, replaceFiles } from '../../../src/secrets/file-set.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
@@ -81,7 +80,7 @@ test('a set that cannot be written keeps the old one, and leaves nothing behind'
   const volume = aVolume();
   volume.write({ a: '1' });
   const before = readdirSync(volume.root);
-  assert.throws(() => volume.write({ a: '2', 'a/b': '2' }), CredentialFileError);
+  assert.throws(() => volume.write({ a: '2', 'a/b': '2' }), { reason: 'write-failed' });
   assert.deepEqual(readdirSync(volume.root), before);
   assert.equal(volume.read('a'), '1');
 });
