@@ -12,7 +12,7 @@ export interface MintTicket extends Ticket {
   readonly onBlocked: (problem: RoleProblem | VaultProblem) => void;
 }
 
-export interface MintQueueParts extends Timing {
+export interface QueueParts extends Timing {
   readonly vault: CredentialSource;
   readonly report: (report: Report) => void;
 }
@@ -42,7 +42,7 @@ const UNACCEPTED_AT_ONCE = 200;
  * while Vault fails, it gets one mint at a time (S15).
  */
 export class MintQueue<Pod extends MintTicket> {
-  readonly #parts: MintQueueParts;
+  readonly #parts: QueueParts;
   readonly #onChange: () => void;
   /** The pods of a role move from the first queue to the second when Vault has minted for the role. */
   readonly #unaccepted = new FairQueue<Pod>();
@@ -59,7 +59,7 @@ export class MintQueue<Pod extends MintTicket> {
   #isLookingUpSelf = false;
 
   /** @param onChange called when `take` may have a pod again */
-  constructor(parts: MintQueueParts, onChange: () => void) {
+  constructor(parts: QueueParts, onChange: () => void) {
     this.#parts = parts;
     this.#onChange = onChange;
   }

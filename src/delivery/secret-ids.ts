@@ -1,4 +1,4 @@
-import { type Clock, pause } from '../base/clock.ts';
+import { pause } from '../base/clock.ts';
 import {
   type ContainerStart,
   type PodFacts,
@@ -6,8 +6,8 @@ import {
   successfulStart,
 } from '../kube/pod-facts.ts';
 import { PUSH_DEADLINE_MS } from '../wire/answer.ts';
-import { type CredentialSource, vaultFailure, type WrappingToken } from './credential-source.ts';
-import type { Report } from './report.ts';
+import { vaultFailure, type WrappingToken } from './credential-source.ts';
+import type { QueueParts } from './mint-queue.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 const RETRY_MS = 10_000;
@@ -23,12 +23,7 @@ interface Loan {
   isEnding: boolean;
 }
 
-interface Parts {
-  readonly vault: CredentialSource;
-  readonly queue: WorkQueue;
-  readonly report: (report: Report) => void;
-  readonly clock: Clock;
-}
+type Parts = QueueParts & { readonly queue: WorkQueue };
 
 /**
  * Destroys the secret_ids that no one will use. One that was sent is kept until no init container can be

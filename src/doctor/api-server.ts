@@ -11,7 +11,7 @@ import type { KubeClient, KubeRequest } from '../kube/api/kube-client.ts';
 import { asKubeError, isKubeError, type KubeError } from '../kube/api/kube-error.ts';
 import type { KubeAccess } from '../kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../kube/api/kubeconfig-user.ts';
-import { collectionAt, listAll } from '../kube/list-watch.ts';
+import { collectionAt, listAll } from '../kube/collections.ts';
 import { about, type Finding } from './finding.ts';
 import { checkCertificate, checkClock, httpProbe, type SeenCertificate } from './probe.ts';
 

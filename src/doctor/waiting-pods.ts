@@ -6,7 +6,8 @@ import {
 } from '../delivery/eligibility.ts';
 import { explainIneligible } from '../delivery/reporters/explain.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
-import { type Collection, listAll } from '../kube/list-watch.ts';
+import { listAll } from '../kube/collections.ts';
+import type { Collection } from '../kube/list-watch.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
 import type { DoctorParts } from './context.ts';

@@ -2,7 +2,7 @@ import { type Document, parseAllDocuments, stringify, type Tags } from 'yaml';
 import { messageOf } from '../base/errors.ts';
 import { elements, type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
-import { collectionAt, listAll } from '../kube/list-watch.ts';
+import { collectionAt, listAll } from '../kube/collections.ts';
 
 /** A mistake in what `inject` was given. The message says what to do. */
 export class InputError extends Error {

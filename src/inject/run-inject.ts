@@ -2,7 +2,7 @@ import { messageOf } from '../base/errors.ts';
 import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
-import { collectionAt, listAll } from '../kube/list-watch.ts';
+import { collectionAt, listAll } from '../kube/collections.ts';
 import { InputError, type Manifest, POD_PATHS, parseManifests, workloadsOf } from './manifests.ts';
 import { applyPatch, appOf, type Policies, policiesIn } from './policy.ts';
 import { migrationReport } from './report.ts';

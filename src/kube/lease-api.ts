@@ -4,7 +4,7 @@ import { type Fields, fields, text } from '../base/json.ts';
 import { MalformedJsonError } from './api/json-stream.ts';
 import type { KubeClient, KubeRequest } from './api/kube-client.ts';
 import { asKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
-import { decimalVersion, followObjects } from './list-watch.ts';
+import { decimalVersion, followObjects } from './collections.ts';
 import { Retries, type RetryPolicy } from './retries.ts';
 
 /** Reads and writes one Lease. Promises reject with KubeErrors, or the signal's reason. */

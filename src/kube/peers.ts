@@ -5,7 +5,8 @@ import { elements, type Fields, fields, text } from '../base/json.ts';
 import type { Logger } from '../base/logger.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, isKubeError, withRbacHint } from './api/kube-error.ts';
-import { BOOKMARK_SILENCE_MS, type Collection, followObjects } from './list-watch.ts';
+import { followObjects } from './collections.ts';
+import { BOOKMARK_SILENCE_MS, type Collection } from './list-watch.ts';
 import { Retries, type RetryPolicy, type RetryReport } from './retries.ts';
 
 /** A controller behind the headless Service. */

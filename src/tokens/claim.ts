@@ -1,7 +1,7 @@
 import { elements, fields, text } from '../base/json.ts';
 import { cleanText, parseBoolean } from '../base/user-text.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
-import { decodePod, named, type PodFacts } from '../kube/pod-facts.ts';
+import { decodePod, hasEnded, named, type PodFacts } from '../kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
 import { NO_TOKEN, parseToken } from '../wire/termination.ts';
 
@@ -38,11 +38,6 @@ function claimOf(pod: PodFacts, json: unknown): ClaimingPod['claim'] {
   if (message === NO_TOKEN) return;
   const { accessor, ttlSeconds = 0 } = parseToken(message) ?? {};
   return { uid, namespace, name, role, accessor, ttlMs: ttlSeconds * 1_000 };
-}
-
-/** A pod that is terminating, or whose node does not answer, may still use its token. */
-export function hasEnded({ phase }: PodFacts): boolean {
-  return phase === 'Succeeded' || phase === 'Failed';
 }
 
 /**

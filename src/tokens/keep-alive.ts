@@ -3,10 +3,10 @@ import { type Cancel, pause, type Timing } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import type { LogFields, Logger } from '../base/logger.ts';
 import type { Term } from '../base/term.ts';
-import type { PodEvent } from '../kube/pod-facts.ts';
+import { hasEnded, type PodEvent } from '../kube/pod-facts.ts';
 import type { Metrics } from '../telemetry/metrics/metrics.ts';
 import { type Accessors, RISKS, type Risk } from './accessors.ts';
-import { type Claim, type ClaimingPod, hasEnded } from './claim.ts';
+import type { Claim, ClaimingPod } from './claim.ts';
 import { firstLookDelay, Lane, renewalDelay, retryBackoff } from './schedule.ts';
 
 interface Parts extends Timing {

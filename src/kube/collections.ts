@@ -1,0 +1,129 @@
+/** Whole collections: listed once for a command, or kept up to date if they are small. */
+import type { Timing } from '../base/clock.ts';
+import { fields, text } from '../base/json.ts';
+import { MalformedJsonError } from './api/json-stream.ts';
+import type { KubeClient } from './api/kube-client.ts';
+import { asKubeError, withRbacHint } from './api/kube-error.ts';
+import {
+  brokenWatch,
+  type Collection,
+  listPage,
+  type Query,
+  type WatchEvent,
+  watchOnce,
+} from './list-watch.ts';
+import type { Retries } from './retries.ts';
+
+/**
+ * All objects of a collection, for commands that look only once.
+ * @throws KubeError
+ */
+export async function listAll<T>(collection: Collection<T>, parameters: Query = {}): Promise<T[]> {
+  const { signal } = new AbortController();
+  const objects: T[] = [];
+  let next: string | undefined;
+  do {
+    const query = { ...parameters, limit: '500', ...(next && { continue: next }) };
+    next = (await listPage(collection, query, (one) => objects.push(one), signal)).continueToken;
+  } while (next !== undefined);
+  return objects;
+}
+
+/** Everything at a path such as `/api/v1/nodes`. */
+export function collectionAt<T>(
+  client: KubeClient,
+  path: string,
+  decode: Collection<T>['decode'],
+): Collection<T> {
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  const rbacRule = `a role with {resources: [${name}], verbs: [list]}`;
+  return { client, name, path, selectors: {}, decode, rbacRule, listDeadlineMs: 30_000 };
+}
+
+interface FollowParts<T> extends Timing {
+  readonly collection: Collection<T>;
+  /** A watch without data for this time counts as dead. */
+  readonly silenceMs: number;
+  readonly retries: Retries;
+  /** Called with all objects and their resource version, at first and after each change. */
+  readonly onChange: (objects: readonly T[], version: string) => void;
+}
+
+/** A watch that ends sooner than this counts as failed. */
+const SHORT_WATCH_MS = 1_000;
+
+/**
+ * Lists and watches a small collection. Every watch starts with a new list, which recovers from any
+ * problem: an expired version, an API server restored from a backup, an unreadable event.
+ * @throws the KubeError on which `retries` gives up; the signal's reason
+ */
+export async function followObjects<T>(parts: FollowParts<T>, signal: AbortSignal): Promise<never> {
+  const { name, rbacRule } = parts.collection;
+  for (;;) {
+    try {
+      const hasLasted = await listAndWatch(parts, signal);
+      if (!hasLasted) await parts.retries.pauseAfter(undefined, signal);
+    } catch (error) {
+      const isUnreadable = error instanceof MalformedJsonError;
+      const failure = isUnreadable ? withRbacHint(error, `list ${name}`, rbacRule) : error;
+      await parts.retries.pauseAfter(asKubeError(failure), signal);
+    }
+  }
+}
+
+/** Returns whether the watch has lasted long enough for the next list to follow at once. */
+async function listAndWatch<T>(parts: FollowParts<T>, signal: AbortSignal): Promise<boolean> {
+  const { collection, retries, onChange, clock, random } = parts;
+  const objects = new Map<string, T>();
+  const store = (object: unknown) => {
+    const decoded = collection.decode(object);
+    if (decoded !== undefined) objects.set(nameOf(object), decoded);
+  };
+  const undecoded = { ...collection, decode: (object: unknown) => object };
+  const { version } = await listPage(undecoded, {}, store, signal);
+  signal.throwIfAborted();
+  onChange([...objects.values()], decimalVersion(version));
+
+  let hasLasted = false;
+  let hasEvents = false;
+  const watch = {
+    clock,
+    random,
+    version,
+    silenceMs: () => parts.silenceMs,
+    provenAfterMs: SHORT_WATCH_MS,
+    onProven() {
+      hasLasted = true;
+      retries.succeeded();
+    },
+    onEvent(event: WatchEvent<unknown>) {
+      if (event.type === 'DELETED') objects.delete(nameOf(event.object));
+      if (event.type === 'ADDED' || event.type === 'MODIFIED') store(event.object);
+      const reached = decimalVersion(event.version);
+      hasEvents = true;
+      retries.succeeded();
+      if (event.type !== 'BOOKMARK') onChange([...objects.values()], reached);
+    },
+  };
+  const { error } = await watchOnce(undecoded, watch, signal);
+  // A broken connection may have worked before. A watch that got only an error never did.
+  const wasRefused = !hasEvents && error !== undefined && error.kind !== 'unreachable';
+  if (hasLasted && !wasRefused) return true;
+  if (hasEvents && error === undefined) return false;
+  throw error ?? brokenWatch(collection, 'the watch ended immediately');
+}
+
+function nameOf(object: unknown): string {
+  const name = text(fields(fields(object)['metadata'])['name']);
+  if (name === undefined) throw new MalformedJsonError('an object without a name');
+  return name;
+}
+
+/**
+ * Resource versions can be compared if they are decimal numbers (KEP-5504).
+ * @throws MalformedJsonError for any other version
+ */
+export function decimalVersion(version: string | undefined): string {
+  if (version !== undefined && /^(0|[1-9]\d{0,39})$/.test(version)) return version;
+  throw new MalformedJsonError('a resource version that is not a number');
+}
