@@ -1,23 +1,24 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { createServer, type Server } from 'node:net';
+import { codeOf } from '../../../../src/base/errors.ts';
 
-const lowest = 15_000;
-const highest = 29_999;
-const handedOut = new Set<number>();
+const LOWEST = 15_000;
+const COUNT = 7_500;
 
 /**
  * A free TCP port of `address`. It is below the ports of outgoing connections: those could take it while a
- * server is stopped, and a client that keeps connecting to it could even reach itself.
+ * server is stopped, and a client that keeps connecting to it could even reach itself. Test files run side by
+ * side, so this process reserves the port until it ends, by listening on another one `COUNT` above it.
  */
 export async function freePort(address = '127.0.0.1'): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {
-    const port = randomInt(lowest, highest + 1);
-    if (handedOut.has(port) || !(await isFree(port, address))) continue;
-    handedOut.add(port);
-    return port;
+    const port = LOWEST + randomInt(COUNT);
+    const reservation = await listen(port + COUNT, '127.0.0.1');
+    reservation?.unref();
+    if (reservation !== undefined && (await isFree(port, address))) return port;
   }
-  throw new Error(`no free port found on ${address} between ${lowest} and ${highest}`);
+  throw new Error(`no free port found on ${address} between ${LOWEST} and ${LOWEST + COUNT}`);
 }
 
 /**
@@ -31,15 +32,19 @@ export async function requireFree(port: number, address: string): Promise<void> 
 }
 
 async function isFree(port: number, address: string): Promise<boolean> {
+  const server = await listen(port, address);
+  await server?.[Symbol.asyncDispose]();
+  return server !== undefined;
+}
+
+/** Undefined if the port is in use. */
+async function listen(port: number, address: string): Promise<Server | undefined> {
   const server = createServer();
   try {
-    server.listen(port, address);
-    await once(server, 'listening');
+    await once(server.listen(port, address), 'listening');
+    return server;
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EADDRINUSE') return false;
+    if (codeOf(error) === 'EADDRINUSE') return undefined;
     throw error;
   }
-  server.close();
-  await once(server, 'close');
-  return true;
 }
