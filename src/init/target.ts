@@ -16,7 +16,6 @@ import { BadPushError, type Push } from '../wire/push.ts';
 import { isHeaderText, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
 import { DEFAULT_MOUNT, type Pins, pemFile } from './pins.ts';
 import type { Settings } from './settings.ts';
-import type { Sidecar } from './sidecar.ts';
 
 /** The Vault that a push is exchanged at. */
 export interface Target extends Pick<Pins, 'address' | 'namespace' | 'mount' | 'role'> {
@@ -36,7 +35,7 @@ interface TargetParts {
   readonly clock: Clock;
   readonly log: Logger;
   /** Only a native sidecar can outlive Vault's CA. */
-  readonly sidecar?: Pick<Sidecar, 'caChanged'> | undefined;
+  readonly sidecar?: { caChanged(ca: string): void } | undefined;
 }
 
 type VaultPlace = Pick<Target, 'address' | 'ca' | 'namespace'> & Partial<Pick<Pins, 'serverName'>>;
