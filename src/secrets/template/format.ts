@@ -84,9 +84,19 @@ function roundToEven(value: number): string {
   return BigInt(isTie && rounded % 2 !== 0 ? rounded - 1 : rounded).toString();
 }
 
-/** The characters that Go writes as a backslash and a letter, and these letters in the same order. */
-const ESCAPED = '\x07\b\f\n\r\t\v"\\';
-const LETTERS = 'abfnrtv"\\';
+/** What Go means by a backslash before each of these letters. */
+const CHARACTER_OF: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  '"': '"',
+  '\\': '\\',
+};
+const LETTER_OF = new Map(Object.entries(CHARACTER_OF).map(([letter, meant]) => [meant, letter]));
 
 /** An escape of Go and YAML. JSON and Java know only the short one. */
 export function unicodeEscape(character: string): string {
@@ -97,7 +107,7 @@ export function unicodeEscape(character: string): string {
 /** A string as Go source, for `%q`. */
 export function quote(text: string): string {
   const escaped = toText(text).replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
-    if (ESCAPED.includes(character)) return `\\${LETTERS[ESCAPED.indexOf(character)]}`;
+    if (LETTER_OF.has(character)) return `\\${LETTER_OF.get(character)}`;
     const code = character.charCodeAt(0);
     return code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : unicodeEscape(character);
   });
@@ -113,7 +123,7 @@ export function unquote(quoted: string, at: number): string {
   if (quoted.startsWith('`')) return inner.replaceAll('\r', '');
   return inner.replace(ESCAPE, (_escape, ...rest) => {
     const { byte, octal, short, long, letter }: Record<string, string | undefined> = rest.at(-1);
-    if (letter !== undefined) return ESCAPED[LETTERS.indexOf(letter)] ?? letter;
+    if (letter !== undefined) return CHARACTER_OF[letter] ?? letter;
     if (byte !== undefined) return String.fromCharCode(Number.parseInt(byte, 16));
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
     const code = Number.parseInt(short ?? long ?? 'none', 16);
