@@ -2,6 +2,7 @@ import { systemClock } from '../base/clock.ts';
 import { type Environment, readTextSync } from '../base/user-text.ts';
 import { type Loaded, loadSettings } from '../config/load-settings.ts';
 import type { Settings } from '../config/settings.ts';
+import { eligibilityOptions } from '../delivery/eligibility.ts';
 import {
   findCredentials,
   type KubeCredentials,
@@ -69,10 +70,7 @@ async function examine(
     command,
     settings,
     variables,
-    eligibility: {
-      authorization: settings.authorization,
-      allowLoopback: variables['KUBERNETES_VAULT_ALLOW_LOOPBACK_PODS'] === 'true',
-    },
+    eligibility: eligibilityOptions(settings, variables),
     inPod: usesServiceAccount(variables),
     credentials: credentialsFrom(variables),
     clock: systemClock,

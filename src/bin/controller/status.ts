@@ -2,6 +2,7 @@ import { messageOf } from '../../base/errors.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import type { DeliveryController } from '../../delivery/controller.ts';
+import { eligibilityOptions } from '../../delivery/eligibility.ts';
 import type { Target } from '../../delivery/pusher.ts';
 import type { Election } from '../../election/election.ts';
 import { createPodsApi, podScope } from '../../kube/follow-pods.ts';
@@ -23,7 +24,6 @@ import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
 import { decodeClaimingPod } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
 import type { Context } from './context.ts';
-import { eligibilityOptions } from './delivery.ts';
 import type { Roster } from './election.ts';
 import type { VaultAccess } from './vault.ts';
 
@@ -95,7 +95,7 @@ function surveyOf(parts: StatusParts & Asking): Survey {
   const { watch, podSelector } = settings.kubernetes;
   const pods = createPodsApi(kube, podScope(watch), podSelector, decodeClaimingPod);
   const ask = (sidecar: Target) => askSidecar(sidecar, parts);
-  return new Survey({ ...eligibilityOptions(parts), tokens, clock, pods, ask });
+  return new Survey({ ...eligibilityOptions(settings, parts.variables), tokens, clock, pods, ask });
 }
 
 function leadership({ election, roster, clock }: StatusParts): Leadership | null {
