@@ -5,7 +5,7 @@ import { messageOf } from '../base/errors.ts';
 import { createLog, type Logger } from '../base/logger.ts';
 import { readTextSync } from '../base/user-text.ts';
 import { version } from '../base/version.ts';
-import { type Loaded, loadSettings } from '../config/load-settings.ts';
+import { type LoadedSettings, loadSettings } from '../config/load-settings.ts';
 import { formatProblems } from '../config/problem.ts';
 import { standardOutput } from '../telemetry/standard-output.ts';
 import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
@@ -80,7 +80,11 @@ function limitHeapGrowth(): void {
   setFlagsFromString('--heap-growing-percent=30');
 }
 
-function logStart(logger: Logger, configName: string, loaded: Extract<Loaded, { ok: true }>) {
+function logStart(
+  logger: Logger,
+  configName: string,
+  loaded: Extract<LoadedSettings, { ok: true }>,
+) {
   const { settings, warnings } = loaded;
   const { vault, kubernetes, election } = settings;
   const watch =

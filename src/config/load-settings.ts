@@ -1,36 +1,44 @@
 import type { Environment, ReadFile } from '../base/user-text.ts';
-import { readConfiguredFiles } from './files.ts';
-import { type Flaw, inFileOrder, MISSING, type Problem } from './problem.ts';
-import { contradictions, TOKENS } from './rules.ts';
+import { readConfiguredFiles } from './configured-files.ts';
+import { type ControllerSettings, toSettings } from './controller-settings.ts';
+import { type ConfigProblem, type Flaw, inFileOrder, MISSING } from './problem.ts';
+import { contradictions, TOKEN_SOURCE_KEYS } from './rules.ts';
 import { checkValues } from './schema/check-values.ts';
-import { type Settings, toSettings } from './settings.ts';
-import { ignoredVariables, settingsWarnings, type Warning } from './warnings.ts';
+import { type ConfigWarning, ignoredVariables, settingsWarnings } from './warnings.ts';
 import { expandTree } from './yaml/expand.ts';
 import { foreignComment } from './yaml/syntax-problem.ts';
-import { isEmpty, isSet, parseTree, type Tree } from './yaml/tree.ts';
+import { isEmpty, isSet, parseTree, type YamlTree } from './yaml/tree.ts';
 
-export type Loaded =
-  | { readonly ok: true; readonly settings: Settings; readonly warnings: readonly Warning[] }
-  | { readonly ok: false; readonly problems: readonly Problem[] };
+export type LoadedSettings =
+  | {
+      readonly ok: true;
+      readonly settings: ControllerSettings;
+      readonly warnings: readonly ConfigWarning[];
+    }
+  | { readonly ok: false; readonly problems: readonly ConfigProblem[] };
 
 /**
  * Reads a configuration: parses the YAML, expands environment variables, and checks all rules.
  * Reports all problems at once, in the order of the file. Never throws, whatever the text is.
  */
-export function loadSettings(text: string, environment: Environment, readFile: ReadFile): Loaded {
+export function loadSettings(
+  text: string,
+  environment: Environment,
+  readFile: ReadFile,
+): LoadedSettings {
   const loaded = load(text, environment, readFile);
   const comment = loaded.ok ? undefined : foreignComment(text);
   return comment === undefined ? loaded : { ok: false, problems: [comment] };
 }
 
-function load(text: string, environment: Environment, readFile: ReadFile): Loaded {
-  const unread: Problem[] = [];
+function load(text: string, environment: Environment, readFile: ReadFile): LoadedSettings {
+  const unread: ConfigProblem[] = [];
   const written = parseTree(text, unread);
   if (written === undefined) return { ok: false, problems: unread };
   const flaw = noConfiguration(written);
   if (flaw !== undefined) return { ok: false, problems: [{ at: written.at, key: '', ...flaw }] };
   const tree = expandTree(written, environment, unread);
-  const invalid: Problem[] = [];
+  const invalid: ConfigProblem[] = [];
   const config = checkValues(tree, invalid);
   invalid.push(...contradictions(tree));
   const files = readConfiguredFiles(tree, readFile, invalid);
@@ -45,14 +53,14 @@ function load(text: string, environment: Environment, readFile: ReadFile): Loade
   return { ok: true, settings, warnings };
 }
 
-function noConfiguration(tree: Tree): Flaw | undefined {
+function noConfiguration(tree: YamlTree): Flaw | undefined {
   if (isSet(tree, 'apiVersion') && isSet(tree, 'kind')) {
     const wrong = 'this is a Kubernetes manifest, not the configuration inside it';
     return { wrong, write: 'write only the settings, which begin with `vault:`' };
   }
   if (tree.kind === 'mapping') return undefined;
-  const nothing: Tree = { kind: 'mapping', at: tree.at, children: new Map() };
-  const missing: Problem[] = [];
+  const nothing: YamlTree = { kind: 'mapping', at: tree.at, children: new Map() };
+  const missing: ConfigProblem[] = [];
   checkValues(nothing, missing);
   missing.push(...contradictions(nothing));
   return {
@@ -62,7 +70,7 @@ function noConfiguration(tree: Tree): Flaw | undefined {
 }
 
 /** A key that is misspelt, misplaced or in a section that cannot be read is not missing as well. */
-function withoutConsequences(problems: readonly Problem[]): Problem[] {
+function withoutConsequences(problems: readonly ConfigProblem[]): ConfigProblem[] {
   const explained = problems.flatMap(({ key, wrong, meant = [key] }) =>
     wrong === MISSING ? [] : meant,
   );
@@ -70,6 +78,6 @@ function withoutConsequences(problems: readonly Problem[]): Problem[] {
     explained.some((one) => key === one || key.startsWith(`${one}.`));
   return problems.filter(({ key, wrong }) => {
     if (wrong !== MISSING) return true;
-    return !(key === 'vault.token' ? TOKENS : [key]).some(isExplained);
+    return !(key === 'vault.token' ? TOKEN_SOURCE_KEYS : [key]).some(isExplained);
   });
 }

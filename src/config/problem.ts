@@ -7,7 +7,7 @@ export interface Position {
 }
 
 /** A mistake in the configuration. */
-export interface Problem {
+export interface ConfigProblem {
   readonly at: Position;
   /** Such as `vault.tls.caCert` or `authorization.rules[0].approles`. Empty for the whole file. */
   readonly key: string;
@@ -18,23 +18,23 @@ export interface Problem {
   readonly meant?: readonly string[];
 }
 
-export type Flaw = Pick<Problem, 'wrong' | 'write'>;
+export type Flaw = Pick<ConfigProblem, 'wrong' | 'write'>;
 
 export const MISSING = 'is required';
 
 /** The path to a value: keys of mappings and indexes of lists. */
-export type Path = readonly (string | number)[];
+export type ConfigPath = readonly (string | number)[];
 
 /** Formats `['rules', 0, 'approles']` as `rules[0].approles`. */
-export function keyPath(path: Path): string {
+export function keyPath(path: ConfigPath): string {
   const steps = path.map((step) =>
-    typeof step === 'number' ? `[${step}]` : `.${repeatable(step)}`,
+    typeof step === 'number' ? `[${step}]` : `.${safeToQuote(step)}`,
   );
   return steps.join('').replace(/^\./, '');
 }
 
 /** Formats problems for a terminal: one line each, and the total. */
-export function formatProblems(fileName: string, problems: readonly Problem[]): string {
+export function formatProblems(fileName: string, problems: readonly ConfigProblem[]): string {
   const lines = inFileOrder(problems).map(({ at, key, wrong, write }) => {
     const subject = key === '' ? '' : `${key}: `;
     return `${fileName}:${at.line}:${at.column}: ${subject}${wrong}; ${write}`;
@@ -43,7 +43,7 @@ export function formatProblems(fileName: string, problems: readonly Problem[]): 
   return `${lines.join('\n')}\n${fileName}: ${count}; nothing was started\n`;
 }
 
-export function inFileOrder(problems: readonly Problem[]): Problem[] {
+export function inFileOrder(problems: readonly ConfigProblem[]): ConfigProblem[] {
   return problems.toSorted((a, b) => a.at.line - b.at.line || a.at.column - b.at.column);
 }
 
@@ -57,7 +57,7 @@ const KEY_LIKE = /-----BEGIN|^[A-Za-z0-9+/]{43}=$/;
  * Makes a part of the configuration safe for a message: someone may have put a token or a key in
  * the wrong place.
  */
-export function repeatable(text: string): string {
+export function safeToQuote(text: string): string {
   if (KEY_LIKE.test(text)) return '[looks like a key]';
   return TOKEN_LIKE.test(text) ? '[looks like a token]' : sanitize(text);
 }

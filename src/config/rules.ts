@@ -1,16 +1,16 @@
 import { parseBoolean } from '../base/user-text.ts';
-import { MISSING, type Problem } from './problem.ts';
+import { type ConfigProblem, MISSING } from './problem.ts';
 import {
   DEFAULT_GOSSIP_PORT,
   DEFAULT_HEALTH_PORT,
   DEFAULT_PEER_PORT,
   DEFAULT_RAFT_PORT,
 } from './schema/configuration.ts';
-import { parsePort } from './schema/values.ts';
-import { isSet, positionOf, scalarAt, type Tree, valueAt } from './yaml/tree.ts';
+import { parsePort } from './schema/value-types.ts';
+import { isSet, positionOf, scalarAt, valueAt, type YamlTree } from './yaml/tree.ts';
 
 /** The sources of the controller's token. Exactly one is required. */
-export const TOKENS = [
+export const TOKEN_SOURCE_KEYS = [
   'vault.token',
   'vault.tokenFile',
   'vault.auth.kubernetes',
@@ -35,7 +35,7 @@ type Has = (key: string) => boolean;
  * Finds settings that exclude or require each other. It reads the tree, so it also works if a value
  * is invalid.
  */
-export function contradictions(tree: Tree): Problem[] {
+export function contradictions(tree: YamlTree): ConfigProblem[] {
   const has: Has = (key) => isSet(tree, key);
   const findings = [
     ...oneToken(tree, has),
@@ -52,8 +52,8 @@ export function contradictions(tree: Tree): Problem[] {
   return findings.map(([key, wrong, write]) => ({ at: at(key), key, wrong, write }));
 }
 
-function oneToken(tree: Tree, has: Has): Finding[] {
-  const [first, ...others] = TOKENS.filter(has);
+function oneToken(tree: YamlTree, has: Has): Finding[] {
+  const [first, ...others] = TOKEN_SOURCE_KEYS.filter(has);
   if (first === undefined) {
     const wrong = valueAt(tree, ['vault', 'token']) === undefined ? MISSING : 'is empty';
     const write = 'write `token: $VAULT_TOKEN`, or `tokenFile`, or one of the keys of `auth`';
@@ -96,7 +96,7 @@ function clientCasNeedCertificate(has: Has): Finding[] {
  * Anyone who can join the Raft cluster can influence the election, so running without keys must be
  * explicit.
  */
-function clusterNeedsKeys(tree: Tree, has: Has): Finding[] {
+function clusterNeedsKeys(tree: YamlTree, has: Has): Finding[] {
   const insecure = parseBoolean(textAt(tree, 'cluster.insecure')) === true;
   if (has('cluster.keyFile')) {
     return insecure ? [['cluster.insecure', 'contradicts cluster.keyFile', KEEP_ONE]] : [];
@@ -107,11 +107,11 @@ function clusterNeedsKeys(tree: Tree, has: Has): Finding[] {
   return [['cluster.keyFile', 'is required with `election: raft`', write]];
 }
 
-function electsByRaft(tree: Tree): boolean {
+function electsByRaft(tree: YamlTree): boolean {
   return textAt(tree, 'election').toLowerCase() === 'raft';
 }
 
-function textAt(tree: Tree, key: string): string {
+function textAt(tree: YamlTree, key: string): string {
   return scalarAt(tree, key.split('.'))?.text ?? '';
 }
 
@@ -123,7 +123,7 @@ export function defaultMetricsPort(hasCertificate: boolean): number {
 }
 
 /** Two listeners cannot share a port, including default ports. */
-function equalPorts(tree: Tree, has: Has): Finding[] {
+function equalPorts(tree: YamlTree, has: Has): Finding[] {
   const ofRaft = {
     'cluster.gossipPort': DEFAULT_GOSSIP_PORT,
     'cluster.raftPort': DEFAULT_RAFT_PORT,

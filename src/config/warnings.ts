@@ -1,9 +1,9 @@
 import type { Environment } from '../base/user-text.ts';
 import { endsInApiPath } from '../wire/vault-address.ts';
-import type { Settings } from './settings.ts';
-import { isSet, type Tree } from './yaml/tree.ts';
+import type { ControllerSettings } from './controller-settings.ts';
+import { isSet, type YamlTree } from './yaml/tree.ts';
 
-export interface Warning {
+export interface ConfigWarning {
   readonly key: string;
   readonly text: string;
 }
@@ -14,7 +14,7 @@ type Check = readonly [applies: boolean, key: string, text: string];
 const OF_RAFT = ['keyFile', 'insecure', 'gossipPort', 'raftPort'].map((key) => `cluster.${key}`);
 
 /** Valid settings, written in `tree`, that are risky or have no effect. */
-export function settingsWarnings(settings: Settings, tree: Tree): Warning[] {
+export function settingsWarnings(settings: ControllerSettings, tree: YamlTree): ConfigWarning[] {
   const { vault, kubernetes, authorization, election } = settings;
   const { watch } = kubernetes;
   const idle = 'has no effect: only `election: raft` uses it';
@@ -41,7 +41,7 @@ export function settingsWarnings(settings: Settings, tree: Tree): Warning[] {
   return checks.filter(([applies]) => applies).map(([, key, text]) => ({ key, text }));
 }
 
-function vaultChecks(vault: Settings['vault']): readonly Check[] {
+function vaultChecks(vault: ControllerSettings['vault']): readonly Check[] {
   const isHttp = vault.url.protocol === 'http:';
   const logsIn = vault.ownToken.kind === 'kubernetes' || vault.ownToken.kind === 'approle';
   return [
@@ -89,13 +89,13 @@ const INSTEAD: readonly (readonly [variable: string, advice: string, key?: strin
 ];
 
 /** A warning for each of them that is set, but that the configuration neither names nor replaces. */
-export function ignoredVariables(written: Tree, environment: Environment): Warning[] {
+export function ignoredVariables(written: YamlTree, environment: Environment): ConfigWarning[] {
   return INSTEAD.filter(([variable]) => environment[variable] && !names(written, variable))
     .filter(([, , key]) => key === undefined || !isSet(written, key))
     .map(([key, advice]) => ({ key, text: `has no effect on the controller: ${advice}` }));
 }
 
-function names(tree: Tree, variable: string): boolean {
+function names(tree: YamlTree, variable: string): boolean {
   if (tree.kind === 'scalar') return tree.text.split(/\W/).includes(variable);
   return [...tree.children.values()].some((child) => names(child, variable));
 }

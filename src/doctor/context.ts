@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import type { Environment } from '../base/user-text.ts';
-import type { Settings } from '../config/settings.ts';
+import type { ControllerSettings } from '../config/controller-settings.ts';
 import type { EligibilityOptions } from '../delivery/eligibility.ts';
 import type { KubeCredentials } from '../kube/api/credentials.ts';
 
@@ -20,7 +20,7 @@ export interface DoctorCommand {
 /** What every examination needs. */
 export interface DoctorParts {
   readonly command: DoctorCommand;
-  readonly settings: Settings;
+  readonly settings: ControllerSettings;
   /** The environment, which may name a proxy. */
   readonly variables: Environment;
   /** The controller's own rules for pods. */

@@ -5,14 +5,14 @@ import { formatDuration } from '../base/duration.ts';
 import { codeOf } from '../base/errors.ts';
 import { fields, text, time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Settings } from '../config/settings.ts';
+import type { ControllerSettings } from '../config/controller-settings.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { ask } from './api-server.ts';
 import { about, type Finding } from './finding.ts';
 
 /** The Lease has the name of the controllers' Service. */
-type OwnService = Pick<Settings['kubernetes'], 'serviceNamespace' | 'service'>;
+type OwnService = Pick<ControllerSettings['kubernetes'], 'serviceNamespace' | 'service'>;
 
 interface HeldLease {
   /** The name of the leader's pod, sanitised. */

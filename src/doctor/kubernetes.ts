@@ -2,7 +2,7 @@
 import { type Fields, fields, text } from '../base/json.ts';
 import type { WatchedNamespaces } from '../base/pattern.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Settings } from '../config/settings.ts';
+import type { ControllerSettings } from '../config/controller-settings.ts';
 import { impersonating, type KubeCredentials } from '../kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../kube/api/kube-error.ts';
@@ -113,8 +113,8 @@ interface Right {
 const LEASE_VERBS = ['get', 'list', 'watch', 'patch'];
 
 export function rightsOfController(
-  kubernetes: Pick<Settings['kubernetes'], 'watch' | 'serviceNamespace' | 'service'>,
-  election: Settings['election']['kind'],
+  kubernetes: Pick<ControllerSettings['kubernetes'], 'watch' | 'serviceNamespace' | 'service'>,
+  election: ControllerSettings['election']['kind'],
 ): Right[] {
   const { watch, serviceNamespace: home, service } = kubernetes;
   const watched = { group: '', namespace: watch.kind === 'one' ? watch.name : undefined };

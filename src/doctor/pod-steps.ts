@@ -12,8 +12,8 @@ import {
 import { explainIneligible } from '../delivery/reporters/explain.ts';
 import type { PodScope } from '../kube/follow-pods.ts';
 import {
+  findByName,
   isStartedSidecar,
-  named,
   type PodFacts,
   type RunningContainer,
 } from '../kube/pod-facts.ts';
@@ -147,7 +147,7 @@ function checkRunning(it: About, container: RunningContainer, said: string, now:
 
 /** Why the init container is not running, after a colon. Empty if the kubelet does not say. */
 function kubeletsReason(json: Fields, container: string): string {
-  const status = named(container, fields(json['status'])['initContainerStatuses']);
+  const status = findByName(container, fields(json['status'])['initContainerStatuses']);
   const { reason, message } = fields(fields(status?.['state'])['waiting']);
   const known = [text(reason), text(message)].filter((part) => part !== undefined).join(': ');
   return known === '' ? '' : `: ${sanitize(known)}`;
@@ -173,7 +173,7 @@ function checkAuthorization(result: Eligibility, { authorization }: EligibilityO
 
 /** The init container of this name, if it has `restartPolicy: Always`. */
 export function nativeSidecar(json: Fields, container: string | undefined): Fields | undefined {
-  const found = named(container, fields(json['spec'])['initContainers']);
+  const found = findByName(container, fields(json['spec'])['initContainers']);
   return found?.['restartPolicy'] === 'Always' ? found : undefined;
 }
 

@@ -1,7 +1,7 @@
 import { systemClock } from '../base/clock.ts';
 import { type Environment, readTextSync } from '../base/user-text.ts';
-import { type Loaded, loadSettings } from '../config/load-settings.ts';
-import type { Settings } from '../config/settings.ts';
+import type { ControllerSettings } from '../config/controller-settings.ts';
+import { type LoadedSettings, loadSettings } from '../config/load-settings.ts';
 import { eligibilityOptions } from '../delivery/eligibility.ts';
 import {
   findCredentials,
@@ -47,7 +47,7 @@ export async function runDoctor(
   return hasFailed(found) ? EXIT.failed : EXIT.fine;
 }
 
-function configFindings(name: string, loaded: Loaded): Finding[] {
+function configFindings(name: string, loaded: LoadedSettings): Finding[] {
   if (loaded.ok) {
     const warnings = loaded.warnings.map(({ key, text }) =>
       about('config', key).warning(text, 'change it, unless that is what you want'),
@@ -61,7 +61,7 @@ function configFindings(name: string, loaded: Loaded): Finding[] {
 
 async function examine(
   command: DoctorCommand,
-  settings: Settings,
+  settings: ControllerSettings,
   variables: Environment,
 ): Promise<Finding[]> {
   await using atEnd = new AsyncDisposableStack();

@@ -1,5 +1,5 @@
 /** Whether the controller's token may do all that it needs to. Nothing is minted or issued. */
-import type { Settings } from '../config/settings.ts';
+import type { ControllerSettings } from '../config/controller-settings.ts';
 import { ACCESSOR_PATHS } from '../tokens/accessors.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
@@ -54,7 +54,7 @@ export async function examineKeepAlive(client: VaultClient | undefined): Promise
 /** Checks what the metrics server needs from Vault's PKI. */
 export async function examinePki(
   client: VaultClient | undefined,
-  { certificate, clients }: Settings['prometheus'],
+  { certificate, clients }: ControllerSettings['prometheus'],
 ): Promise<Finding[]> {
   if (client === undefined) return [];
   const issuers = certificate.kind === 'vault' ? [certificate] : [];

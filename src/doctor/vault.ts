@@ -7,7 +7,7 @@ import { type Fields, fieldsIn, text } from '../base/json.ts';
 import { readText as read } from '../base/keep-fresh.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
-import type { Settings } from '../config/settings.ts';
+import type { ControllerSettings } from '../config/controller-settings.ts';
 import { serviceAccountDir } from '../kube/api/credentials.ts';
 import { CaFetchError, fetchCaBundle } from '../vault/ca/ca-bundle.ts';
 import { type AgentOptions, routesOf, vaultAgents } from '../vault/client/vault-agents.ts';
@@ -59,7 +59,7 @@ const ALWAYS_200 =
  * Also returns the CA that verifies Vault; undefined for the system's.
  */
 export async function examineHealth(
-  vault: Settings['vault'],
+  vault: ControllerSettings['vault'],
   connection: AgentOptions,
   clock: Clock,
 ): Promise<{ findings: Finding[]; ca: string | undefined }> {
@@ -128,7 +128,7 @@ const TRUST = {
 
 /** Has no `trust` if the CA is unknown, and a finding only if it comes from PKI mounts. */
 async function findCa(
-  { address, url, namespace, ca }: Settings['vault'],
+  { address, url, namespace, ca }: ControllerSettings['vault'],
   connection: AgentOptions,
   clock: Clock,
 ): Promise<{ ca?: string; trust?: Trust; finding?: Finding }> {
@@ -184,7 +184,7 @@ async function obtainToken(client: VaultClient, parts: VaultParts): Promise<Secr
 async function examineToken(
   client: VaultClient,
   token: Secret,
-  { ownToken, skipTokenRoleNameValidation }: Settings['vault'],
+  { ownToken, skipTokenRoleNameValidation }: ControllerSettings['vault'],
 ): Promise<Finding[]> {
   const isLogin = ownToken.kind === 'approle' || ownToken.kind === 'kubernetes';
   const requirements = { renewable: !isLogin, role: !isLogin && !skipTokenRoleNameValidation };

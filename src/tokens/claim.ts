@@ -1,7 +1,7 @@
 import { elements, fields, text } from '../base/json.ts';
 import { cleanText, parseBoolean } from '../base/user-text.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
-import { decodePod, hasEnded, named, type PodFacts } from '../kube/pod-facts.ts';
+import { decodePod, findByName, hasEnded, type PodFacts } from '../kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
 import { NO_TOKEN, parseToken } from '../wire/termination.ts';
 
@@ -32,8 +32,11 @@ function claimOf(pod: PodFacts, json: unknown): ClaimingPod['claim'] {
   if (parseBoolean(cleanText(wanted ?? '')) === false) return 'opted-out';
   const role = parseRoleName(pod.approle ?? '');
   if (role === undefined || container.kind !== 'ended' || container.exitCode !== 0) return;
-  if (named(initContainer, fields(spec)['initContainers'])?.['restartPolicy'] === 'Always') return;
-  const state = fields(named(initContainer, fields(status)['initContainerStatuses'])?.['state']);
+  if (findByName(initContainer, fields(spec)['initContainers'])?.['restartPolicy'] === 'Always')
+    return;
+  const state = fields(
+    findByName(initContainer, fields(status)['initContainerStatuses'])?.['state'],
+  );
   const message = text(fields(state['terminated'])['message']) ?? '';
   if (message === NO_TOKEN) return;
   const { accessor, ttlSeconds = 0 } = parseToken(message) ?? {};

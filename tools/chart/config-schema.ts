@@ -1,4 +1,4 @@
-import type { Path } from '../../src/config/problem.ts';
+import type { ConfigPath } from '../../src/config/problem.ts';
 import { schemaAt } from '../../src/config/schema/configuration.ts';
 
 /** A part of a JSON Schema (draft-07). */
@@ -16,7 +16,7 @@ const BY_TITLE: Readonly<Record<string, JsonSchema>> = {
 };
 
 /** The JSON Schema of the configuration, or of its part at `path`, for the values of the chart. */
-export function configSchema(path: Path = []): JsonSchema {
+export function configSchema(path: ConfigPath = []): JsonSchema {
   const schema = schemaAt(path);
   if (schema === undefined) throw new Error(`there is no key ${path.join('.')}`);
   const { title = '', description, type, properties, additionalProperties } = schema;

@@ -1,5 +1,5 @@
 import { loadSettings } from '../../src/config/load-settings.ts';
-import { formatProblems, keyPath, type Path } from '../../src/config/problem.ts';
+import { type ConfigPath, formatProblems, keyPath } from '../../src/config/problem.ts';
 import { knownKeys, schemaAt } from '../../src/config/schema/configuration.ts';
 import { replacePart } from './replace-part.ts';
 
@@ -12,7 +12,7 @@ interface KeyDoc {
   readonly default: string | undefined;
 }
 
-function docAt(path: Path): KeyDoc {
+function docAt(path: ConfigPath): KeyDoc {
   const schema = schemaAt(path) ?? {};
   const isRequired = schemaAt(path.slice(0, -1))?.required?.includes(String(path.at(-1)));
   const otherwise = [schema['otherwise'], schema.default].find((one) => typeof one === 'string');
@@ -26,7 +26,7 @@ function docAt(path: Path): KeyDoc {
 
 /** A key of the reference. In `path`, 0 stands for any item of a list. */
 export interface DocumentedKey {
-  readonly path: Path;
+  readonly path: ConfigPath;
   readonly doc: KeyDoc;
 }
 
@@ -51,7 +51,7 @@ function reference(): string {
 }
 
 function table(title: string, keys: readonly DocumentedKey[]): string {
-  const top: Path = title === '' ? [] : [title];
+  const top: ConfigPath = title === '' ? [] : [title];
   const bySection = Map.groupBy(keys, ({ path }) => keyPath(path.slice(top.length, -1)));
   const rows = [...bySection].flatMap(([name, inside]) => {
     const meaning = name === '' ? '' : docAt(inside[0]?.path.slice(0, -1) ?? []).meaning;
@@ -67,7 +67,7 @@ function value({ type, default: otherwise }: KeyDoc): string {
   return otherwise === 'none' ? type : `${type} (${otherwise})`;
 }
 
-function row(path: Path, ...cells: string[]): string {
+function row(path: ConfigPath, ...cells: string[]): string {
   const key = `\`${keyPath(path).replace('[0]', '[]')}\``;
   return `| ${[key, ...cells].map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 }

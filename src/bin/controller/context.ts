@@ -3,14 +3,14 @@ import { systemClock, systemRandom, type Timing } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Environment } from '../../base/user-text.ts';
 import { version } from '../../base/version.ts';
-import type { Settings } from '../../config/settings.ts';
+import type { ControllerSettings } from '../../config/controller-settings.ts';
 import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../kube/api/kube-client.ts';
 import { createMetrics, type Metrics } from '../../telemetry/metrics/metrics.ts';
 
 /** What every part of the controller works with. */
 export interface Context extends Timing {
-  readonly settings: Settings;
+  readonly settings: ControllerSettings;
   readonly variables: Environment;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -18,7 +18,11 @@ export interface Context extends Timing {
 }
 
 /** @throws Error if the environment names no API server */
-export function createContext(settings: Settings, variables: Environment, logger: Logger): Context {
+export function createContext(
+  settings: ControllerSettings,
+  variables: Environment,
+  logger: Logger,
+): Context {
   const [clock, random] = [systemClock, systemRandom];
   const credentials = findCredentials(variables, serviceAccountDir(variables), clock);
   const kube = createKubeClient(credentials, clock);

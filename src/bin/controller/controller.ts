@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.ts';
 import type { Term } from '../../base/term.ts';
-import type { Settings } from '../../config/settings.ts';
+import type { ControllerSettings } from '../../config/controller-settings.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
 import { type Check, startHealthServer } from '../../telemetry/health.ts';
 import { type Context, createContext } from './context.ts';
@@ -29,7 +29,7 @@ const EVENTS_MS = 2_000;
  * @throws ListenError if a port is in use
  */
 export async function startController(
-  settings: Settings,
+  settings: ControllerSettings,
   { variables, logger }: Pick<Context, 'variables' | 'logger'>,
 ): Promise<Controller> {
   const context = createContext(settings, variables, logger);

@@ -1,18 +1,28 @@
 import type * as z from 'zod/mini';
 import { nearestName } from '../../base/nearest-name.ts';
-import { keyPath, MISSING, type Path, type Problem, repeatable } from '../problem.ts';
-import { isEmpty, positionOf, positionOfKey, scalarAt, type Tree, valueAt } from '../yaml/tree.ts';
+import { type ConfigPath, type ConfigProblem, keyPath, MISSING, safeToQuote } from '../problem.ts';
+import {
+  isEmpty,
+  positionOf,
+  positionOfKey,
+  scalarAt,
+  valueAt,
+  type YamlTree,
+} from '../yaml/tree.ts';
 import { keysAt, knownKeys, SCHEMA, schemaAt, type ValidConfiguration } from './configuration.ts';
-import { Refusal, splitList } from './values.ts';
+import { InvalidValue, splitList } from './value-types.ts';
 
 /** Checks each value by itself. Adds what is wrong to `problems`, with its line and how to fix it. */
-export function checkValues(tree: Tree, problems: Problem[]): ValidConfiguration | undefined {
+export function checkValues(
+  tree: YamlTree,
+  problems: ConfigProblem[],
+): ValidConfiguration | undefined {
   const { data, error } = SCHEMA.safeParse(plain(tree, []), { reportInput: true });
   for (const issue of error?.issues ?? []) problems.push(...explain(tree, issue));
   return data;
 }
 
-function plain(tree: Tree, path: Path): unknown {
+function plain(tree: YamlTree, path: ConfigPath): unknown {
   // Templates often leave empty keys. In `authorization`, a missing key would allow more.
   if (isEmpty(tree) && path[0] !== 'authorization') return undefined;
   if (tree.kind === 'scalar') return tree.text || null;
@@ -20,16 +30,16 @@ function plain(tree: Tree, path: Path): unknown {
   return tree.kind === 'list' ? entries.map(([, item]) => item) : Object.fromEntries(entries);
 }
 
-function explain(tree: Tree, issue: z.core.$ZodIssue): Problem[] {
+function explain(tree: YamlTree, issue: z.core.$ZodIssue): ConfigProblem[] {
   const path = issue.path.filter((step) => typeof step !== 'symbol');
   if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((name) => unknownKey(tree, path, name));
   }
-  if (issue.input instanceof Refusal) return [refused(tree, path, issue.input)];
+  if (issue.input instanceof InvalidValue) return [refused(tree, path, issue.input)];
   return [problem(tree, path, wrongShape(valueAt(tree, path), issue))];
 }
 
-function wrongShape(written: Tree | undefined, issue: z.core.$ZodIssue): string {
+function wrongShape(written: YamlTree | undefined, issue: z.core.$ZodIssue): string {
   if (written === undefined) return MISSING;
   if (isEmpty(written) || issue.code !== 'invalid_type') return 'is empty';
   const is = written.kind === 'scalar' ? 'single value' : written.kind;
@@ -37,30 +47,37 @@ function wrongShape(written: Tree | undefined, issue: z.core.$ZodIssue): string 
   return `is a ${is}, not a ${issue.expected === 'array' ? 'list' : 'single value'}`;
 }
 
-function refused(tree: Tree, path: Path, { wrong, details }: Refusal): Problem {
+function refused(
+  tree: YamlTree,
+  path: ConfigPath,
+  { wrong, details }: InvalidValue,
+): ConfigProblem {
   // The items of a list that is written as text are not in the tree.
   const listText = scalarAt(tree, path.slice(0, -1));
   const isOnlyItem = listText !== undefined && splitList(listText.text).length === 1;
   const expandedFrom = (listText ?? scalarAt(tree, path))?.expandedFrom;
   const mayRepeat = details.meant !== undefined && expandedFrom === undefined;
-  const example = mayRepeat ? repeatable(details.meant) : details.example;
+  const example = mayRepeat ? safeToQuote(details.meant) : details.example;
   const sentence = `${subject(details, expandedFrom)} ${wrong}`.trimStart();
   return problem(tree, isOnlyItem ? path.slice(0, -1) : path, sentence, example);
 }
 
 /** Values from environment variables are not shown: the wrong variable may hold a secret. */
-function subject({ text, isPart }: Refusal['details'], expandedFrom: string | undefined): string {
+function subject(
+  { text, isPart }: InvalidValue['details'],
+  expandedFrom: string | undefined,
+): string {
   if (text === undefined) return '';
-  if (expandedFrom === undefined) return `"${repeatable(text)}"`;
-  return isPart ? 'a part of it' : `the value of ${repeatable(expandedFrom)}`;
+  if (expandedFrom === undefined) return `"${safeToQuote(text)}"`;
+  return isPart ? 'a part of it' : `the value of ${safeToQuote(expandedFrom)}`;
 }
 
-function problem(tree: Tree, path: Path, wrong: string, example?: string): Problem {
+function problem(tree: YamlTree, path: ConfigPath, wrong: string, example?: string): ConfigProblem {
   const write = whatToWrite(path, example);
   return { at: positionOf(tree, path), key: keyPath(path), wrong, write };
 }
 
-function whatToWrite(path: Path, example: string | undefined): string {
+function whatToWrite(path: ConfigPath, example: string | undefined): string {
   const keys = keysAt(path);
   if (keys.length > 0) return `write its keys below it, indented: ${keys.join(', ')}`;
   const name = path.at(-1);
@@ -68,13 +85,13 @@ function whatToWrite(path: Path, example: string | undefined): string {
   return typeof name === 'number' ? `write \`- ${value}\`` : `write \`${name}: ${value}\``;
 }
 
-function unknownKey(tree: Tree, section: Path, name: string): Problem {
+function unknownKey(tree: YamlTree, section: ConfigPath, name: string): ConfigProblem {
   const at = positionOfKey(tree, [...section, name]);
   const key = keyPath([...section, name]);
   return { at, key, wrong: 'is not a known key', ...suggestion(section, name) };
 }
 
-function suggestion(path: Path, written: string): Pick<Problem, 'write' | 'meant'> {
+function suggestion(path: ConfigPath, written: string): Pick<ConfigProblem, 'write' | 'meant'> {
   // In braces, YAML needs a space after the colon, unless the key is in quotes.
   const [name = '', value] = written.split(':', 2);
   const known = keysAt(path);
@@ -95,7 +112,7 @@ function inSection(section: string): string {
 }
 
 /** The sections with a key or a section of this name. Prefers the top level, and sections inside `path`. */
-function sectionsWithKey(name: string, path: Path): string[] {
+function sectionsWithKey(name: string, path: ConfigPath): string[] {
   const places = knownKeys()
     .map((key) => key.slice(0, key.indexOf(name) + 1))
     .filter((place) => place.length > 0)

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import type { Path } from '../problem.ts';
+import type { ConfigPath } from '../problem.ts';
 import {
   approlePattern,
   authMount,
@@ -18,14 +18,14 @@ import {
   secret,
   section,
   serviceAccountPattern,
-  text,
+  textLine,
   toggle,
   vaultAddress,
   vaultPath,
   watchedNamespace,
   withDefault,
   word,
-} from './values.ts';
+} from './value-types.ts';
 
 const KUBERNETES_LOGIN = group('Logs in with the service account.', {
   role: key(vaultPath, {
@@ -42,7 +42,7 @@ const KUBERNETES_LOGIN = group('Logs in with the service account.', {
 });
 
 const APPROLE_LOGIN = group('Logs in with an AppRole.', {
-  roleId: key(text, {
+  roleId: key(textLine, {
     description: 'The role_id.',
     example: '675a50e7-cfe0-be76-e35f-49ec009731ea',
   }),
@@ -280,7 +280,7 @@ export const SCHEMA = section('', {
   peerPort: withDefault(port, DEFAULT_PEER_PORT, {
     description: 'Lets standbys notice a lost leader immediately.',
   }),
-  raftDir: withDefault(text, '/var/lib/kubernetes-vault/', {
+  raftDir: withDefault(textLine, '/var/lib/kubernetes-vault/', {
     title: 'directory',
     description: "This controller's own Raft data.",
   }),
@@ -295,7 +295,7 @@ type JsonSchema = z.core.JSONSchema.JSONSchema;
 let whole: JsonSchema | undefined;
 
 /** The JSON Schema at `path`, with its documentation. Undefined for unknown keys. */
-export function schemaAt(path: Path): JsonSchema | undefined {
+export function schemaAt(path: ConfigPath): JsonSchema | undefined {
   whole ??= z.toJSONSchema(SCHEMA, { io: 'input' });
   const step = path.at(-1);
   if (step === undefined) return whole;
@@ -305,12 +305,12 @@ export function schemaAt(path: Path): JsonSchema | undefined {
 }
 
 /** The keys of the section at `path`. */
-export function keysAt(path: Path): string[] {
+export function keysAt(path: ConfigPath): string[] {
   return Object.keys(schemaAt(path)?.properties ?? {});
 }
 
 /** The paths of all keys, in the order of the reference. 0 stands for any item of a list. */
-export function knownKeys(path: Path = []): Path[] {
-  const below = (at: Path) => keysAt(at).flatMap((key) => knownKeys([...at, key]));
+export function knownKeys(path: ConfigPath = []): ConfigPath[] {
+  const below = (at: ConfigPath) => keysAt(at).flatMap((key) => knownKeys([...at, key]));
   return keysAt(path).length > 0 ? below(path) : [path, ...below([...path, 0])];
 }

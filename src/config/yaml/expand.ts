@@ -1,14 +1,24 @@
 import { cleanText, type Environment, unexpandedVariable } from '../../base/user-text.ts';
-import { type Flaw, keyPath, type Path, type Problem, repeatable } from '../problem.ts';
-import type { Tree } from './tree.ts';
+import {
+  type ConfigPath,
+  type ConfigProblem,
+  type Flaw,
+  keyPath,
+  safeToQuote,
+} from '../problem.ts';
+import type { YamlTree } from './tree.ts';
 
 /**
  * Replaces `$NAME` and `${NAME}` in all values by environment variables, and cleans the result like
  * all text from people. `$$` is a dollar sign, and a `$` before anything else stays. Keys are not
  * changed, nor are the values whose mistakes it adds to `problems`.
  */
-export function expandTree(root: Tree, environment: Environment, problems: Problem[]): Tree {
-  const expand = (tree: Tree, path: Path): Tree => {
+export function expandTree(
+  root: YamlTree,
+  environment: Environment,
+  problems: ConfigProblem[],
+): YamlTree {
+  const expand = (tree: YamlTree, path: ConfigPath): YamlTree => {
     if (tree.kind === 'scalar') {
       const { flaws, ...expanded } = expandScalar(tree.text, environment);
       for (const flaw of flaws) problems.push({ at: tree.at, key: keyPath(path), ...flaw });
@@ -86,7 +96,7 @@ function foreignNotation(reference: string): Flaw {
 /** Does not repeat the value, which can be a secret. */
 function unexpandedValue(written: string): Flaw {
   return {
-    wrong: `the value of ${repeatable(written)} holds a $(NAME) that Kubernetes could not expand`,
+    wrong: `the value of ${safeToQuote(written)} holds a $(NAME) that Kubernetes could not expand`,
     write: "define that variable before this one in the pod's env list",
   };
 }

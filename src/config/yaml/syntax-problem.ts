@@ -1,5 +1,5 @@
 import type { ErrorCode, YAMLError } from 'yaml';
-import type { Position, Problem } from '../problem.ts';
+import type { ConfigProblem, Position } from '../problem.ts';
 
 type Explanation<Sign> = readonly [sign: Sign, wrong: string, write: string];
 
@@ -15,7 +15,7 @@ const FOREIGN: readonly Explanation<RegExp>[] = [
 const COMMENT = /^([^#]*?(?:^|[\s,{}[\]]))(?<!: *)(\/\/|\/\*)/;
 
 /** The first such comment. YAML takes it as a part of a key or a value, and reports something else. */
-export function foreignComment(text: string): Problem | undefined {
+export function foreignComment(text: string): ConfigProblem | undefined {
   for (const [index, line] of text.split('\n').entries()) {
     const [, before = '', mark] = COMMENT.exec(line) ?? [];
     if (mark === undefined) continue;
@@ -91,7 +91,7 @@ export function syntaxProblem(
   errors: readonly YAMLError[],
   text: string,
   positionAt: (offset: number) => Position,
-): Problem | undefined {
+): ConfigProblem | undefined {
   const error = firstError(errors, text);
   if (error === undefined) return undefined;
   const at = positionAt(error.pos[0]);

@@ -1,10 +1,10 @@
 import * as yaml from 'yaml';
 import { cleanText } from '../../base/user-text.ts';
-import { keyPath, type Path, type Position, type Problem } from '../problem.ts';
+import { type ConfigPath, type ConfigProblem, keyPath, type Position } from '../problem.ts';
 import { syntaxProblem } from './syntax-problem.ts';
 
 /** The parsed YAML with positions. Aliases and merges are resolved. */
-export type Tree = (Collection | Scalar) & {
+export type YamlTree = (Collection | Scalar) & {
   readonly at: Position;
   /** Only the values of a mapping have a key. */
   readonly keyAt?: Position;
@@ -13,7 +13,7 @@ export type Tree = (Collection | Scalar) & {
 interface Collection {
   readonly kind: 'mapping' | 'list';
   /** By key or by index. */
-  readonly children: ReadonlyMap<string | number, Tree>;
+  readonly children: ReadonlyMap<string | number, YamlTree>;
 }
 
 interface Scalar {
@@ -24,37 +24,37 @@ interface Scalar {
   readonly expandedFrom?: string;
 }
 
-export function valueAt(tree: Tree, path: Path): Tree | undefined {
-  return path.reduce<Tree | undefined>(child, tree);
+export function valueAt(tree: YamlTree, path: ConfigPath): YamlTree | undefined {
+  return path.reduce<YamlTree | undefined>(child, tree);
 }
 
-function child(tree: Tree | undefined, step: string | number): Tree | undefined {
+function child(tree: YamlTree | undefined, step: string | number): YamlTree | undefined {
   return tree?.kind === 'scalar' ? undefined : tree?.children.get(step);
 }
 
-export function scalarAt(tree: Tree, path: Path): Scalar | undefined {
+export function scalarAt(tree: YamlTree, path: ConfigPath): Scalar | undefined {
   const value = valueAt(tree, path);
   return value?.kind === 'scalar' ? value : undefined;
 }
 
 /** Whether the value is null, an empty string or an empty list. */
-export function isEmpty(tree: Tree): boolean {
+export function isEmpty(tree: YamlTree): boolean {
   if (tree.kind === 'scalar') return tree.text === '';
   return tree.kind === 'list' && tree.children.size === 0;
 }
 
 /** Whether a key such as `vault.tls.caCert` has a value that is not empty. */
-export function isSet(tree: Tree, key: string): boolean {
+export function isSet(tree: YamlTree, key: string): boolean {
   const value = valueAt(tree, key.split('.'));
   return value !== undefined && !isEmpty(value);
 }
 
 /** The position to report for `path`: its value, or the deepest key of the path that exists. */
-export function positionOf(tree: Tree, path: Path): Position {
+export function positionOf(tree: YamlTree, path: ConfigPath): Position {
   return valueAt(tree, path)?.at ?? positionOfKey(tree, path);
 }
 
-export function positionOfKey(tree: Tree, path: Path): Position {
+export function positionOfKey(tree: YamlTree, path: ConfigPath): Position {
   const value = valueAt(tree, path);
   return value === undefined ? positionOfKey(tree, path.slice(0, -1)) : (value.keyAt ?? value.at);
 }
@@ -71,7 +71,7 @@ const DEEPEST = 32;
 interface Walk {
   readonly document: yaml.Document;
   readonly positionAt: (offset: number) => Position;
-  readonly report: (at: Position, path: Path, wrong: string, write: string) => void;
+  readonly report: (at: Position, path: ConfigPath, wrong: string, write: string) => void;
   /** The parents of the current node. An alias to one of them would never end. */
   readonly around: Set<yaml.Node>;
   values: number;
@@ -82,7 +82,7 @@ interface Walk {
  * Returns no tree after a syntax error. After duplicate keys or invalid aliases it returns one, so
  * that the other checks can run.
  */
-export function parseTree(written: string, problems: Problem[]): Tree | undefined {
+export function parseTree(written: string, problems: ConfigProblem[]): YamlTree | undefined {
   // No-break spaces come from web pages and word processors, code fences from Markdown.
   const text = written.replaceAll('\u00a0', ' ').replace(/^```.*$/gm, '');
   const lines = new yaml.LineCounter();
@@ -110,7 +110,7 @@ export function parseTree(written: string, problems: Problem[]): Tree | undefine
 }
 
 /** @param outerAt the position to report for an empty value */
-function toTree(walk: Walk, node: yaml.Node | null, path: Path, outerAt: Position): Tree {
+function toTree(walk: Walk, node: yaml.Node | null, path: ConfigPath, outerAt: Position): YamlTree {
   const [start, end] = node?.range ?? [0, 0];
   const at = start === end ? outerAt : walk.positionAt(start);
   if (node === null || !isRoomLeft(walk, path, at)) return scalar(at, '');
@@ -124,12 +124,12 @@ function toTree(walk: Walk, node: yaml.Node | null, path: Path, outerAt: Positio
   return tree;
 }
 
-function scalar(at: Position, text: string): Tree {
+function scalar(at: Position, text: string): YamlTree {
   return { kind: 'scalar', at, text };
 }
 
 /** Counts the values, and reports it once if there are too many. */
-function isRoomLeft(walk: Walk, path: Path, at: Position): boolean {
+function isRoomLeft(walk: Walk, path: ConfigPath, at: Position): boolean {
   walk.values += 1;
   if (walk.values === MOST_VALUES + 1) {
     const wrong = `the configuration has more than ${MOST_VALUES} values from here on`;
@@ -142,7 +142,7 @@ function isRoomLeft(walk: Walk, path: Path, at: Position): boolean {
   return walk.values <= MOST_VALUES && path.length < DEEPEST;
 }
 
-function follow(walk: Walk, alias: yaml.Alias, path: Path, at: Position): Tree {
+function follow(walk: Walk, alias: yaml.Alias, path: ConfigPath, at: Position): YamlTree {
   const target = alias.resolve(walk.document);
   if (target !== undefined && !walk.around.has(target)) return toTree(walk, target, path, at);
   const wrong =
@@ -153,7 +153,7 @@ function follow(walk: Walk, alias: yaml.Alias, path: Path, at: Position): Tree {
   return scalar(at, '');
 }
 
-function toList(walk: Walk, node: yaml.Node, path: Path, at: Position): Tree {
+function toList(walk: Walk, node: yaml.Node, path: ConfigPath, at: Position): YamlTree {
   const nodes = yaml.isSeq<yaml.Node | null>(node) ? node.items : [];
   const items = nodes.map((item, index) => {
     const itemAt = item?.range ? walk.positionAt(item.range[0]) : at;
@@ -164,8 +164,8 @@ function toList(walk: Walk, node: yaml.Node, path: Path, at: Position): Tree {
 
 type YamlMapping = yaml.YAMLMap<yaml.Scalar, yaml.Node | null>;
 
-function toMapping(walk: Walk, node: YamlMapping, path: Path, at: Position): Tree {
-  const own = new Map<string, Tree & { keyAt: Position }>();
+function toMapping(walk: Walk, node: YamlMapping, path: ConfigPath, at: Position): YamlTree {
+  const own = new Map<string, YamlTree & { keyAt: Position }>();
   const merged: Collection['children'][] = [];
   for (const { key, value } of node.items) {
     const keyAt = key.range ? walk.positionAt(key.range[0]) : at;

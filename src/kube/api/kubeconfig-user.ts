@@ -10,7 +10,7 @@ import { count, elements, type Fields, fields, fieldsIn, text, time } from '../.
 import { readTextSync } from '../../base/user-text.ts';
 
 /** A part of a kubeconfig, and the directory that its paths are relative to. */
-export interface Entry {
+export interface KubeconfigEntry {
   readonly values: Fields;
   readonly directory: string;
 }
@@ -34,13 +34,17 @@ export class KubeconfigError extends Error {
 }
 
 /** The content of `KEY-data`, or else of the file that `KEY` names. */
-export function pemOf({ values, directory }: Entry, key: string): string | undefined {
+export function pemOf({ values, directory }: KubeconfigEntry, key: string): string | undefined {
   const [data, path] = [text(values[`${key}-data`]), text(values[key])];
   if (data !== undefined) return Buffer.from(data, 'base64').toString();
   return path && readTextSync(resolve(directory, path));
 }
 
-export async function loginOf(user: Entry, cluster: Entry, plugins: LoginPlugins): Promise<Login> {
+export async function loginOf(
+  user: KubeconfigEntry,
+  cluster: KubeconfigEntry,
+  plugins: LoginPlugins,
+): Promise<Login> {
   const { values, directory } = user;
   const provider = fields(fields(values['auth-provider'])['config']);
   // kubectl knows only the first spelling of each. The others are those of the JavaScript client.
@@ -77,7 +81,7 @@ export class LoginPlugins {
   }
 
   /** The `status` of the plugin's ExecCredential (client.authentication.k8s.io). */
-  async exec(plugin: Entry, cluster: Entry): Promise<Fields> {
+  async exec(plugin: KubeconfigEntry, cluster: KubeconfigEntry): Promise<Fields> {
     const id = JSON.stringify([plugin, cluster]);
     const known = this.#statuses.get(id);
     if (known !== undefined && !this.#isPast(time(known['expirationTimestamp']))) return known;
@@ -130,7 +134,7 @@ function expiryOfJwt(token = ''): number | undefined {
   return seconds && seconds * 1_000;
 }
 
-function clusterInfo(cluster: Entry): Fields {
+function clusterInfo(cluster: KubeconfigEntry): Fields {
   const { extensions, 'certificate-authority': _file, ...info } = cluster.values;
   const ca = pemOf(cluster, 'certificate-authority');
   const own = elements(extensions)
@@ -145,7 +149,7 @@ function clusterInfo(cluster: Entry): Fields {
 
 /** The JSON that the program prints. Its prompts go to the terminal; without one, they explain a failure. */
 async function runPlugin(
-  { values, directory }: Entry,
+  { values, directory }: KubeconfigEntry,
   env: NodeJS.ProcessEnv,
   interactive: boolean,
 ): Promise<Fields> {

@@ -9,7 +9,7 @@ import { parseProxy, proxyVariable, type WebProxy } from '../../base/proxy.ts';
 import { Secret } from '../../base/secret.ts';
 import { parseBoolean, readTextSync } from '../../base/user-text.ts';
 import {
-  type Entry,
+  type KubeconfigEntry,
   KubeconfigError,
   type LoginPlugins,
   loginOf,
@@ -77,7 +77,7 @@ function pathsOf({ KUBECONFIG = '', HOME }: NodeJS.ProcessEnv): string[] {
   return named.length === 0 && HOME ? [join(HOME, '.kube', 'config')] : named;
 }
 
-function readConfig(path: string): Entry {
+function readConfig(path: string): KubeconfigEntry {
   try {
     const options = { merge: true, uniqueKeys: false, logLevel: 'error' } as const;
     return { values: fields(parse(readTextSync(path), options)), directory: dirname(path) };
@@ -94,16 +94,22 @@ function readConfig(path: string): Entry {
   }
 }
 
-function currentContext(configs: readonly Entry[]): unknown {
+function currentContext(configs: readonly KubeconfigEntry[]): unknown {
   return configs.map(({ values }) => values['current-context']).find(Boolean);
 }
 
-function currentEntries(paths: readonly string[]): { cluster: Entry; user: Entry } {
+function currentEntries(paths: readonly string[]): {
+  cluster: KubeconfigEntry;
+  user: KubeconfigEntry;
+} {
   const configs = paths.filter(existsSync).map(readConfig);
   if (configs.length === 0) {
     throw new Error(`there is no kubeconfig: '${paths.join("' or '")}' does not exist`);
   }
-  const named = (kind: 'context' | 'cluster' | 'user', name: unknown): Entry | undefined => {
+  const named = (
+    kind: 'context' | 'cluster' | 'user',
+    name: unknown,
+  ): KubeconfigEntry | undefined => {
     for (const { values, directory } of configs) {
       const entries = elements(values[`${kind}s`]).map(fields);
       const found = entries.find((entry) => entry['name'] === name);

@@ -1,7 +1,7 @@
 import type { Occurrence } from './events-api.ts';
 
 /** A notice that waits to be written. */
-export interface Entry extends Occurrence {
+export interface QueuedEvent extends Occurrence {
   /** Identifies the Event: pod, reason and topic. */
   readonly key: string;
   /** It is held back until then (ms, monotonic). */
@@ -16,35 +16,35 @@ export interface Entry extends Occurrence {
  * Pods with a higher rank are written first and dropped last. A `correction` is a success after a
  * warning: without it, the pod's last Event would be untrue.
  */
-export const RANK = { normal: 0, patient: 1, usual: 2, correction: 3, urgent: 4 } as const;
+export const EVENT_RANK = { normal: 0, patient: 1, usual: 2, correction: 3, urgent: 4 } as const;
 
 interface WaitingPod {
   readonly uid: string;
-  readonly entries: readonly [Entry, ...Entry[]];
+  readonly entries: readonly [QueuedEvent, ...QueuedEvent[]];
   /** The highest rank of its entries. */
   readonly rank: number;
 }
 
 /** Not counting the pods with a correction or an urgent notice. */
 const MAX_USUAL_PODS = 1_000;
-export const MAX_PODS = 11_000;
+export const MAX_QUEUED_PODS = 11_000;
 
 /** The Events to write. Pods overtake each other, but the Events of one pod keep their order. */
 export class EventQueue {
   readonly #pods = new Map<string, WaitingPod>();
   /** Pods by rank, so that a burst does not search the whole queue for each notice. */
-  readonly #counts: number[] = Object.values(RANK).map(() => 0);
+  readonly #counts: number[] = Object.values(EVENT_RANK).map(() => 0);
 
   podsOfRank(rank: number): number {
     return this.#counts[rank] ?? 0;
   }
 
-  entriesOf(uid: string): readonly Entry[] {
+  entriesOf(uid: string): readonly QueuedEvent[] {
     return this.#pods.get(uid)?.entries ?? [];
   }
 
   /** An entry for the same Event is merged into the new one. Returns the entries dropped for it. */
-  add(entry: Entry): readonly Entry[] {
+  add(entry: QueuedEvent): readonly QueuedEvent[] {
     const { uid } = entry.notice.pod;
     const same = this.entriesOf(uid).findLast(({ key }) => key === entry.key);
     entry.firstAt = same?.firstAt ?? entry.firstAt;
@@ -56,12 +56,12 @@ export class EventQueue {
     return this.#overflow();
   }
 
-  putBack(entry: Entry): void {
+  putBack(entry: QueuedEvent): void {
     const { uid } = entry.notice.pod;
     this.#set(uid, [entry, ...this.entriesOf(uid)]);
   }
 
-  remove(uid: string, matches: (entry: Entry) => boolean): void {
+  remove(uid: string, matches: (entry: QueuedEvent) => boolean): void {
     const others = this.entriesOf(uid).filter((entry) => !matches(entry));
     this.#set(uid, others);
   }
@@ -78,7 +78,7 @@ export class EventQueue {
     return next;
   }
 
-  #set(uid: string, entries: readonly Entry[]): void {
+  #set(uid: string, entries: readonly QueuedEvent[]): void {
     const before = this.#pods.get(uid);
     if (before !== undefined) this.#counts[before.rank] = this.podsOfRank(before.rank) - 1;
     const [first, ...others] = entries;
@@ -88,10 +88,11 @@ export class EventQueue {
     this.#pods.set(uid, { uid, entries: [first, ...others], rank });
   }
 
-  #overflow(): readonly Entry[] {
+  #overflow(): readonly QueuedEvent[] {
     const { size } = this.#pods;
-    const usual = size - this.podsOfRank(RANK.correction) - this.podsOfRank(RANK.urgent);
-    if (usual <= MAX_USUAL_PODS && size <= MAX_PODS) return [];
+    const usual =
+      size - this.podsOfRank(EVENT_RANK.correction) - this.podsOfRank(EVENT_RANK.urgent);
+    if (usual <= MAX_USUAL_PODS && size <= MAX_QUEUED_PODS) return [];
     const lowest = this.#counts.findIndex((count) => count > 0);
     for (const { uid, rank, entries } of this.#pods.values()) {
       if (rank !== lowest) continue;

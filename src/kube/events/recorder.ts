@@ -4,7 +4,13 @@ import type { Logger } from '../../base/logger.ts';
 import { TokenBucket } from '../../base/token-bucket.ts';
 import { asKubeError, type KubeError } from '../api/kube-error.ts';
 import { Retries, type RetryPolicy } from '../retries.ts';
-import { type Entry, EventQueue, MAX_PODS, RANK, RecentMap } from './event-queue.ts';
+import {
+  EVENT_RANK,
+  EventQueue,
+  MAX_QUEUED_PODS,
+  type QueuedEvent,
+  RecentMap,
+} from './event-queue.ts';
 import {
   EVENTS_RBAC_RULE,
   type EventsApi,
@@ -48,7 +54,7 @@ export class EventRecorder {
   readonly #events = new RecentMap<KnownEvent>(MAX_REMEMBERED);
   readonly #pods = new RecentMap<{ rate: TokenBucket; type: PodNotice['type'] }>(MAX_REMEMBERED);
   /** The pods whose last Event may be a warning. */
-  readonly #warned = new RecentMap<true>(MAX_PODS);
+  readonly #warned = new RecentMap<true>(MAX_QUEUED_PODS);
   readonly #forbiddenUntil = new RecentMap<number>(MAX_REMEMBERED);
   readonly #lastNormal = { noticedAt: -Infinity, writtenAt: -Infinity };
   #created = 0;
@@ -120,9 +126,9 @@ export class EventRecorder {
   }
 
   #rankOf({ pod, type, urgency }: PodNotice): number {
-    if (type === 'Warning') return RANK[urgency];
+    if (type === 'Warning') return EVENT_RANK[urgency];
     const willWarn = this.#queue.entriesOf(pod.uid).some(({ notice }) => notice.type === 'Warning');
-    return willWarn || this.#warned.has(pod.uid) ? RANK.correction : RANK.normal;
+    return willWarn || this.#warned.has(pod.uid) ? EVENT_RANK.correction : EVENT_RANK.normal;
   }
 
   async #run(signal: AbortSignal): Promise<never> {
@@ -146,10 +152,10 @@ export class EventRecorder {
   }
 
   /** Takes what may be written now, at most one entry of each pod. */
-  #takeDue(): { readonly entries: readonly Entry[]; readonly nextAt: number } {
+  #takeDue(): { readonly entries: readonly QueuedEvent[]; readonly nextAt: number } {
     const now = this.#parts.clock.now();
     const dueBy = this.#finishing?.since ?? now;
-    const entries: Entry[] = [];
+    const entries: QueuedEvent[] = [];
     const taken = new Set<string>();
     while (entries.length < (this.#finishing ? FINISHING_WRITES : 1)) {
       const pod = this.#queue.next(dueBy, taken);
@@ -160,8 +166,8 @@ export class EventRecorder {
       if (nextAt > now) return { entries, nextAt };
       this.#queue.remove(pod.uid, (one) => one === entry);
       if (this.#isForbidden(entry.notice, now)) continue;
-      if (pod.rank !== RANK.urgent) this.#rate.take(now);
-      if (pod.rank === RANK.normal) this.#lastNormal.writtenAt = now;
+      if (pod.rank !== EVENT_RANK.urgent) this.#rate.take(now);
+      if (pod.rank === EVENT_RANK.normal) this.#lastNormal.writtenAt = now;
       entries.push(entry);
       taken.add(pod.uid);
     }
@@ -169,18 +175,18 @@ export class EventRecorder {
   }
 
   #allowedAt(rank: number, now: number): number {
-    if (rank === RANK.urgent || this.#finishing) return now;
+    if (rank === EVENT_RANK.urgent || this.#finishing) return now;
     const { noticedAt, writtenAt } = this.#lastNormal;
     const quietAt = this.#isInBacklog(rank) ? Math.min(noticedAt, writtenAt) + QUIET_MS : now;
     return Math.max(quietAt, this.#rate.allowsAt(now));
   }
 
   #isInBacklog(rank: number): boolean {
-    return rank === RANK.normal && this.#queue.podsOfRank(rank) > BACKLOG;
+    return rank === EVENT_RANK.normal && this.#queue.podsOfRank(rank) > BACKLOG;
   }
 
   /** Returns the error if the API server does not work. A refusal shows that it does. */
-  async #send(entry: Entry, signal: AbortSignal): Promise<KubeError | undefined> {
+  async #send(entry: QueuedEvent, signal: AbortSignal): Promise<KubeError | undefined> {
     const { key, notice } = entry;
     const { uid, namespace } = notice.pod;
     const { random } = this.#parts;

@@ -5,9 +5,9 @@ import { formatDuration } from '../../base/duration.ts';
 import { messageOf } from '../../base/errors.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { readTextSync } from '../../base/user-text.ts';
+import type { ControllerSettings } from '../../config/controller-settings.ts';
 import { loadSettings } from '../../config/load-settings.ts';
 import { formatProblems } from '../../config/problem.ts';
-import type { Settings } from '../../config/settings.ts';
 import { decodeView, encodeView, type MembersView, type MemberView } from './members-view.ts';
 import { membersSocket } from './socket-file.ts';
 
@@ -87,7 +87,7 @@ export async function runMembers(
   }
 }
 
-function askKubernetes({ serviceNamespace, service }: Settings['kubernetes']): string {
+function askKubernetes({ serviceNamespace, service }: ControllerSettings['kubernetes']): string {
   const who = `kubectl get lease -n ${serviceNamespace} ${service}`;
   return `with election: lease there is no list of members. To see the leader: ${who}`;
 }

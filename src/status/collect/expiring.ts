@@ -8,7 +8,7 @@ import { checkEligibility, type EligibilityOptions } from '../../delivery/eligib
 import type { Target } from '../../delivery/pusher.ts';
 import { listAll } from '../../kube/collections.ts';
 import type { Collection } from '../../kube/list-watch.ts';
-import { ANNOTATION, named, type PodFacts } from '../../kube/pod-facts.ts';
+import { ANNOTATION, findByName, type PodFacts } from '../../kube/pod-facts.ts';
 import { RISKS } from '../../tokens/accessors.ts';
 import { type ClaimingPod, KEEP_ALIVE } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
@@ -66,7 +66,7 @@ export function examinePod(
   if (facts.deleting) return undefined;
   if (facts.container.kind !== 'ended') return sidecarOf(facts, rules);
   const statuses = fields(fields(json)['status'])['initContainerStatuses'];
-  const state = fields(named(facts.initContainer, statuses)?.['state']);
+  const state = fields(findByName(facts.initContainer, statuses)?.['state']);
   const { message, finishedAt } = fields(state['terminated']);
   if (facts.container.exitCode !== 0 || message === NO_TOKEN) return undefined;
   const [delivered, at] = [parseToken(text(message) ?? ''), time(finishedAt)];

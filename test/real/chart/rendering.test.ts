@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { loadSettings } from '../../../src/config/load-settings.ts';
-import type { Path } from '../../../src/config/problem.ts';
+import type { ConfigPath } from '../../../src/config/problem.ts';
 import { keyPath } from '../../../src/config/problem.ts';
 import { knownKeys } from '../../../src/config/schema/configuration.ts';
 import { VALUE_RULES } from '../../../tools/chart/value-rules.ts';
@@ -107,11 +107,11 @@ test('every key of the configuration can be set by values', () => {
   assert.deepEqual(missing.map(keyPath), []);
 });
 
-function valueIn(object: KubeObject, path: Path): unknown {
+function valueIn(object: KubeObject, path: ConfigPath): unknown {
   return path.reduce((at, step) => at?.[step], object);
 }
 
-function has(object: KubeObject, path: Path): boolean {
+function has(object: KubeObject, path: ConfigPath): boolean {
   return valueIn(object, path) !== undefined;
 }
 

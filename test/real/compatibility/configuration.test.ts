@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Settings } from '../../../src/config/settings.ts';
+import type { ControllerSettings } from '../../../src/config/controller-settings.ts';
 import { load, problemsOf, settingsOf } from '../../support/config/load.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { type OldManifest, podOf, readManifest } from './manifest.ts';
@@ -23,9 +23,9 @@ function startedWith(manifest: OldManifest) {
 
 interface Expected {
   readonly manifest: OldManifest;
-  readonly prometheus: Settings['prometheus'];
-  readonly vault: Partial<Settings['vault']>;
-  readonly kubernetes: Settings['kubernetes'];
+  readonly prometheus: ControllerSettings['prometheus'];
+  readonly vault: Partial<ControllerSettings['vault']>;
+  readonly kubernetes: ControllerSettings['kubernetes'];
   readonly warnings: readonly string[];
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type Loaded, loadSettings } from '../../../src/config/load-settings.ts';
-import type { Settings } from '../../../src/config/settings.ts';
+import type { ControllerSettings } from '../../../src/config/controller-settings.ts';
+import { type LoadedSettings, loadSettings } from '../../../src/config/load-settings.ts';
 import { CONFIG_ENVIRONMENT } from './config-text.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -10,7 +10,7 @@ export function load(
   text: string,
   environment: Readonly<Record<string, string | undefined>> = CONFIG_ENVIRONMENT,
   files: Files = {},
-): Loaded {
+): LoadedSettings {
   return loadSettings(text, environment, (path) => {
     const content = files[path];
     if (content !== undefined) return content;
@@ -19,14 +19,14 @@ export function load(
 }
 
 /** The settings of a valid configuration. */
-export function settingsOf(...args: Parameters<typeof load>): Settings {
+export function settingsOf(...args: Parameters<typeof load>): ControllerSettings {
   const loaded = load(...args);
   if (!loaded.ok) assert.fail(problemsOf(...args).join('\n'));
   return loaded.settings;
 }
 
 /** The text of the token in it. */
-export function tokenIn({ vault }: Settings): string {
+export function tokenIn({ vault }: ControllerSettings): string {
   assert.equal(vault.ownToken.kind, 'token');
   return vault.ownToken.token.reveal();
 }

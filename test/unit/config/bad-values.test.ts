@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatProblems, type Problem } from '../../../src/config/problem.ts';
+import { type ConfigProblem, formatProblems } from '../../../src/config/problem.ts';
 import {
   atTheEnd,
   inKubernetes,
@@ -235,7 +235,7 @@ test('the advice does not repeat an address from the environment', () => {
   ]);
 });
 
-function aProblem(line: number, column: number, key: string): Problem {
+function aProblem(line: number, column: number, key: string): ConfigProblem {
   return { at: { line, column }, key, wrong: 'is wrong', write: 'write it right' };
 }
 

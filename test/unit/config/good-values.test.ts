@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Settings } from '../../../src/config/settings.ts';
+import type { ControllerSettings } from '../../../src/config/controller-settings.ts';
 import {
   atTheEnd,
   CONFIG_ENVIRONMENT,
@@ -181,7 +181,7 @@ test('the Raft election reads its keys from a file, and encrypts with the first 
 });
 
 /** The keys for the source of the controller's token, in place of `token`. */
-const TOKENS: readonly [string, Settings['vault']['ownToken']][] = [
+const TOKENS: readonly [string, ControllerSettings['vault']['ownToken']][] = [
   ['tokenFile: /token', { kind: 'file', path: '/token' }],
   [
     'auth: {kubernetes: {role: kv}}',

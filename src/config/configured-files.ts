@@ -10,9 +10,9 @@ import {
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
-import { type Flaw, type Problem, repeatable } from './problem.ts';
-import { file } from './schema/values.ts';
-import { positionOf, scalarAt, type Tree } from './yaml/tree.ts';
+import { type ConfigProblem, type Flaw, safeToQuote } from './problem.ts';
+import { file } from './schema/value-types.ts';
+import { positionOf, scalarAt, type YamlTree } from './yaml/tree.ts';
 
 /** The files whose content is needed at start. */
 export interface ConfiguredFiles {
@@ -28,9 +28,9 @@ const FILE_OF_KEYS = 'file of keys (a line of `openssl rand -base64 32` for each
 
 /** Checks all files that the configuration names, and adds what is wrong to `problems`. */
 export function readConfiguredFiles(
-  tree: Tree,
+  tree: YamlTree,
   readFile: ReadFile,
-  problems: Problem[],
+  problems: ConfigProblem[],
 ): ConfiguredFiles {
   const read = <T>(key: string, parse: (text: string) => T, what = 'PEM file') => {
     const named = scalarAt(tree, key.split('.'));
@@ -38,7 +38,7 @@ export function readConfiguredFiles(
     try {
       return { path: named.text, content: parse(readFile(named.text)) };
     } catch (error) {
-      const name = repeatable(named.expandedFrom ?? named.text);
+      const name = safeToQuote(named.expandedFrom ?? named.text);
       problems.push({ at: positionOf(tree, key.split('.')), key, ...explain(error, name, what) });
       return undefined;
     }

@@ -10,7 +10,7 @@ import { compileGoRegex, compileWholeGoRegex } from '../go-regex.ts';
 interface Details {
   /** The refused text, if the message may begin with it. */
   readonly text?: string;
-  /** Whether `text` is only a part of the value. */
+  /** Whether `textLine` is only a part of the value. */
   readonly isPart?: boolean;
   /** A valid value. By default, the example in the reference. */
   readonly example?: string;
@@ -19,7 +19,7 @@ interface Details {
 }
 
 /** What is wrong with a value. */
-export class Refusal {
+export class InvalidValue {
   readonly wrong: string;
   readonly details: Details;
 
@@ -30,30 +30,30 @@ export class Refusal {
 }
 
 /** The schema of a single value. `title` names its type in the reference, such as `port`. */
-function value<T>(title: string, read: (text: string) => T | Refusal) {
+function value<T>(title: string, read: (text: string) => T | InvalidValue) {
   const result = z.transform((text: string): unknown =>
-    text === '' ? new Refusal('is empty') : read(text),
+    text === '' ? new InvalidValue('is empty') : read(text),
   );
-  const accepted = z.custom<T>((one) => !(one instanceof Refusal));
+  const accepted = z.custom<T>((one) => !(one instanceof InvalidValue));
   return z.pipe(z.pipe(z.string(), result), accepted).check(z.meta({ title }));
 }
 
 /** Reads with `parse`, which returns undefined if the value is wrong in the way that `wrong` says. */
 function reading<T>(title: string, parse: (text: string) => T | undefined, wrong: string) {
-  return value(title, (text) => parse(text) ?? new Refusal(wrong, { text }));
+  return value(title, (text) => parse(text) ?? new InvalidValue(wrong, { text }));
 }
 
-function readLine(text: string): string | Refusal {
+function readLine(text: string): string | InvalidValue {
   if (!/\p{Cc}/u.test(text)) return text;
-  return new Refusal('holds a line break or a control character', { text });
+  return new InvalidValue('holds a line break or a control character', { text });
 }
 
 /** Single-line text. Numbers and booleans count as text, too. */
-export const text = value('text', readLine);
+export const textLine = value('text', readLine);
 
 /** The path of a file. */
 export const file = value('file', (text) =>
-  isPem(text) ? new Refusal('holds the content of a file, not its path') : readLine(text),
+  isPem(text) ? new InvalidValue('holds the content of a file, not its path') : readLine(text),
 );
 
 const flag = reading('boolean', parseBoolean, 'is neither true nor false');
@@ -82,20 +82,20 @@ export const portOrOff = reading(
 
 export const ipAddress = value('IP address', (text) => {
   const address = text.replace(/^\[(.*)\]$/, '$1');
-  return isIP(address) === 0 ? new Refusal('is not an IP address', { text }) : address;
+  return isIP(address) === 0 ? new InvalidValue('is not an IP address', { text }) : address;
 });
 
 /** A credential. Messages never show it. */
 export const secret = value('text', (text) => {
   const problem = credentialProblem(text);
-  return problem === undefined ? new Secret(text) : new Refusal(problem);
+  return problem === undefined ? new Secret(text) : new InvalidValue(problem);
 });
 
-function readName(text: string): string | Refusal {
+function readName(text: string): string | InvalidValue {
   const name = text.toLowerCase();
   if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return name;
   const wrong = 'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)';
-  return new Refusal(wrong, { text });
+  return new InvalidValue(wrong, { text });
 }
 
 /** The name of a namespace or Service (RFC 1123 label). Converted to lower case. */
@@ -111,17 +111,17 @@ const LONGEST_MS = 2 ** 63 / 1e6;
 export const duration = value('duration', (text) => {
   const ms = /^\d+(\.\d+)?$/.test(text) ? Number(text) * 1_000 : parseGoDuration(text);
   const wrong = 'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number';
-  if (ms === undefined) return new Refusal(wrong, { text });
-  if (ms <= 0) return new Refusal('is not positive', { text });
-  if (ms < 1_000) return new Refusal('is shorter than a second', { text });
-  return ms > LONGEST_MS ? new Refusal('is too long', { text }) : ms;
+  if (ms === undefined) return new InvalidValue(wrong, { text });
+  if (ms <= 0) return new InvalidValue('is not positive', { text });
+  if (ms < 1_000) return new InvalidValue('is shorter than a second', { text });
+  return ms > LONGEST_MS ? new InvalidValue('is too long', { text }) : ms;
 });
 
 export const vaultAddress = value('URL', (text) => {
   const address = readVaultAddress(text);
   if ('text' in address) return address;
   const mayHoldPassword = text.includes('@');
-  return new Refusal(address.wrong, mayHoldPassword ? {} : { text, meant: address.meant });
+  return new InvalidValue(address.wrong, mayHoldPassword ? {} : { text, meant: address.meant });
 });
 
 /** A mount or a namespace in Vault, without leading and trailing slashes. */
@@ -153,31 +153,31 @@ const REGEX = '~^(staging|default)$';
  * A name, a glob, or `~` and a regular expression. As in the original kubernetes-vault, the
  * expression is not anchored and ignores case.
  */
-export const watchedNamespace = value('name', (text): WatchedNamespaces | Refusal => {
+export const watchedNamespace = value('name', (text): WatchedNamespaces | InvalidValue => {
   if (text.startsWith('~')) return unanchoredPattern(text);
   if (/[\^$|()\\]/.test(text)) {
     const wrong = 'needs a ~ before it if it is a regular expression';
-    return new Refusal(wrong, { text, example: REGEX });
+    return new InvalidValue(wrong, { text, example: REGEX });
   }
   // `**name**` is bold text that was copied, and would match more than the name.
   if (!/[*?]/.test(text) || text.includes('**')) {
     const name = readName(text);
-    return name instanceof Refusal ? name : { kind: 'one', name };
+    return name instanceof InvalidValue ? name : { kind: 'one', name };
   }
   const glob = readNamespaceGlob(text.toLowerCase());
-  return glob instanceof Refusal ? glob : { kind: 'matching', regex: glob.matches };
+  return glob instanceof InvalidValue ? glob : { kind: 'matching', regex: glob.matches };
 });
 
-function unanchoredPattern(text: string): WatchedNamespaces | Refusal {
-  if (text === '~') return new Refusal(NO_REGEX, { example: '"~.*"' });
+function unanchoredPattern(text: string): WatchedNamespaces | InvalidValue {
+  if (text === '~') return new InvalidValue(NO_REGEX, { example: '"~.*"' });
   const compiled = compileGoRegex(text.slice(1));
   if (typeof compiled === 'string') return unusable(text, compiled, REGEX);
   return { kind: 'matching', regex: compiled };
 }
 
-function globOver(allowed: RegExp, what: string): (text: string) => Pattern | Refusal {
+function globOver(allowed: RegExp, what: string): (text: string) => Pattern | InvalidValue {
   const wrong = `is not a glob over ${what}, with \`*\` and \`?\`)`;
-  return (text) => (allowed.test(text) ? compileGlob(text) : new Refusal(wrong, { text }));
+  return (text) => (allowed.test(text) ? compileGlob(text) : new InvalidValue(wrong, { text }));
 }
 
 const readApproleGlob = globOver(
@@ -191,23 +191,23 @@ export const serviceAccountPattern = value(
 );
 
 /** A glob for AppRoles. Compared in lower case, because Vault stores role names so. */
-export const approlePattern = value('glob', (text): Pattern | Refusal => {
+export const approlePattern = value('glob', (text): Pattern | InvalidValue => {
   const glob = readApproleGlob(text);
-  return glob instanceof Refusal ? glob : { ...compileGlob(text.toLowerCase()), source: text };
+  return glob instanceof InvalidValue ? glob : { ...compileGlob(text.toLowerCase()), source: text };
 });
 
 /** A glob or `~` and a regular expression, for whole names of namespaces. */
-export const namespacePattern = value('glob', (text): Pattern | Refusal => {
+export const namespacePattern = value('glob', (text): Pattern | InvalidValue => {
   if (!text.startsWith('~')) return readNamespaceGlob(text);
-  if (text === '~') return new Refusal(NO_REGEX, { example: '"*"' });
+  if (text === '~') return new InvalidValue(NO_REGEX, { example: '"*"' });
   const compiled = compileWholeGoRegex(text.slice(1));
   if (typeof compiled === 'string') return unusable(text, compiled, '"~team-(eu|us)"');
   return { source: text, matches: compiled };
 });
 
-function unusable(text: string, reason: string, example: string): Refusal {
+function unusable(text: string, reason: string, example: string): InvalidValue {
   const wrong = `is not a supported regular expression: ${reason}`;
-  return new Refusal(wrong, { text, example });
+  return new InvalidValue(wrong, { text, example });
 }
 
 const NAME = '[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?';
@@ -231,7 +231,7 @@ export const labelSelector = value('label selector', (text) => {
   const unfit = requirements.find((part) => !REQUIREMENTS.some((form) => form.test(part)));
   if (unfit === undefined) return text;
   const wrong = 'is not a requirement such as app=web, tier!=test, env in (a, b), team or !legacy';
-  return new Refusal(wrong, { text: unfit, isPart: true });
+  return new InvalidValue(wrong, { text: unfit, isPart: true });
 });
 
 /** The documentation of a key, for the reference, the chart's schema and error messages. */

@@ -1,11 +1,11 @@
 import type { AuthorizationRule, WatchedNamespaces } from '../base/pattern.ts';
 import type { OwnTokenSettings } from '../base/secret.ts';
-import type { ConfiguredFiles } from './files.ts';
+import type { ConfiguredFiles } from './configured-files.ts';
 import { defaultMetricsPort } from './rules.ts';
 import type { ValidConfiguration } from './schema/configuration.ts';
 
 /** The complete, validated configuration. */
-export interface Settings {
+export interface ControllerSettings {
   readonly vault: Readonly<ReturnType<typeof vaultSettings>>;
   readonly kubernetes: {
     readonly watch: WatchedNamespaces;
@@ -38,7 +38,7 @@ export interface RaftSettings {
 }
 
 /** Converts a configuration that has passed all checks. */
-export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): Settings {
+export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): ControllerSettings {
   const { kubernetes, tokens, health, status, peerPort, raftDir } = config;
   const { gossipPort, raftPort } = config.cluster;
   return {
