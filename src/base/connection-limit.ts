@@ -1,14 +1,14 @@
 import type { Agent } from 'node:http';
 
 /** The part of a socket that is needed here. */
-export interface Member {
+export interface LimitedSocket {
   readonly remoteAddress?: string | undefined;
   once(event: 'close', listener: () => void): unknown;
   destroy(): unknown;
 }
 
 interface ConnectionLimit extends Disposable {
-  add(member: Member): void;
+  add(member: LimitedSocket): void;
 }
 
 /**
@@ -18,9 +18,9 @@ interface ConnectionLimit extends Disposable {
  */
 export function connectionLimit(most: number): ConnectionLimit {
   /** By address, the oldest first. */
-  const byAddress = new Map<string, Set<Member>>();
+  const byAddress = new Map<string, Set<LimitedSocket>>();
   let size = 0;
-  const remove = (address: string, member: Member) => {
+  const remove = (address: string, member: LimitedSocket) => {
     const members = byAddress.get(address);
     if (!members?.delete(member)) return;
     size -= 1;

@@ -1,7 +1,7 @@
 import type { Cancel, Clock, Timing } from './clock.ts';
 
 /** A pure state machine. It never awaits, reads a clock, draws a number or logs: its runner does. */
-export interface Core<Input, Action> {
+export interface PureCore<Input, Action> {
   /**
    * Takes one input, and returns what to do, in order.
    * @param now ms on a monotonic clock, never less than before
@@ -18,7 +18,7 @@ export interface Wake {
 }
 
 interface DriverParts<Input, Action> extends Timing {
-  readonly core: Core<Input | Wake, Action>;
+  readonly core: PureCore<Input | Wake, Action>;
   readonly perform: (action: Action) => void;
 }
 

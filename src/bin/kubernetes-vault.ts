@@ -8,9 +8,9 @@ import { version } from '../base/version.ts';
 import { type LoadedSettings, loadSettings } from '../config/load-settings.ts';
 import { formatProblems } from '../config/problem.ts';
 import { standardOutput } from '../telemetry/standard-output.ts';
-import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
-import { startController } from './controller/controller.ts';
-import { loadRaft } from './controller/election.ts';
+import { type CommandLine, parseCommandLine } from './command-line/parse-command-line.ts';
+import { startController } from './controller/start-controller.ts';
+import { loadRaft } from './controller/start-election.ts';
 
 const EXIT = { stopped: 0, failed: 1, badConfiguration: 2 } as const;
 
@@ -36,7 +36,7 @@ async function carryOut(command: CommandLine): Promise<number> {
     case 'inject':
       return (await onDemand()).inject(command.options);
     case 'status':
-      return (await onDemand()).status(command.options);
+      return (await onDemand()).runStatus(command.options);
     case 'members': {
       const { runMembers } = await loadRaft();
       const environment = { variables, clock: systemClock, print, complain };

@@ -3,8 +3,8 @@ import type { Timing } from '../base/clock.ts';
 import { TokenBucket } from '../base/token-bucket.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import type { CredentialSource, VaultFailure } from './credential-source.ts';
+import type { DeliveryReport, RoleProblem, VaultProblem } from './delivery-report.ts';
 import { FairQueue, type Ticket } from './fair-queue.ts';
-import type { Report, RoleProblem, VaultProblem } from './report.ts';
 
 export interface MintTicket extends Ticket {
   readonly role: RoleName;
@@ -14,7 +14,7 @@ export interface MintTicket extends Ticket {
 
 export interface QueueParts extends Timing {
   readonly vault: CredentialSource;
-  readonly report: (report: Report) => void;
+  readonly report: (report: DeliveryReport) => void;
 }
 
 /** No mints for a while. Then a single mint, the trial, shows whether the problem is gone. */

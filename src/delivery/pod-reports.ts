@@ -1,7 +1,12 @@
 import type { Clock } from '../base/clock.ts';
 import { type Delivery, type KnownPod, podRef } from './delivery.ts';
+import {
+  type DelayReason,
+  type DeliveryReport,
+  type PodAndRole,
+  topicOf,
+} from './delivery-report.ts';
 import { isNormalAtStart } from './eligibility.ts';
-import { type Reason, type Report, type Subject, topicOf } from './report.ts';
 
 /** About 5 s: on a busy node a container takes seconds until it listens. */
 const REFUSALS_BEFORE_REPORT = 9;
@@ -13,14 +18,17 @@ const MOST_EVENTS = 1_000;
 
 /** Decides what is reported about a pod, and by which controller: each problem once, and each success. */
 export class PodReports {
-  readonly #report: (report: Report) => void;
+  readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
   readonly #isLeading: () => boolean;
   #leadingSince = 0;
   /** Pods that the leader has served, and by when it should have written their Events. */
-  readonly #servedByLeader: { readonly report: Report & Subject; readonly dueAt: number }[] = [];
+  readonly #servedByLeader: {
+    readonly report: DeliveryReport & PodAndRole;
+    readonly dueAt: number;
+  }[] = [];
 
-  constructor(report: (report: Report) => void, clock: Clock, isLeading: () => boolean) {
+  constructor(report: (report: DeliveryReport) => void, clock: Clock, isLeading: () => boolean) {
     this.#report = report;
     this.#clock = clock;
     this.#isLeading = isLeading;
@@ -52,7 +60,7 @@ export class PodReports {
   }
 
   /** Once for each kind of reason, start of the init container, and leader. */
-  waiting(delivery: Delivery, reason: Reason): void {
+  waiting(delivery: Delivery, reason: DelayReason): void {
     if (!this.#isLeading()) return;
     if (reason.kind === 'not-listening' && delivery.refusals < REFUSALS_BEFORE_REPORT) return;
     // What holds back a queued pod is the queue's to say.
@@ -107,7 +115,7 @@ export class PodReports {
     if (!wasWaiting && !hasWarned) return;
     // No other controller can have pushed, so this container succeeded without a credential.
     if (wasWaiting && this.#isLeading() && seenAt > this.#leadingSince + TAKEOVER_MS) return;
-    const report: Report = {
+    const report: DeliveryReport = {
       kind: 'delivered-by-another',
       ...subject,
       containerStartedAt: target.startedAt,

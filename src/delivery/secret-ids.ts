@@ -6,7 +6,7 @@ import {
   successfulStart,
 } from '../kube/pod-facts.ts';
 import { PUSH_DEADLINE_MS } from '../wire/answer.ts';
-import { vaultFailure, type WrappingToken } from './credential-source.ts';
+import { toVaultFailure, type WrappingToken } from './credential-source.ts';
 import type { QueueParts } from './mint-queue.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -23,18 +23,18 @@ interface Loan {
   isEnding: boolean;
 }
 
-type Parts = QueueParts & { readonly queue: WorkQueue };
+type SecretIdsParts = QueueParts & { readonly queue: WorkQueue };
 
 /**
  * Destroys the secret_ids that no one will use. One that was sent is kept until no init container can be
  * using it: the fault that lost an answer may delay the watch, too.
  */
 export class SecretIds {
-  readonly #parts: Parts;
+  readonly #parts: SecretIdsParts;
   /** By the pod's UID. */
   readonly #loans = new Map<string, readonly Loan[]>();
 
-  constructor(parts: Parts) {
+  constructor(parts: SecretIdsParts) {
     this.#parts = parts;
   }
 
@@ -92,7 +92,7 @@ export class SecretIds {
           if (isUnused()) await vault.destroy(token);
         });
       } catch (error) {
-        const { retryable, detail } = vaultFailure(error);
+        const { retryable, detail } = toVaultFailure(error);
         if (retryable && tries < TRIES) await pause(clock, RETRY_MS * tries);
         else return report({ kind: 'clean-up-failed', role, accessor, detail });
       }

@@ -18,7 +18,7 @@ import { checkCertificate, checkClock, httpProbe, type SeenCertificate } from '.
 const DEADLINE_MS = 10_000;
 
 /** Returns the error instead of throwing it: for the doctor, it is one more thing to report. */
-export async function ask(
+export async function askApiServer(
   client: KubeClient,
   request: Omit<KubeRequest, 'deadlineMs'>,
 ): Promise<Fields | KubeError> {
@@ -88,7 +88,7 @@ function checkVersion(origin: string, status: number, body: string): Finding {
  */
 export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
   if (client === undefined) return [];
-  const server = await ask(client, { name: 'get the version', path: '/version' });
+  const server = await askApiServer(client, { name: 'get the version', path: '/version' });
   if (isKubeError(server) || isTooOld(server['gitVersion'])) return [];
   const all = collectionAt(client, '/api/v1/nodes', (node) => ({
     name: text(fields(fields(node)['metadata'])['name']),

@@ -25,14 +25,14 @@ interface Bad {
   readonly remedy: string;
 }
 
-export interface About {
+export interface FindingBuilder {
   ok(reason: string): Finding;
   skipped(reason: string): Finding;
   warning(reason: string, remedy: string): Finding;
   failed(reason: string, remedy: string): Finding;
 }
 
-export function about(check: string, subject?: string): About {
+export function about(check: string, subject?: string): FindingBuilder {
   const named: Named = subject === undefined ? { check } : { check, subject };
   return {
     ok: (reason) => ({ ...named, result: 'ok', reason }),
@@ -42,7 +42,7 @@ export function about(check: string, subject?: string): About {
   };
 }
 
-export function nameOf({ check, subject }: Finding): string {
+export function findingName({ check, subject }: Finding): string {
   return subject === undefined ? check : `${check} ${subject}`;
 }
 
@@ -67,11 +67,11 @@ export function renderTable(
   findings: readonly Finding[],
   { headline, colours }: { readonly headline: string | undefined; readonly colours: boolean },
 ): string {
-  const width = Math.min(WIDEST, Math.max(0, ...findings.map((one) => nameOf(one).length)));
+  const width = Math.min(WIDEST, Math.max(0, ...findings.map((one) => findingName(one).length)));
   const paint = (finding: Finding, text: string) =>
     colours ? styleText(COLOURS[finding.result], text, { validateStream: false }) : text;
   const lines = findings.flatMap((finding) => {
-    const head = `${paint(finding, MARKS[finding.result])} ${nameOf(finding).padEnd(width)}  `;
+    const head = `${paint(finding, MARKS[finding.result])} ${findingName(finding).padEnd(width)}  `;
     const first = `${head}${finding.reason}`;
     if (!('remedy' in finding)) return [first];
     return [first, `${' '.repeat(width + 4)}→ ${finding.remedy}`];
@@ -88,14 +88,14 @@ function summary(findings: readonly Finding[]): string {
 }
 
 /** The first failure of a pod, or else its first warning. */
-export function headline(pod: string, findings: readonly Finding[]): string {
+export function podHeadline(pod: string, findings: readonly Finding[]): string {
   const first =
     findings.find(({ result }) => result === 'failed') ??
     findings.find(({ result }) => result === 'warning');
   if (first === undefined) return `${pod}: nothing is wrong${advice(findings)}`;
   const remedy = 'remedy' in first ? `\n  → ${first.remedy}` : '';
   const degree = first.result === 'failed' ? '' : 'nothing is wrong, but ';
-  return `${pod}: ${degree}${nameOf(first)}: ${first.reason}${remedy}`;
+  return `${pod}: ${degree}${findingName(first)}: ${first.reason}${remedy}`;
 }
 
 /** There is no port check if the pod already has its credential. */

@@ -3,7 +3,7 @@ import { formatDuration } from '../base/duration.ts';
 import { hostPort, unfitPodIp } from '../base/ip.ts';
 import { count, elements, fields, text, time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Target } from '../delivery/pusher.ts';
+import type { PushTarget } from '../delivery/pusher.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { podScope } from '../kube/follow-pods.ts';
@@ -12,20 +12,20 @@ import { RISKS, vaultAccessors } from '../tokens/accessors.ts';
 import { type ClaimingPod, decodeClaimingPod, KEEP_ALIVE } from '../tokens/claim.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { parseRoleName } from '../wire/role-name.ts';
-import { ask } from './api-server.ts';
-import type { DoctorParts } from './context.ts';
-import { checkElectionForPod, examineElection } from './election.ts';
+import { askApiServer } from './api-server.ts';
+import type { DoctorParts } from './doctor-parts.ts';
+import { checkElectionForPod, examineElection } from './examine-election.ts';
+import { examineKubernetes } from './examine-kubernetes.ts';
+import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
-import { examineKubernetes } from './kubernetes.ts';
 import {
   checkSteps,
   eligibilityIfRunning,
-  type Found,
-  ineligible,
+  type FoundPod,
+  ineligibleFinding,
   nativeSidecar,
 } from './pod-steps.ts';
 import { httpProbe, type TlsProbe, tlsProbe } from './probe.ts';
-import { examineVault } from './vault.ts';
 import { examineAppRole, examineKeepAlive } from './vault-policy.ts';
 
 type PodName = Pick<PodFacts, 'namespace' | 'name'>;
@@ -57,12 +57,12 @@ export async function findPod(
   client: KubeClient,
   { namespace, name }: PodName,
   labelSelector: string | undefined,
-): Promise<[exists: Finding, found?: Found]> {
+): Promise<[exists: Finding, found?: FoundPod]> {
   const it = about('pod.exists');
   const remedy = 'check the findings about the API server and permissions';
   const unread = ({ message }: Error) => it.failed(`it cannot be read: ${message}`, remedy);
   const list = (query: Record<string, string>) =>
-    ask(client, {
+    askApiServer(client, {
       name: 'list pods',
       path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`,
       query: { fieldSelector: `metadata.name=${name}`, ...query },
@@ -111,7 +111,7 @@ async function examinePodToken(parts: DoctorParts, pod: ClaimingPod): Promise<Fi
 async function examineDelivery(
   parts: DoctorParts,
   client: KubeClient,
-  found: Found,
+  found: FoundPod,
 ): Promise<Finding[]> {
   const { settings, clock } = parts;
   const vault = await examineVault(parts);
@@ -124,7 +124,7 @@ async function examineDelivery(
   return [...findings, checkElectionForPod(election), await examinePort(parts, found)];
 }
 
-async function examinePort(parts: DoctorParts, { pod, json }: Found): Promise<Finding> {
+async function examinePort(parts: DoctorParts, { pod, json }: FoundPod): Promise<Finding> {
   const { eligibility, inPod, clock } = parts;
   const it = about('pod.port');
   const [ip] = pod.ips;
@@ -140,7 +140,7 @@ async function examinePort(parts: DoctorParts, { pod, json }: Found): Promise<Fi
   // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
   const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
   const keepsRenewing = ready.kind === 'answered' && ready.body === 'ok';
-  return keepsRenewing ? ineligible(it, 'sidecar-not-native', pod.initContainer) : port;
+  return keepsRenewing ? ineligibleFinding(it, 'sidecar-not-native', pod.initContainer) : port;
 }
 
 const PORT_REMEDY: Readonly<Partial<Record<ConnectionProblem, string>>> = {
@@ -166,7 +166,7 @@ const CONNECTION_WORDS: Partial<Record<ConnectionProblem, string>> = {
  * Checks the port that the secret_id is pushed to.
  * @param inPod whether this runs in the controller's pod; from elsewhere, pods may not be reachable
  */
-export function checkPort({ ip, port }: Target, probe: TlsProbe, inPod: boolean): Finding {
+export function checkPort({ ip, port }: PushTarget, probe: TlsProbe, inPod: boolean): Finding {
   const it = about('pod.port');
   const address = hostPort(ip, port);
   if (probe.kind === 'connected') {
@@ -200,7 +200,7 @@ export async function examineLastEvent(
   now: number,
 ): Promise<Finding> {
   const it = about('pod.last-event');
-  const list = await ask(client, {
+  const list = await askApiServer(client, {
     name: 'list Events',
     path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`,
     query: { fieldSelector: `involvedObject.uid=${uid}` },

@@ -18,9 +18,9 @@ import {
   type RunningContainer,
 } from '../kube/pod-facts.ts';
 import type { ClaimingPod } from '../tokens/claim.ts';
-import { type About, about, type Finding } from './finding.ts';
+import { about, type Finding, type FindingBuilder } from './finding.ts';
 
-export interface Found {
+export interface FoundPod {
   /** As the controller sees it. */
   readonly pod: ClaimingPod;
   /** As the API server has it. */
@@ -35,7 +35,7 @@ export interface Found {
  * @param now the wall clock, in milliseconds since the Unix epoch
  */
 export function checkSteps(
-  found: Found,
+  found: FoundPod,
   scope: PodScope,
   options: EligibilityOptions,
   now: number,
@@ -72,7 +72,7 @@ export function eligibilityIfRunning(pod: PodFacts, options: EligibilityOptions)
   return checkEligibility(facts, options);
 }
 
-function checkWatched({ pod, selected }: Found, scope: PodScope): Finding {
+function checkWatched({ pod, selected }: FoundPod, scope: PodScope): Finding {
   const it = about('pod.watched');
   if (!scope.includes(pod.namespace)) {
     const remedy = 'include it in kubernetes.watchNamespace';
@@ -96,27 +96,31 @@ function checkAnnotations({ approle, initContainer }: PodFacts, result: Eligibil
     const reason = 'it has no annotations for kubernetes-vault, so it requests no credential';
     return it.failed(reason, explainIneligible('no-approle-annotation', '').remedy);
   }
-  if (initContainer === undefined) return ineligible(it, 'no-init-container-annotation');
+  if (initContainer === undefined) return ineligibleFinding(it, 'no-init-container-annotation');
   if (result.kind === 'ineligible' && ANNOTATION_REASONS.includes(result.reason)) {
-    return ineligible(it, result.reason, result.detail);
+    return ineligibleFinding(it, result.reason, result.detail);
   }
   const [role, container] = [sanitize(approle ?? ''), sanitize(initContainer)];
   return it.ok(`it requests the AppRole ${role} for its init container ${container}`);
 }
 
-export function ineligible(it: About, reason: IneligibleReason, detail = ''): Finding {
+export function ineligibleFinding(
+  it: FindingBuilder,
+  reason: IneligibleReason,
+  detail = '',
+): Finding {
   const { message, remedy } = explainIneligible(reason, sanitize(detail));
   return it.failed(message, remedy);
 }
 
-function checkContainer({ pod, json }: Found, now: number): Finding {
+function checkContainer({ pod, json }: FoundPod, now: number): Finding {
   const it = about('pod.init-container');
   const { container, failure } = pod;
   if (pod.initContainer === undefined) return it.skipped('no annotation names it');
   const name = sanitize(pod.initContainer);
   if (pod.deleting) return it.failed('the pod is being deleted', 'no action needed');
-  if (pod.sidecarNotNative) return ineligible(it, 'sidecar-not-native', name);
-  if (container.kind === 'absent') return ineligible(it, 'init-container-absent', name);
+  if (pod.sidecarNotNative) return ineligibleFinding(it, 'sidecar-not-native', name);
+  if (container.kind === 'absent') return ineligibleFinding(it, 'init-container-absent', name);
   const said = failure === undefined ? '' : `; it said: ${failure.message}`;
   if (container.kind === 'running') return checkRunning(it, container, said, now);
   if (container.kind === 'waiting') {
@@ -129,7 +133,12 @@ function checkContainer({ pod, json }: Found, now: number): Finding {
 }
 
 /** @param said the last words of the previous start, if that has failed */
-function checkRunning(it: About, container: RunningContainer, said: string, now: number): Finding {
+function checkRunning(
+  it: FindingBuilder,
+  container: RunningContainer,
+  said: string,
+  now: number,
+): Finding {
   if (isStartedSidecar(container)) {
     return it.ok('it is a sidecar that has started: the pod has its credential');
   }
@@ -155,9 +164,9 @@ function kubeletsReason(json: Fields, container: string): string {
 
 function checkIp({ ips: [ip] }: PodFacts, { allowLoopback }: EligibilityOptions): Finding {
   const it = about('pod.ip');
-  if (ip === undefined) return ineligible(it, 'no-ip');
+  if (ip === undefined) return ineligibleFinding(it, 'no-ip');
   const unfit = unfitPodIp(ip, allowLoopback);
-  return unfit === undefined ? it.ok(ip) : ineligible(it, 'unfit-ip', `${ip} ${unfit}`);
+  return unfit === undefined ? it.ok(ip) : ineligibleFinding(it, 'unfit-ip', `${ip} ${unfit}`);
 }
 
 function checkAuthorization(result: Eligibility, { authorization }: EligibilityOptions): Finding {

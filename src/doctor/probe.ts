@@ -9,7 +9,7 @@ import { type FailedConnection, failedConnection, LateError } from '../base/conn
 import { formatDuration } from '../base/duration.ts';
 import { readHead } from '../base/read-head.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Target } from '../delivery/pusher.ts';
+import type { PushTarget } from '../delivery/pusher.ts';
 import { about, type Finding, hasFailed } from './finding.ts';
 
 /** The result of a GET request without credentials. */
@@ -80,7 +80,7 @@ export type TlsProbe =
 const TLS_DEADLINE_MS = 3_000;
 
 /** Connects and disconnects, without sending data. */
-export async function tlsProbe({ ip: host, port }: Target, clock: Clock): Promise<TlsProbe> {
+export async function tlsProbe({ ip: host, port }: PushTarget, clock: Clock): Promise<TlsProbe> {
   const socket = connectTls({ host, port, rejectUnauthorized: false });
   const giveUp = () => socket.destroy(new LateError(TLS_DEADLINE_MS));
   socket.once('close', clock.callAt(clock.now() + TLS_DEADLINE_MS, giveUp));
@@ -139,7 +139,7 @@ function seenCertificate(socket: TLSSocket): SeenCertificate | undefined {
 const WEEK_MS = 7 * 24 * 3_600_000;
 
 /** What the certificate is verified by, and how to fix that. */
-export interface Trust {
+export interface TrustSource {
   /** Completes "it is verified by …". */
   readonly by: string;
   readonly remedy: string;
@@ -149,7 +149,7 @@ export interface Trust {
 export function checkCertificate(
   check: string,
   { untrusted, notBefore, notAfter, names }: SeenCertificate,
-  trust: Trust,
+  trust: TrustSource,
   now: number,
 ): Finding {
   const it = about(check);

@@ -12,12 +12,12 @@ import {
 import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { examineKubelets } from './api-server.ts';
-import type { DoctorCommand, DoctorParts } from './context.ts';
-import { examineElection, examineRaftDir } from './election.ts';
-import { about, type Finding, hasFailed, headline, renderJson, renderTable } from './finding.ts';
-import { examineKubernetes } from './kubernetes.ts';
+import type { DoctorCommand, DoctorParts } from './doctor-parts.ts';
+import { examineElection, examineRaftDir } from './examine-election.ts';
+import { examineKubernetes } from './examine-kubernetes.ts';
+import { examineVault } from './examine-vault.ts';
+import { about, type Finding, hasFailed, podHeadline, renderJson, renderTable } from './finding.ts';
 import { examinePod } from './one-pod.ts';
-import { examineVault } from './vault.ts';
 import { examineAppRole, examineKeepAlive, examinePki } from './vault-policy.ts';
 import { examinePods } from './waiting-pods.ts';
 
@@ -41,7 +41,7 @@ export async function runDoctor(
   const found = configFindings(configName, loaded);
   if (loaded.ok) found.push(...(await examine(command, loaded.settings, variables)));
   const colours = isTerminal && !variables['NO_COLOR'];
-  const first = pod && headline(`${pod.namespace}/${pod.name}`, found);
+  const first = pod && podHeadline(`${pod.namespace}/${pod.name}`, found);
   print(output === 'json' ? renderJson(found) : renderTable(found, { headline: first, colours }));
   if (!loaded.ok) return EXIT.badConfiguration;
   return hasFailed(found) ? EXIT.failed : EXIT.fine;

@@ -6,7 +6,7 @@ import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vau
 import { readCaCertificate } from '../vault/pki.ts';
 import { allows, readCapabilities } from '../vault/token.ts';
 import { type RoleName, secretIdPath } from '../wire/role-name.ts';
-import { type About, about, type Finding } from './finding.ts';
+import { about, type Finding, type FindingBuilder } from './finding.ts';
 
 export async function examineAppRole(
   client: VaultClient | undefined,
@@ -107,7 +107,7 @@ async function accessTo(client: VaultClient, role: string, paths: string[]): Pro
   }
 }
 
-function cannotCheck(it: About, { detail }: VaultError): Finding {
+function cannotCheck(it: FindingBuilder, { detail }: VaultError): Finding {
   return it.failed(`cannot check what the token may do: ${detail}`, 'check that Vault is healthy');
 }
 

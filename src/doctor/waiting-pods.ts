@@ -10,7 +10,7 @@ import { listAll } from '../kube/collections.ts';
 import type { Collection } from '../kube/list-watch.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
-import type { DoctorParts } from './context.ts';
+import type { DoctorParts } from './doctor-parts.ts';
 import { about, type Finding } from './finding.ts';
 
 /** The running and pending pods in the watched namespaces. */

@@ -1,4 +1,4 @@
-import type { Check } from '../telemetry/health.ts';
+import type { ReadinessCheck } from '../telemetry/health.ts';
 
 /**
  * Elects one of several controllers as the leader, which alone serves pods. The records of the engines
@@ -15,7 +15,7 @@ export interface Election {
    */
   handOver(): Promise<void>;
   /** Whether this controller leads, or follows the leader. */
-  readonly check: Check;
+  readonly check: ReadinessCheck;
   /** Stops at once. If this controller leads, others take over when its time is up. */
   stop(): void;
 }

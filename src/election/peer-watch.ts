@@ -1,6 +1,6 @@
 import { type Backoff, backoffDelay } from '../base/backoff.ts';
 import type { Timing } from '../base/clock.ts';
-import { type Core, type Driver, drive } from '../base/driver.ts';
+import { type Driver, drive, type PureCore } from '../base/driver.ts';
 import { parseHostPort } from '../base/ip.ts';
 import type { Holder } from './lease/messages.ts';
 import { type ConnectionEnd, type Hello, type PeerTransport, readHello } from './peer-port.ts';
@@ -44,7 +44,7 @@ type State =
  * the port refuses after it once sent its hello, or if another process sends one. (A firewall would refuse
  * from the start.) Missing heartbeats are a weaker sign: the network between the two may be broken.
  */
-export class PeerWatch implements Core<PeerInput, PeerAction> {
+export class PeerWatch implements PureCore<PeerInput, PeerAction> {
   readonly #identity: string;
   #state: State = { kind: 'pausing', until: Number.NEGATIVE_INFINITY };
   #connections = 0;

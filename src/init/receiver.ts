@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Cancel, Clock } from '../base/clock.ts';
-import type { Member } from '../base/connection-limit.ts';
+import type { LimitedSocket } from '../base/connection-limit.ts';
 import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
 import type { Logger } from '../base/logger.ts';
@@ -207,7 +207,7 @@ async function readBody(request: IncomingMessage): Promise<Body | undefined> {
 }
 
 /** The part of a socket that the limit needs. */
-export interface Connection extends Member {
+export interface Connection extends LimitedSocket {
   readonly localAddress?: string | undefined;
   readonly remotePort?: number | undefined;
 }

@@ -2,7 +2,7 @@
 import { formatDuration } from '../base/duration.ts';
 import {
   type ControllerStatus,
-  type Delivered,
+  type DeliveredPod,
   FAILURES_FOR_MS,
   MOST_FAILURE_ROWS,
   type PodGroups,
@@ -86,12 +86,12 @@ export function omitted({ omittedGroups }: PodGroups): string | undefined {
 }
 
 /** Of the times until the exchange, by nearest rank. */
-export function percentile(deliveries: readonly Delivered[], percent: number): number {
+export function percentile(deliveries: readonly DeliveredPod[], percent: number): number {
   const sorted = deliveries.map(({ exchangedMs }) => exchangedMs).sort((a, b) => a - b);
   return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? 0;
 }
 
-export function deliveryTimes(deliveries: readonly Delivered[]): string | undefined {
+export function deliveryTimes(deliveries: readonly DeliveredPod[]): string | undefined {
   if (deliveries.length === 0) return undefined;
   const [median, p99] = [50, 99].map((percent) => ms(percentile(deliveries, percent)));
   return `median ${median}, p99 ${p99}, over ${counted(deliveries.length, 'delivery', 'deliveries')}`;

@@ -7,7 +7,7 @@ import { readHead } from '../base/read-head.ts';
 
 const DEADLINE_MS = 5_000;
 
-export interface Asking {
+export interface GetTextOptions {
   readonly clock: Clock;
   readonly signal?: AbortSignal;
 }
@@ -18,7 +18,12 @@ export interface Asking {
  */
 export async function getText(
   url: string,
-  { clock, signal, mostBytes, tls }: Asking & { mostBytes: number; tls?: ConnectionOptions },
+  {
+    clock,
+    signal,
+    mostBytes,
+    tls,
+  }: GetTextOptions & { mostBytes: number; tls?: ConnectionOptions },
 ): Promise<{ readonly status: number; readonly text: string }> {
   const request = (tls ? https : http).get(url, { ...tls, signal, agent: false });
   const late = () => request.destroy(new LateError(DEADLINE_MS));

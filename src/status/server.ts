@@ -1,7 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { messageOf } from '../base/errors.ts';
-import { plain, SERVER_LIMITS, type TextAnswer, textHandler } from '../telemetry/http-server.ts';
+import {
+  plainTextAnswer,
+  SERVER_LIMITS,
+  type TextAnswer,
+  textHandler,
+} from '../telemetry/http-server.ts';
 import type { Status } from './status.ts';
 
 /** @throws Error that says why there is no status, and what to do */
@@ -40,7 +45,7 @@ export function statusServer(read: ReadStatus, onFault: (error: unknown) => void
     '/status.json': (query: URLSearchParams) =>
       read(query.get('filter') ?? '').then(
         (status) => ok('application/json', JSON.stringify(status)),
-        (error: unknown) => plain(503, messageOf(error)),
+        (error: unknown) => plainTextAnswer(503, messageOf(error)),
       ),
   };
   const handle = textHandler(routes, onFault);

@@ -10,7 +10,7 @@ export interface Status {
   /** The `time` of a pod is when its secret or token expires. */
   readonly expiring: PodGroups & SurveyState;
   /** The latest first, as in `failures`. */
-  readonly deliveries: readonly Delivered[];
+  readonly deliveries: readonly DeliveredPod[];
   readonly failures: readonly Failures[];
 }
 
@@ -77,7 +77,7 @@ export interface SurveyState {
 }
 
 /** The milliseconds count from `seen`, when the controller saw the init container start. */
-export interface Delivered extends PodName {
+export interface DeliveredPod extends PodName {
   readonly seen: string;
   readonly mintedMs: number;
   readonly pushedMs: number;
@@ -107,20 +107,20 @@ export function unreachable(pod: string, why: string): ControllerStatus {
   return { pod, unreachable: why, checks: [], credentials: [] };
 }
 
-export function deliveryKey({ namespace, name, seen }: Delivered): string {
+export function deliveryKey({ namespace, name, seen }: DeliveredPod): string {
   return `${namespace}/${name} ${seen}`;
 }
 
-export type Filter = (pod: PodName) => boolean;
+export type PodFilter = (pod: PodName) => boolean;
 
 /** A pod must match every word: a part of `NAMESPACE/NAME` or of the role, or a whole name as in `role:web`. */
-export function parseFilter(text: string): Filter {
+export function parseFilter(text: string): PodFilter {
   const words = text.toLowerCase().match(/(?:\w+:\s*)?\S+/g) ?? [];
   const tests = words.map(testOf);
   return (pod) => tests.every((test) => test(pod));
 }
 
-function testOf(word: string): Filter {
+function testOf(word: string): PodFilter {
   const [key, wanted] = word.split(/:\s*/);
   if (wanted && key === 'namespace') return (pod) => pod.namespace === wanted;
   if (wanted && key === 'role') return (pod) => pod.role.toLowerCase() === wanted;

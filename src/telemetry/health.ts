@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import type { Logger } from '../base/logger.ts';
 import {
   type Endpoint,
-  plain,
+  plainTextAnswer,
   SERVER_LIMITS,
   serve,
   type TextAnswer,
@@ -10,7 +10,7 @@ import {
 } from './http-server.ts';
 
 /** A condition for the controller to be ready. */
-export interface Check {
+export interface ReadinessCheck {
   /** Shown by `/readyz?verbose`. */
   readonly name: string;
   /** Called for each request, so it must be fast. The reason must not contain secrets. */
@@ -52,11 +52,11 @@ export class Readiness<Work extends string> {
  */
 export async function startHealthServer(
   endpoint: Endpoint,
-  checks: readonly Check[],
+  checks: readonly ReadinessCheck[],
   logger: Logger,
 ): Promise<Disposable> {
   const routes = {
-    '/healthz': () => plain(200, 'ok'),
+    '/healthz': () => plainTextAnswer(200, 'ok'),
     '/readyz': (query: URLSearchParams) => readiness(checks, query.has('verbose')),
   };
   const handler = textHandler(routes, (error) =>
@@ -66,13 +66,13 @@ export async function startHealthServer(
 }
 
 /** Lists all checks if one fails or with `?verbose`. The kubelet puts this text into an Event. */
-function readiness(checks: readonly Check[], verbose: boolean): TextAnswer {
+function readiness(checks: readonly ReadinessCheck[], verbose: boolean): TextAnswer {
   const results = checks.map((check) => ({ name: check.name, state: check.state() }));
   const isReady = results.every(({ state }) => state === 'ok');
-  if (isReady && !verbose) return plain(200, 'ok');
+  if (isReady && !verbose) return plainTextAnswer(200, 'ok');
   const lines = results.map(({ name, state }) =>
     state === 'ok' ? `[+]${name} ok` : `[-]${name} failed: ${state.reason}`,
   );
   const verdict = `readyz check ${isReady ? 'passed' : 'failed'}`;
-  return plain(isReady ? 200 : 503, `${[...lines, verdict].join('\n')}\n`);
+  return plainTextAnswer(isReady ? 200 : 503, `${[...lines, verdict].join('\n')}\n`);
 }

@@ -38,7 +38,7 @@ export function textHandler(routes: Routes, onFault: (error: unknown) => void): 
     respond(routes, request)
       .catch((error: unknown) => {
         onFault(error);
-        return plain(500, 'internal error\n');
+        return plainTextAnswer(500, 'internal error\n');
       })
       .then((answer) => send(request, response, answer))
       .catch(onFault);
@@ -48,8 +48,8 @@ export function textHandler(routes: Routes, onFault: (error: unknown) => void): 
 async function respond(routes: Routes, request: IncomingMessage): Promise<TextAnswer> {
   const [path = '', query = ''] = (request.url ?? '').split('?', 2);
   const route = Object.hasOwn(routes, path) ? routes[path] : undefined;
-  if (route === undefined) return plain(404, `try ${Object.keys(routes).join(', ')}\n`);
-  if (!isRead(request)) return plain(405, 'GET or HEAD only\n');
+  if (route === undefined) return plainTextAnswer(404, `try ${Object.keys(routes).join(', ')}\n`);
+  if (!isRead(request)) return plainTextAnswer(405, 'GET or HEAD only\n');
   return await route(new URLSearchParams(query));
 }
 
@@ -57,7 +57,7 @@ function isRead({ method }: IncomingMessage): boolean {
   return method === 'GET' || method === 'HEAD';
 }
 
-export function plain(status: number, text: string): TextAnswer {
+export function plainTextAnswer(status: number, text: string): TextAnswer {
   return { status, type: 'text/plain; charset=utf-8', text };
 }
 

@@ -2,7 +2,7 @@ import { fields, text } from '../base/json.ts';
 import type { StrictFields } from '../base/strict-fields.ts';
 import { ask, type VaultClient } from '../vault/client/vault-client.ts';
 import { FinalVaultError } from '../vault/client/vault-error.ts';
-import { type Claim, KEEP_ALIVE } from './claim.ts';
+import { KEEP_ALIVE, type TokenClaim } from './claim.ts';
 
 const VERBS = ['lookup', 'renew', 'revoke'] as const;
 const pathOf = (verb: string) => `auth/token/${verb}-accessor`;
@@ -39,13 +39,13 @@ export const RISKS = {
   ],
 } as const;
 
-export type Risk = keyof typeof RISKS;
+export type TokenRisk = keyof typeof RISKS;
 
-export type Lookup =
-  | { readonly isOwn: false; readonly risk: Risk }
+export type AccessorLookup =
+  | { readonly isOwn: false; readonly risk: TokenRisk }
   | {
       readonly isOwn: true;
-      readonly risk: Risk | undefined;
+      readonly risk: TokenRisk | undefined;
       /** What a renewal grants, and how much of that is left. */
       readonly ttlMs: number;
       readonly leftMs: number;
@@ -53,17 +53,17 @@ export type Lookup =
 
 /** The tokens of pods in Vault. The methods throw VaultError. */
 export interface Accessors {
-  lookUp(claim: Claim): Promise<Lookup>;
+  lookUp(claim: TokenClaim): Promise<AccessorLookup>;
   /** Resolves with the new TTL, in ms. */
-  renew(claim: Claim): Promise<number>;
-  revoke(claim: Claim): Promise<unknown>;
+  renew(claim: TokenClaim): Promise<number>;
+  revoke(claim: TokenClaim): Promise<unknown>;
 }
 
 /** Only the text distinguishes this from a refusal of the controller's own token: both can be a 403. */
 const NO_SUCH_TOKEN = /invalid accessor|bad token/;
 
 export function vaultAccessors(client: VaultClient, appRoleMount: string): Accessors {
-  const request = (verb: (typeof VERBS)[number], { accessor }: Claim) =>
+  const request = (verb: (typeof VERBS)[number], { accessor }: TokenClaim) =>
     ({ name: pathOf(verb), method: 'POST', path: pathOf(verb), body: { accessor } }) as const;
   return {
     async lookUp(claim) {
@@ -85,7 +85,7 @@ export function vaultAccessors(client: VaultClient, appRoleMount: string): Acces
 }
 
 /** The login path matters because anyone who may create tokens can choose their metadata. */
-function judge(answer: StrictFields, { uid, role }: Claim, mount: string): Lookup {
+function judge(answer: StrictFields, { uid, role }: TokenClaim, mount: string): AccessorLookup {
   const data = answer.object('data');
   const meta = fields(data.values['meta']);
   const isOwn =

@@ -8,7 +8,7 @@ import { NO_TOKEN, parseToken } from '../wire/termination.ts';
 export const KEEP_ALIVE = 'pod.boostport.com/vault-keep-alive';
 
 /** What a pod says about its token. It can write anything there, so Vault must confirm it. */
-export interface Claim extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
+export interface TokenClaim extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
   readonly role: RoleName;
   /** Empty for a batch token. Undefined if the init container has not reported one. */
   readonly accessor: string | undefined;
@@ -16,7 +16,7 @@ export interface Claim extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
 }
 
 export interface ClaimingPod extends PodFacts {
-  readonly claim?: Claim | 'opted-out' | undefined;
+  readonly claim?: TokenClaim | 'opted-out' | undefined;
 }
 
 /** Like `decodePod`. A pod has a claim once an ordinary init container has delivered its token. */
@@ -48,7 +48,10 @@ function claimOf(pod: PodFacts, json: unknown): ClaimingPod['claim'] {
  * The controller may list pods, but not get them.
  * @throws KubeError
  */
-export async function isAlive(kube: KubeClient, { uid, namespace, name }: Claim): Promise<boolean> {
+export async function isPodAlive(
+  kube: KubeClient,
+  { uid, namespace, name }: TokenClaim,
+): Promise<boolean> {
   const list = await kube.json({
     name: 'list pods',
     path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`,

@@ -5,14 +5,14 @@ import type { LogFields, Logger } from '../base/logger.ts';
 import type { Term } from '../base/term.ts';
 import { hasEnded, type PodEvent } from '../kube/pod-facts.ts';
 import type { Metrics } from '../telemetry/metrics/metrics.ts';
-import { type Accessors, RISKS, type Risk } from './accessors.ts';
-import type { Claim, ClaimingPod } from './claim.ts';
-import { firstLookDelay, Lane, renewalDelay, retryBackoff } from './schedule.ts';
+import { type Accessors, RISKS, type TokenRisk } from './accessors.ts';
+import type { ClaimingPod, TokenClaim } from './claim.ts';
+import { firstLookDelay, podTokenRenewalDelay, retryBackoff, WorkerPool } from './schedule.ts';
 
-interface Parts extends Timing {
+interface KeepAliveParts extends Timing {
   readonly vault: Accessors;
   /** Asks the API server. @throws KubeError */
-  readonly isAlive: (claim: Claim) => Promise<boolean>;
+  readonly isAlive: (claim: TokenClaim) => Promise<boolean>;
   readonly logger: Logger;
   readonly metrics: Metrics;
 }
@@ -22,11 +22,11 @@ type PodState = 'alive' | 'missing' | 'ended';
 
 /** Replaced when the claim or the pod's state changes, which cancels the work on the old one. */
 interface Token {
-  readonly claim: Claim;
+  readonly claim: TokenClaim;
   readonly pod: PodState;
   readonly since: number;
   failures: number;
-  risk: Risk | undefined;
+  risk: TokenRisk | undefined;
   /** By Vault's last answer, in milliseconds since the Unix epoch. */
   endsAt?: number;
   cancel: Cancel | undefined;
@@ -46,17 +46,17 @@ const TOLERANCE_MS = 100;
  * only the leader sends requests.
  */
 export class KeepAlive implements Disposable {
-  readonly #parts: Parts;
+  readonly #parts: KeepAliveParts;
   /** By the pod's UID. */
   readonly #tokens = new Map<string, Token>();
   /** Separate, so that a wave of one kind, or a slow API server, does not delay the other. */
-  readonly #renewals = new Lane<Token>((token) => this.#visit(token));
-  readonly #revocations = new Lane<Token>((token) => this.#visit(token));
+  readonly #renewals = new WorkerPool<Token>((token) => this.#visit(token));
+  readonly #revocations = new WorkerPool<Token>((token) => this.#visit(token));
   /** The pods that the current list has not reported yet. */
   #unlisted = new Set<string>();
   #term: Term | undefined;
 
-  constructor(parts: Parts) {
+  constructor(parts: KeepAliveParts) {
     this.#parts = parts;
     parts.metrics.onScrape(() => this.#measure());
   }
@@ -100,7 +100,7 @@ export class KeepAlive implements Disposable {
     if (known?.pod === 'alive') this.#track(known.claim, 'missing');
   }
 
-  #track(claim: Claim, pod: PodState): void {
+  #track(claim: TokenClaim, pod: PodState): void {
     this.#forget(claim.uid);
     const since = this.#parts.clock.now();
     const token = { claim, pod, since, failures: 0, risk: undefined, cancel: undefined };
@@ -152,11 +152,11 @@ export class KeepAlive implements Disposable {
     if (!found.isOwn) return this.#note(token, found.risk);
     token.endsAt = clock.wallClock() + found.leftMs;
     const ageMs = Math.max(0, found.ttlMs - found.leftMs);
-    let dueInMs = renewalDelay(claim.uid, found.ttlMs, clock.wallClock() - ageMs) - ageMs;
+    let dueInMs = podTokenRenewalDelay(claim.uid, found.ttlMs, clock.wallClock() - ageMs) - ageMs;
     if (dueInMs < TOLERANCE_MS) {
       const ttlMs = await vault.renew(claim);
       token.endsAt = clock.wallClock() + ttlMs;
-      dueInMs = renewalDelay(claim.uid, ttlMs, clock.wallClock());
+      dueInMs = podTokenRenewalDelay(claim.uid, ttlMs, clock.wallClock());
       metrics.tokens.actions.inc({ action: 'renewed' });
     }
     token.failures = 0;
@@ -200,7 +200,7 @@ export class KeepAlive implements Disposable {
     return this.#isCurrent(token) && this.#term?.isValid(this.#parts.clock.now()) === true;
   }
 
-  #note(token: Token, risk: Risk | undefined, detail?: string): void {
+  #note(token: Token, risk: TokenRisk | undefined, detail?: string): void {
     if (risk !== undefined && risk !== token.risk) {
       const [message, remedy] = RISKS[risk];
       this.#parts.logger.warn({ ...about(token.claim), reason: risk, detail, remedy }, message);
@@ -217,6 +217,6 @@ export class KeepAlive implements Disposable {
   }
 }
 
-function about({ namespace, name, uid, role }: Claim): LogFields {
+function about({ namespace, name, uid, role }: TokenClaim): LogFields {
   return { pod: `${namespace}/${name}`, uid, role };
 }

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { Backoff } from '../base/backoff.ts';
-import type { Claim } from './claim.ts';
+import type { TokenClaim } from './claim.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -13,7 +13,7 @@ function phaseOf(uid: string): number {
  * How long after `renewedAt` (wall clock) the next renewal is due. A pod has three fixed times in each TTL. A clock
  * that is wrong only shifts them.
  */
-export function renewalDelay(uid: string, ttlMs: number, renewedAt: number): number {
+export function podTokenRenewalDelay(uid: string, ttlMs: number, renewedAt: number): number {
   const interval = Math.max(500, ttlMs / 3);
   const delay = interval - ((renewedAt - phaseOf(uid) * interval) % interval);
   // That renewal was this one, a little early.
@@ -21,16 +21,16 @@ export function renewalDelay(uid: string, ttlMs: number, renewedAt: number): num
 }
 
 /** When a leader first looks at a token: soon enough to make up for a missed renewal, but not at all tokens at once. */
-export function firstLookDelay({ uid, ttlMs }: Claim): number {
+export function firstLookDelay({ uid, ttlMs }: TokenClaim): number {
   return phaseOf(uid) * Math.min(ttlMs / 10, HOUR_MS);
 }
 
-export function retryBackoff({ ttlMs }: Claim): Backoff {
+export function retryBackoff({ ttlMs }: TokenClaim): Backoff {
   return { baseMs: 500, capMs: Math.min(Math.max(500, ttlMs / 20), 300_000) };
 }
 
 /** Runs a job for each item that is added, in order, and only a few at once. */
-export class Lane<T> {
+export class WorkerPool<T> {
   readonly #waiting = new Set<T>();
   readonly #job: (item: T) => Promise<void>;
   #free = 8;

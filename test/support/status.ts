@@ -1,4 +1,4 @@
-import type { Delivered, Status } from '../../src/status/status.ts';
+import type { DeliveredPod, Status } from '../../src/status/status.ts';
 
 export const NOW = '2030-01-01T12:00:00.000Z';
 const NO_PODS = { count: 0, problems: 0, groups: [], omittedGroups: 0 };
@@ -19,6 +19,6 @@ export function aStatus(source: string, leader = source, more: Partial<Status> =
   };
 }
 
-export function aDelivery(name: string, exchangedMs = 30): Delivered {
+export function aDelivery(name: string, exchangedMs = 30): DeliveredPod {
   return { namespace: 'shop', name, role: 'web', seen: NOW, mintedMs: 0, pushedMs: 1, exchangedMs };
 }

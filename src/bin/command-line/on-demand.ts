@@ -11,7 +11,7 @@ import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.t
 import { createKubeClient } from '../../kube/api/kube-client.ts';
 
 export { runDoctor } from '../../doctor/run-doctor.ts';
-export { status } from './status.ts';
+export { runStatus } from './run-status.ts';
 
 /** Runs `kubernetes-vault inject` on this machine, and returns the exit code. */
 export async function inject(command: InjectCommand): Promise<number> {

@@ -1,10 +1,10 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import { parsePort } from '../../config/schema/value-types.ts';
-import type { DoctorCommand } from '../../doctor/context.ts';
+import type { DoctorCommand } from '../../doctor/doctor-parts.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
 import { parseRoleName } from '../../wire/role-name.ts';
-import type { StatusCommand } from './status.ts';
+import type { StatusCommand } from './run-status.ts';
 
 type OutputFormat = 'table' | 'json';
 

@@ -9,7 +9,7 @@ import {
 import type { PodEvent } from '../../kube/pod-facts.ts';
 import { Readiness } from '../../telemetry/health.ts';
 import { decodeClaimingPod } from '../../tokens/claim.ts';
-import type { Context } from './context.ts';
+import type { ControllerContext } from './controller-context.ts';
 
 /** Ready when all pods have been listed and are being watched. */
 export function podReadiness(): Readiness<'list' | 'watch'> {
@@ -20,7 +20,7 @@ type PodReadiness = ReturnType<typeof podReadiness>;
 
 /** Lists and watches the pods that the settings select. */
 export function watchPods(
-  context: Context,
+  context: ControllerContext,
   readiness: PodReadiness,
   sink: (event: PodEvent) => void,
 ): Disposable {
@@ -34,7 +34,7 @@ export function watchPods(
 
 /** Shows the state of the watch in the log, in the metrics and at `/readyz`. */
 export function reportPodWatch(
-  { logger, metrics }: Pick<Context, 'logger' | 'metrics'>,
+  { logger, metrics }: Pick<ControllerContext, 'logger' | 'metrics'>,
   readiness: PodReadiness,
   report: PodWatchReport,
 ): void {

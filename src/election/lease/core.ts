@@ -1,8 +1,8 @@
-import type { Core } from '../../base/driver.ts';
+import type { PureCore } from '../../base/driver.ts';
 import type { Leader } from '../election.ts';
 import { LeaseView } from './lease-view.ts';
 import type { Holder, LeaseAction, LeaseInput, LeaseSettings, TermEnd } from './messages.ts';
-import { type Hold, type Purpose, Requests } from './requests.ts';
+import { type HolderWrite, LeaseRequests, type RequestPurpose } from './requests.ts';
 
 type Role =
   /** Knows the leader, but does not campaign. */
@@ -20,17 +20,17 @@ type Role =
   | { readonly kind: 'ended' };
 
 /** The next thing to do, and when (ms, monotonic; 0: at once). */
-type Move = { readonly at: number } & (Purpose | { readonly kind: 'end' });
+type Move = { readonly at: number } & (RequestPurpose | { readonly kind: 'end' });
 
 /**
  * Decides when this controller takes, renews and releases the Lease, and until when it leads. Only the
  * changes of the Lease that it has seen, and its own clock, show whether another leader is alive
  * (docs/adr/0010).
  */
-export class LeaseCore implements Core<LeaseInput, LeaseAction> {
+export class LeaseCore implements PureCore<LeaseInput, LeaseAction> {
   readonly #settings: LeaseSettings;
   readonly #view: LeaseView;
-  readonly #requests: Requests;
+  readonly #requests: LeaseRequests;
   /** The actions of the current step. */
   readonly #actions: LeaseAction[] = [];
   #role: Role = { kind: 'watching' };
@@ -42,7 +42,7 @@ export class LeaseCore implements Core<LeaseInput, LeaseAction> {
   constructor(settings: LeaseSettings) {
     this.#settings = settings;
     this.#view = new LeaseView(settings, (now) => this.#onLeaseChanged(now));
-    this.#requests = new Requests(settings, this.#view, this.#actions);
+    this.#requests = new LeaseRequests(settings, this.#view, this.#actions);
   }
 
   step(input: LeaseInput, now: number, random: number): readonly LeaseAction[] {
@@ -162,7 +162,7 @@ export class LeaseCore implements Core<LeaseInput, LeaseAction> {
    * Starts or extends the term after a successful write. A write with an earlier claim does not count:
    * the next one writes the current claim.
    */
-  #extendTerm({ cause, claim }: Hold, startedAt: number, now: number): void {
+  #extendTerm({ cause, claim }: HolderWrite, startedAt: number, now: number): void {
     const { renewDeadlineMs, renewEveryMs, retryMs } = this.#settings;
     const role = this.#role;
     if ('claim' in role && role.claim !== claim) return;

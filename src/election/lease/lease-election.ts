@@ -3,7 +3,7 @@ import { type Driver, drive } from '../../base/driver.ts';
 import type { Term } from '../../base/term.ts';
 import type { LeasesApi } from '../../kube/leader-lease.ts';
 import { requestLease } from '../../kube/lease-api.ts';
-import { type Check, Readiness } from '../../telemetry/health.ts';
+import { Readiness, type ReadinessCheck } from '../../telemetry/health.ts';
 import type { Election, Leader } from '../election.ts';
 import { LeaseCore } from './core.ts';
 import type {
@@ -47,7 +47,7 @@ export interface LeaseElectionParts
  */
 export class LeaseElection implements Election {
   /** Ready when the state of the Lease is known, and requests and the watch work. */
-  readonly check: Check = {
+  readonly check: ReadinessCheck = {
     name: 'election',
     state: () => (this.#isStopping ? { reason: 'stopping' } : this.#readiness.state()),
   };

@@ -3,7 +3,7 @@ import { isNewerVersion, type LeaseSight } from '../../kube/lease-api.ts';
 import type { Holder, LeaseSettings, TakeoverCause } from './messages.ts';
 
 /** The newest known state of the Lease. Replaced, never changed, so that it can be compared by identity. */
-export interface Known extends LeaseSight<KubeLease> {
+export interface ObservedLease extends LeaseSight<KubeLease> {
   /** When this controller last saw the Lease change. */
   readonly changedAt: number;
 }
@@ -19,7 +19,7 @@ const SIGN_MS = 1_000;
 
 /** What this controller knows of the Lease and its holder, and when that lets a standby take over. */
 export class LeaseView {
-  known: Known | undefined;
+  known: ObservedLease | undefined;
   /** Whether the last seen Lease had the mark of a takeover by probe. */
   isMarked = false;
   /** `known` is out of date. Read the Lease at this time, unless the watch shows a change before. */
@@ -72,7 +72,7 @@ export class LeaseView {
    * If nothing else was learned during the request, its answer counts even with an older version: an etcd
    * restored from a backup continues with lower versions. A 404 has no version, so it counts only then.
    */
-  learnAnswer(basedOn: Known | undefined, lease: KubeLease | undefined, now: number): void {
+  learnAnswer(basedOn: ObservedLease | undefined, lease: KubeLease | undefined, now: number): void {
     const version = lease?.version ?? this.known?.version ?? '0';
     if (this.known === basedOn) this.#learn({ version, lease }, now);
     else if (lease !== undefined) this.see({ version, lease }, now);
@@ -89,7 +89,7 @@ export class LeaseView {
   }
 
   /** When and why a standby takes the Lease. If its knowledge is out of date, the write conflicts. */
-  takeover(known: Known, claim: string | undefined): { at: number; cause: TakeoverCause } {
+  takeover(known: ObservedLease, claim: string | undefined): { at: number; cause: TakeoverCause } {
     const { lease, changedAt } = known;
     const { renewEveryMs, lateMs, durationMs } = this.#settings;
     const isFree = lease === undefined ? !this.#hasSeenHolder : lease.holder === undefined;

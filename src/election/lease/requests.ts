@@ -1,11 +1,11 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
 import type { KubeLease, LeaseChange } from '../../kube/leader-lease.ts';
 import type { LeaseAnswer } from '../../kube/lease-api.ts';
-import type { Known, LeaseView } from './lease-view.ts';
+import type { LeaseView, ObservedLease } from './lease-view.ts';
 import type { LeaseAction, LeaseSettings, TakeoverCause } from './messages.ts';
 
 /** A write of this controller as the holder. */
-export interface Hold {
+export interface HolderWrite {
   readonly kind: 'hold';
   readonly cause: TakeoverCause | 'renewal';
   readonly claim: string | undefined;
@@ -13,13 +13,13 @@ export interface Hold {
   readonly beganAt?: number;
 }
 
-export type Purpose = { readonly kind: 'read' } | { readonly kind: 'release' } | Hold;
+export type RequestPurpose = { readonly kind: 'read' } | { readonly kind: 'release' } | HolderWrite;
 
 interface Request {
-  readonly purpose: Purpose;
+  readonly purpose: RequestPurpose;
   readonly startedAt: number;
   /** The state that it is based on: a write succeeds only if the Lease still has this version. */
-  readonly basedOn: Known | undefined;
+  readonly basedOn: ObservedLease | undefined;
 }
 
 /** The step in which an answer arrives. */
@@ -39,7 +39,7 @@ const SLOW_RETRY_MS = 2_000;
 const JITTER = 0.25;
 
 /** Reads and writes the Lease, one request at a time, and tells the view what each answer shows. */
-export class Requests {
+export class LeaseRequests {
   inFlight: Request | undefined;
   /** No request before this time, because the last one failed. */
   pausedUntil = 0;
@@ -55,7 +55,7 @@ export class Requests {
     this.#actions = actions;
   }
 
-  start(purpose: Purpose, now: number): void {
+  start(purpose: RequestPurpose, now: number): void {
     const { known, lease } = this.#view;
     const request = ++this.#lastId;
     this.inFlight = { purpose, startedAt: now, basedOn: known };
@@ -95,7 +95,7 @@ export class Requests {
   }
 
   /** Renewals write all fields of the holder, so that they undo edits by hand. */
-  #holding({ cause, claim, beganAt }: Hold, now: number): LeaseChange {
+  #holding({ cause, claim, beganAt }: HolderWrite, now: number): LeaseChange {
     const { identity, peer, durationMs, probeMarkMs } = this.#settings;
     const { lease, isOurs, isMarked, isHolderGone } = this.#view;
     // A takeover by probe, or a Raft election that started early because of one.

@@ -20,7 +20,7 @@ import {
   writeEvent,
 } from './events-api.ts';
 
-interface Parts extends EventsApi, Timing {
+interface RecorderParts extends EventsApi, Timing {
   readonly logger: Logger;
 }
 
@@ -46,7 +46,7 @@ const FINISHING_WRITES = 16;
 
 /** Writes notices as Events in the background. A repeated notice raises the count of its Event. */
 export class EventRecorder {
-  readonly #parts: Parts;
+  readonly #parts: RecorderParts;
   readonly #sleeper: Sleeper;
   readonly #running: Disposable;
   readonly #queue = new EventQueue();
@@ -62,7 +62,7 @@ export class EventRecorder {
   #cancelDropReport: Cancel | undefined;
   #finishing: { readonly since: number; readonly done: () => void } | undefined;
 
-  constructor(parts: Parts) {
+  constructor(parts: RecorderParts) {
     this.#parts = parts;
     this.#sleeper = new Sleeper(parts.clock);
     this.#running = inBackground((signal) => this.#run(signal));

@@ -1,6 +1,6 @@
 import { wakeTimer } from '../../base/driver.ts';
 import type { Election } from '../../election/election.ts';
-import type { Check, CheckState } from '../../telemetry/health.ts';
+import type { CheckState, ReadinessCheck } from '../../telemetry/health.ts';
 import { createClusterCore } from '../cluster/core.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';
 import type { SerfChange, SerfMember } from '../gossip/serf/surface.ts';
@@ -159,7 +159,7 @@ function electionOf(running: Running, ends: DisposableStack): RaftElection {
   };
 }
 
-function checkOf(running: Running): Check {
+function checkOf(running: Running): ReadinessCheck {
   const { fence, host } = running;
   return {
     name: fence.check.name,

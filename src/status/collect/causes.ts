@@ -1,8 +1,13 @@
 /** Why pods are listed, and their groups by cause. */
 import type { Clock } from '../../base/clock.ts';
 import { sanitize } from '../../base/sanitize.ts';
+import {
+  type DelayReason,
+  type PodRef,
+  topicOf,
+  type WaitingPod,
+} from '../../delivery/delivery-report.ts';
 import { isNormalAtStart } from '../../delivery/eligibility.ts';
-import { type PodRef, type Reason, topicOf, type WaitingPod } from '../../delivery/report.ts';
 import {
   type Explanation,
   explainIneligible,
@@ -18,7 +23,7 @@ export interface Cause extends Explanation {
   readonly about?: string;
 }
 
-export interface Listed {
+export interface ListedPod {
   readonly pod: PodName;
   readonly cause: Cause;
   /** Milliseconds since the Unix epoch. */
@@ -30,7 +35,7 @@ const MOST_PODS_IN_GROUP = 50;
 const RANK: Readonly<Record<Severity, number>> = { problem: 0, warning: 1, notice: 2 };
 
 /** The size of the result does not depend on the number of pods. */
-export function groupPods(listed: readonly Listed[]): PodGroups {
+export function groupPods(listed: readonly ListedPod[]): PodGroups {
   const byTime = listed.toSorted((a, b) => a.time - b.time);
   const byCause = Map.groupBy(byTime, ({ cause }) => `${cause.reason} ${cause.about ?? ''}`.trim());
   const groups = [...byCause]
@@ -41,7 +46,7 @@ export function groupPods(listed: readonly Listed[]): PodGroups {
   return { count: listed.length, problems, groups, omittedGroups };
 }
 
-function groupOf(id: string, members: readonly Listed[]): PodGroup | undefined {
+function groupOf(id: string, members: readonly ListedPod[]): PodGroup | undefined {
   if (members[0] === undefined) return undefined;
   const { reason, severity, message, remedy } = members[0].cause;
   const pods = members
@@ -51,7 +56,7 @@ function groupOf(id: string, members: readonly Listed[]): PodGroup | undefined {
 }
 
 /** The API server validates names, but an annotation can be any text. */
-export function nameOf({ namespace, name, approle = '' }: PodRef): PodName {
+export function podNameOf({ namespace, name, approle = '' }: PodRef): PodName {
   return { namespace, name, role: sanitize(approle) };
 }
 
@@ -65,13 +70,13 @@ export const BEING_SERVED: Cause = {
 /** After this long, what is normal while a pod starts is a problem. */
 const NORMAL_FOR_MS = 120_000;
 /** These hit pods of any role. */
-const GENERAL: readonly Reason['kind'][] = ['vault-unavailable', 'not-listening', 'no-answer'];
+const GENERAL: readonly DelayReason['kind'][] = ['vault-unavailable', 'not-listening', 'no-answer'];
 
 /** Explains each waiting pod in the words of its Event. */
-export function listWaiting(pods: Iterable<WaitingPod>, clock: Clock): Listed[] {
+export function listWaiting(pods: Iterable<WaitingPod>, clock: Clock): ListedPod[] {
   const [now, wallClock] = [clock.now(), clock.wallClock()];
   return Array.from(pods, (waiting) => {
-    const pod = nameOf(waiting.facts);
+    const pod = podNameOf(waiting.facts);
     const waitedMs = now - waiting.sinceMs;
     const cause = causeOf(waiting, pod.role);
     const isLate = cause.severity === 'notice' && waitedMs > NORMAL_FOR_MS;

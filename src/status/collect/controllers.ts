@@ -5,7 +5,7 @@ import { hostPort } from '../../base/ip.ts';
 import { parseCertificates } from '../../base/pem.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Peer } from '../../kube/peers.ts';
-import { type Asking, getText } from '../get-text.ts';
+import { type GetTextOptions, getText } from '../get-text.ts';
 import { type ControllerStatus, type OwnCredential, timeText, unreachable } from '../status.ts';
 
 const FRESH_MS = 2_000;
@@ -20,7 +20,7 @@ interface Asked {
 /** Returns the health checks of other controllers, which have the same health port as this one. */
 export function peerHealth(
   port: number,
-  asking: Asking,
+  asking: GetTextOptions,
 ): (peers: readonly Peer[]) => Promise<ControllerStatus[]> {
   const { clock } = asking;
   let known = new Map<string, Asked>();
@@ -42,7 +42,11 @@ export function peerHealth(
   };
 }
 
-async function readChecks(pod: string, address: string, asking: Asking): Promise<ControllerStatus> {
+async function readChecks(
+  pod: string,
+  address: string,
+  asking: GetTextOptions,
+): Promise<ControllerStatus> {
   try {
     const url = `http://${address}/readyz?verbose`;
     const { status, text } = await getText(url, { ...asking, mostBytes: 8_192 });

@@ -5,7 +5,7 @@ import { messageOf } from '../../base/errors.ts';
 import { hostPort } from '../../base/ip.ts';
 import { fields, text, time } from '../../base/json.ts';
 import { checkEligibility, type EligibilityOptions } from '../../delivery/eligibility.ts';
-import type { Target } from '../../delivery/pusher.ts';
+import type { PushTarget } from '../../delivery/pusher.ts';
 import { listAll } from '../../kube/collections.ts';
 import type { Collection } from '../../kube/list-watch.ts';
 import { ANNOTATION, findByName, type PodFacts } from '../../kube/pod-facts.ts';
@@ -16,9 +16,9 @@ import { LARGEST_ANSWER_BYTES } from '../../wire/answer.ts';
 import { EXPIRY_PATH, type Expiry, expiresSoon, parseExpiry } from '../../wire/expiry.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../../wire/termination.ts';
 import { counted } from '../describe.ts';
-import { type Asking, getText } from '../get-text.ts';
+import { type GetTextOptions, getText } from '../get-text.ts';
 import { type PodName, type SurveyState, timeText } from '../status.ts';
-import { type Cause, type Listed, nameOf } from './causes.ts';
+import { type Cause, type ListedPod, podNameOf } from './causes.ts';
 
 const SECRET_NOT_RENEWED: Cause = {
   reason: 'secret-not-renewed',
@@ -49,15 +49,15 @@ export interface ExpiryRules extends EligibilityOptions {
 }
 
 /** Only a sidecar knows how its renewals are going, so it has to be asked. */
-interface Sidecar extends Target {
+interface Sidecar extends PushTarget {
   readonly pod: PodName;
 }
 
 /** `unknown`: there is no way to tell. Undefined: nothing expires soon. */
-type Finding = Listed | 'unknown' | undefined;
+type Finding = ListedPod | 'unknown' | undefined;
 
 /** @param json the `v1` Pod, for the init container's termination message */
-export function examinePod(
+export function findExpiry(
   facts: ClaimingPod,
   json: unknown,
   rules: ExpiryRules,
@@ -73,7 +73,7 @@ export function examinePod(
   if (delivered === undefined || at === undefined) return 'unknown';
   const secretMs = (delivered.secretTtlSeconds ?? Infinity) * 1_000;
   return expiresSoon(at + secretMs - now, secretMs)
-    ? { pod: nameOf(facts), cause: SECRET_NOT_RENEWED, time: at + secretMs }
+    ? { pod: podNameOf(facts), cause: SECRET_NOT_RENEWED, time: at + secretMs }
     : examineToken(facts, { ...delivered, at }, rules, now);
 }
 
@@ -87,7 +87,7 @@ function examineToken(
   const { risk, endsAt } = tokens?.outlook(facts.uid) ?? {};
   const time = endsAt ?? at + ttlMs;
   if (use === 'none' || ttlMs === 0 || !expiresSoon(time - now, ttlMs)) return undefined;
-  const [pod, hasOptedOut] = [nameOf(facts), facts.claim === 'opted-out'];
+  const [pod, hasOptedOut] = [podNameOf(facts), facts.claim === 'opted-out'];
   if (tokens === undefined || hasOptedOut || risk === 'unconfirmed') {
     if (use === 'leases') return { pod, cause: SECRET_NOT_RENEWED, time };
     // An app that still runs long after the end most likely renews its token.
@@ -108,18 +108,18 @@ function sidecarOf(facts: PodFacts, options: EligibilityOptions): Sidecar | Find
   const waiting = { ...facts, container: { ...container, sidecarStarted: false } };
   const found = checkEligibility(waiting, options);
   if (found.kind !== 'eligible') return 'unknown';
-  return { pod: nameOf(facts), ip: found.pod.ip, port: found.pod.port };
+  return { pod: podNameOf(facts), ip: found.pod.ip, port: found.pod.port };
 }
 
 /** What expires first, by a sidecar's answer. */
-function examineAnswer(pod: PodName, answer: Expiry, now: number): Listed | undefined {
+function examineAnswer(pod: PodName, answer: Expiry, now: number): ListedPod | undefined {
   const { tokenMs = Infinity, secretMs = Infinity } = answer;
   const time = now + Math.min(tokenMs, secretMs);
   if (time === Infinity) return undefined;
   return { pod, cause: sidecarFailing(tokenMs <= secretMs ? 'token' : 'secret'), time };
 }
 
-interface Parts extends ExpiryRules {
+interface SurveyParts extends ExpiryRules {
   readonly clock: Clock;
   readonly pods: Collection<ClaimingPod>;
   /** Undefined if it does not answer. */
@@ -127,7 +127,7 @@ interface Parts extends ExpiryRules {
 }
 
 interface Findings extends SurveyState {
-  readonly listed: readonly Listed[];
+  readonly listed: readonly ListedPod[];
 }
 
 const NOT_CHECKED: Findings = { listed: [], checked: null, gap: 'Checking the running pods…' };
@@ -142,15 +142,15 @@ const ASKERS = 10;
 const BETWEEN_QUESTIONS_MS = 200;
 
 /** Finds what expires soon in running pods. The controller does not keep those, so it looks only while someone reads. */
-export class Survey implements Disposable {
-  readonly #parts: Parts;
+export class ExpirySurvey implements Disposable {
+  readonly #parts: SurveyParts;
   #findings = NOT_CHECKED;
   #readAt = -Infinity;
   #isBusy = false;
   /** Infinity during a survey. */
   #nextAt = -Infinity;
 
-  constructor(parts: Parts) {
+  constructor(parts: SurveyParts) {
     this.#parts = parts;
   }
 
@@ -190,11 +190,11 @@ export class Survey implements Disposable {
     const annotations = fields(fields(fields(json)['metadata'])['annotations']);
     // Most pods ask for no credential, and are not worth decoding.
     const pod = ANNOTATION.approle in annotations ? pods.decode(json) : undefined;
-    return pod?.approle ? examinePod(pod, json, this.#parts, clock.wallClock()) : undefined;
+    return pod?.approle ? findExpiry(pod, json, this.#parts, clock.wallClock()) : undefined;
   }
 
   /** Asks the sidecars. False if the reader has left before the end. */
-  async #complete(pods: readonly (Listed | Sidecar | 'unknown')[]): Promise<boolean> {
+  async #complete(pods: readonly (ListedPod | Sidecar | 'unknown')[]): Promise<boolean> {
     const { clock, ask } = this.#parts;
     const known = pods.filter((one) => one !== 'unknown');
     const sidecars = known.filter((one) => 'ip' in one);
@@ -239,8 +239,8 @@ export class Survey implements Disposable {
 
 /** The sidecar's certificate is self-signed, and nothing secret travels. */
 export async function askSidecar(
-  { ip, port }: Target,
-  asking: Asking,
+  { ip, port }: PushTarget,
+  asking: GetTextOptions,
 ): Promise<Expiry | undefined> {
   const answer = await getText(`https://${hostPort(ip, port)}${EXPIRY_PATH}`, {
     ...asking,

@@ -1,23 +1,23 @@
 import type { Clock } from '../../base/clock.ts';
-import type { Report } from '../../delivery/report.ts';
+import type { DeliveryReport } from '../../delivery/delivery-report.ts';
 import type { PodNotice } from '../../kube/events/events-api.ts';
 import {
-  type Delivered,
+  type DeliveredPod,
   FAILURES_FOR_MS,
   type Failures,
-  type Filter,
   MOST_DELIVERIES,
   MOST_FAILURE_ROWS,
+  type PodFilter,
   timeText,
 } from '../status.ts';
-import { nameOf } from './causes.ts';
+import { podNameOf } from './causes.ts';
 
 const MOST_WARNINGS = 1_000;
 
 /** The latest deliveries and warnings of this controller, the latest first. */
 export class History {
   readonly #clock: Clock;
-  readonly #deliveries: Delivered[] = [];
+  readonly #deliveries: DeliveredPod[] = [];
   readonly #warnings: Omit<Failures, 'count'>[] = [];
 
   constructor(clock: Clock) {
@@ -25,12 +25,12 @@ export class History {
   }
 
   /** Takes a report, and the Event that was made of it. */
-  record(report: Report, { type, message }: PodNotice): void {
+  record(report: DeliveryReport, { type, message }: PodNotice): void {
     const now = this.#clock.wallClock();
     if (report.kind === 'delivered') {
       const { minted = 0, pushed = 0, answered = 0, delivered } = report.times;
       prepend(this.#deliveries, MOST_DELIVERIES, {
-        ...nameOf(report.pod),
+        ...podNameOf(report.pod),
         seen: timeText(now - delivered),
         // The next try may have minted already when an unanswered push turns out to have worked.
         mintedMs: Math.round(Math.min(minted, pushed)),
@@ -39,16 +39,16 @@ export class History {
         exchangedMs: Math.round(answered < pushed ? delivered : answered),
       });
     } else if (type === 'Warning' && 'pod' in report) {
-      const warning = { ...nameOf(report.pod), time: timeText(now), message };
+      const warning = { ...podNameOf(report.pod), time: timeText(now), message };
       prepend(this.#warnings, MOST_WARNINGS, warning);
     }
   }
 
-  deliveries(filter: Filter): Delivered[] {
+  deliveries(filter: PodFilter): DeliveredPod[] {
     return this.#deliveries.filter(filter);
   }
 
-  failures(filter: Filter): Failures[] {
+  failures(filter: PodFilter): Failures[] {
     const since = timeText(this.#clock.wallClock() - FAILURES_FOR_MS);
     const recent = this.#warnings.filter((warning) => warning.time > since && filter(warning));
     const groups = Map.groupBy(recent, ({ namespace, role }) => `${namespace} ${role}`);

@@ -5,7 +5,7 @@ import { sanitize } from '../../base/sanitize.ts';
 import { getText } from '../get-text.ts';
 import type { ReadStatus } from '../server.ts';
 import {
-  type Delivered,
+  type DeliveredPod,
   deliveryKey,
   isOfLeader,
   MOST_DELIVERIES,
@@ -15,7 +15,7 @@ import {
 } from '../status.ts';
 
 /** One controller. */
-export interface Source {
+export interface StatusSource {
   /** Its pod, or its URL until it has answered. */
   name: string;
   readonly read: ReadStatus;
@@ -25,8 +25,11 @@ export interface Source {
 const STRAGGLER_MS = 1_000;
 
 /** Asks all controllers, so that the status follows the leader and keeps the deliveries of one that has died. */
-export function clusterStatus(find: () => Promise<readonly Source[]>, clock: Clock): ReadStatus {
-  let deliveries: Delivered[] = [];
+export function clusterStatus(
+  find: () => Promise<readonly StatusSource[]>,
+  clock: Clock,
+): ReadStatus {
+  let deliveries: DeliveredPod[] = [];
   return async (filter) => {
     const { answers, silent } = await askAll(await find(), filter, clock);
     // A leader that was paused may not know yet that it has been replaced.
@@ -52,7 +55,7 @@ export function clusterStatus(find: () => Promise<readonly Source[]>, clock: Clo
   };
 }
 
-async function askAll(sources: readonly Source[], filter: string, clock: Clock) {
+async function askAll(sources: readonly StatusSource[], filter: string, clock: Clock) {
   const answers: Status[] = [];
   const reasons = new Map(sources.map((source) => [source, 'it is slow to answer']));
   const leader = Promise.withResolvers<void>();

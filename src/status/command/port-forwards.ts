@@ -2,7 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { elements, fields, fieldsIn, text } from '../../base/json.ts';
-import { type Source, statusAt } from './cluster.ts';
+import { type StatusSource, statusAt } from './cluster.ts';
 
 /** Which pods are the controllers. */
 export interface PodChoice {
@@ -21,7 +21,7 @@ interface ControllerPod {
   readonly installation: string;
 }
 
-interface Forward extends Source, Disposable {
+interface Forward extends StatusSource, Disposable {
   hasEnded: boolean;
 }
 
@@ -50,7 +50,7 @@ export class PortForwards implements Disposable {
   }
 
   /** @throws Error that says why no controllers were found, and what to do */
-  async sources(): Promise<Source[]> {
+  async sources(): Promise<StatusSource[]> {
     if (this.#clock.now() >= this.#updateAt) {
       this.#updateAt = Infinity;
       this.#updated = this.#update().finally(() => {

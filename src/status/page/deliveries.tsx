@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { between, counted, deliveryTimes, ms, percentile, sentence } from '../describe.ts';
-import { type Delivered, deliveryKey } from '../status.ts';
-import { type Props, Section, Table } from './sections.tsx';
+import { type DeliveredPod, deliveryKey } from '../status.ts';
+import { Section, type StatusProps, Table } from './sections.tsx';
 
 const STEPS = [
   { key: 'mintedMs', label: 'seen → minted by Vault' },
@@ -14,7 +14,7 @@ const ROWS_AT_FIRST = 5;
 /** Keeps a few bars from filling the whole width. */
 const FEWEST_SLOTS = 30;
 
-export function Deliveries({ status: { deliveries, time } }: Props): VNode {
+export function Deliveries({ status: { deliveries, time } }: StatusProps): VNode {
   const [showsAll, setShowsAll] = useState(false);
   const all = counted(deliveries.length, 'delivery', 'deliveries');
   return (
@@ -50,7 +50,7 @@ export function Deliveries({ status: { deliveries, time } }: Props): VNode {
 }
 
 /** One bar for each delivery, the latest on the right. */
-function Chart({ deliveries }: { deliveries: readonly Delivered[] }): VNode {
+function Chart({ deliveries }: { deliveries: readonly DeliveredPod[] }): VNode {
   const slots = Math.max(FEWEST_SLOTS, deliveries.length);
   const longest = percentile(deliveries, 100);
   // One pod that has waited for an hour must not flatten all other bars.

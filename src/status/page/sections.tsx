@@ -4,7 +4,7 @@ import type { ControllerStatus, PodGroup, PodGroups, Status } from '../status.ts
 
 const PODS_AT_FIRST = 3;
 
-export interface Props {
+export interface StatusProps {
   readonly status: Status;
 }
 
@@ -58,7 +58,7 @@ export function Table({
 }
 
 /** Pods that are just starting come and go. As cards, they would make the page jump. */
-export function Waiting({ status: { waiting, time } }: Props): VNode {
+export function Waiting({ status: { waiting, time } }: StatusProps): VNode {
   const starting = waiting.groups.filter(({ severity }) => severity === 'notice');
   const stuck = waiting.groups.filter(({ severity }) => severity !== 'notice');
   const count = waiting.count - waiting.problems;
@@ -76,7 +76,7 @@ export function Waiting({ status: { waiting, time } }: Props): VNode {
   );
 }
 
-export function Expiring({ status: { expiring, time } }: Props): VNode {
+export function Expiring({ status: { expiring, time } }: StatusProps): VNode {
   const { gap, checked, count } = expiring;
   const age = checked && `Checked ${say.between(checked, time)} ago.`;
   return (
@@ -128,7 +128,7 @@ function Group({ group, when }: { group: PodGroup; when: When }): VNode {
   );
 }
 
-export function FailureTable({ status }: Props): VNode {
+export function FailureTable({ status }: StatusProps): VNode {
   const { failures, time } = status;
   return (
     <Section title={say.failuresTitle(status)} note={failures.length === 0 && 'None.'}>
@@ -153,7 +153,7 @@ export function FailureTable({ status }: Props): VNode {
   );
 }
 
-export function Controllers({ status }: Props): VNode {
+export function Controllers({ status }: StatusProps): VNode {
   return (
     <Section title="Controllers">
       {status.controllers.map((controller) => (
@@ -163,7 +163,7 @@ export function Controllers({ status }: Props): VNode {
   );
 }
 
-function Controller({ controller, status }: Props & { controller: ControllerStatus }): VNode {
+function Controller({ controller, status }: StatusProps & { controller: ControllerStatus }): VNode {
   const { pod, unreachable, checks, credentials } = controller;
   const { severity, text } = say.stateOf(controller, status);
   const isQuiet = severity === 'ok' && pod !== status.leader?.pod;

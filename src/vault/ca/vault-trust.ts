@@ -159,7 +159,7 @@ function watchMounts(parts: MountTrustParts, pinned: readonly string[]): Followe
 const REPORT_EVERY_MS = 30_000;
 
 /** Takes the errors of requests. If Vault's certificate was not accepted, it logs why and looks for new CAs. */
-export function doubting(
+export function untrustedCertificateHandler(
   trust: VaultTrust,
   clock: Clock,
   logger: Logger,

@@ -7,7 +7,7 @@ import type { Secret } from '../../base/secret.ts';
 import type { VaultClient } from '../client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../client/vault-error.ts';
 import { lookupSelf, renewSelf } from '../token.ts';
-import type { TokenFacts } from './rules.ts';
+import type { TokenFacts } from './token-requirements.ts';
 
 export interface RenewalParts extends Timing {
   readonly client: VaultClient;
@@ -16,7 +16,7 @@ export interface RenewalParts extends Timing {
     Record<'tokenLifetime' | 'tokenTtl', { set(seconds: number): void }>;
 }
 
-interface Parts extends RenewalParts {
+interface HeldTokenParts extends RenewalParts {
   /** Gets another token, when renewing no longer restores the TTL. Undefined if there is no way. */
   readonly replace: (() => void) | undefined;
   /** Must stop this token. */
@@ -48,7 +48,7 @@ const LONGEST_REQUEST_MS = 10_000;
 
 /** Renews and checks the token in use, until it is stopped. Times are ms on a monotonic clock. */
 export class HeldToken {
-  readonly #parts: Parts;
+  readonly #parts: HeldTokenParts;
   readonly #token: Secret;
   readonly #sleeper: Sleeper;
   readonly #running: Disposable;
@@ -65,7 +65,7 @@ export class HeldToken {
   /** Why renewals fail. */
   #trouble: { since: number; failures: number; detail: string } | undefined;
 
-  constructor(parts: Parts, { token, facts, askedAt }: CheckedToken) {
+  constructor(parts: HeldTokenParts, { token, facts, askedAt }: CheckedToken) {
     this.#parts = parts;
     this.#token = token;
     this.#sleeper = new Sleeper(parts.clock);

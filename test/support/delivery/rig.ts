@@ -1,10 +1,19 @@
 import assert from 'node:assert/strict';
 import type { AuthorizationRule } from '../../../src/base/pattern.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { DeliveryController } from '../../../src/delivery/controller.ts';
 import type { CredentialSource, WrappingToken } from '../../../src/delivery/credential-source.ts';
-import type { ProbeOutcome, Pusher, PushOutcome, Target } from '../../../src/delivery/pusher.ts';
-import type { PodRef, Report, VaultProblem } from '../../../src/delivery/report.ts';
+import { DeliveryController } from '../../../src/delivery/delivery-controller.ts';
+import type {
+  DeliveryReport,
+  PodRef,
+  VaultProblem,
+} from '../../../src/delivery/delivery-report.ts';
+import type {
+  ProbeOutcome,
+  Pusher,
+  PushOutcome,
+  PushTarget,
+} from '../../../src/delivery/pusher.ts';
 import type { PodEvent } from '../../../src/kube/pod-facts.ts';
 import {
   FinalVaultError,
@@ -27,8 +36,8 @@ interface Requests {
   destroy: [{ token: WrappingToken }, undefined];
   isGone: [{ token: WrappingToken }, boolean];
   lookUpSelf: [object, VaultProblem | undefined];
-  probe: [Target, ProbeOutcome];
-  push: [Target & { token: WrappingToken; signal: AbortSignal; connect(): void }, PushOutcome];
+  probe: [PushTarget, ProbeOutcome];
+  push: [PushTarget & { token: WrappingToken; signal: AbortSignal; connect(): void }, PushOutcome];
 }
 
 /** A request, which stays open until the test ends it. */
@@ -46,14 +55,14 @@ interface RigOptions {
   /** Of every wrapping token. */
   readonly ttlMs?: number;
   readonly onCall?: { readonly [Kind in keyof Requests]?: (call: Call<Kind>) => void };
-  readonly onReport?: (report: Report) => void;
+  readonly onReport?: (report: DeliveryReport) => void;
 }
 
 /** A controller on virtual time. The test plays the watch, Vault and the pods; each move resolves when it is handled. */
 export class Rig {
   readonly clock = virtualClock(1_000_000, microtasksDone);
   readonly controller: DeliveryController;
-  readonly reported: Report[] = [];
+  readonly reported: DeliveryReport[] = [];
   /** The tokens that have left the controller. */
   readonly sent = new Set<WrappingToken>();
   /** `isOver` ends it without a signal, as a pause of the process does. */
@@ -91,7 +100,7 @@ export class Rig {
         );
       },
     };
-    const report = (one: Report) => {
+    const report = (one: DeliveryReport) => {
       this.reported.push(one);
       onReport?.(one);
     };
@@ -266,8 +275,8 @@ export class Rig {
     return this.asked('destroy').map(({ token }) => token.accessor);
   }
 
-  reports<Kind extends Report['kind']>(kind: Kind): (Report & { kind: Kind })[] {
-    return this.reported.filter((one): one is Report & { kind: Kind } => one.kind === kind);
+  reports<Kind extends DeliveryReport['kind']>(kind: Kind): (DeliveryReport & { kind: Kind })[] {
+    return this.reported.filter((one): one is DeliveryReport & { kind: Kind } => one.kind === kind);
   }
 
   /** What the controller keeps in memory, apart from the mints of the last hour. */

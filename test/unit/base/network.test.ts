@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { test } from 'node:test';
-import { connectionLimit, type Member } from '../../../src/base/connection-limit.ts';
+import { connectionLimit, type LimitedSocket } from '../../../src/base/connection-limit.ts';
 import { failedConnection, LateError } from '../../../src/base/connection-problem.ts';
 import { ownAddresses } from '../../../src/base/ip.ts';
 
 /** A connection that closes when the test says so, as a socket does only later. */
-class Connection extends EventEmitter implements Member {
+class Connection extends EventEmitter implements LimitedSocket {
   readonly remoteAddress: string | undefined;
   isDestroyed = false;
 

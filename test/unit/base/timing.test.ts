@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { every, systemClock } from '../../../src/base/clock.ts';
-import { type Core, drive, type Wake, wakeTimer } from '../../../src/base/driver.ts';
+import { drive, type PureCore, type Wake, wakeTimer } from '../../../src/base/driver.ts';
 import { TokenBucket } from '../../../src/base/token-bucket.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -43,7 +43,7 @@ test("S33 a call that is due in a year does not come when Node's longest timer f
 type Input = Wake | { readonly kind: 'say'; readonly word: string };
 
 /** Answers each input with two actions, and needs a wake `everyMs` after the last input. */
-function aCore(everyMs: number): Core<Input, string> & { readonly heard: string[] } {
+function aCore(everyMs: number): PureCore<Input, string> & { readonly heard: string[] } {
   let last = 0;
   const heard: string[] = [];
   return {

@@ -12,7 +12,7 @@ import {
   examineRight,
   rightsOfController,
   rightsOfInstaller,
-} from '../../../src/doctor/kubernetes.ts';
+} from '../../../src/doctor/examine-kubernetes.ts';
 import { impersonating } from '../../../src/kube/api/credentials.ts';
 import { FinalKubeError } from '../../../src/kube/api/kube-error.ts';
 import { answering } from '../../support/doctor/answering-client.ts';

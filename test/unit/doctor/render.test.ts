@@ -5,7 +5,7 @@ import {
   about,
   type Finding,
   hasFailed,
-  headline,
+  podHeadline,
   renderJson,
   renderTable,
 } from '../../../src/doctor/finding.ts';
@@ -63,7 +63,7 @@ const HEADLINES: readonly [what: string, readonly Finding[], headline: string][]
 
 for (const [what, findings, wanted] of HEADLINES) {
   test(`the headline is ${what}`, () => {
-    assert.equal(headline('a/b', findings), wanted);
+    assert.equal(podHeadline('a/b', findings), wanted);
   });
 }
 

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ExpiryRules, examinePod, Survey } from '../../../src/status/collect/expiring.ts';
+import {
+  type ExpiryRules,
+  ExpirySurvey,
+  findExpiry,
+} from '../../../src/status/collect/expiring.ts';
 import { decodeClaimingPod, KEEP_ALIVE } from '../../../src/tokens/claim.ts';
 import { parseExpiry } from '../../../src/wire/expiry.ts';
 import { encodeToken } from '../../../src/wire/termination.ts';
@@ -21,7 +25,7 @@ const ended = (more = {}) =>
 
 function found(pod: PodBuilder, now: number, rules: Partial<ExpiryRules> = {}) {
   const json = pod.build();
-  const it = examinePod(
+  const it = findExpiry(
     decodeClaimingPod(json) ?? assert.fail(),
     json,
     { ...RULES, ...rules },
@@ -80,7 +84,7 @@ function surveying(sidecars: number) {
     counts.decoded += 1;
     return pods.decode(json);
   };
-  const survey = new Survey({
+  const survey = new ExpirySurvey({
     ...RULES,
     clock,
     pods: { ...pods, decode },

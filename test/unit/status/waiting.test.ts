@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../../src/delivery/report.ts';
+import type { DeliveryReport } from '../../../src/delivery/delivery-report.ts';
 import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
 import { groupPods, listWaiting } from '../../../src/status/collect/causes.ts';
 import { History } from '../../../src/status/collect/history.ts';
@@ -15,7 +15,7 @@ const waiting = (rig: Rig) => groupPods(listWaiting(rig.controller.waitingPods()
 const causes = (rig: Rig) =>
   waiting(rig).groups.map((it) => `${it.severity} ${it.reason} ${it.count}`);
 
-function historyOf({ clock }: Rig, reports: readonly Report[]) {
+function historyOf({ clock }: Rig, reports: readonly DeliveryReport[]) {
   const history = new History(clock);
   for (const report of reports) {
     const notice = noticeOf(report);

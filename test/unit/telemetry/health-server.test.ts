@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict';
 import { Server } from 'node:net';
 import { test } from 'node:test';
-import { type Check, type CheckState, startHealthServer } from '../../../src/telemetry/health.ts';
+import {
+  type CheckState,
+  type ReadinessCheck,
+  startHealthServer,
+} from '../../../src/telemetry/health.ts';
 import { ListenError, listen } from '../../../src/telemetry/http-server.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 import { scrape } from '../../support/telemetry/scrape.ts';
 
 async function aServer(states: Record<string, CheckState>) {
-  const checks: Check[] = Object.keys(states).map((name) => ({
+  const checks: ReadinessCheck[] = Object.keys(states).map((name) => ({
     name,
     state: () => states[name] ?? 'ok',
   }));

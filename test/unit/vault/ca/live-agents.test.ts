@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { Secret } from '../../../../src/base/secret.ts';
-import { doubting, SYSTEM_TRUST } from '../../../../src/vault/ca/vault-trust.ts';
+import { SYSTEM_TRUST, untrustedCertificateHandler } from '../../../../src/vault/ca/vault-trust.ts';
 import { vaultAgents } from '../../../../src/vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../../../../src/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../../src/vault/client/vault-error.ts';
@@ -121,7 +121,7 @@ test('S32 each configured certificate is trusted by itself, also an intermediate
 /** Sends a request, and returns the report about a certificate that is not accepted. */
 async function toldBy(vault: VaultClient, times: number, clock = virtualClock()) {
   const { logger, lines } = recordedLog();
-  const doubt = doubting(SYSTEM_TRUST, clock, logger);
+  const doubt = untrustedCertificateHandler(SYSTEM_TRUST, clock, logger);
   for (let sent = 0; sent < times; sent += 1) {
     doubt(await vault.send(ASK).catch(vaultFailure));
     clock.advance(10_000);

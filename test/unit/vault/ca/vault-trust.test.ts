@@ -3,10 +3,10 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { type CaBundle, CaFetchError, caBundle } from '../../../../src/vault/ca/ca-bundle.ts';
 import {
-  doubting,
   fileTrust,
   mountTrust,
   SYSTEM_TRUST,
+  untrustedCertificateHandler,
 } from '../../../../src/vault/ca/vault-trust.ts';
 import { RetryableVaultError } from '../../../../src/vault/client/vault-error.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
@@ -46,7 +46,7 @@ test('S32 the system’s CAs verify Vault if nothing else is configured', async 
   const trust = SYSTEM_TRUST;
   await trust.ready;
   assert.deepEqual([trust.pem(), trust.missing()], [undefined, undefined]);
-  doubting(trust, virtualClock(), logger)(UNTRUSTED);
+  untrustedCertificateHandler(trust, virtualClock(), logger)(UNTRUSTED);
   trust.stop();
   assert.deepEqual(reports, [{ kind: 'refused' }]);
 });
@@ -58,7 +58,7 @@ function trustingFile() {
   const read = async () => file.content ?? assert.fail('ENOENT: no such file');
   const reading = { read, clock, random: () => 0.5 };
   const trust = fileTrust({ path: '/ca.crt', pem: ONE.pem }, reading, logger);
-  return { clock, file, reports, trust, doubt: doubting(trust, clock, logger) };
+  return { clock, file, reports, trust, doubt: untrustedCertificateHandler(trust, clock, logger) };
 }
 
 test('S32 a changed file of certificates is read again, and its new content is pushed', async () => {
@@ -119,7 +119,15 @@ function trustingMounts(first: Delivery = ONE, sha256: readonly string[] = []) {
     logger,
   });
   const kinds = () => reports.map(({ kind }) => kind);
-  return { clock, mounts, asked, reports, kinds, trust, doubt: doubting(trust, clock, logger) };
+  return {
+    clock,
+    mounts,
+    asked,
+    reports,
+    kinds,
+    trust,
+    doubt: untrustedCertificateHandler(trust, clock, logger),
+  };
 }
 
 test('S32 certificates from mounts are pinned, and their fingerprints reported', async () => {

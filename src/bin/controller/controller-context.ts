@@ -9,7 +9,7 @@ import { createKubeClient, type KubeClient } from '../../kube/api/kube-client.ts
 import { createMetrics, type Metrics } from '../../telemetry/metrics/metrics.ts';
 
 /** What every part of the controller works with. */
-export interface Context extends Timing {
+export interface ControllerContext extends Timing {
   readonly settings: ControllerSettings;
   readonly variables: Environment;
   readonly logger: Logger;
@@ -18,11 +18,11 @@ export interface Context extends Timing {
 }
 
 /** @throws Error if the environment names no API server */
-export function createContext(
+export function createControllerContext(
   settings: ControllerSettings,
   variables: Environment,
   logger: Logger,
-): Context {
+): ControllerContext {
   const [clock, random] = [systemClock, systemRandom];
   const credentials = findCredentials(variables, serviceAccountDir(variables), clock);
   const kube = createKubeClient(credentials, clock);

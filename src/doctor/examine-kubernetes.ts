@@ -6,8 +6,8 @@ import type { ControllerSettings } from '../config/controller-settings.ts';
 import { impersonating, type KubeCredentials } from '../kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../kube/api/kube-error.ts';
-import { ask, examineApiServer } from './api-server.ts';
-import type { DoctorParts } from './context.ts';
+import { askApiServer, examineApiServer } from './api-server.ts';
+import type { DoctorParts } from './doctor-parts.ts';
 import { about, type Finding } from './finding.ts';
 import { isUsable } from './probe.ts';
 
@@ -60,7 +60,7 @@ async function review(
   name: string,
   value: { readonly apiVersion: string; readonly kind: string; readonly spec?: object },
 ): Promise<Fields | KubeError> {
-  const answer = await ask(client, {
+  const answer = await askApiServer(client, {
     name,
     method: 'POST',
     path: `/apis/${value.apiVersion}/${value.kind.toLowerCase()}s`,

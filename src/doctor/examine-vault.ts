@@ -13,13 +13,13 @@ import { CaFetchError, fetchCaBundle } from '../vault/ca/ca-bundle.ts';
 import { type AgentOptions, routesOf, vaultAgents } from '../vault/client/vault-agents.ts';
 import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
-import { brokenRules, gatherTokenFacts, limitsOf } from '../vault/own-token/rules.ts';
 import { loginBy, readCredential } from '../vault/own-token/sources.ts';
+import { brokenRules, gatherTokenFacts, limitsOf } from '../vault/own-token/token-requirements.ts';
 import { revokeSelf } from '../vault/token.ts';
 import { apiUrl } from '../wire/vault-address.ts';
-import type { VaultParts } from './context.ts';
+import type { VaultParts } from './doctor-parts.ts';
 import { about, type Finding } from './finding.ts';
-import { checkCertificate, checkClock, httpProbe, isUsable, type Trust } from './probe.ts';
+import { checkCertificate, checkClock, httpProbe, isUsable, type TrustSource } from './probe.ts';
 
 const reachable = about('vault.reachable');
 const ofToken = about('vault.token');
@@ -131,7 +131,7 @@ async function findCa(
   { address, url, namespace, ca }: ControllerSettings['vault'],
   connection: AgentOptions,
   clock: Clock,
-): Promise<{ ca?: string; trust?: Trust; finding?: Finding }> {
+): Promise<{ ca?: string; trust?: TrustSource; finding?: Finding }> {
   // There is no certificate to verify at an http:// address.
   if (url.protocol === 'http:' || ca.kind === 'system') return { trust: TRUST.system };
   if (ca.kind === 'file') return { ca: ca.pem, trust: TRUST.file };

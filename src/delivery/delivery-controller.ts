@@ -1,8 +1,9 @@
 import { type Cancel, pause, stoppable } from '../base/clock.ts';
 import type { Term } from '../base/term.ts';
 import { exitCodeOf, type PodEvent, type PodFacts, sameStart } from '../kube/pod-facts.ts';
-import { type DeliveryParts, deliver, type Tools } from './deliver.ts';
+import { type DeliveryParts, deliver, type SharedDeliveryParts } from './deliver.ts';
 import { Delivery, type KnownPod } from './delivery.ts';
+import type { DelayReason, WaitingPod } from './delivery-report.ts';
 import {
   checkEligibility,
   type EligibilityOptions,
@@ -11,7 +12,6 @@ import {
 } from './eligibility.ts';
 import { PodMintLimit } from './limits.ts';
 import { PodReports } from './pod-reports.ts';
-import type { Reason, WaitingPod } from './report.ts';
 import { SecretIds } from './secret-ids.ts';
 import { WorkQueue } from './work-queue.ts';
 
@@ -21,7 +21,7 @@ import { WorkQueue } from './work-queue.ts';
  */
 export class DeliveryController {
   readonly #options: EligibilityOptions;
-  readonly #tools: Tools;
+  readonly #parts: SharedDeliveryParts;
   readonly #pods = new Map<string, KnownPod>();
   readonly #running = new Set<Delivery>();
   readonly #stopTimers: Cancel;
@@ -38,7 +38,7 @@ export class DeliveryController {
     const queue = new WorkQueue(parts, isLeading);
     this.#options = given;
     this.#stopTimers = stop;
-    this.#tools = {
+    this.#parts = {
       ...parts,
       queue,
       isLeading,
@@ -59,7 +59,7 @@ export class DeliveryController {
       case 'gone':
         return this.#gone(event.uid);
       case 'sync-started':
-        this.#unlisted = new Set([...this.#pods.keys(), ...this.#tools.secretIds.borrowers]);
+        this.#unlisted = new Set([...this.#pods.keys(), ...this.#parts.secretIds.borrowers]);
         return;
       case 'sync-finished':
         for (const uid of this.#unlisted) this.#gone(uid);
@@ -71,7 +71,7 @@ export class DeliveryController {
 
   /** Starts, continues or ends the pod's delivery, by what the pod looks like now. */
   #update(seen: PodFacts): void {
-    const { reports, secretIds } = this.#tools;
+    const { reports, secretIds } = this.#parts;
     const isLeading = this.#checkTerm();
     const delivery = this.#pods.get(seen.uid)?.delivery;
     const facts = delivery?.withAnswer(seen, isLeading) ?? seen;
@@ -85,7 +85,7 @@ export class DeliveryController {
     secretIds.update(facts, delivery?.usesKnownToken ?? false);
     const eligibility = checkEligibility(facts, this.#options);
     if (eligibility.kind === 'not-needed') return this.#drop(facts.uid);
-    const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#tools.clock.now() };
+    const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#parts.clock.now() };
     this.#pods.set(facts.uid, pod);
     pod.facts = facts;
     if (eligibility.kind === 'eligible') this.#serve(pod, eligibility.pod);
@@ -100,12 +100,12 @@ export class DeliveryController {
       return;
     }
     pod.delivery?.finish('cancelled');
-    const delivery = new Delivery(pod, target, this.#tools.clock.now());
+    const delivery = new Delivery(pod, target, this.#parts.clock.now());
     pod.delivery = delivery;
     pod.ineligible = undefined;
     this.#running.add(delivery);
     // If `deliver` throws, that is a bug, and the unhandled rejection ends the process.
-    void deliver(delivery, this.#tools).then(() => this.#running.delete(delivery));
+    void deliver(delivery, this.#parts).then(() => this.#running.delete(delivery));
   }
 
   #refuse(pod: KnownPod, ineligible: Ineligible): void {
@@ -114,19 +114,19 @@ export class DeliveryController {
     pod.delivery = undefined;
     pod.ineligible = ineligible;
     const isKnown = before?.reason === ineligible.reason && before.detail === ineligible.detail;
-    if (!isKnown) this.#tools.reports.ineligible(pod);
+    if (!isKnown) this.#parts.reports.ineligible(pod);
   }
 
   #succeeded(delivery: Delivery): void {
     delivery.finish('succeeded');
     this.#pods.delete(delivery.pod.facts.uid);
-    this.#tools.reports.succeeded(delivery);
+    this.#parts.reports.succeeded(delivery);
   }
 
   #gone(uid: string): void {
     this.#drop(uid);
-    this.#tools.mintLimit.forget(uid);
-    this.#tools.secretIds.gone(uid);
+    this.#parts.mintLimit.forget(uid);
+    this.#parts.secretIds.gone(uid);
   }
 
   #drop(uid: string): void {
@@ -136,7 +136,7 @@ export class DeliveryController {
 
   /** Leads until the term is over or another one starts. Has no effect after `stop`. */
   lead(term: Term): void {
-    const { clock, queue, reports } = this.#tools;
+    const { clock, queue, reports } = this.#parts;
     if (this.#isStopping) return;
     if (this.#term !== undefined) this.#stepDown();
     if (term.signal.aborted || !term.isValid(clock.now())) return;
@@ -159,7 +159,7 @@ export class DeliveryController {
    * of the term has no effect.
    */
   async stop(withinMs: number): Promise<void> {
-    const { clock, queue } = this.#tools;
+    const { clock, queue } = this.#parts;
     const endsAt = clock.now() + withinMs;
     this.#checkTerm();
     this.#isStopping = true;
@@ -173,7 +173,7 @@ export class DeliveryController {
 
   /** Whether this controller leads. A process that was paused may not, whatever wakes it first (S44). */
   #checkTerm(): boolean {
-    if (this.#term?.isValid(this.#tools.clock.now()) === false) this.#stepDown();
+    if (this.#term?.isValid(this.#parts.clock.now()) === false) this.#stepDown();
     return this.#term !== undefined && !this.#isStopping;
   }
 
@@ -191,21 +191,21 @@ export class DeliveryController {
       if (delivery === undefined) continue;
       const reason = this.#blockerOf(delivery)?.kind ?? delivery.waitsFor;
       const needsMint = delivery.step.kind === 'queued' || delivery.step.kind === 'minting';
-      const ofVault = this.#tools.queue.mints.lastProblemFor(facts.namespace, delivery.target.role);
+      const ofVault = this.#parts.queue.mints.lastProblemFor(facts.namespace, delivery.target.role);
       const problem = (needsMint && ofVault) || delivery.problem;
       yield { kind: 'waiting', reason, problem, facts, sinceMs: delivery.seenAt };
     }
   }
 
   /** Why Vault does not mint for a pod that is queued for a mint. */
-  #blockerOf({ step, unsent, pod, target }: Delivery): Reason | undefined {
+  #blockerOf({ step, unsent, pod, target }: Delivery): DelayReason | undefined {
     if (step.kind !== 'queued' || unsent !== undefined) return undefined;
-    return this.#tools.queue.mints.problemFor(pod.facts.namespace, target.role);
+    return this.#parts.queue.mints.problemFor(pod.facts.namespace, target.role);
   }
 
   /** How many entries of each kind there are, to detect leaks. */
   counts(): Record<string, number> {
-    const { queue, secretIds, mintLimit } = this.#tools;
+    const { queue, secretIds, mintLimit } = this.#parts;
     const own = { pods: this.#pods.size, deliveries: this.#running.size };
     return {
       ...own,

@@ -8,7 +8,7 @@ import { sanitize } from '../base/sanitize.ts';
 import type { ControllerSettings } from '../config/controller-settings.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
-import { ask } from './api-server.ts';
+import { askApiServer } from './api-server.ts';
 import { about, type Finding } from './finding.ts';
 
 /** The Lease has the name of the controllers' Service. */
@@ -59,7 +59,7 @@ function isFresh({ renewedAt }: HeldLease, now: number): boolean {
 async function readLease(client: KubeClient, own: OwnService): Promise<HeldLease | Finding> {
   const [namespace, name] = [own.serviceNamespace, own.service].map(encodeURIComponent);
   const path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
-  const lease = await ask(client, { name: 'get the Lease', path });
+  const lease = await askApiServer(client, { name: 'get the Lease', path });
   if (isKubeError(lease)) {
     if (lease.kind === 'notFound') return noLeader(`there is no Lease ${namespace}/${name}`);
     return it.skipped(`the leader is unknown: ${lease.message}`);

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock as clock, pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
-import { clusterStatus, type Source, statusAt } from '../../status/command/cluster.ts';
+import { clusterStatus, type StatusSource, statusAt } from '../../status/command/cluster.ts';
 import { type PodChoice, PortForwards } from '../../status/command/port-forwards.ts';
 import { renderStatus } from '../../status/command/terminal.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
@@ -26,14 +26,14 @@ const CLEAR_SCREEN = '\x1b[H\x1b[J';
 const { env, stdout, stderr } = process;
 
 /** Runs `kubernetes-vault status` on this machine, and exits without waiting for slow controllers. */
-export async function status(command: StatusCommand): Promise<never> {
+export async function runStatus(command: StatusCommand): Promise<never> {
   const forwards = new PortForwards(command, clock);
   process.once('exit', () => forwards[Symbol.dispose]());
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit());
   // A reader such as `head` has had enough.
   stdout.once('error', () => process.exit());
   const given = command.url?.map(
-    (url): Source => ({ name: url, read: (filter) => statusAt(url, filter, clock) }),
+    (url): StatusSource => ({ name: url, read: (filter) => statusAt(url, filter, clock) }),
   );
   const read = clusterStatus(async () => given ?? (await forwards.sources()), clock);
   try {

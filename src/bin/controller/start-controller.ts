@@ -2,14 +2,14 @@ import type { Logger } from '../../base/logger.ts';
 import type { Term } from '../../base/term.ts';
 import type { ControllerSettings } from '../../config/controller-settings.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
-import { type Check, startHealthServer } from '../../telemetry/health.ts';
-import { type Context, createContext } from './context.ts';
-import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
-import { startElection } from './election.ts';
-import { serveMetrics } from './metrics.ts';
+import { type ReadinessCheck, startHealthServer } from '../../telemetry/health.ts';
+import { type ControllerContext, createControllerContext } from './controller-context.ts';
+import { openVault } from './open-vault.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
-import { serveStatus } from './status.ts';
-import { openVault } from './vault.ts';
+import { serveMetrics } from './serve-metrics.ts';
+import { serveStatus } from './serve-status.ts';
+import { createDelivery, keepTokensAlive, startReporting } from './start-delivery.ts';
+import { startElection } from './start-election.ts';
 
 export interface Controller {
   /** @throws CaFetchError, InvalidTokenError: errors that only a restart can fix */
@@ -30,9 +30,9 @@ const EVENTS_MS = 2_000;
  */
 export async function startController(
   settings: ControllerSettings,
-  { variables, logger }: Pick<Context, 'variables' | 'logger'>,
+  { variables, logger }: Pick<ControllerContext, 'variables' | 'logger'>,
 ): Promise<Controller> {
-  const context = createContext(settings, variables, logger);
+  const context = createControllerContext(settings, variables, logger);
   context.metrics.credentials.unrestricted.set(settings.authorization === undefined ? 1 : 0);
   using starting = new DisposableStack();
   starting.defer(() => context.kube.close());
@@ -74,9 +74,13 @@ export async function startController(
 }
 
 /** Always ok: an invalid configuration ends the start before there is a health server. */
-const CONFIG_CHECK: Check = { name: 'config', state: () => 'ok' };
+const CONFIG_CHECK: ReadinessCheck = { name: 'config', state: () => 'ok' };
 
-function serveHealth(port: number, checks: readonly Check[], logger: Logger): Promise<Disposable> {
+function serveHealth(
+  port: number,
+  checks: readonly ReadinessCheck[],
+  logger: Logger,
+): Promise<Disposable> {
   const keys = { portKey: 'health.port', addressKey: 'health.port' };
   return startHealthServer({ port, address: undefined, ...keys }, checks, logger);
 }

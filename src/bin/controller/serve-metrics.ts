@@ -13,9 +13,9 @@ import { serve } from '../../telemetry/http-server.ts';
 import { plainMetricsServer, TlsMetricsServer } from '../../telemetry/metrics/metrics-server.ts';
 import type { VaultClient } from '../../vault/client/vault-client.ts';
 import { issueCertificate, readCaCertificate } from '../../vault/pki.ts';
-import type { Context } from './context.ts';
+import type { ControllerContext } from './controller-context.ts';
 
-type ServeMetricsParts = Context & { readonly vault: VaultClient };
+type ServeMetricsParts = ControllerContext & { readonly vault: VaultClient };
 
 /** @throws ListenError */
 export async function serveMetrics(parts: ServeMetricsParts): Promise<Disposable> {

@@ -3,14 +3,14 @@ import { readText as read } from '../../base/keep-fresh.ts';
 import type { KeyPair } from '../../base/pem.ts';
 import { serviceAccountDir } from '../../kube/api/credentials.ts';
 import { keepIdentityOfFiles } from '../../telemetry/certificates.ts';
-import type { Check, CheckState } from '../../telemetry/health.ts';
+import type { CheckState, ReadinessCheck } from '../../telemetry/health.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
 import { type CaMounts, fetchCaBundle, fetchUnverifiedCaBundle } from '../../vault/ca/ca-bundle.ts';
 import {
-  doubting,
   fileTrust,
   mountTrust,
   SYSTEM_TRUST,
+  untrustedCertificateHandler,
   type VaultTrust,
 } from '../../vault/ca/vault-trust.ts';
 import { routesOf, vaultAgents } from '../../vault/client/vault-agents.ts';
@@ -21,7 +21,7 @@ import {
 } from '../../vault/client/vault-client.ts';
 import { FinalVaultError, isVaultError } from '../../vault/client/vault-error.ts';
 import { TokenKeeper } from '../../vault/own-token/keeper.ts';
-import type { Context } from './context.ts';
+import type { ControllerContext } from './controller-context.ts';
 
 /** The controller's access to Vault: the CA certificates that verify it, and a valid token. */
 export interface VaultAccess extends Disposable {
@@ -38,19 +38,19 @@ export interface VaultAccess extends Disposable {
    * @throws CaFetchError, InvalidTokenError
    */
   readonly ready: Promise<void>;
-  readonly check: Check;
+  readonly check: ReadinessCheck;
 }
 
 /** Idle connections are closed after 30 s. */
 export const KEEP_CONNECTED_MS = 15_000;
 
 /** First obtains the CA certificates for Vault, then a token, and keeps both up to date. */
-export function openVault(context: Context): VaultAccess {
+export function openVault(context: ControllerContext): VaultAccess {
   const { settings, clock, logger, metrics } = context;
   const open = new DisposableStack();
   const { trust, agents, certificate } = connectionTo(context, open);
   const { address, namespace } = settings.vault;
-  const doubt = doubting(trust, clock, logger);
+  const doubt = untrustedCertificateHandler(trust, clock, logger);
   const onEnd = (error: unknown, request: VaultRequest) => {
     doubt(error);
     measureVaultUp(metrics, error);
@@ -110,7 +110,7 @@ function readiness(trust: VaultTrust, keeper: TokenKeeper): CheckState {
 }
 
 /** The connections to Vault, and the CA certificates that verify it. */
-function connectionTo(context: Context, open: DisposableStack) {
+function connectionTo(context: ControllerContext, open: DisposableStack) {
   const { settings, variables, logger } = context;
   const routes = routesOf(variables);
   const notice = routes(settings.vault.url)?.notice;
@@ -125,7 +125,7 @@ function connectionTo(context: Context, open: DisposableStack) {
 }
 
 /** The client certificate for Vault, if one is configured. It follows its files. */
-function followClientCertificate(context: Context, open: DisposableStack) {
+function followClientCertificate(context: ControllerContext, open: DisposableStack) {
   const { clientCertificate: files } = context.settings.vault;
   if (files === undefined) return () => undefined;
   let current = files.first;
@@ -137,7 +137,10 @@ function followClientCertificate(context: Context, open: DisposableStack) {
   return () => current;
 }
 
-function trustFor(context: Context, connection: () => CaMounts['connection']): VaultTrust {
+function trustFor(
+  context: ControllerContext,
+  connection: () => CaMounts['connection'],
+): VaultTrust {
   const { settings, clock, random, logger } = context;
   const { ca, address, namespace, url } = settings.vault;
   if (ca.kind === 'file') return fileTrust(ca, { read, clock, random }, logger);
@@ -149,7 +152,7 @@ function trustFor(context: Context, connection: () => CaMounts['connection']): V
   return mountTrust({ fetch, look, sha256: ca.sha256, clock, random, logger });
 }
 
-function keeperFor(context: Context, client: VaultClient): TokenKeeper {
+function keeperFor(context: ControllerContext, client: VaultClient): TokenKeeper {
   const { ownToken: source, skipTokenRoleNameValidation: skipRoleCheck } = context.settings.vault;
   const metrics = context.metrics.credentials;
   const files = { read, serviceAccountDir: serviceAccountDir(context.variables) };

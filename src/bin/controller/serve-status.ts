@@ -1,16 +1,21 @@
 import { messageOf } from '../../base/errors.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
-import type { DeliveryController } from '../../delivery/controller.ts';
+import type { DeliveryController } from '../../delivery/delivery-controller.ts';
 import { eligibilityOptions } from '../../delivery/eligibility.ts';
-import type { Target } from '../../delivery/pusher.ts';
+import type { PushTarget } from '../../delivery/pusher.ts';
 import type { Election } from '../../election/election.ts';
 import { createPodsApi, podScope } from '../../kube/follow-pods.ts';
-import { BEING_SERVED, groupPods, type Listed, listWaiting } from '../../status/collect/causes.ts';
+import {
+  BEING_SERVED,
+  groupPods,
+  type ListedPod,
+  listWaiting,
+} from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
-import { askSidecar, Survey } from '../../status/collect/expiring.ts';
+import { askSidecar, ExpirySurvey } from '../../status/collect/expiring.ts';
 import type { History } from '../../status/collect/history.ts';
-import type { Asking } from '../../status/get-text.ts';
+import type { GetTextOptions } from '../../status/get-text.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
 import {
   type ControllerStatus,
@@ -18,22 +23,22 @@ import {
   parseFilter,
   timeText,
 } from '../../status/status.ts';
-import type { Check } from '../../telemetry/health.ts';
+import type { ReadinessCheck } from '../../telemetry/health.ts';
 import { serve } from '../../telemetry/http-server.ts';
 import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
 import { decodeClaimingPod } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
-import type { Context } from './context.ts';
-import type { Roster } from './election.ts';
-import type { VaultAccess } from './vault.ts';
+import type { ControllerContext } from './controller-context.ts';
+import type { VaultAccess } from './open-vault.ts';
+import type { Roster } from './start-election.ts';
 
-interface StatusParts extends Context {
+interface StatusParts extends ControllerContext {
   readonly vault: VaultAccess;
   readonly delivery: DeliveryController;
   readonly tokens: KeepAlive | undefined;
   readonly election: Election;
   readonly roster: Roster;
-  readonly checks: readonly Check[];
+  readonly checks: readonly ReadinessCheck[];
   readonly history: History;
 }
 
@@ -64,7 +69,7 @@ export async function serveStatus(parts: StatusParts): Promise<Disposable> {
   return running;
 }
 
-function statusReader(parts: StatusParts & Asking, survey: Survey): ReadStatus {
+function statusReader(parts: StatusParts & GetTextOptions, survey: ExpirySurvey): ReadStatus {
   const { settings, clock, delivery, election, roster, history } = parts;
   const healthOf = peerHealth(settings.health.port, parts);
   return async (filterText) => {
@@ -73,7 +78,7 @@ function statusReader(parts: StatusParts & Asking, survey: Survey): ReadStatus {
       roster.peers.filter(({ ip, podName }) => ip !== address && podName !== source),
     );
     const filter = parseFilter(filterText);
-    const grouped = (all: readonly Listed[]) => groupPods(all.filter(({ pod }) => filter(pod)));
+    const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
     const waiting = listWaiting(delivery.waitingPods(), clock);
     const isBusy = waiting.filter(({ cause }) => cause === BEING_SERVED).length > BUSY_PODS;
     const { listed, ...state } = election.leader()?.isUs ? survey.read(isBusy) : NO_SURVEY;
@@ -90,12 +95,18 @@ function statusReader(parts: StatusParts & Asking, survey: Survey): ReadStatus {
   };
 }
 
-function surveyOf(parts: StatusParts & Asking): Survey {
+function surveyOf(parts: StatusParts & GetTextOptions): ExpirySurvey {
   const { settings, kube, clock, tokens } = parts;
   const { watch, podSelector } = settings.kubernetes;
   const pods = createPodsApi(kube, podScope(watch), podSelector, decodeClaimingPod);
-  const ask = (sidecar: Target) => askSidecar(sidecar, parts);
-  return new Survey({ ...eligibilityOptions(settings, parts.variables), tokens, clock, pods, ask });
+  const ask = (sidecar: PushTarget) => askSidecar(sidecar, parts);
+  return new ExpirySurvey({
+    ...eligibilityOptions(settings, parts.variables),
+    tokens,
+    clock,
+    pods,
+    ask,
+  });
 }
 
 function leadership({ election, roster, clock }: StatusParts): Leadership | null {

@@ -6,7 +6,7 @@ import type { EndReason } from '../wire/termination.ts';
 import type { Ineligible } from './eligibility.ts';
 
 /** A pod, and the AppRole that it asks for. */
-export interface Subject {
+export interface PodAndRole {
   readonly pod: PodRef;
   readonly role: RoleName;
 }
@@ -16,10 +16,10 @@ export const CERTAINTIES = ['suspected', 'possible', 'delivered-but-not-seen-to-
 export type Certainty = (typeof CERTAINTIES)[number];
 
 /** What logs, Events and metrics are made of. Contains no secrets; texts from outside are sanitised. */
-export type Report =
+export type DeliveryReport =
   | (Ineligible & { readonly pod: PodRef })
-  | (Subject & { readonly kind: 'waiting'; readonly reason: Reason })
-  | (Subject & { readonly kind: 'minted'; readonly accessor: string | undefined })
+  | (PodAndRole & { readonly kind: 'waiting'; readonly reason: DelayReason })
+  | (PodAndRole & { readonly kind: 'minted'; readonly accessor: string | undefined })
   /** `role` only if Vault has accepted it before. */
   | {
       readonly kind: 'mint-failed';
@@ -27,11 +27,11 @@ export type Report =
       readonly role: RoleName | undefined;
       readonly detail: string;
     }
-  | (Subject & { readonly kind: 'pushed' })
-  | (Subject & { readonly kind: 'push-failed'; readonly reason: Reason })
+  | (PodAndRole & { readonly kind: 'pushed' })
+  | (PodAndRole & { readonly kind: 'push-failed'; readonly reason: DelayReason })
   /** The token expired before the init container listened. */
-  | (Subject & { readonly kind: 'undelivered' })
-  | (Subject & {
+  | (PodAndRole & { readonly kind: 'undelivered' })
+  | (PodAndRole & {
       readonly kind: 'delivered';
       readonly accessor: string | undefined;
       /** Milliseconds since the Unix epoch, by the node's clock. */
@@ -39,12 +39,12 @@ export type Report =
       readonly times: Readonly<StepTimes & { delivered: number }>;
     })
   /** The init container succeeded without a push from this controller. */
-  | (Subject & {
+  | (PodAndRole & {
       readonly kind: 'delivered-by-another';
       readonly containerStartedAt: number | undefined;
     })
   /** The init container failed (`exitCode`), or did not succeed in time (undefined). */
-  | (Subject & { readonly kind: 'not-finished'; readonly exitCode: number | undefined })
+  | (PodAndRole & { readonly kind: 'not-finished'; readonly exitCode: number | undefined })
   /** The init container failed, and says why. `isReported`: its answer to a push has said it already. */
   | {
       readonly kind: 'init-failed';
@@ -54,7 +54,7 @@ export type Report =
       readonly detail: string;
       readonly isReported: boolean;
     }
-  | (Subject & {
+  | (PodAndRole & {
       readonly kind: 'interception';
       readonly certainty: Certainty;
       readonly accessor: string | undefined;
@@ -88,20 +88,24 @@ export type WaitingPod = {
   /** When the controller saw the init container run, or else the pod (monotonic). */
   readonly sinceMs: number;
 } & (
-  | { readonly kind: 'waiting'; readonly reason: WaitReason; readonly problem: Reason | undefined }
+  | {
+      readonly kind: 'waiting';
+      readonly reason: WaitReason;
+      readonly problem: DelayReason | undefined;
+    }
   | Ineligible
 );
 
 /** For the metrics' label `reason`. */
-export type WaitReason = 'queued' | 'in-progress' | 'confirmation' | Reason['kind'] | Result;
+export type WaitReason = 'queued' | 'in-progress' | 'confirmation' | DelayReason['kind'] | Result;
 
 /** An answer is named by its result. */
-export function topicOf(reason: Reason): WaitReason {
+export function topicOf(reason: DelayReason): WaitReason {
   return reason.kind === 'answered' ? reason.result : reason.kind;
 }
 
 /** Why an eligible pod has no credential yet. */
-export type Reason =
+export type DelayReason =
   | VaultProblem
   | RoleProblem
   | { readonly kind: 'not-listening'; readonly address: string; readonly detail: string }

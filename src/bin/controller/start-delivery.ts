@@ -1,24 +1,24 @@
-import { DeliveryController } from '../../delivery/controller.ts';
 import { vaultCredentialSource } from '../../delivery/credential-source.ts';
+import { DeliveryController } from '../../delivery/delivery-controller.ts';
+import type { DeliveryReport } from '../../delivery/delivery-report.ts';
 import { eligibilityOptions } from '../../delivery/eligibility.ts';
 import { httpsPusher } from '../../delivery/pusher.ts';
-import type { Report } from '../../delivery/report.ts';
 import { noticeOf } from '../../delivery/reporters/event-reporter.ts';
 import { logDeliveryReport } from '../../delivery/reporters/log-reporter.ts';
 import { deliveryCounter, measureWaiting } from '../../delivery/reporters/metrics-reporter.ts';
 import { EventRecorder } from '../../kube/events/recorder.ts';
 import { History } from '../../status/collect/history.ts';
 import { vaultAccessors } from '../../tokens/accessors.ts';
-import { isAlive } from '../../tokens/claim.ts';
+import { isPodAlive } from '../../tokens/claim.ts';
 import { KeepAlive } from '../../tokens/keep-alive.ts';
-import type { Context } from './context.ts';
-import type { VaultAccess } from './vault.ts';
+import type { ControllerContext } from './controller-context.ts';
+import type { VaultAccess } from './open-vault.ts';
 
 /** Gives pods their credentials, while this controller leads. */
 export function createDelivery(
-  context: Context,
+  context: ControllerContext,
   vault: VaultAccess,
-  report: (report: Report) => void,
+  report: (report: DeliveryReport) => void,
 ): DeliveryController {
   const { settings, clock, random, metrics } = context;
   const { vault: config } = settings;
@@ -47,22 +47,25 @@ export function createDelivery(
 }
 
 /** Undefined unless `tokens.keepAlive` is set. */
-export function keepTokensAlive(context: Context, { client }: VaultAccess): KeepAlive | undefined {
+export function keepTokensAlive(
+  context: ControllerContext,
+  { client }: VaultAccess,
+): KeepAlive | undefined {
   const { settings, kube } = context;
   if (!settings.tokens.keepAlive) return undefined;
   const vault = vaultAccessors(client, settings.vault.appRoleMount);
-  return new KeepAlive({ ...context, vault, isAlive: (claim) => isAlive(kube, claim) });
+  return new KeepAlive({ ...context, vault, isAlive: (claim) => isPodAlive(kube, claim) });
 }
 
 interface Reporting extends Disposable {
-  readonly report: (report: Report) => void;
+  readonly report: (report: DeliveryReport) => void;
   readonly history: History;
   /** Resolves when all Events are written, or after `withinMs`. */
   finish(withinMs: number): Promise<void>;
 }
 
 /** Reports deliveries in the log, in the metrics, in Events and on the status page. */
-export function startReporting(context: Context): Reporting {
+export function startReporting(context: ControllerContext): Reporting {
   const { variables, kube, clock, random, logger, metrics } = context;
   // A pod's host name is its name.
   const source = { component: 'kubernetes-vault', host: variables['HOSTNAME'] };

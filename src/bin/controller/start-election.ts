@@ -14,10 +14,10 @@ import { watchPeer } from '../../election/peer-watch.ts';
 import { LEADER_LEASE, type LeasesApi } from '../../kube/leader-lease.ts';
 import { createLeaseApi } from '../../kube/lease-api.ts';
 import { followPeers, type Peer } from '../../kube/peers.ts';
-import type { Context } from './context.ts';
-import { KEEP_CONNECTED_MS } from './vault.ts';
+import type { ControllerContext } from './controller-context.ts';
+import { KEEP_CONNECTED_MS } from './open-vault.ts';
 
-type ElectionParts = Context & { readonly onTerm: (term: Term) => void };
+type ElectionParts = ControllerContext & { readonly onTerm: (term: Term) => void };
 
 /** What this controller has seen of the others. */
 export interface Roster {
@@ -123,7 +123,7 @@ function startByLease(
 
 /** Calls `see` with the controllers behind the Service, whenever they change. */
 function followControllers(
-  { settings, kube, clock, random, logger, metrics }: Context,
+  { settings, kube, clock, random, logger, metrics }: ControllerContext,
   roster: Roster,
   see: (controllers: readonly Peer[]) => void,
 ): Disposable {
