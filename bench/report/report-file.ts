@@ -5,7 +5,7 @@ import { summary } from './summary.ts';
 export const FULL_REPORT = 'bench/README.md';
 export const SUMMARY = 'docs/benchmarks.md';
 
-export function writeSummary(): void {
+function writeSummary(): void {
   writeFileSync(SUMMARY, summary(readFileSync(FULL_REPORT, 'utf8')));
   console.log(`written to ${SUMMARY}`);
 }

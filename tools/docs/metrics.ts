@@ -1,6 +1,20 @@
-// Writes the table of docs/guide/metrics.md: `tools/node tools/docs/metrics.ts`.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { withMetricsTable } from './metrics-table.ts';
+import type { Metric } from '../../src/telemetry/metrics/metric-kit.ts';
+import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
+import { replacePart } from './replace-part.ts';
 
-const page = new URL('../../docs/guide/metrics.md', import.meta.url);
-writeFileSync(page, withMetricsTable(readFileSync(page, 'utf8')));
+const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
+
+/** Every metric that the controller has. */
+export function listedMetrics(): readonly Metric[] {
+  return createMetrics({ version: '', runtime: '' }, USAGE).all;
+}
+
+/** The page with its table from the current code. */
+export function withMetricsTable(page: string): string {
+  const rows = listedMetrics().map(({ name, type, labels, help }) => {
+    const kind = labels.length === 0 ? type : `${type} (${labels.join(', ')})`;
+    return `| \`${name}\` | ${kind} | ${help.replaceAll('|', '\\|')} |`;
+  });
+  const table = ['| name | type (labels) | meaning |', '|---|---|---|', ...rows];
+  return replacePart(page, 'metrics', `${table.join('\n')}\n`);
+}

@@ -1,4 +1,4 @@
-import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { parseCommandLine } from '../../src/bin/command-line/parse-command-line.ts';
@@ -6,7 +6,7 @@ import { keyPath } from '../../src/config/problem.ts';
 import { knownKeys } from '../../src/config/schema/configuration.ts';
 import { USAGE } from '../../src/init/usage.ts';
 import { describedValues } from '../chart/values-file.ts';
-import { listedMetrics } from './metrics-table.ts';
+import { listedMetrics } from './metrics.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
@@ -82,16 +82,19 @@ function namesIn({ kind, metadata, spec }: Manifest): string[] {
   return [object, ...parts.map((name) => `${object} ${name}`)];
 }
 
-/** The names that a version has offered, and that must stay. */
-const PROMISED_NAMES = join(ROOT, 'test', 'unit', 'docs', 'promised-names.txt');
+/** The list of the names that a version has offered, and that must stay. */
+export const PROMISED_NAMES = 'test/unit/docs/promised-names.txt';
 
 export function promisedNames(): string[] {
-  return readFileSync(PROMISED_NAMES, 'utf8').trim().split('\n');
+  return read(PROMISED_NAMES).trim().split('\n');
 }
 
-// Adds the names of today, but for the words, of which people use few.
-if (import.meta.main) {
+/**
+ * The list with today's names added, except for the words, of which people use few. No name is ever taken off:
+ * one that was never released is deleted by hand.
+ */
+export function withNewNames(list: string): string {
   const today = [...publicNames()].filter((name) => !name.startsWith('word '));
-  const all = new Set([...promisedNames(), ...today]);
-  writeFileSync(PROMISED_NAMES, `${[...all].sort().join('\n')}\n`);
+  const all = new Set([...list.trim().split('\n'), ...today]);
+  return `${[...all].sort().join('\n')}\n`;
 }

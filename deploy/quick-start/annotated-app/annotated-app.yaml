@@ -25,7 +25,7 @@ spec:
         kubernetes.io/os: linux
       containers:
         - name: app
-          image: kubernetes-vault-sample-app:1.0.0-alpha.4
+          image: kubernetes-vault-sample-app:1.0.0-alpha.5
           # The namespace enforces the Pod Security standard `restricted`.
           securityContext:
             runAsNonRoot: true

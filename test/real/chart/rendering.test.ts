@@ -56,10 +56,10 @@ const AND_RAFT = [`--values=${VALUES_FILES.get('raft')}`, '--set=vault.auth.toke
 const GOLDEN = { everything: [], 'kubernetes-regex': [], 'metrics-tls': AND_RAFT };
 
 for (const [name, args] of Object.entries(GOLDEN)) {
-  test(`values ${name}: the rendered objects match the golden file (UPDATE_GOLDEN=1 writes it)`, async () => {
+  test(`values ${name}: the rendered objects match the golden file (else run make generate)`, async () => {
     const golden = new URL(`golden/${name}.yaml`, import.meta.url);
     const text = goldenPart(await renderedText(name, ...args));
-    if (process.env['UPDATE_GOLDEN'] === '1') writeFileSync(golden, text);
+    if (process.env['UPDATE_SNAPSHOTS']) writeFileSync(golden, text);
     assert.equal(text, readFileSync(golden, 'utf8'));
   });
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listedMetrics } from '../../../tools/docs/metrics-table.ts';
+import { listedMetrics } from '../../../tools/docs/metrics.ts';
 import { sharedInstallation } from '../../support/installation/installation.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { promtool, startPrometheus } from '../../support/real/prometheus.ts';

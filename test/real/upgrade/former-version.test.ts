@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { version } from '../../../src/base/version.ts';
-import { FORMER_VERSION, formerDist } from '../../support/former/former-dist.ts';
+import { PROMISED_NAMES, promisedNames } from '../../../tools/docs/public-names.ts';
+import { execute } from '../../support/execute.ts';
+import { FORMER_COMMIT, FORMER_VERSION, formerDist } from '../../support/former/former-dist.ts';
 import { logIn, unwrap } from '../../support/installation/exchange.ts';
 import { initProcessOf } from '../../support/installation/image.ts';
 import { type ProgramChoice, sharedInstallation } from '../../support/installation/installation.ts';
@@ -28,6 +30,13 @@ test('the former version is the last one in the changelog, and its programs have
     assert.equal(await program.ended, 0);
     assert.equal(program.printed, `${former}\n`);
   }
+});
+
+test('every name that the former version promised is still on the list', async () => {
+  const { stdout } = await execute('git', ['show', `${FORMER_COMMIT}:${PROMISED_NAMES}`]);
+  const [former, today] = [stdout.trim().split('\n'), promisedNames()];
+  const lost = former.filter((name) => !today.includes(name));
+  assert.deepEqual(lost, []);
 });
 
 for (const { names, controllerOf, initOf } of [

@@ -91,8 +91,7 @@ async function assertServedOnce(pods: readonly Pod[], { members }: Fleet): Promi
   assert.equal(tokens.size, pods.length);
   await Promise.all([...tokens].map((token) => home.lookedUp(token)));
   const said = (msg: RegExp) => members.flatMap(({ controller }) => controller.said({ msg }));
-  // The messages of the former version and of this one.
-  const terms = said(/^this controller (acts from now on|became the leader)/).length;
+  const terms = said(/^this controller became the leader/).length;
   assert.ok(terms > 2, `${terms} terms`);
   const minted = said(/^minted/).length;
   const inVain = members.reduce((sum, { controller }) => sum + controller.toldInVain(), 0);

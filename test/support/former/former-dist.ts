@@ -9,6 +9,7 @@ import former from './former-version.json' with { type: 'json' };
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 
 export const FORMER_VERSION = former.version;
+export const FORMER_COMMIT = former.commit;
 
 /**
  * The folder with the programs of the previous version. If they are missing, builds them from git with the

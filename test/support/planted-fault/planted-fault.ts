@@ -17,7 +17,7 @@ const MOST_MEGABYTES = 512;
 
 /** Variables of the outer tests that must not reach the inner ones. */
 const ALONE = {
-  UPDATE_RULES: undefined,
+  UPDATE_SNAPSHOTS: undefined,
   SEED: undefined,
   FIRST_SEED: undefined,
   NODE_TEST_CONTEXT: undefined,

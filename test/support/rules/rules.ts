@@ -25,7 +25,7 @@ type Start<Input> = (given: Words, random: () => number) => Subject<Input>;
  *     0 random 0.5      every random number from now on; 0 at first
  *     --
  *     5 seen 5 none     the input that the rule is about
- *       update …        a snapshot of the core's actions, which UPDATE_RULES=1 writes
+ *       update …        a snapshot of the core's actions, which `make generate` writes
  *     900 ..            runs until then, with all wakes
  */
 export function testRules<Input>(folder: URL, start: Start<Input>): void {
@@ -33,7 +33,7 @@ export function testRules<Input>(folder: URL, start: Start<Input>): void {
     const file = new URL(name, folder);
     const rules = () => readFileSync(file, 'utf8').split(/^(?=== )/m);
     const played = (rule: string) => [...play(rule, start)].join('\n');
-    if (process.env['UPDATE_RULES']) writeFileSync(file, rules().map(played).join(''));
+    if (process.env['UPDATE_SNAPSHOTS']) writeFileSync(file, rules().map(played).join(''));
     for (const rule of rules()) {
       const title = rule.slice('== '.length, rule.indexOf('\n'));
       test(`${title} (${name})`, () => assert.equal(played(rule), rule));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { formatProblems } from '../../../src/config/problem.ts';
-import { documentedKeys } from '../../../tools/docs/configuration-parts.ts';
+import { documentedKeys } from '../../../tools/docs/configuration.ts';
 import { anyCharacter } from '../../support/any-character.ts';
 import { SMALLEST_CONFIG } from '../../support/config/config-text.ts';
 import { load } from '../../support/config/load.ts';

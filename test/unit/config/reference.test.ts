@@ -6,7 +6,7 @@ import {
   type DocumentedKey,
   documentedKeys,
   withGeneratedParts,
-} from '../../../tools/docs/configuration-parts.ts';
+} from '../../../tools/docs/configuration.ts';
 import { load, problemsOf } from '../../support/config/load.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 
@@ -26,7 +26,7 @@ const files = {
   '/var/run/secrets/vault/secret-id': 's',
 };
 
-test('the reference matches the code (else run tools/docs/configuration.ts)', () => {
+test('the reference matches the code (else run make generate)', () => {
   assert.equal(withGeneratedParts(page), page);
 });
 

@@ -21,7 +21,7 @@ test('the chart has the version of the program, and installs that version', () =
   assert.deepEqual([chart.version, chart.appVersion], [version, version]);
 });
 
-test('the schema of the values is up to date (else run tools/chart/write-values-schema.ts)', () => {
+test('the schema of the values is up to date (else run make generate)', () => {
   const schema = JSON.parse(read(`${CHART}/values.schema.json`));
   assert.deepEqual(schema, JSON.parse(JSON.stringify(valuesSchema(values))));
 });

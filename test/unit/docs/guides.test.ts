@@ -230,5 +230,5 @@ test('every id in a title is in the table', () => {
 });
 
 test('the table lists the current tests', () => {
-  assert.ok(withTests(scenarios) === scenarios, 'run `tools/node tools/docs/scenarios.ts`');
+  assert.ok(withTests(scenarios) === scenarios, 'run `make generate`');
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { listedMetrics, withMetricsTable } from '../../../tools/docs/metrics-table.ts';
+import { listedMetrics, withMetricsTable } from '../../../tools/docs/metrics.ts';
 import {
   ALERTS_TEST,
   alertExpressions,
@@ -14,7 +14,7 @@ import {
 const page = readFileSync(new URL('../../../docs/guide/metrics.md', import.meta.url), 'utf8');
 const metrics = listedMetrics();
 
-test('the guide lists the existing metrics (else run tools/docs/metrics.ts)', () => {
+test('the guide lists the existing metrics (else run make generate)', () => {
   assert.equal(withMetricsTable(page), page);
 });
 

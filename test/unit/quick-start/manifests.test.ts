@@ -49,7 +49,7 @@ test('the program and the manifests have the same role_id and the same image of 
   assert.deepEqual(imagesIn(caPod), imagesIn(read('deploy/quick-start/vault/vault.yaml')));
 });
 
-test('the guide has the program’s commands (else run tools/docs/quick-start.ts)', () => {
+test('the guide has the program’s commands (else run make generate)', () => {
   assert.ok(withSteps(page) === page);
 });
 

@@ -1,0 +1,40 @@
+import { readFileSync } from 'node:fs';
+import { FULL_REPORT, SUMMARY } from '../../bench/report/report-file.ts';
+import { summary } from '../../bench/report/summary.ts';
+import { version } from '../../src/base/version.ts';
+import { writeValuesSchema } from '../chart/write-values-schema.ts';
+import { withGeneratedParts } from '../docs/configuration.ts';
+import { withMetricsTable } from '../docs/metrics.ts';
+import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
+import { withSteps } from '../docs/quick-start-steps.ts';
+import { withTests } from '../docs/scenario-table.ts';
+import { withChartVersion, withImageTags, withLockVersion } from './version.ts';
+
+export interface Generator {
+  /** A glob, from the project's root. */
+  readonly files: string;
+  readonly rewrite: (text: string) => string;
+}
+
+const CHART = 'deploy/helm/kubernetes-vault';
+const read = (path: string) => readFileSync(path, 'utf8');
+
+/** Every file that follows from others, in whole or in part. A new one needs a new row. */
+export const GENERATORS: readonly Generator[] = [
+  { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
+  { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
+  {
+    files: '{README.md,docs/guide/*.md,deploy/**/*.{yaml,md}}',
+    rewrite: (text) => withImageTags(text, version()),
+  },
+  {
+    files: `${CHART}/values.schema.json`,
+    rewrite: () => writeValuesSchema(read(`${CHART}/values.yaml`)),
+  },
+  { files: 'docs/guide/configuration.md', rewrite: withGeneratedParts },
+  { files: 'docs/guide/metrics.md', rewrite: withMetricsTable },
+  { files: 'docs/guide/quick-start.md', rewrite: withSteps },
+  { files: 'docs/scenarios.md', rewrite: withTests },
+  { files: SUMMARY, rewrite: () => summary(read(FULL_REPORT)) },
+  { files: PROMISED_NAMES, rewrite: withNewNames },
+];
