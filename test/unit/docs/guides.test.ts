@@ -113,6 +113,15 @@ test('the guide to Raft has the component’s path of the key file', () => {
   );
 });
 
+test('the guide to the chart lists the keys that the chart refuses below config, and no others', () => {
+  const templates = read('deploy/helm/kubernetes-vault/templates/_validate.tpl');
+  const [table = ''] = found(templates, /range \$key, \$instead := dict\n(.*?)-\}\}/gs);
+  const refused = found(table, /^ +"([\w.]+)"/gm);
+  const section = sectionOf(read('docs/guide/helm.md'), 'Configuration keys');
+  assert.ok(refused.includes('vault.addr'));
+  assert.deepEqual(found(section, /^\| `([\w.]+)` \|/gm).toSorted(), refused.toSorted());
+});
+
 test('the guide to the init container lists all of its variables, and no others', () => {
   const page = read('docs/guide/init-container.md');
   const [, rest = ''] = page.split('\n## What it reads\n');
