@@ -181,7 +181,7 @@ const quotes = [
 
 /** The readiness checks are made where their types are imported. */
 const checks = [...sources('src/**/*.ts').values()]
-  .filter((source) => /\bCheck\b.* from '.*\/telemetry\/health\.ts'/.test(source))
+  .filter((source) => /\bReadinessCheck\b.* from '.*\/telemetry\/health\.ts'/.test(source))
   .flatMap((source) => found(source, /\bname: '([\w-]+)'/g));
 
 const FINDING = /'(config|pods|(?:kubernetes|raft|vault|pods?)\.[a-z-]+)'/g;
