@@ -58,7 +58,7 @@ COPY --from=build /image/init/ /
 LABEL org.opencontainers.image.title="kubernetes-vault-init" \
   org.opencontainers.image.description="Init container: receives a pod's Vault credential and writes it for the pod's app." \
   org.opencontainers.image.licenses="Apache-2.0"
-# The options only save CPU time: docs/adr/0006-init-container.md says how much.
+# The options only save CPU time: docs/adr/0006-init-container.md says how.
 ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--no-use-system-ca", "--no-use-bundled-ca", "--use-openssl-ca", "--min-semi-space-size=4", "/app/kubernetes-vault-init.mjs"]
 
 FROM runtime AS sample-app

@@ -24,12 +24,19 @@ function distribution(): string {
   return name ?? 'unknown distribution';
 }
 
-/** What figures depend on. */
-const MEASURED = ['src', 'bench', 'deploy', 'e2e', 'quick-start', ':!*.md'];
+export function currentCommit(checkout = '.'): string {
+  return git(checkout, 'rev-parse', '--short', 'HEAD').join();
+}
 
-/** What is measured, and whether it has been changed since. */
-export function describeCommit(): string {
-  const git = (...args: string[]) => execFileSync('git', args, { encoding: 'utf8' }).trim();
-  const changed = git('status', '--porcelain', '--', ...MEASURED) !== '';
-  return git('rev-parse', '--short', 'HEAD') + (changed ? ', with changes not committed' : '');
+/** The files that are new or differ from a commit, except for documents, on which no figure depends. */
+export function changedSince(commit: string, checkout = '.'): string[] {
+  const measured = ['--', '.', ':!*.md'];
+  return [
+    ...git(checkout, 'diff', '--name-only', commit, ...measured),
+    ...git(checkout, 'ls-files', '--others', '--exclude-standard', ...measured),
+  ];
+}
+
+function git(cwd: string, ...args: string[]): string[] {
+  return execFileSync('git', args, { cwd, encoding: 'utf8' }).split('\n').filter(Boolean);
 }

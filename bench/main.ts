@@ -1,11 +1,17 @@
 /** Measures the project beside its floor, on real servers. `tools/node bench/main.ts --help` tells how. */
 import { ScratchFolder } from '../test/support/real/scratch-folder.ts';
 import { Failure } from '../tools/servers/failure.ts';
-import { describeCommit, describeMachine, loadAverage } from './machine.ts';
+import { changedSince, currentCommit, describeMachine, loadAverage } from './machine.ts';
 import { measureScenario, type Subjects } from './measure.ts';
 import { type Options, parseOptions, USAGE, UsageError } from './options.ts';
-import { type Section, section } from './report/document.ts';
-import { openReport } from './report/report-file.ts';
+import { document, type Section, section } from './report/document.ts';
+import {
+  FULL_REPORT,
+  SUMMARY,
+  whyNotPublished,
+  writeReport,
+  writeSummary,
+} from './report/report-file.ts';
 import { createLab } from './rig/lab.ts';
 import { chooseScenarios } from './scenarios/choose.ts';
 import type { Scenario } from './scenarios/scenario.ts';
@@ -60,24 +66,43 @@ async function measureAll(
   folder: ScratchFolder,
 ): Promise<Section[]> {
   await using lab = createLab(options.initPort, folder);
-  const report = options.out === undefined ? undefined : openReport(options.out);
-  const [machine, commit] = [describeMachine(), describeCommit()];
+  const [machine, commit] = [describeMachine(), currentCommit()];
+  const changed = changedSince(commit);
+  const wasPublishable = mayPublish(options, changed);
   const subjects: Subjects = {
     floor: options.subject === 'ours' ? undefined : baseline(options, folder),
     ours: options.subject === 'floor' ? undefined : ourSubject(),
   };
   announce(scenarios, subjects, options);
   const sections: Section[] = [];
+  const report = () =>
+    document({
+      commit: changed.length === 0 ? commit : `${commit}, with changes not committed`,
+      setting: [...machine, ...lab.versions],
+      sections,
+    });
   for (const scenario of scenarios) {
     const [runs, load] = [runsOf(scenario, options), loadAverage()];
     const lines = await measureScenario(scenario, subjects, lab, runs);
-    const one = { scenario, runs, commit, load, lines, beside: options.beside };
+    const one = { scenario, runs, load, lines, beside: options.beside };
     sections.push(one);
     console.log(`\n${section(one)}\n`);
-    const isAll = options.only.length === 0 && sections.length === scenarios.length;
-    report?.write({ setting: [...machine, ...lab.versions], sections }, isAll);
+    // After each scenario, so that a long run that fails loses nothing.
+    writeReport(options.out, report());
+  }
+  if (wasPublishable && mayPublish(options, changedSince(commit))) {
+    writeReport(FULL_REPORT, report());
+    writeSummary();
   }
   return sections;
+}
+
+/** Prints the reason if the answer is no. */
+function mayPublish({ isComplete }: Options, changed: readonly string[]): boolean {
+  const reason = whyNotPublished(isComplete, changed);
+  if (reason !== undefined)
+    console.log(`${FULL_REPORT} and ${SUMMARY} stay as they are: ${reason}`);
+  return reason === undefined;
 }
 
 function baseline({ beside }: Options, folder: ScratchFolder): Subject {

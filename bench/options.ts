@@ -1,6 +1,7 @@
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { DEFAULT_INIT_PORT } from '../src/wire/push.ts';
-import { FULL_REPORT, SUMMARY } from './report/report-file.ts';
+import { FULL_REPORT, LAST_RUN, SUMMARY } from './report/report-file.ts';
 
 export interface Options {
   /** Names of the scenarios to run; empty means all. */
@@ -15,22 +16,25 @@ export interface Options {
   readonly beside: string | undefined;
   /** The port that pushes go to; another than the default reaches the pods as their annotation. */
   readonly initPort: number;
-  /** The file that takes the report, if one does. */
-  readonly out: string | undefined;
+  /** The file that takes the report. */
+  readonly out: string;
+  /** Everything is measured, in the way that the published pages describe. */
+  readonly isComplete: boolean;
 }
 
 export const USAGE = `Measures the controller and the init container on real servers, beside a floor.
 Usage: tools/node bench/main.ts [OPTION ...]
-  --only NAME,...   only these scenarios (init, trickle, burst1000, burst5000, idle,
-                    idle50000, status-page, token-life, failover, failover-raft, node, peers)
+A complete run on a clean commit also replaces ${FULL_REPORT} and ${SUMMARY}.
+With --only, --runs, --quick, --subject or --beside, a run is not complete.
+  --only NAME,...   only these scenarios (init, init-cpu, trickle, burst1000, burst5000, idle, idle50000,
+                    status-page, token-life, keep-alive, failover, failover-raft, node, peers)
   --runs N          runs of each scenario and program (default 3, 10 of failover and failover-raft)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours
   --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
                     (init, trickle, the bursts and the idle scenarios)
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
-  --out FILE        write the report there. By default, a run updates its sections of ${FULL_REPORT}
-                    and ${SUMMARY}, except with --quick, --subject or --beside
+  --out FILE        the file for the report (default ${LAST_RUN})
   --help            this text`;
 
 /** Why a command line cannot be understood. */
@@ -48,10 +52,10 @@ export function parseOptions(args: readonly string[]): Options | undefined {
   const { quick = false, beside } = values;
   const subject = subjectOf(values.subject);
   const only = (values.only ?? []).flatMap((names) => names.split(',')).filter(Boolean);
-  const isComparable = !quick && subject === undefined && beside === undefined;
+  const runs = runsOf(values.runs, quick);
   return {
     only,
-    runs: runsOf(values.runs, quick),
+    runs,
     quick,
     subject,
     beside,
@@ -61,7 +65,8 @@ export function parseOptions(args: readonly string[]): Options | undefined {
       1024,
       65_535,
     ),
-    out: values.out ?? (isComparable ? FULL_REPORT : undefined),
+    out: outOf(values.out),
+    isComplete: only.length === 0 && [runs, subject, beside].every((one) => one === undefined),
   };
 }
 
@@ -89,6 +94,11 @@ function readArguments(args: readonly string[]) {
 function runsOf(text: string | undefined, quick: boolean): number | undefined {
   if (text !== undefined) return wholeNumber('--runs', text, 1, 99);
   return quick ? 1 : undefined;
+}
+
+function outOf(file = LAST_RUN): string {
+  if ([FULL_REPORT, SUMMARY].every((page) => resolve(page) !== resolve(file))) return file;
+  throw new UsageError(`--out cannot name ${file}: only a complete run writes that page`);
 }
 
 function subjectOf(text: string | undefined): Options['subject'] {

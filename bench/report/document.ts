@@ -6,8 +6,6 @@ import { table } from './table.ts';
 export interface Section {
   readonly scenario: Pick<Scenario, 'name' | 'title' | 'method'>;
   readonly runs: number;
-  /** What was measured. */
-  readonly commit: string;
   /** Runnable tasks over the minute before it. */
   readonly load: number;
   readonly lines: readonly Line[];
@@ -16,29 +14,24 @@ export interface Section {
 }
 
 export interface Document {
+  /** What was measured. */
+  readonly commit: string;
   /** What it was measured on: pairs of a name and a value. */
   readonly setting: readonly (readonly [string, string])[];
   readonly sections: readonly Section[];
 }
 
 /** The whole report in Markdown. */
-export function document({ setting, sections }: Document): string {
-  const parts = [INTRODUCTION, settingTable(setting), ...sections.map(section)];
+export function document({ commit, setting, sections }: Document): string {
+  const origin = `> All figures come from one run, at commit ${commit}.`;
+  const parts = [INTRODUCTION, origin, settingTable(setting), ...sections.map(section)];
   return `${parts.join('\n\n')}\n`;
 }
 
-/** An existing report, in which these sections replace those of the same scenarios, or are appended. */
-export function renewed(report: string, measured: readonly Section[]): string {
-  const { setting, sections } = partsOf(report);
-  const parts = new Map(sections.map((text) => [scenarioOf(text), text]));
-  for (const one of measured) parts.set(one.scenario.name, section(one));
-  return `${[INTRODUCTION, setting, ...parts.values()].join('\n\n')}\n`;
-}
-
-/** A report's table of the machine, and its sections. */
-export function partsOf(report: string): { setting: string; sections: string[] } {
-  const [head = '', ...sections] = report.split(/^(?=## )/m).map((text) => text.trimEnd());
-  return { setting: head.slice(Math.max(0, head.indexOf(TABLE_HEAD))), sections };
+/** The text before a report's sections, and each of them. */
+export function partsOf(report: string): { head: string; sections: string[] } {
+  const [head = '', ...sections] = report.split(/^(?=## )/m);
+  return { head, sections };
 }
 
 /** The name of the scenario that a section reports on. */
@@ -49,7 +42,8 @@ export function scenarioOf(text: string): string | undefined {
 const INTRODUCTION = `# Benchmarks: the full report
 
 \`make bench\` runs against real servers (OpenBao, etcd, kube-apiserver) and a real node, then writes this report and
-[the headline figures](../docs/benchmarks.md). To update a single section, run the command below it.
+[the headline figures](../docs/benchmarks.md). Only a complete run on a clean commit writes these two pages. The command below
+a section repeats that measurement alone, and prints the result.
 
 - **The floor** is the baseline, unless a section names another: [a hundred lines](floor.ts) that watch pods, create
   secret_ids and push them, with no retries, limits or checks. The two programs take turns on fresh servers, and warm up on a
@@ -59,16 +53,14 @@ const INTRODUCTION = `# Benchmarks: the full report
 - **Each figure** is the median of the runs, with the range in parentheses, and each ratio is the median over pairs of
   consecutive runs. Missing and unneeded pushes are taken from the worst run. 1 MB is 10⁶ bytes.`;
 
-const TABLE_HEAD = '| | |';
-
 function settingTable(setting: Document['setting']): string {
   const rows = setting.map(([name, value]) => `| ${name} | ${value} |`);
-  return [TABLE_HEAD, '|---|---|', ...rows].join('\n');
+  return ['| | |', '|---|---|', ...rows].join('\n');
 }
 
 /** One scenario's part of the report. */
 export function section(one: Section): string {
-  const { scenario, runs, commit, load, lines, beside } = one;
+  const { scenario, runs, load, lines, beside } = one;
   const option = beside === undefined ? '' : ` --beside ${beside}`;
   const command = `tools/node bench/main.ts --only ${scenario.name}${option}`;
   const times = `${runs} run${runs === 1 ? '' : 's'}`;
@@ -76,6 +68,6 @@ export function section(one: Section): string {
     `## ${scenario.title}`,
     scenario.method,
     table(lines, beside),
-    `Measured by \`${command}\`: ${times}, at commit ${commit}, load before it ${load.toFixed(2)}.`,
+    `Measured by \`${command}\`: ${times}, load before it ${load.toFixed(2)}.`,
   ].join('\n\n');
 }

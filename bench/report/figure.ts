@@ -1,7 +1,7 @@
 import { median, percentile, ratiosByPair } from './statistics.ts';
 
-/** Milliseconds, seconds, milliseconds of CPU a second and a pod, 10^6 bytes, and counts. */
-export type Unit = 'ms' | 's' | 'ms/s' | 'ms/pod' | 'MB' | 'pods' | 'requests';
+/** Milliseconds, seconds, milliseconds of CPU a second and a pod, 10^6 bytes, counts, and rates. */
+export type Unit = 'ms' | 's' | 'ms/s' | 'ms/pod' | 'MB' | 'pods' | 'requests' | 'a second';
 
 /** What a figure should reach. */
 export type Target =

@@ -1,32 +1,32 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { type Document, document, renewed } from './document.ts';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { summary } from './summary.ts';
 
 export const FULL_REPORT = 'bench/README.md';
 export const SUMMARY = 'docs/benchmarks.md';
+/** Takes the report of every run, unless the command line names another file. Git ignores it. */
+export const LAST_RUN = '.cache/bench.md';
 
-function writeSummary(): void {
-  writeFileSync(SUMMARY, summary(readFileSync(FULL_REPORT, 'utf8')));
-  console.log(`written to ${SUMMARY}`);
+export function writeReport(file: string, text: string): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+  console.log(`written to ${file}`);
 }
 
-/** A file that takes the report. */
-export interface ReportFile {
-  /**
-   * Writes what has been measured so far, so that a long run that fails loses nothing. What the file had of
-   * other scenarios stays, unless this is all that there is to measure.
-   */
-  write(report: Document, isAll: boolean): void;
+export function writeSummary(): void {
+  writeReport(SUMMARY, summary(readFileSync(FULL_REPORT, 'utf8')));
 }
 
-export function openReport(file: string): ReportFile {
-  const old = existsSync(file) ? readFileSync(file, 'utf8') : undefined;
-  return {
-    write(report, isAll) {
-      const isNew = isAll || old === undefined;
-      writeFileSync(file, isNew ? document(report) : renewed(old, report.sections));
-      console.log(`written to ${file}`);
-      if (file === FULL_REPORT && (isAll || !isNew)) writeSummary();
-    },
-  };
+/**
+ * Why a run must leave the published pages alone; undefined if it may replace them. Their figures are compared with
+ * each other, so all of them must come from one run, of code that anyone can check out.
+ * @param changed the files that differ from the commit at which the run began
+ */
+export function whyNotPublished(
+  isComplete: boolean,
+  changed: readonly string[],
+): string | undefined {
+  if (!isComplete) return 'only a complete run, with the default number of runs, replaces them';
+  if (changed.length === 0) return undefined;
+  return `these files differ from the commit that is measured: ${changed.join(', ')}`;
 }

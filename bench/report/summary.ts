@@ -33,10 +33,11 @@ const FAILOVERS = [
  * @throws Error if the report lacks one of the figures
  */
 export function summary(report: string): string {
-  const { setting, sections } = partsOf(report);
+  const { head, sections } = partsOf(report);
   const tables = new Map(sections.map((text) => [scenarioOf(text), mediansIn(text)]));
   const figure = (scenario: string, row: string) => cell(tables.get(scenario) ?? [], row);
-  const machine = (row: string) => cell(mediansIn(setting), row);
+  const machine = (row: string) => cell(mediansIn(head), row);
+  const origin = head.match(/^>.*/gm) ?? [];
   const headlines = (all: readonly Headline[]) =>
     markdown([['', ''], ...all.map(([text, scenario, row]) => [text, figure(scenario, row)])]);
   const failovers = FAILOVERS.map(([text, row]) => [
@@ -48,8 +49,10 @@ export function summary(report: string): string {
 
 These are medians, measured on ${machine('cores')} ${machine('processor')} cores that Kubernetes ${machine('kube-apiserver')}, OpenBao ${machine('OpenBao')} and the
 controllers all had to share. \`make bench\` writes this page along with [the full report](../bench/README.md), which has the
-methods, the spread between runs, and the targets met and missed. The machine is shared, and its speed varies
-severalfold between runs, so only compare figures within a row.
+methods, the spread between runs, and the targets met and missed. The speed of a shared machine varies severalfold, so
+the ratios within a row say more than the absolute times.
+
+${origin.join('\n')}
 
 ## What a pod costs
 The same app gets the same secret as a file, on a real node. The agent is OpenBao’s fork of Vault Agent, including the one

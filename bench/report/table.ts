@@ -3,6 +3,7 @@ import type { Figure, Line, Spread, Target } from './figure.ts';
 const HEAD = ['', 'kubernetes-vault', 'floor', 'ratio', 'target', ''];
 /** The floor's own, and the ratio to it. */
 const FLOOR_COLUMNS = [2, 3];
+const TARGET_COLUMNS = [4, 5];
 const VERDICT: Readonly<Record<Line['verdict'], string>> = {
   met: 'met',
   missed: '**missed**',
@@ -44,6 +45,7 @@ function tableOfPrograms(lines: readonly Line[]): string {
 
 function tableWithFloor(lines: readonly Line[]): string {
   const hasFloor = lines.some(({ floor }) => floor !== undefined);
+  const hasTarget = lines.some(({ figure }) => figure.target !== undefined);
   const rows = lines.map(({ figure, floor, ours, ratio, verdict }) => [
     figure.label,
     spreadText(ours, figure),
@@ -52,8 +54,8 @@ function tableWithFloor(lines: readonly Line[]): string {
     targetText(figure.target, figure),
     VERDICT[verdict],
   ]);
-  const isShown = (column: number) => hasFloor || !FLOOR_COLUMNS.includes(column);
-  return aligned([HEAD, ...rows].map((row) => row.filter((_, column) => isShown(column))));
+  const hidden = [...(hasFloor ? [] : FLOOR_COLUMNS), ...(hasTarget ? [] : TARGET_COLUMNS)];
+  return aligned([HEAD, ...rows].map((row) => row.filter((_, column) => !hidden.includes(column))));
 }
 
 /** Columns of one width, so that the table reads well in a terminal, too. */

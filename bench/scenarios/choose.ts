@@ -2,7 +2,9 @@ import { type Options, UsageError } from '../options.ts';
 import { burst } from './burst.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
+import { initCpu } from './init-cpu.ts';
 import { initStart } from './init-start.ts';
+import { keepAlive } from './keep-alive.ts';
 import { onNode } from './node.ts';
 import { peers } from './peers.ts';
 import type { Scenario } from './scenario.ts';
@@ -11,7 +13,7 @@ import { tokenLife } from './token-life.ts';
 import { trickle } from './trickle.ts';
 
 /** These scenarios start the programs that they are given. The others use this checkout. */
-const OF_ANY_VERSION = /^(init|trickle|burst|idle)/;
+const OF_ANY_VERSION = /^(init$|trickle|burst|idle)/;
 
 type Choice = Pick<Options, 'only' | 'quick' | 'subject' | 'beside'>;
 
@@ -37,6 +39,7 @@ const IDLE = { name: 'idle', atMost: { cpu: 2, memory: 95 } };
 function wholeScenarios(): Scenario[] {
   return [
     initStart,
+    initCpu,
     trickle(200),
     burst(1_000),
     burst(5_000),
@@ -49,6 +52,7 @@ function wholeScenarios(): Scenario[] {
     }),
     statusPage,
     tokenLife,
+    keepAlive,
     failover('lease'),
     failover('raft'),
     onNode({ singles: 5, many: 50 }),
@@ -59,11 +63,13 @@ function wholeScenarios(): Scenario[] {
 function quickScenarios(): Scenario[] {
   return [
     initStart,
+    initCpu,
     trickle(30),
     burst(1_000),
     idle({ ...IDLE, runningPods: 500, idleSeconds: 5 }),
     statusPage,
     tokenLife,
+    keepAlive,
     failover('lease'),
     failover('raft'),
     onNode({ singles: 1, many: 5 }),

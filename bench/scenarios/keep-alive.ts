@@ -1,0 +1,154 @@
+import { randomUUID } from 'node:crypto';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { type Clock, systemClock } from '../../src/base/clock.ts';
+import { Secret } from '../../src/base/secret.ts';
+import { vaultAccessors } from '../../src/tokens/accessors.ts';
+import { createVaultClient } from '../../src/vault/client/vault-client.ts';
+import type { RoleName } from '../../src/wire/role-name.ts';
+import { DAY, TokenWorld } from '../../test/support/keep-alive.ts';
+import {
+  type OpenBao,
+  startOpenBao,
+  startOpenBaoPersistent,
+} from '../../test/support/real/openbao.ts';
+import { virtualClock } from '../../test/support/virtual-clock.ts';
+import { monotonicMs } from '../rig/monotonic.ts';
+import { forEachAtOnce } from '../rig/pool.ts';
+import { usageOf } from '../rig/process-usage.ts';
+import type { Scenario } from './scenario.ts';
+
+const PODS = 50_000;
+const RENEWALS = 1_000;
+const LOGINS = 1_000;
+const LOGINS_AT_ONCE = 16;
+const ROLE = 'web' as RoleName;
+
+/** What `tokens.keepAlive` costs the controllers and Vault. */
+export const keepAlive: Scenario = {
+  name: 'keep-alive',
+  title: 'Renewing tokens in the controllers',
+  method:
+    `What \`tokens.keepAlive\` costs with ${PODS.toLocaleString('en')} simulated pods whose ` +
+    'tokens have a period of one day. The requests are counted on virtual time. The CPU time is ' +
+    `extrapolated from ${RENEWALS.toLocaleString('en')} renewals, each with its lookup, at an ` +
+    'in-memory OpenBao without TLS; 10 ms/s is 1% of a core. With the setting, each secret_id is ' +
+    `tagged with its pod’s UID. To show what that costs Vault, ${LOGINS.toLocaleString('en')} ` +
+    `logins go to a single node with Raft storage, ${LOGINS_AT_ONCE} at a time.`,
+  figures: [
+    { id: 'heap', label: 'additional heap of a controller', unit: 'MB' },
+    { id: 'firstHour', label: 'requests to Vault, in a leader’s first hour', unit: 'a second' },
+    { id: 'afterwards', label: 'requests to Vault, afterwards', unit: 'a second' },
+    { id: 'leaderCpu', label: 'CPU of the leader at that rate', unit: 'ms/s' },
+    { id: 'vaultCpu', label: 'CPU of Vault at that rate', unit: 'ms/s' },
+    { id: 'plain', label: 'logins that Vault can serve, without the setting', unit: 'a second' },
+    { id: 'tagged', label: 'logins that Vault can serve, with the setting', unit: 'a second' },
+  ],
+  withoutFloor: true,
+  runSeconds: 30,
+  prepare: async () => ({
+    async measure() {
+      const heap = heapMb();
+      const { firstHour, afterwards } = await requestsPerSecond();
+      const { leaderMs, vaultMs } = await cpuPerRequest();
+      return {
+        heap,
+        firstHour,
+        afterwards,
+        leaderCpu: leaderMs * afterwards,
+        vaultCpu: vaultMs * afterwards,
+        plain: await loginsPerSecond(() => ({})),
+        tagged: await loginsPerSecond(() => ({
+          metadata: JSON.stringify({ kv_uid: randomUUID() }),
+        })),
+      };
+    },
+    [Symbol.asyncDispose]: async () => {},
+  }),
+};
+
+function leaderOfAll(clock: Clock) {
+  const world = new TokenWorld(clock);
+  const { see, lead, tokens } = world.controller([]);
+  for (let at = 0; at < PODS; at++) see(world.pod(`storefront-7c9d8f6b5-${at}`));
+  lead();
+  return { world, tokens };
+}
+
+/** The heap that is freed when the controller forgets all tokens. */
+function heapMb(): number {
+  setFlagsFromString('--expose-gc');
+  const collectGarbage: () => void = runInNewContext('gc');
+  const used = () => {
+    collectGarbage();
+    return process.memoryUsage().heapUsed / 1e6;
+  };
+  const { tokens } = leaderOfAll(systemClock);
+  const full = used();
+  tokens[Symbol.dispose]();
+  return full - used();
+}
+
+async function requestsPerSecond() {
+  const clock = virtualClock();
+  const { world } = leaderOfAll(clock);
+  const nextHour = async () => {
+    await clock.advanceAsync(DAY / 24);
+    return world.requests.splice(0).length / 3_600;
+  };
+  return { firstHour: await nextHour(), afterwards: await nextHour() };
+}
+
+async function cpuPerRequest() {
+  await using bao = await startOpenBao();
+  await createRole(bao);
+  const accessor = await logIn(bao, await createSecretId(bao, {}));
+  const claim = { accessor, uid: '', namespace: '', name: '', role: ROLE, ttlMs: DAY };
+  const token = () => new Secret(bao.rootToken);
+  const client = createVaultClient({ address: bao.addr, token }, systemClock);
+  const vault = vaultAccessors(client, 'approle');
+  const [leader, server] = [usageOf(process.pid), usageOf(bao.pid)];
+  for (let at = 0; at < RENEWALS; at++) {
+    await vault.lookUp(claim);
+    await vault.renew(claim);
+  }
+  client.close();
+  return {
+    leaderMs: (usageOf(process.pid).cpuMs - leader.cpuMs) / (2 * RENEWALS),
+    vaultMs: (usageOf(bao.pid).cpuMs - server.cpuMs) / (2 * RENEWALS),
+  };
+}
+
+/** @param parameters those of the next secret_id */
+async function loginsPerSecond(parameters: () => object): Promise<number> {
+  await using bao = await startOpenBaoPersistent();
+  await createRole(bao);
+  const secretIds: string[] = [];
+  await forEachAtOnce(Array.from({ length: LOGINS }, parameters), LOGINS_AT_ONCE, async (one) => {
+    secretIds.push(await createSecretId(bao, one));
+  });
+  const start = monotonicMs();
+  await forEachAtOnce(secretIds, LOGINS_AT_ONCE, async (secretId) => {
+    await logIn(bao, secretId);
+  });
+  return LOGINS / ((monotonicMs() - start) / 1_000);
+}
+
+async function createRole(bao: OpenBao): Promise<void> {
+  const role = { role_id: ROLE, token_period: '24h', secret_id_num_uses: 1 };
+  await bao.request('POST', 'sys/auth/approle', { type: 'approle' });
+  await bao.request('POST', `auth/approle/role/${ROLE}`, role);
+}
+
+async function createSecretId(bao: OpenBao, parameters: object): Promise<string> {
+  type Created = { data: { secret_id: string } };
+  const path = `auth/approle/role/${ROLE}/secret-id`;
+  return (await bao.request<Created>('POST', path, parameters)).data.secret_id;
+}
+
+/** Resolves with the token's accessor. */
+async function logIn(bao: OpenBao, secretId: string): Promise<string> {
+  type Login = { auth: { accessor: string } };
+  const login = { role_id: ROLE, secret_id: secretId };
+  return (await bao.request<Login>('POST', 'auth/approle/login', login)).auth.accessor;
+}
