@@ -1,18 +1,25 @@
 import { dirname, join } from 'node:path';
 import { codeOf, messageOf } from '../base/errors.ts';
+import type { Logger } from '../base/logger.ts';
 import { Secret } from '../base/secret.ts';
 import type { ClientToken } from '../vault/token.ts';
 import { EndError } from '../wire/termination.ts';
 import type { Files } from './files.ts';
 import type { Mode, Settings } from './settings.ts';
-import type { Target } from './target.ts';
 
 type FileSettings = Pick<
   Settings,
   'mode' | 'roleId' | 'credentialsPath' | 'credentialsMode' | 'tokenFile' | 'writeToken' | 'writeCa'
 >;
 
-/** The result of an exchange, by mode. */
+/** The Vault that a credential comes from. */
+export interface IssuingVault {
+  readonly address: string;
+  /** The PEM bundle that verifies Vault now; undefined if the system's roots do. */
+  readonly ca: () => string | undefined;
+}
+
+/** What the app gets, by mode. */
 export type Credential =
   | { readonly kind: 'token'; readonly token: ClientToken }
   | { readonly kind: 'secret-id'; readonly secretId: Secret; readonly accessor: string }
@@ -70,17 +77,17 @@ export function writeCredential(
   files: Files,
   settings: FileSettings,
   credential: Credential,
-  target: Pick<Target, 'address' | 'ca'>,
+  source: IssuingVault,
 ): void {
   const { credentialsPath, credentialsMode, tokenFile, roleId, writeToken, writeCa } = settings;
-  const ca = target.ca();
+  const ca = source.ca();
   const contents: Content[] = [];
   if (writeCa && ca !== undefined) contents.push(inDirectory(settings, CA_FILE, ca));
   if (tokenFile !== undefined && credential.kind === 'token') {
     contents.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
   }
   if (writeToken) {
-    const content = JSON.stringify(fieldsOf(credential, roleId, target.address));
+    const content = JSON.stringify(fieldsOf(credential, roleId, source.address));
     contents.push(inDirectory(settings, CREDENTIAL_FILE[credential.kind], content));
   }
   const obsolete = writeCa && ca === undefined ? join(credentialsPath, CA_FILE) : undefined;
@@ -112,6 +119,16 @@ function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: 
 export function writeCa(files: Files, settings: FileSettings, ca: string): void {
   if (!settings.writeCa) return;
   replaceAll(files, [inDirectory(settings, CA_FILE, ca)], settings.credentialsMode);
+}
+
+/** Replaces a file that the app already has. A failure does little harm, so it is only logged. */
+export function rewriteOrWarn(log: Logger, warning: string, write: () => void): void {
+  try {
+    write();
+  } catch (error) {
+    if (!(error instanceof EndError)) throw error;
+    log.warn({ reason: error.message }, warning);
+  }
 }
 
 function inDirectory({ credentialsPath }: FileSettings, name: string, text: string): Content {

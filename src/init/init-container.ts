@@ -1,161 +1,109 @@
-import { pause, type Timing } from '../base/clock.ts';
-import { formatDuration } from '../base/duration.ts';
-import { hostPort } from '../base/ip.ts';
-import { createLog, type Logger } from '../base/logger.ts';
+import { messageOf } from '../base/errors.ts';
+import { createLog } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Environment, ReadFile } from '../base/user-text.ts';
-import { routesOf } from '../vault/client/vault-agents.ts';
 import type { ClientToken } from '../vault/token.ts';
-import type { Answer } from '../wire/answer.ts';
-import type { Push } from '../wire/push.ts';
 import { EndError, encodeEnd, encodeToken, NO_TOKEN } from '../wire/termination.ts';
-import { type Credential, requireDirectories } from './credential-files.ts';
-import { checkToken, deliver } from './exchange.ts';
-import type { Files } from './files.ts';
-import { Intake, type Job } from './intake.ts';
-import { Receiver } from './receiver.ts';
+import { writeCredential } from './credential-files.ts';
+import type { LogIn, Login } from './login.ts';
+import { BadSettingsError, listen, type Machine, type OwnPod, readOwnPod } from './pod.ts';
+import type { WrittenSecrets } from './pod-secrets.ts';
+import { serveProbes } from './probes.ts';
+import { logInByPush } from './push/log-in-by-push.ts';
 import { revoke } from './retry.ts';
-import type { OpenSecretFiles, SecretFiles } from './secret-files.ts';
-import { selfSignedCertificate } from './self-signed-certificate.ts';
-import { readSettings, type Settings } from './settings.ts';
-import { Sidecar } from './sidecar.ts';
-import { type Target, targets } from './target.ts';
+import { startSidecar } from './sidecar.ts';
 import { EXIT } from './usage.ts';
-import type { Problem } from './variables.ts';
 
-/** What the init container takes from its machine. */
-export interface Machine extends Timing {
-  readonly environment: Environment;
-  readonly files: Files;
-  readonly readFile: ReadFile;
-  /** The addresses at which the controller may reach this pod. */
-  readonly ownAddresses: () => readonly string[];
-  readonly writeLine: (line: string) => void;
-  /** From when it is called, SIGTERM does not end the process, but resolves this with what does. */
-  readonly takeStop: () => Promise<() => never>;
-  /** Undefined in the program that runs where the pod asks for no secrets. */
-  readonly openSecretFiles: OpenSecretFiles | undefined;
-  /** Says in the pod's status why this container ends. */
-  readonly writeTermination: (message: string) => void;
+/** The report of a failure waits no longer than this for the revocation of the token. */
+const REVOKE_AFTER_FAILURE_MS = 2_000;
+
+/** Runs the init container. Resolves with the exit code; errors are in the log and in the termination message. */
+export function run(machine: Machine, logIn: LogIn = logInByPush): Promise<number> {
+  return provideSecrets(machine, logIn).catch((error: unknown) => explainFailure(machine, error));
 }
-
-/** A peer that does not read its answer delays the pod by no more than this. */
-const FLUSH_MS = 2_000;
 
 /**
- * The init container: waits for a push, exchanges it and writes the credential. As a native sidecar it then keeps
- * the token valid until the pod ends. Resolves with the exit code; errors are in the log.
+ * All that happens in the pod, in its order.
+ * @throws BadSettingsError, or EndError
  */
-export async function run(machine: Machine): Promise<number> {
-  const { clock, writeLine, writeTermination } = machine;
-  const problem = machine.environment['INJECTION_PROBLEMS'];
-  if (problem) return refuse(machine, [{ variable: 'annotations:', problem }], []);
-  const read = readSettings(machine.environment, machine.readFile, machine.files);
-  const { settings, problems, warnings } = read;
-  if (problems.length > 0) return refuse(machine, problems, warnings);
-  const log = createLog(settings.logLevel, clock, writeLine);
-  try {
-    const secrets = machine.openSecretFiles?.({ ...machine, settings, log });
-    if (secrets !== undefined && 'length' in secrets) return refuse(machine, secrets, warnings);
-    for (const warning of warnings) log.warn({}, warning);
-    requireDirectories(machine.files, settings);
-    const parts = { ...machine, settings, log, secrets };
-    const sidecar = settings.keepRenewing ? new Sidecar(parts) : undefined;
-    return await serve({ ...parts, sidecar, until: clock.now() + settings.timeoutMs });
-  } catch (error) {
-    if (!(error instanceof EndError)) throw error;
-    log.error({}, error.message);
-    writeTermination(encodeEnd(error));
-    return EXIT.failed;
-  }
-}
+async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
+  // 1. Read the settings, and open the port for pushes and probes.
+  const pod = readOwnPod(machine);
+  using port = await listen(pod);
+  const probes = serveProbes(pod, port);
 
-function refuse(
-  { clock, writeLine, writeTermination }: Machine,
-  problems: readonly Problem[],
-  warnings: readonly string[],
-): number {
-  const log = createLog('warn', clock, writeLine);
-  // A misspelt name often explains the problem.
-  for (const warning of warnings) log.warn({}, warning);
-  for (const { variable, problem } of problems) log.error({ variable }, `${variable} ${problem}`);
-  const message = problems.map(({ variable, problem }) => `${variable} ${problem}`).join('; ');
-  writeTermination(encodeEnd({ reason: 'bad-settings', message }));
-  return EXIT.badSettings;
-}
+  // 2. Get a token. From then on, a stop signal must leave time to revoke it.
+  using login = await logIn(pod, port);
+  const token = tokenOf(login);
+  const stopSignal = pod.catchStopSignal();
 
-/** What this run of the init container is made of. */
-interface Work extends Machine {
-  readonly settings: Settings;
-  readonly log: Logger;
-  readonly secrets: SecretFiles | undefined;
-  readonly sidecar: Sidecar | undefined;
-  /** When TIMEOUT has passed, on the clock. */
-  readonly until: number;
-  /** Why the secrets could not be written. */
-  failure?: unknown;
-  /** The sidecar's exit code, once the token is written. */
-  sidecarExit?: Promise<number>;
-}
-
-/** @throws EndError */
-async function serve(work: Work): Promise<number> {
-  const { clock, log, settings, ownAddresses } = work;
-  const { mode, timeoutMs, listenAddress, listenPort } = settings;
-  const intake = intakeOf(work);
-  const addresses = listenAddress === undefined ? ownAddresses() : [listenAddress];
-  const now = clock.wallClock();
-  const identity = selfSignedCertificate({ addresses, now, validForMs: timeoutMs });
-  let pushes = 0;
-  let last: Answer | undefined;
-  const take = async (push: Push) => {
-    pushes += 1;
-    const answer = await intake.submit(push);
-    if (answer.result !== 'busy' && answer.result !== 'done') last = answer;
-    return answer;
-  };
-  const receiver = new Receiver({ ...work, identity, take });
-  try {
-    const { address, port } = await receiver.listen(listenAddress, listenPort);
-    const pinned = settings.pins !== undefined;
-    log.info(
-      { address: hostPort(address, port), mode, timeout: formatDuration(timeoutMs), pinned },
-      'waiting for the controller to push a wrapped secret_id',
+  // 3. Write the secrets, and then the token.
+  const written = await writeFiles(pod, login, stopSignal);
+  if ('stoppedWith' in written) return written.stoppedWith;
+  if (token === undefined || !pod.settings.keepRenewing) {
+    pod.writeTermination(
+      token === undefined ? NO_TOKEN : tokenMessage(pod, token, written.secrets),
     );
-    const end = await intake.outcome();
-    await Promise.race([receiver.drained(), pause(clock, FLUSH_MS)]);
-    if (end === undefined) {
-      throw new EndError('no-credential', timeoutMessage(settings, pushes, last));
-    }
-    if (end.result !== 'exchanged') throw work.failure ?? new EndError('write-failed', end.reason);
-    return (await work.sidecarExit) ?? EXIT.written;
-  } finally {
-    receiver.close();
+    return EXIT.written;
   }
+
+  // 4. As a native sidecar, keep the token and the secrets fresh.
+  const sidecar = startSidecar(pod, login, token, written.secrets);
+  probes.follow(sidecar);
+  const cause = await Promise.race([sidecar.spent, stopSignal, probes.oldKubelet]);
+  sidecar.stop();
+  if (cause === 'spent') {
+    pod.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
+    return EXIT.spent;
+  }
+
+  // 5. The pod ends: revoke the token, and with it the leases of its secrets.
+  const isRevoked = await revoke(pod, login.vault, token.token);
+  if (cause instanceof EndError) throw cause;
+  return isRevoked ? EXIT.written : EXIT.failed;
 }
 
-function intakeOf(work: Work): Intake {
-  const { environment, log, sidecar, writeTermination } = work;
-  const written = (credential: Credential, target: Target, loggedInAt: number) => {
-    if (credential.kind !== 'token') writeTermination(NO_TOKEN);
-    else if (sidecar === undefined) writeTermination(tokenMessage(work, credential.token));
-    else work.sidecarExit = sidecar.keepValid(credential.token, target, loggedInAt);
-  };
-  return new Intake({
-    ...work,
-    targetOf: targets({ ...work, routes: routesOf(environment) }),
-    lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
-    exchange(job, answerEarly) {
-      const writeSecrets = (login: ClientToken) => deliverSecrets(work, job, login, answerEarly);
-      return deliver({ ...work, written, writeSecrets }, job);
-    },
-  });
+/**
+ * Writes the secrets and the credential, and reports the result to the credential's sender. Revokes the token unless
+ * all is written, or each restart would leave a database user behind.
+ * @throws EndError
+ */
+async function writeFiles(
+  pod: OwnPod,
+  login: Login,
+  stopSignal: Promise<number>,
+): Promise<{ secrets: WrittenSecrets | undefined } | { stoppedWith: number }> {
+  const { vault, role, accessors } = login;
+  const token = tokenOf(login);
+  let secrets: WrittenSecrets | undefined;
+  try {
+    if (token !== undefined && pod.secrets !== undefined) {
+      const writing = pod.secrets.write({ vault, login: token, role }, pod.until);
+      const first = await Promise.race([writing, stopSignal]);
+      if (typeof first === 'number') {
+        await revoke(pod, vault, token.token);
+        return { stoppedWith: first };
+      }
+      secrets = first;
+    }
+    writeCredential(pod.files, pod.settings, login.credential, login);
+  } catch (error) {
+    if (token) await revoke(pod, vault, token.token, accessors, REVOKE_AFTER_FAILURE_MS);
+    await login.reportFailure(messageOf(error));
+    throw error;
+  }
+  pod.log.info({ ...accessors, vaultAddr: sanitize(login.address) }, 'the credential is written');
+  await login.reportSuccess();
+  return { secrets };
+}
+
+function tokenOf({ credential }: Login): ClientToken | undefined {
+  return credential.kind === 'token' ? credential.token : undefined;
 }
 
 /** Tells the controllers which token to keep alive, and what expires when. */
-function tokenMessage({ settings, secrets }: Work, login: ClientToken): string {
+function tokenMessage({ settings }: OwnPod, login: ClientToken, secrets?: WrittenSecrets): string {
   const { token, accessor, leaseDurationSeconds: ttlSeconds } = login;
-  const { shortestMs = Infinity, hasLeases = false } = secrets?.lifetimes() ?? {};
+  const { shortestMs = Infinity, hasLeases = false } = secrets ?? {};
   const isWritten = settings.writeToken || settings.tokenFile !== undefined;
   return encodeToken({
     accessor: sanitize(accessor, [token]),
@@ -166,50 +114,23 @@ function tokenMessage({ settings, secrets }: Work, login: ClientToken): string {
   });
 }
 
-/** Goes on until TIMEOUT, and answers the push before that if Vault is away for longer than a push can wait. */
-async function deliverSecrets(
-  work: Work,
-  { push, target, deadlineAt }: Job,
-  login: ClientToken,
-  answerEarly: (answer: Answer) => void,
-): Promise<void> {
-  const { clock, takeStop, secrets, until } = work;
-  if (secrets === undefined) return;
-  const cancel = clock.callAt(deadlineAt, () => {
-    const reason =
-      'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT';
-    answerEarly({ result: 'vault-unreachable', reason, tokenUsed: true });
-  });
-  const role = sanitize(push.role ?? target.role ?? 'of the pod');
-  try {
-    const delivered = secrets.deliver({ vault: target.vault, login, role }, until);
-    const endProcess = await Promise.race([delivered, takeStop()]);
-    if (endProcess === undefined) return;
-    await revoke(work, target.vault, login.token);
-    endProcess();
-  } catch (error) {
-    work.failure = error;
-    throw error;
-  } finally {
-    cancel();
+/**
+ * Says why the container ends, and returns its exit code.
+ * @throws an error that is a bug
+ */
+function explainFailure({ clock, writeLine, writeTermination }: Machine, error: unknown): number {
+  const log = createLog('warn', clock, writeLine);
+  if (error instanceof BadSettingsError) {
+    // A misspelt name often explains the problem.
+    for (const warning of error.warnings) log.warn({}, warning);
+    for (const { variable, problem } of error.problems) {
+      log.error({ variable }, `${variable} ${problem}`);
+    }
+    writeTermination(encodeEnd({ reason: 'bad-settings', message: error.message }));
+    return EXIT.badSettings;
   }
-}
-
-function timeoutMessage(
-  { timeoutMs, listenPort }: Settings,
-  pushes: number,
-  last?: Answer,
-): string {
-  const time = formatDuration(timeoutMs);
-  if (last !== undefined) {
-    return `no credential after ${time} (TIMEOUT); pushes: ${pushes}, the last answered with ${last.result}: ${last.reason}`;
-  }
-  return [
-    `no push after ${time} (TIMEOUT). Check that`,
-    "the pod's annotation pod.boostport.com/vault-approle names a role,",
-    "the pod's annotation pod.boostport.com/vault-init-container names this init container,",
-    "the controller watches this pod's namespace (kubernetes.watchNamespace) and authorization allows it,",
-    'the controller is running and its log shows no problem with this pod or role,',
-    `and no network policy blocks the controller from TCP port ${listenPort} of this pod.`,
-  ].join(' ');
+  if (!(error instanceof EndError)) throw error;
+  log.error({}, error.message);
+  writeTermination(encodeEnd(error));
+  return EXIT.failed;
 }

@@ -5,9 +5,9 @@ import { messageOf } from '../base/errors.ts';
 import { type Fields, fields, isObject } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
+import type { VaultAccess } from '../init/pod-secrets.ts';
 import { limitOf } from '../init/renewal.ts';
 import type { RetryParts } from '../init/retry.ts';
-import type { Access } from '../init/secret-files.ts';
 import { ask, parseFields } from '../vault/client/vault-client.ts';
 import { FinalVaultError, isVaultError, type VaultError } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
@@ -37,14 +37,14 @@ const STORES_ARGUMENTS = /\bkv|cubbyhole|^generic$|^plugin$/;
 export class SecretReader {
   /** By the `keyOf` their request; undefined for an optional secret that does not exist. */
   readonly answers = new Map<string, SecretAnswer | undefined>();
-  access: Access;
+  readonly access: VaultAccess;
   readonly #parts: RetryParts;
   /** Paths of KV version 2 that lack their `data/`, and the complete ones. */
   readonly #dataPaths = new Map<string, string>();
   #sent = 0;
   #isClockReported = false;
 
-  constructor(parts: RetryParts, access: Access) {
+  constructor(parts: RetryParts, access: VaultAccess) {
     this.#parts = parts;
     this.access = access;
   }

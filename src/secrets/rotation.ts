@@ -3,8 +3,8 @@ import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
+import type { PodSecretsParts, SecretRotation, TokenState } from '../init/pod-secrets.ts';
 import { FULL_TTL } from '../init/renewal.ts';
-import type { SecretFilesParts, SecretRotation, Upkeep } from '../init/secret-files.ts';
 import { roundTrip } from '../vault/client/http-round-trip.ts';
 import { vaultAgents } from '../vault/client/vault-agents.ts';
 import { isVaultError } from '../vault/client/vault-error.ts';
@@ -18,15 +18,17 @@ import { renderFiles, type Sources } from './render.ts';
 import type { Wanted } from './request.ts';
 import type { Restarts } from './restarts.ts';
 
-export interface Parts extends SecretFilesParts {
+interface RotationParts extends PodSecretsParts {
   readonly plan: SecretPlan;
   readonly reader: SecretReader;
   readonly restarts: Restarts;
+  readonly renewal: TokenState;
+  /** Aborts when the sidecar stops. */
+  readonly signal: AbortSignal;
 }
 
-/** The first files, and what they were written with. */
-export interface Delivery {
-  readonly parts: Parts;
+/** The files as this run of the sidecar has written them first. */
+interface FirstFiles {
   readonly sources: Sources;
   /** Whether the files have replaced others, so that the app must be told. */
   readonly changed: boolean;
@@ -41,7 +43,7 @@ const ROTATION_GRACE_MS = 30_000;
 
 /** Renews leases, reads secrets again, and replaces the files when a secret has changed. */
 export class Rotation implements SecretRotation {
-  readonly #parts: Parts & Upkeep;
+  readonly #parts: RotationParts;
   /** The keys of the secrets for which `#keep` runs. */
   readonly #kept = new Set<string>();
   readonly #reportedExpired = new WeakSet<SecretAnswer>();
@@ -50,12 +52,11 @@ export class Rotation implements SecretRotation {
   #writing: Promise<unknown> = Promise.resolve();
   #changes = 0;
 
-  constructor({ parts, sources, changed }: Delivery, upkeep: Upkeep) {
-    parts.reader.access = { ...parts.reader.access, vault: upkeep.vault };
-    this.#parts = { ...parts, ...upkeep };
+  constructor(parts: RotationParts, { sources, changed }: FirstFiles) {
+    this.#parts = parts;
     this.#sources = sources;
     // Each secret waits on the signal, and Node warns of a leak from 11 on.
-    setMaxListeners(0, upkeep.signal);
+    setMaxListeners(0, parts.signal);
     this.#keepAll();
     if (changed) this.#start(this.#notify());
   }

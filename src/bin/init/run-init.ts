@@ -5,15 +5,16 @@ import { ownAddresses } from '../../base/ip.ts';
 import { readTextSync } from '../../base/user-text.ts';
 import { nodeFiles } from '../../init/files.ts';
 import { run } from '../../init/init-container.ts';
-import type { OpenSecretFiles } from '../../init/secret-files.ts';
+import type { PlanPodSecrets } from '../../init/pod-secrets.ts';
+import { openPort } from '../../init/port.ts';
 
 /** The exit codes that shells report for these signals. */
 const ENDED_BY = { SIGTERM: 143, SIGINT: 130 } as const;
 
 /** Runs the init container, and ends the process. */
-export async function runInit(openSecretFiles: OpenSecretFiles | undefined): Promise<never> {
+export async function runInit(planPodSecrets: PlanPodSecrets | undefined): Promise<never> {
   let stop: (code: number) => void = process.exit;
-  const { promise: stopped, resolve: noteStop } = Promise.withResolvers<() => never>();
+  const { promise: stopped, resolve: noteStop } = Promise.withResolvers<number>();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, () => stop(ENDED_BY[signal]));
   }
@@ -27,11 +28,12 @@ export async function runInit(openSecretFiles: OpenSecretFiles | undefined): Pro
       readFile: readTextSync,
       ownAddresses: () => ownAddresses(networkInterfaces()),
       writeLine,
-      takeStop() {
-        stop = (code) => noteStop(() => process.exit(code));
+      openPort,
+      catchStopSignal() {
+        stop = noteStop;
         return stopped;
       },
-      openSecretFiles,
+      planPodSecrets,
       // The kubelet copies this file into the pod's status. Outside of a container there is none.
       writeTermination: (message) => writeIfThere('/dev/termination-log', message),
     }),

@@ -1,11 +1,11 @@
 import { writeSync } from 'node:fs';
 import { EXIT } from '../../init/usage.ts';
 import { checkSecrets } from '../../secrets/check.ts';
-import { openSecretFiles } from '../../secrets/secret-files.ts';
+import { planPodSecrets } from '../../secrets/secret-files.ts';
 import { runInit } from './run-init.ts';
 
 export function runInitWithSecrets(): Promise<never> {
-  return runInit(openSecretFiles);
+  return runInit(planPodSecrets);
 }
 
 /** `kubernetes-vault-init check` */

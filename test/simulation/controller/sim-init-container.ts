@@ -1,9 +1,11 @@
 import type { Logger } from '../../../src/base/logger.ts';
-import { checkToken, deliver } from '../../../src/init/exchange.ts';
-import { Intake } from '../../../src/init/intake.ts';
+import { writeCredential } from '../../../src/init/credential-files.ts';
+import { checkToken } from '../../../src/init/push/check-token.ts';
+import { exchange } from '../../../src/init/push/exchange.ts';
+import { Intake } from '../../../src/init/push/intake.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { parsePush } from '../../../src/wire/push.ts';
-import { aTarget, filesInMemory, initSettings } from '../../support/init/parts.ts';
+import { aTarget, EXCHANGED, filesInMemory, initSettings } from '../../support/init/parts.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import { ROLE_ID } from './sim-vault.ts';
 
@@ -28,7 +30,6 @@ export class SimInitContainer {
       until: clock.now() + TIMEOUT_MS,
       targetOf: () => target,
       lookUp: (job, options) => checkToken(job.push, job.target, SILENT, options),
-      exchange: (job) => deliver({ ...parts, settings, files, written: () => {} }, job),
     });
     const after = (ms: number, run: () => void) => clock.callAt(clock.now() + ms, run);
     const exit = (hasToken: boolean) => {
@@ -38,11 +39,19 @@ export class SimInitContainer {
     after(20 + random() * 60, () => {
       this.isListening = !this.#isOver;
     });
-    void this.#intake.outcome().then((last) => {
-      if (last === undefined) exit(false);
-      // The answer is flushed first.
-      else after(2, () => exit(last.result === 'exchanged'));
-    });
+    const logIn = async () => {
+      for (;;) {
+        const accepted = await this.#intake.nextAccepted();
+        if (accepted === undefined) return exit(false);
+        const outcome = await exchange(parts, settings, accepted);
+        accepted.finish('result' in outcome ? outcome : EXCHANGED);
+        if ('result' in outcome) continue;
+        writeCredential(files, settings, outcome, target);
+        // The answer is flushed first.
+        return void after(2, () => exit(true));
+      }
+    };
+    void logIn();
   }
 
   /** The content of `vault-token`. Undefined: not written yet. */

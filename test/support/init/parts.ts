@@ -3,9 +3,9 @@ import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import type { Environment } from '../../../src/base/user-text.ts';
 import type { Files } from '../../../src/init/files.ts';
-import { Intake, type IntakeParts } from '../../../src/init/intake.ts';
+import { type AcceptedPush, Intake, type IntakeParts } from '../../../src/init/push/intake.ts';
+import type { Target } from '../../../src/init/push/target.ts';
 import { readSettings, type Settings } from '../../../src/init/settings.ts';
-import type { Target } from '../../../src/init/target.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import type { Push } from '../../../src/wire/push.ts';
@@ -21,7 +21,6 @@ export function aTarget(vault: VaultClient): Target {
     mount: 'approle',
     role: undefined,
     release: () => {},
-    lasting: () => vault,
   };
 }
 
@@ -31,8 +30,10 @@ export function aPush(ttl = 60): Push {
   return { token: new Secret('hvs.wrapping'), creationTime: '', ttl, vaultAddr: 'https://vault' };
 }
 
+type Exchange = (accepted: AcceptedPush) => Promise<Answer>;
+
 /** An intake whose Vault behaves as in `parts`. By default it accepts and exchanges at once. */
-export function anIntake(parts: Partial<IntakeParts> = {}) {
+export function anIntake(parts: Partial<IntakeParts> & { exchange?: Exchange } = {}) {
   const clock = virtualClock();
   const released: number[] = [];
   const vault: VaultClient = { send: () => assert.fail('no request is expected'), close() {} };
@@ -44,10 +45,17 @@ export function anIntake(parts: Partial<IntakeParts> = {}) {
     log: createLog('error', clock, () => {}),
     targetOf: () => target,
     lookUp: async () => ({ kind: 'accepted' }),
-    exchange: async () => EXCHANGED,
     ...parts,
   });
-  return { intake, clock, released };
+  const exchangeAll = async (exchange: Exchange) => {
+    for (let next = await intake.nextAccepted(); next; next = await intake.nextAccepted()) {
+      next.finish(await exchange(next));
+    }
+  };
+  void exchangeAll(parts.exchange ?? (async () => EXCHANGED));
+  /** The next timer, apart from that of a TIMEOUT that never comes. */
+  const nextWake = () => (Number.isFinite(clock.nextWake()) ? clock.nextWake() : undefined);
+  return { intake, clock, released, nextWake };
 }
 
 export function filesInMemory() {

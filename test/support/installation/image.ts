@@ -2,8 +2,9 @@ import { readFileSync } from 'node:fs';
 import { type Clock, systemClock, systemRandom } from '../../../src/base/clock.ts';
 import { nodeFiles } from '../../../src/init/files.ts';
 import { run } from '../../../src/init/init-container.ts';
+import { openPort } from '../../../src/init/port.ts';
 import { asksForSecrets } from '../../../src/init/settings.ts';
-import { openSecretFiles } from '../../../src/secrets/secret-files.ts';
+import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
 import type { Container } from '../kubelet/pod-on-node.ts';
 import { Program } from '../program.ts';
 import type { Printed } from './printed.ts';
@@ -56,8 +57,9 @@ export const initWithin: Image = ({ name, environment }, printed) => {
     readFile: (path) => readFileSync(path, 'utf8'),
     ownAddresses: () => ['127.0.0.1'],
     writeLine: (line) => void lines.push(line),
-    takeStop: () => new Promise(() => {}),
-    openSecretFiles: asksForSecrets(environment) ? openSecretFiles : undefined,
+    openPort,
+    catchStopSignal: () => new Promise(() => {}),
+    planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
     writeTermination(message) {
       termination = message;
     },

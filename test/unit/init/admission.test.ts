@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { LookUpOutcome } from '../../../src/init/intake.ts';
+import type { LookUpOutcome } from '../../../src/init/push/intake.ts';
 import type { Answer, Result } from '../../../src/wire/answer.ts';
 import { anIntake, aPush } from '../../support/init/parts.ts';
 
@@ -18,7 +18,7 @@ function anAdmission() {
   const pending = new Set<number>();
   const lookUps = new Map<number, (outcome: LookUpOutcome) => void>();
   const exchanges = new Map<number, (answer: Answer) => void>();
-  const { intake, clock, released } = anIntake({
+  const { intake, clock, released, nextWake } = anIntake({
     lookUp({ push }, { signal }) {
       const id = Number(push.role);
       seen.push(`look-up ${id}`);
@@ -57,11 +57,11 @@ function anAdmission() {
     exchanged: (id: number, answer: Answer) => end(exchanges, id, answer),
     /** Advances to the next wake, and returns its time. */
     async sleep() {
-      const at = clock.nextWake() ?? assert.fail('it sleeps forever');
+      const at = nextWake() ?? assert.fail('it sleeps forever');
       return { at, actions: await advance(at - clock.now()) };
     },
     advance,
-    wake: () => clock.nextWake(),
+    wake: nextWake,
   };
 }
 
@@ -228,7 +228,11 @@ const moves = fc.array(
 async function play(script: readonly Move[]): Promise<void> {
   const door = anAdmission();
   const { pending, lookUps, exchanges, released } = door.state;
-  const end = (result: Result) => door.exchanged([...exchanges.keys()][0] ?? 0, answerOf(result));
+  let kept = 0;
+  const end = (result: Result) => {
+    if (result === 'exchanged') kept += exchanges.size;
+    return door.exchanged([...exchanges.keys()][0] ?? 0, answerOf(result));
+  };
   let pushes = 0;
   for (const move of script) {
     if (move.kind === 'push') await door.push(++pushes, move.budgetMs);
@@ -240,7 +244,7 @@ async function play(script: readonly Move[]): Promise<void> {
   }
   await end('login-refused');
   await door.advance(BUDGET_MS);
-  assert.deepEqual([[...pending], released.length, door.wake()], [[], pushes, undefined]);
+  assert.deepEqual([[...pending], released.length + kept, door.wake()], [[], pushes, undefined]);
 }
 
 test('S20 S22 in any order of events, each push is answered once, and in time', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
 import { createLog } from '../../../src/base/logger.ts';
-import { checkCreationPath, checkToken } from '../../../src/init/exchange.ts';
+import { checkCreationPath, checkToken } from '../../../src/init/push/check-token.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { parseRoleName, type RoleName } from '../../../src/wire/role-name.ts';
 import { aPush, aTarget } from '../../support/init/parts.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { pause } from '../../../src/base/clock.ts';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { exchange } from '../../../src/init/exchange.ts';
+import { exchange } from '../../../src/init/push/exchange.ts';
 import type { Mode } from '../../../src/init/settings.ts';
 import type {
   CallOptions,
@@ -80,6 +80,12 @@ const GONE = new FinalVaultError(
 );
 const away = (maybeDone: boolean) =>
   new RetryableVaultError('unreachable', 'the request', 'ECONNRESET', { maybeDone });
+
+test('S20 an internal error in an exchange is answered so that the controller pushes again', async () => {
+  const { answer } = await exchanged({ [UNWRAP]: [new TypeError('a bug')] });
+  const reason = 'the exchange failed unexpectedly';
+  assert.deepEqual(answer, { result: 'vault-unreachable', reason, tokenUsed: true });
+});
 
 test('S26 an unwrap and a login produce a client token', async () => {
   const { credential, calls } = await exchanged({ [UNWRAP]: [UNWRAPPED], [LOGIN]: [LOGGED_IN] });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import type { IntakeParts } from '../../../src/init/intake.ts';
+import type { IntakeParts } from '../../../src/init/push/intake.ts';
 import type { Answer } from '../../../src/wire/answer.ts';
 import { BadPushError } from '../../../src/wire/push.ts';
 import { anIntake, aPush, EXCHANGED } from '../../support/init/parts.ts';
@@ -13,11 +13,12 @@ function timed(clock: VirtualClock, answer: Promise<Answer>) {
   return seen;
 }
 
-test('S21 a push is answered with the result of its exchange, and its target is released', async () => {
-  const { intake, released } = anIntake();
-  assert.deepEqual(await intake.submit(aPush()), EXCHANGED);
-  assert.deepEqual(await intake.outcome(), EXCHANGED);
-  assert.equal(released.length, 1);
+test('S21 a push is answered with the result of its exchange, and its target is released unless the login needs it', async () => {
+  const refused: Answer = { result: 'login-refused', reason: 'invalid role', tokenUsed: true };
+  const answers = [refused, EXCHANGED];
+  const { intake, released } = anIntake({ exchange: async () => answers.shift() ?? refused });
+  assert.deepEqual([await intake.submit(aPush()), released.length], [refused, 1]);
+  assert.deepEqual([await intake.submit(aPush()), released.length], [EXCHANGED, 1]);
 });
 
 for (const [ttl, at] of [
@@ -25,13 +26,13 @@ for (const [ttl, at] of [
   [60, 20_000],
 ] as const) {
   test(`S25 a push with a TTL of ${ttl} s is answered after ${at} ms at the latest, by the monotonic clock`, async () => {
-    const { intake, clock, released } = anIntake({
+    const { intake, clock, released, nextWake } = anIntake({
       lookUp: async () => ({ kind: 'failed', reason: 'unreachable' }),
     });
     const answer = timed(clock, intake.submit(aPush(ttl)));
     await clock.advanceAsync(60_000);
     assert.deepEqual(answer, { at, result: 'vault-unreachable' });
-    assert.deepEqual([released, clock.nextWake()], [[at], undefined]);
+    assert.deepEqual([released, nextWake()], [[at], undefined]);
   });
 }
 
@@ -65,25 +66,22 @@ test('S22 the lookup of a push that has lost is aborted', async () => {
 });
 
 test('S20 a push without a usable Vault is refused, and leaves nothing behind', async () => {
-  const { intake, clock } = anIntake({
+  const { intake, nextWake } = anIntake({
     targetOf() {
       throw new BadPushError('vaultAddr is none');
     },
   });
   await assert.rejects(intake.submit(aPush()), BadPushError);
-  assert.equal(clock.nextWake(), undefined);
+  assert.equal(nextWake(), undefined);
 });
 
-test('S20 an internal error in a lookup or exchange is answered, and another push can come', async () => {
+test('S20 a lookup is repeated after an internal error', async () => {
   const lookUp = mock.fn<IntakeParts['lookUp']>(async () => ({ kind: 'accepted' }));
-  const exchange = mock.fn(async () => EXCHANGED);
   lookUp.mock.mockImplementationOnce(() => Promise.reject(new TypeError('lookup')));
-  exchange.mock.mockImplementationOnce(() => Promise.reject(new TypeError('exchange')));
-  const { intake, clock } = anIntake({ lookUp, exchange });
+  const { intake, clock } = anIntake({ lookUp });
   const answer = timed(clock, intake.submit(aPush()));
   await clock.advanceAsync(1_000);
-  assert.equal(answer.result, 'vault-unreachable');
-  assert.equal((await intake.submit(aPush())).result, 'exchanged');
+  assert.deepEqual([answer.result, lookUp.mock.callCount()], ['exchanged', 2]);
 });
 
 test('S28 a push that waits when the container’s time is over is answered with its last failure', async () => {

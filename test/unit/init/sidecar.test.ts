@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLog } from '../../../src/base/logger.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import { Sidecar } from '../../../src/init/sidecar.ts';
 import { EXIT } from '../../../src/init/usage.ts';
-import type { ClientToken } from '../../../src/vault/token.ts';
-import { aTarget, filesInMemory, initSettings } from '../../support/init/parts.ts';
-import { seededRandom } from '../../support/seeded-random.ts';
-import { type InMemoryVault, inMemoryVault } from '../../support/vault/in-memory-vault.ts';
+import { filesInMemory } from '../../support/init/parts.ts';
+import { aToken, virtualPod } from '../../support/init/virtual-pod.ts';
+import { inMemoryVault } from '../../support/vault/in-memory-vault.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const DIRECTORY = '/credentials';
@@ -27,61 +23,29 @@ async function sidecarRig({ ttl, maxTtl = 0, renewable = true, begun = true }: O
   const clock = virtualClock(1_000_000);
   const startedAt = clock.now();
   const vault = inMemoryVault(clock);
-  const lines: { level: string; msg: string }[] = [];
-  const log = createLog('debug', clock, (line) => void lines.push(JSON.parse(line)));
-  const disk = filesInMemory();
-  const token = tokenOf(vault, { ttl: `${ttl}s`, explicit_max_ttl: `${maxTtl}s`, renewable });
-  const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
-  const sidecar = new Sidecar({
-    settings: initSettings({ KEEP_RENEWING: 'true', CREDENTIALS_PATH: DIRECTORY }),
-    files: disk.files,
-    clock,
-    random: seededRandom(3),
-    log,
-    takeStop: () => stopped,
-  });
-  let end: number | undefined;
-  const begin = () =>
-    void sidecar.keepValid(token, aTarget(vault.client), startedAt).then((code) => {
-      end = code;
-    });
-  if (begun) begin();
+  const token = aToken(vault, { ttl: `${ttl}s`, explicit_max_ttl: `${maxTtl}s`, renewable });
+  const environment = { KEEP_RENEWING: 'true', CREDENTIALS_PATH: DIRECTORY };
+  const { files, texts, fill } = filesInMemory();
+  const pod = virtualPod({ clock, vault: vault.client, environment, files });
+  if (begun) pod.logIn(token);
   await clock.advanceAsync(0);
+  texts.clear();
   return {
+    ...pod,
     vault,
-    sidecar,
-    /** The credential is written. */
-    begin,
-    saidAt: (level: string) => lines.filter((line) => line.level === level).map(({ msg }) => msg),
-    /** Its exit code, once it has ended. */
-    end: () => end,
+    /** The login succeeds. */
+    begin: () => pod.logIn(token),
     isGood: () => vault.accepts(token.token.reveal()),
     revoke: () => vault.revoke(token.token.reveal()),
-    /** SIGTERM. */
-    stop,
     /** `vault-token`, as last written after the credential. Undefined if it was not. */
     rewritten(): { readonly leaseDuration: number } | undefined {
-      const text = disk.texts.get(`${DIRECTORY}/vault-token`);
+      const text = texts.get(`${DIRECTORY}/vault-token`);
       return text === undefined ? undefined : JSON.parse(text);
     },
-    fillDisk: disk.fill,
+    fillDisk: fill,
     /** When Vault got requests for renewals: ms since the login. */
     renewals: () => vault.askedAt('auth/token/renew-self').map((at) => at - startedAt),
     passes: (ms: number) => clock.advanceAsync(ms),
-  };
-}
-
-function tokenOf({ asRoot }: InMemoryVault, but: object): ClientToken {
-  const made = asRoot('POST', 'auth/token/create', { policies: ['default'], ...but });
-  const { auth } = made as {
-    auth: { client_token: string; lease_duration: number; renewable: boolean };
-  };
-  return {
-    token: new Secret(auth.client_token),
-    accessor: 'accessor',
-    leaseDurationSeconds: auth.lease_duration,
-    renewable: auth.renewable,
-    uses: 0,
   };
 }
 
@@ -91,10 +55,7 @@ test('a token is renewed at half its TTL for as long as the pod lives', async ()
   const rig = await sidecarRig({ ttl: 20 });
   await rig.passes(60_000);
   assert.deepEqual(rig.renewals(), [10_000, 20_000, 30_000, 40_000, 50_000, 60_000]);
-  assert.deepEqual(
-    [rig.isGood(), await rig.sidecar.unready(), rig.end()],
-    [true, undefined, undefined],
-  );
+  assert.deepEqual([rig.isGood(), await rig.unready(), rig.end()], [true, undefined, undefined]);
 });
 
 test('Vault gets only renewals, because the token may not be allowed to look itself up', async () => {
@@ -145,11 +106,11 @@ test('while Vault is unavailable the token is kept, and renewed when Vault is ba
   const rig = await sidecarRig({ ttl: 100 });
   const back = rig.vault.faults.order({ url: /renew/, fault: UNAVAILABLE });
   await rig.passes(95_000);
-  assert.deepEqual([rig.end(), await rig.sidecar.unready()], [undefined, undefined]);
-  assert.equal(rig.sidecar.expiry().tokenMs, 5_000);
+  assert.deepEqual([rig.end(), await rig.unready()], [undefined, undefined]);
+  assert.equal((await rig.expiry()).tokenMs, 5_000);
   back();
   await rig.passes(20_000);
-  assert.equal(rig.sidecar.expiry().tokenMs, undefined);
+  assert.equal((await rig.expiry()).tokenMs, undefined);
   assert.deepEqual([rig.isGood(), rig.end()], [true, undefined]);
 });
 
@@ -157,7 +118,7 @@ test('while Vault is unavailable for an hour, the pod stays in service, and gets
   const rig = await sidecarRig({ ttl: 100 });
   const back = rig.vault.faults.order({ url: /./, fault: UNAVAILABLE });
   await rig.passes(3_600_000);
-  assert.deepEqual([rig.end(), await rig.sidecar.unready()], [undefined, undefined]);
+  assert.deepEqual([rig.end(), await rig.unready()], [undefined, undefined]);
   back();
   await rig.passes(30_000);
   assert.equal(rig.end(), EXIT.spent);
@@ -195,7 +156,7 @@ test('if the file cannot be written again, its token stays valid', async () => {
 test('a probe before the token is answered when there is one, or after 800 ms', async () => {
   const rig = await sidecarRig({ ttl: 20, begun: false });
   const answers: (string | undefined)[] = [];
-  const probe = () => void rig.sidecar.unready().then((it) => answers.push(it));
+  const probe = () => void rig.unready().then((it) => answers.push(it));
   probe();
   await rig.passes(799);
   assert.deepEqual(answers, []);

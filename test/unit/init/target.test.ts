@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { targets } from '../../../src/init/target.ts';
+import { targets } from '../../../src/init/push/target.ts';
 import { unwrapSecretId } from '../../../src/vault/secret-id.ts';
 import { loginAppRole } from '../../../src/vault/token.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';

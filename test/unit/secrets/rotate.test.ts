@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { openSecretFiles } from '../../../src/secrets/secret-files.ts';
+import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
 import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
 import { initSettings } from '../../support/init/parts.ts';
@@ -49,21 +49,21 @@ async function aRig(
     VAULT_SECRETS: secrets,
     ...environment,
   };
-  const files = openSecretFiles({
+  const files = planPodSecrets({
     environment: all,
     settings: initSettings(all),
     clock,
     random: () => 0.5,
     log: createLog('info', clock, (line) => void lines.push(line)),
   });
-  assert.ok('deliver' in files, JSON.stringify(files));
+  assert.ok('write' in files, JSON.stringify(files));
   const token = new Secret('hvs.test');
   const login = { token, accessor: 'a', leaseDurationSeconds: 60, renewable: true, uses: 0 };
-  await files.deliver({ vault, login, role: 'shop' }, clock.now() + 300_000);
+  const written = await files.write({ vault, login, role: 'shop' }, clock.now() + 300_000);
   let doubts = 0;
   const renewal = { endsAt: Number.POSITIVE_INFINITY, recheck: () => void doubts++ };
   const stop = new AbortController();
-  const rotation = files.keepFresh({ vault, renewal, signal: stop.signal });
+  const rotation = written.keepFresh(renewal, stop.signal);
   await clock.advanceAsync(0);
   return {
     clock,

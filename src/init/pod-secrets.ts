@@ -12,45 +12,44 @@ import type { Problem } from './variables.ts';
  * What `src/secrets` does for the init container. Only pods that ask for secrets load it, so nothing here
  * imports it.
  */
-export type OpenSecretFiles = (parts: SecretFilesParts) => SecretFiles | readonly Problem[];
+export type PlanPodSecrets = (parts: PodSecretsParts) => PodSecrets | readonly Problem[];
 
-export interface SecretFilesParts extends RetryParts {
+export interface PodSecretsParts extends RetryParts {
   readonly environment: Environment;
   readonly settings: Settings;
 }
 
-/** A Vault to read from, and the token to read with. */
-export interface Access {
-  readonly vault: VaultClient;
-  readonly login: ClientToken;
-  /** The AppRole, for messages; sanitised. */
-  readonly role: string;
-}
-
-/** What the sidecar provides to keep the files fresh. */
-export interface Upkeep {
-  readonly vault: VaultClient;
-  readonly renewal: Pick<Renewal, 'endsAt' | 'recheck'>;
-  /** Aborts when the sidecar stops. */
-  readonly signal: AbortSignal;
-}
-
-/** The files with secrets that the pod asks for. */
-export interface SecretFiles {
+/** The files and variables that the pod asks for. */
+export interface PodSecrets {
   /**
    * Reads the secrets and writes their files as one set. Repeats what fails until `deadlineAt` (on the clock).
    * @throws EndError
    */
-  deliver(access: Access, deadlineAt: number): Promise<void>;
-  /** Of the secrets that were delivered. `shortestMs` is Infinity if none expires. */
-  lifetimes(): { readonly shortestMs: number; readonly hasLeases: boolean };
-  /** Renews the secrets, and replaces the files when one of them changes. */
-  keepFresh(upkeep: Upkeep): SecretRotation;
+  write(access: VaultAccess, deadlineAt: number): Promise<WrittenSecrets>;
   /** Why the liveness probe of a container with `vault-on-change: restart` fails; undefined if it succeeds. */
   readonly probeApp: (container: string, request: IncomingMessage) => Promise<string | undefined>;
   /** Why the kubelet that has sent a probe cannot start the app; undefined if it can. */
   kubeletProblem(userAgent: string | undefined): EndError | undefined;
 }
+
+/** A Vault to read from, and the token to read with. */
+export interface VaultAccess {
+  readonly vault: VaultClient;
+  readonly login: ClientToken;
+  /** The role of the login, for messages; sanitised. */
+  readonly role: string;
+}
+
+export interface WrittenSecrets {
+  /** The lifetime of the secret that expires first; Infinity if none expires. */
+  readonly shortestMs: number;
+  readonly hasLeases: boolean;
+  /** Renews the secrets, and replaces the files when one of them changes, until the signal aborts. */
+  keepFresh(renewal: TokenState, signal: AbortSignal): SecretRotation;
+}
+
+/** What the secrets need to know about the token, with which their leases end. */
+export type TokenState = Pick<Renewal, 'endsAt' | 'recheck'>;
 
 export interface SecretRotation {
   /** Why the app cannot work with its files; undefined if it can. */

@@ -1,31 +1,28 @@
-import type { Clock } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
+import type { Clock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
 import {
   type ClientCertificateFiles,
   certificateBundle,
   checkPrivateKey,
   type KeyPair,
   NoCertificatesError,
-} from '../base/pem.ts';
-import { Secret } from '../base/secret.ts';
-import type { ReadFile } from '../base/user-text.ts';
-import { type FindRoute, vaultAgents } from '../vault/client/vault-agents.ts';
-import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
-import { BadPushError, type Push } from '../wire/push.ts';
-import { isHeaderText, parseMountPath, readVaultAddress } from '../wire/vault-address.ts';
-import { DEFAULT_MOUNT, type Pins, pemFile } from './pins.ts';
-import type { Settings } from './settings.ts';
+} from '../../base/pem.ts';
+import { Secret } from '../../base/secret.ts';
+import type { ReadFile } from '../../base/user-text.ts';
+import { type FindRoute, vaultAgents } from '../../vault/client/vault-agents.ts';
+import { createVaultClient, type VaultClient } from '../../vault/client/vault-client.ts';
+import { BadPushError, type Push } from '../../wire/push.ts';
+import { isHeaderText, parseMountPath, readVaultAddress } from '../../wire/vault-address.ts';
+import type { IssuingVault } from '../credential-files.ts';
+import { DEFAULT_MOUNT, type Pins, pemFile } from '../pins.ts';
+import type { Settings } from '../settings.ts';
 
 /** The Vault that a push is exchanged at. */
-export interface Target extends Pick<Pins, 'address' | 'namespace' | 'mount' | 'role'> {
+export interface Target extends IssuingVault, Pick<Pins, 'namespace' | 'mount' | 'role'> {
   readonly vault: VaultClient;
-  /** The PEM bundle that verifies Vault now; undefined if the system's roots do. */
-  readonly ca: () => string | undefined;
-  /** To be called once, when the push is answered. */
+  /** Closes the connections that only this push has used. */
   release(): void;
-  /** A client for that Vault that `release` does not close. */
-  lasting(): VaultClient;
 }
 
 interface TargetParts {
@@ -34,8 +31,8 @@ interface TargetParts {
   readonly readFile: ReadFile;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Only a native sidecar can outlive Vault's CA. */
-  readonly sidecar?: { caChanged(ca: string): void } | undefined;
+  /** Given for a native sidecar, which can outlive Vault's CA. */
+  readonly onNewCa?: ((ca: string) => void) | undefined;
 }
 
 type VaultPlace = Pick<Target, 'address' | 'ca' | 'namespace'> & Partial<Pick<Pins, 'serverName'>>;
@@ -50,7 +47,7 @@ export function targets(parts: TargetParts): (push: Push) => Target {
   if (pins === undefined) return (push) => pushedTarget(push, connect);
   const ca = currentCa(pins, parts);
   const vault = connect({ ...pins, ca });
-  return () => ({ ...pins, ca, vault, release: () => {}, lasting: () => vault });
+  return () => ({ ...pins, ca, vault, release: () => {} });
 }
 
 /** Connects to a Vault, and logs the first proxy on the way to one. */
@@ -70,8 +67,8 @@ function connector({ settings, routes, readFile, clock, log }: TargetParts) {
 }
 
 /** In a native sidecar, reads VAULT_CACERT again for each request. */
-function currentCa({ ca, caFile }: Pins, { readFile, log, sidecar }: TargetParts): Target['ca'] {
-  if (caFile === undefined || sidecar === undefined) return () => ca;
+function currentCa({ ca, caFile }: Pins, { readFile, log, onNewCa }: TargetParts): Target['ca'] {
+  if (caFile === undefined || onNewCa === undefined) return () => ca;
   let trusted = ca;
   let lastProblem: string | undefined;
   return () => {
@@ -87,7 +84,7 @@ function currentCa({ ca, caFile }: Pins, { readFile, log, sidecar }: TargetParts
       return trusted;
     }
     log.info({ file: caFile }, 'VAULT_CACERT has changed: its new CAs now verify Vault');
-    sidecar.caChanged(trusted);
+    onNewCa(trusted);
     return trusted;
   };
 }
@@ -121,11 +118,10 @@ function pushedTarget(push: Push, connect: (place: VaultPlace) => VaultClient): 
   if (namespace !== undefined && !isHeaderText(namespace)) {
     throw new BadPushError('vaultNamespace is not a name of printable ASCII characters');
   }
-  const lasting = () => connect({ address, ca, namespace });
   try {
-    const vault = lasting();
+    const vault = connect({ address, ca, namespace });
     const release = () => vault.close();
-    return { vault, address, ca, namespace, mount, role: undefined, release, lasting };
+    return { vault, address, ca, namespace, mount, role: undefined, release };
   } catch (error) {
     if (!(error instanceof NoCertificatesError)) throw error;
     throw new BadPushError(`vaultCAs ${error.message}`);

@@ -3,13 +3,12 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
 import { createLog } from '../../../src/base/logger.ts';
-import {
-  type Connection,
-  IdleConnectionLimit,
-  Receiver,
-  type ReceiverParts,
-} from '../../../src/init/receiver.ts';
+import { type Connection, IdleConnectionLimit } from '../../../src/init/idle-connection-limit.ts';
+import { openPort } from '../../../src/init/port.ts';
+import { serveProbes } from '../../../src/init/probes.ts';
+import { PUSH_PATH, pushEndpoint } from '../../../src/init/push/push-endpoint.ts';
 import { type Answer, encodeAnswer } from '../../../src/wire/answer.ts';
+import { initSettings } from '../../support/init/parts.ts';
 import { post } from '../../support/init/post.ts';
 import { IDENTITY } from '../../support/servers/tls-peer.ts';
 import { within } from '../../support/until.ts';
@@ -19,31 +18,35 @@ const HOST = '127.0.0.1';
 const PUSH = '{"token":"hvs.x","ttl":60,"vaultAddr":"https://vault"}';
 const REFUSED: Answer = { result: 'login-refused', reason: 'invalid role', tokenUsed: true };
 
-async function aReceiver(take: ReceiverParts['take'], unready?: () => Promise<string | undefined>) {
+/** @param unready makes it the port of a running sidecar */
+async function aPort(take: () => Promise<Answer>, unready?: () => string | undefined) {
   const clock = virtualClock();
   const lines: string[] = [];
   const log = createLog('warn', clock, (line) => lines.push(line));
   const identity = IDENTITY;
-  const sidecar = unready && { unready, expiry: () => ({}) };
-  const receiver = new Receiver({ identity, clock, log, take, sidecar });
-  const { port } = await receiver.listen(HOST, 0);
-  return { receiver, port, identity, clock, lines, [Symbol.dispose]: () => receiver.close() };
+  const server = await openPort({ host: HOST, port: 0, identity, log });
+  server.serve(PUSH_PATH, pushEndpoint(take, log));
+  const settings = initSettings({ KEEP_RENEWING: String(unready !== undefined) });
+  const probes = serveProbes({ clock, log, settings, secrets: undefined }, server);
+  if (unready) probes.follow({ unready, expiry: () => ({}) });
+  const { port } = server.address;
+  return { server, port, identity, clock, lines, [Symbol.dispose]: server[Symbol.dispose] };
 }
 
 test('S21 the body contains the answer, and the status matches its result', async () => {
-  using it = await aReceiver(async () => REFUSED);
+  using it = await aPort(async () => REFUSED);
   const reply = await post({ host: HOST, port: it.port, body: PUSH });
   assert.deepEqual(reply, { status: 502, body: encodeAnswer(REFUSED) });
 });
 
 test('S20 an internal error is answered with 500, without its text', async () => {
-  using it = await aReceiver(() => Promise.reject(new TypeError('hvs.secret')));
+  using it = await aPort(() => Promise.reject(new TypeError('hvs.secret')));
   const { status, body } = await post({ host: HOST, port: it.port, body: PUSH });
   assert.deepEqual([status, body], [500, 'The push could not be processed']);
 });
 
 test('S29 a client that knows the certificate accepts it for its address', async () => {
-  using it = await aReceiver(async () => REFUSED);
+  using it = await aPort(async () => REFUSED);
   const socket = connect({ host: HOST, port: it.port, ca: it.identity.certificate });
   await once(socket, 'secureConnect');
   assert.deepEqual([socket.authorized, socket.getPeerCertificate().bits], [true, 256]);
@@ -53,7 +56,7 @@ test('S29 a client that knows the certificate accepts it for its address', async
 test('S21 requests under way are waited for, but not those of clients that have disconnected', async () => {
   const taken = Promise.withResolvers<void>();
   const answer = Promise.withResolvers<Answer>();
-  using it = await aReceiver(() => {
+  using it = await aPort(() => {
     taken.resolve();
     return answer.promise;
   });
@@ -61,7 +64,7 @@ test('S21 requests under way are waited for, but not those of clients that have 
   peer.write(`POST / HTTP/1.1\r\nhost: x\r\ncontent-length: ${PUSH.length}\r\n\r\n${PUSH}`);
   await taken.promise;
   let drained = false;
-  const done = it.receiver.drained().then(() => {
+  const done = it.server.drained(PUSH_PATH).then(() => {
     drained = true;
   });
   peer.destroy();
@@ -69,14 +72,14 @@ test('S21 requests under way are waited for, but not those of clients that have 
   await post({ host: HOST, port: it.port, path: '/other' });
   assert.equal(drained, false);
   answer.resolve(REFUSED);
-  await within('the receiver has drained', done);
+  await within('the port has drained', done);
 });
 
 test('probes are answered with whether there is a valid token, and why not', async () => {
   let why: string | undefined = 'waiting for a push';
-  using it = await aReceiver(
+  using it = await aPort(
     async () => REFUSED,
-    async () => why,
+    () => why,
   );
   const probe = { host: HOST, port: it.port, path: '/readyz?verbose', method: 'GET' };
   assert.deepEqual(await post(probe), { status: 503, body: 'waiting for a push' });
@@ -86,16 +89,16 @@ test('probes are answered with whether there is a valid token, and why not', asy
 });
 
 test('S20 an init container that renews nothing has only the path /', async () => {
-  using it = await aReceiver(async () => REFUSED);
+  using it = await aPort(async () => REFUSED);
   const probe = { host: HOST, port: it.port, path: '/readyz', method: 'GET' };
   assert.equal((await post(probe)).status, 404);
 });
 
 test('only a sidecar that gets no probe warns that it needs restartPolicy: Always', async () => {
   const take = async () => REFUSED;
-  using plain = await aReceiver(take);
-  using probed = await aReceiver(take, async () => undefined);
-  using unprobed = await aReceiver(take, async () => undefined);
+  using plain = await aPort(take);
+  using probed = await aPort(take, () => undefined);
+  using unprobed = await aPort(take, () => undefined);
   await post({ host: HOST, port: probed.port, path: '/readyz', method: 'GET' });
   for (const { clock } of [plain, probed, unprobed]) clock.advance(20_000);
   assert.deepEqual([...plain.lines, ...probed.lines], []);

@@ -1,10 +1,10 @@
-import { type Backoff, backoffDelay } from '../base/backoff.ts';
-import { type Cancel, pause, type Timing } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
-import type { CallOptions } from '../vault/client/vault-client.ts';
-import { type Answer, EXCHANGE_BUDGET_MS, type Result } from '../wire/answer.ts';
-import type { Push } from '../wire/push.ts';
+import { type Backoff, backoffDelay } from '../../base/backoff.ts';
+import { type Cancel, pause, type Timing } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { CallOptions } from '../../vault/client/vault-client.ts';
+import { type Answer, EXCHANGE_BUDGET_MS, type Result } from '../../wire/answer.ts';
+import type { Push } from '../../wire/push.ts';
 import type { Target } from './target.ts';
 
 /** How long one lookup of a token may take. */
@@ -36,8 +36,8 @@ export function refusal(result: Result, reason: string): Answer {
   return { result, reason, tokenUsed: false };
 }
 
-/** One push, and where to exchange it. */
-export interface Job {
+/** A push that waits for its answer, and where to exchange it. */
+export interface PendingPush {
   readonly push: Push;
   readonly target: Target;
   /** On the clock: the latest time to answer it. */
@@ -59,16 +59,19 @@ export interface IntakeParts extends Timing {
   readonly log: Logger;
   /** @throws BadPushError */
   readonly targetOf: (push: Push) => Target;
-  lookUp(job: Job, options: CallOptions): Promise<LookUpOutcome>;
-  /**
-   * Exchanges an accepted token and writes the credential.
-   * @param answerEarly answers the push now, while the exchange goes on
-   */
-  exchange(job: Job, answerEarly: (answer: Answer) => void): Promise<Answer>;
+  lookUp(pending: PendingPush, options: CallOptions): Promise<LookUpOutcome>;
+}
+
+/** The one push that is being exchanged. Until `finish` is called, all others are answered with `busy`. */
+export interface AcceptedPush extends PendingPush {
+  /** Answers the push now, while the exchange goes on. */
+  answerEarly(answer: Answer): void;
+  /** Answers the push. Unless the answer is `exchanged`, its target is released, and another push can be accepted. */
+  finish(answer: Answer): void;
 }
 
 /** A push whose token is not accepted yet. */
-interface Candidate extends Job {
+interface Candidate extends PendingPush {
   readonly reply: (answer: Answer) => void;
   readonly dismissal: AbortController;
   readonly cancelDeadline: Cancel;
@@ -86,7 +89,6 @@ interface Candidate extends Job {
  * exchanged at a time, and none after the first success.
  */
 export class Intake {
-  readonly #end = Promise.withResolvers<Answer | undefined>();
   readonly #parts: IntakeParts;
   /** In the order of their arrival. */
   readonly #candidates = new Set<Candidate>();
@@ -95,10 +97,18 @@ export class Intake {
   #cancelDisplacement: Cancel | undefined;
   /** The answer to all pushes during an exchange, and after a success. */
   #refusal: Answer | undefined;
-  #exchange = Promise.resolve();
+  #next = Promise.withResolvers<AcceptedPush>();
+  readonly #timeout = Promise.withResolvers<undefined>();
+  readonly #cancelTimeout: Cancel;
 
   constructor(parts: IntakeParts) {
+    const { clock, log, until } = parts;
     this.#parts = parts;
+    this.#cancelTimeout = clock.callAt(until, () => {
+      log.debug({}, 'TIMEOUT has passed: only an exchange that is under way may still finish');
+      for (const one of this.#candidates) this.#dismiss(one, timeIsUp(one));
+      this.#timeout.resolve(undefined);
+    });
   }
 
   /**
@@ -126,18 +136,11 @@ export class Intake {
     return await promise;
   }
 
-  /**
-   * Resolves with the answer that ends this container's work: `exchanged` or `write-failed`. Undefined after
-   * `until`, as soon as no exchange is under way.
-   */
-  outcome(): Promise<Answer | undefined> {
-    const { clock, log, until } = this.#parts;
-    const cancel = clock.callAt(until, () => {
-      log.debug({}, 'TIMEOUT has passed: only an exchange that is under way may still finish');
-      for (const one of this.#candidates) this.#dismiss(one, timeIsUp(one));
-      void this.#exchange.then(() => this.#end.resolve(undefined));
-    });
-    return this.#end.promise.finally(cancel);
+  /** Waits for the next push whose token Vault accepts. Resolves with undefined once `until` has passed. */
+  async nextAccepted(): Promise<AcceptedPush | undefined> {
+    const accepted = await Promise.race([this.#next.promise, this.#timeout.promise]);
+    this.#next = Promise.withResolvers();
+    return accepted;
   }
 
   /** @throws the reason of its signal, if the candidate is dismissed meanwhile */
@@ -181,12 +184,14 @@ export class Intake {
     this.#refusal = BUSY;
     this.#remove(candidate);
     for (const other of this.#candidates) this.#dismiss(other, BUSY);
-    this.#exchange = exchange(this.#parts, candidate).then((answer) => {
+    const { push, target, deadlineAt, reply } = candidate;
+    const finish = (answer: Answer) => {
       this.#refusal = answer.result === 'exchanged' ? DONE : undefined;
-      candidate.target.release();
-      candidate.reply(answer);
-      if (['exchanged', 'write-failed'].includes(answer.result)) this.#end.resolve(answer);
-    });
+      if (answer.result === 'exchanged') this.#cancelTimeout();
+      else target.release();
+      reply(answer);
+    };
+    this.#next.resolve({ push, target, deadlineAt, answerEarly: reply, finish });
   }
 
   #dismiss(candidate: Candidate, answer: Answer): void {
@@ -254,15 +259,5 @@ async function lookUp(parts: IntakeParts, candidate: Candidate): Promise<LookUpO
   } catch (error) {
     if (!signal.aborted) log.error({ reason: messageOf(error) }, 'a lookup failed unexpectedly');
     return { kind: 'failed', reason: 'the lookup failed unexpectedly' };
-  }
-}
-
-async function exchange(parts: IntakeParts, candidate: Candidate): Promise<Answer> {
-  try {
-    return await parts.exchange(candidate, candidate.reply);
-  } catch (error) {
-    parts.log.error({ reason: messageOf(error) }, 'the exchange failed unexpectedly');
-    const reason = 'the exchange failed unexpectedly';
-    return { result: 'vault-unreachable', reason, tokenUsed: true };
   }
 }

@@ -1,0 +1,29 @@
+import type { LogFields } from '../base/logger.ts';
+import type { VaultClient } from '../vault/client/vault-client.ts';
+import type { Credential, IssuingVault } from './credential-files.ts';
+import type { OwnPod } from './pod.ts';
+import type { Port } from './port.ts';
+
+/**
+ * One way for the pod to get its token, such as the controller's push (`push/`). The steps that follow do not know
+ * which way it was.
+ * @throws EndError if there is no credential when TIMEOUT has passed
+ */
+export type LogIn = (pod: OwnPod, port: Port) => Promise<Login>;
+
+/** Disposing of a login closes its connections to Vault. The token stays valid. */
+export interface Login extends IssuingVault, Disposable {
+  /** A token, unless the app wants to log in by itself (RETRIEVE_TOKEN=false). */
+  readonly credential: Credential;
+  readonly vault: VaultClient;
+  /** For messages; sanitised. */
+  readonly role: string;
+  /** For the log: finds the credential in Vault's audit log. */
+  readonly accessors: LogFields;
+  /** On the clock. The token's TTL counts from then. */
+  readonly loggedInAt: number;
+  /** Tells the sender of the credential, if there is one, that the files are written. */
+  reportSuccess(): Promise<void>;
+  /** Tells the sender why they are not. */
+  reportFailure(reason: string): Promise<void>;
+}

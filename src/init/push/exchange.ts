@@ -1,0 +1,102 @@
+import { pause } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sanitize } from '../../base/sanitize.ts';
+import type { Secret } from '../../base/secret.ts';
+import { isVaultError } from '../../vault/client/vault-error.ts';
+import { type Unwrapped, unwrapSecretId } from '../../vault/secret-id.ts';
+import { loginAppRole } from '../../vault/token.ts';
+import type { Answer } from '../../wire/answer.ts';
+import type { Credential } from '../credential-files.ts';
+import { type RetryParts, retryUntilDeadline } from '../retry.ts';
+import type { Settings } from '../settings.ts';
+import { type PendingPush, TOKEN_GONE } from './intake.ts';
+
+type ExchangeSettings = Pick<Settings, 'mode' | 'roleId'>;
+
+/** The lookup has just found the token, but the standby that unwraps it may not know it yet. */
+const STANDBY_LAG_MS = 500;
+
+/**
+ * Exchanges an accepted wrapping token for the credential that the mode asks for. Retries until the push's
+ * deadline while Vault is unavailable.
+ * @returns the answer to the push, if there is no credential
+ */
+export async function exchange(
+  parts: RetryParts,
+  settings: ExchangeSettings,
+  pending: PendingPush,
+): Promise<Credential | Answer> {
+  try {
+    return await unwrapAndLogIn(parts, settings, pending);
+  } catch (error) {
+    // A bug here must not keep the pod from its next push.
+    const reason = 'the exchange failed unexpectedly';
+    parts.log.error({ reason: messageOf(error) }, reason);
+    return { result: 'vault-unreachable', reason, tokenUsed: true };
+  }
+}
+
+async function unwrapAndLogIn(
+  parts: RetryParts,
+  { mode, roleId }: ExchangeSettings,
+  pending: PendingPush,
+): Promise<Credential | Answer> {
+  const { token, ttl } = pending.push;
+  if (mode === 'wrapped-secret-id') return { kind: mode, wrappingToken: token, ttlSeconds: ttl };
+  const unwrapped = await unwrap(parts, pending);
+  if ('result' in unwrapped) return unwrapped;
+  const { secretId, accessor, uses } = unwrapped;
+  if (mode === 'secret-id') return { kind: mode, secretId, accessor };
+
+  // A login whose answer was lost may have used up the secret_id. Another login would then fail, and after five
+  // failures Vault locks the role for all pods (user lockout).
+  let usesLeft = uses === 0 ? Number.POSITIVE_INFINITY : uses;
+  const answerLost = () => {
+    usesLeft -= 1;
+    return usesLeft > 0;
+  };
+  const { vault, mount } = pending.target;
+  const secrets = [token, secretId];
+  try {
+    const login = await retryUntilDeadline(parts, { ...pending, secrets, answerLost }, (options) =>
+      loginAppRole(vault, { mount, roleId, secretId }, options),
+    );
+    return { kind: mode, token: login };
+  } catch (error) {
+    return answerTo(error, true, secrets);
+  }
+}
+
+async function unwrap(parts: RetryParts, pending: PendingPush): Promise<Unwrapped | Answer> {
+  const secrets = [pending.push.token];
+  let maybeUsed = false;
+  const answerLost = () => {
+    maybeUsed = true;
+    return true;
+  };
+  const attempt = () =>
+    retryUntilDeadline(parts, { ...pending, secrets, answerLost }, (options) =>
+      unwrapSecretId(pending.target.vault, pending.push.token, options),
+    );
+  try {
+    let unwrapped = await attempt();
+    if (unwrapped === undefined && !maybeUsed) {
+      await pause(parts.clock, STANDBY_LAG_MS);
+      unwrapped = await attempt();
+    }
+    if (unwrapped !== undefined) return unwrapped;
+  } catch (error) {
+    return answerTo(error, maybeUsed, secrets);
+  }
+  if (!maybeUsed) return TOKEN_GONE;
+  const lost = `the answer to an unwrap was lost, and with it the secret_id (${pending.target.address})`;
+  return { result: 'vault-unreachable', reason: sanitize(lost, secrets), tokenUsed: true };
+}
+
+/** @throws an error that is not from Vault */
+function answerTo(error: unknown, tokenUsed: boolean, secrets: readonly Secret[]): Answer {
+  if (!isVaultError(error)) throw error;
+  const result = error.retryable ? 'vault-unreachable' : 'login-refused';
+  // Vault may repeat the secrets of an earlier request in its errors.
+  return { result, reason: sanitize(error.message, secrets), tokenUsed };
+}

@@ -1,0 +1,141 @@
+import { pause } from '../../base/clock.ts';
+import { formatDuration } from '../../base/duration.ts';
+import { hostPort } from '../../base/ip.ts';
+import type { LogFields } from '../../base/logger.ts';
+import { sanitize } from '../../base/sanitize.ts';
+import { routesOf } from '../../vault/client/vault-agents.ts';
+import type { Answer } from '../../wire/answer.ts';
+import type { Push } from '../../wire/push.ts';
+import { EndError } from '../../wire/termination.ts';
+import { type Credential, rewriteOrWarn, writeCa } from '../credential-files.ts';
+import type { Login } from '../login.ts';
+import type { OwnPod } from '../pod.ts';
+import type { Port } from '../port.ts';
+import type { Settings } from '../settings.ts';
+import { checkToken } from './check-token.ts';
+import { exchange } from './exchange.ts';
+import { type AcceptedPush, Intake } from './intake.ts';
+import { PUSH_PATH, pushEndpoint } from './push-endpoint.ts';
+import { targets } from './target.ts';
+
+/** A peer that does not read its answer delays the pod by no more than this. */
+const FLUSH_MS = 2_000;
+
+/** The answer if Vault is away for longer than a push can wait. The init container goes on without the controller. */
+const STILL_READING: Answer = {
+  result: 'vault-unreachable',
+  reason: 'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT',
+  tokenUsed: true,
+};
+
+/**
+ * Waits for the controller to push a wrapped secret_id, and exchanges it at Vault. The push gets its answer only when
+ * the files are written, so that the controller learns why they are not.
+ * @throws EndError if no push has led to a credential when TIMEOUT has passed
+ */
+export async function logInByPush(pod: OwnPod, port: Port): Promise<Login> {
+  const { log, settings } = pod;
+  const intake = intakeOf(pod);
+  let pushes = 0;
+  let last: Answer | undefined;
+  const submit = async (push: Push) => {
+    pushes += 1;
+    const answer = await intake.submit(push);
+    if (answer.result !== 'busy' && answer.result !== 'done') last = answer;
+    return answer;
+  };
+  port.serve(PUSH_PATH, pushEndpoint(submit, log));
+  log.info(
+    {
+      address: hostPort(port.address.address, port.address.port),
+      mode: settings.mode,
+      timeout: formatDuration(settings.timeoutMs),
+      pinned: settings.pins !== undefined,
+    },
+    'waiting for the controller to push a wrapped secret_id',
+  );
+  for (;;) {
+    const accepted = await intake.nextAccepted();
+    if (accepted === undefined) break;
+    const outcome = await exchange(pod, settings, accepted);
+    if (!('result' in outcome)) return loginOf(pod, port, accepted, outcome);
+    accepted.finish(outcome);
+  }
+  await flushAnswers(pod, port);
+  throw new EndError('no-credential', timeoutMessage(settings, pushes, last));
+}
+
+function intakeOf(pod: OwnPod): Intake {
+  const { environment, files, log, settings } = pod;
+  const warning = 'could not write the new CAs for the app';
+  const passOn = (ca: string) => rewriteOrWarn(log, warning, () => writeCa(files, settings, ca));
+  const onNewCa = settings.keepRenewing ? passOn : undefined;
+  return new Intake({
+    ...pod,
+    targetOf: targets({ ...pod, routes: routesOf(environment), onNewCa }),
+    lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
+  });
+}
+
+function loginOf(pod: OwnPod, port: Port, accepted: AcceptedPush, credential: Credential): Login {
+  const { push, target, deadlineAt } = accepted;
+  const { vault, address, ca } = target;
+  const tokenUsed = credential.kind !== 'wrapped-secret-id';
+  const cancel =
+    pod.secrets && pod.clock.callAt(deadlineAt, () => accepted.answerEarly(STILL_READING));
+  const answer = (result: Answer['result'], reason: string) => {
+    cancel?.();
+    accepted.finish({ result, reason, tokenUsed });
+    return flushAnswers(pod, port);
+  };
+  return {
+    credential,
+    vault,
+    address,
+    ca,
+    role: sanitize(push.role ?? target.role ?? 'of the pod'),
+    accessors: accessorsOf(credential, push),
+    loggedInAt: pod.clock.now(),
+    reportSuccess: () => answer('exchanged', ''),
+    reportFailure: (reason) => answer('write-failed', reason),
+    [Symbol.dispose]: () => target.release(),
+  };
+}
+
+function flushAnswers({ clock }: OwnPod, port: Port): Promise<void> {
+  return Promise.race([port.drained(PUSH_PATH), pause(clock, FLUSH_MS)]);
+}
+
+function accessorsOf(credential: Credential, push: Push): LogFields {
+  switch (credential.kind) {
+    case 'token': {
+      const { accessor, token } = credential.token;
+      return { tokenAccessor: sanitize(accessor, [push.token, token]) };
+    }
+    case 'secret-id': {
+      const { accessor, secretId } = credential;
+      return { secretIdAccessor: sanitize(accessor, [push.token, secretId]) };
+    }
+    case 'wrapped-secret-id':
+      return {};
+  }
+}
+
+function timeoutMessage(
+  { timeoutMs, listenPort }: Settings,
+  pushes: number,
+  last?: Answer,
+): string {
+  const time = formatDuration(timeoutMs);
+  if (last !== undefined) {
+    return `no credential after ${time} (TIMEOUT); pushes: ${pushes}, the last answered with ${last.result}: ${last.reason}`;
+  }
+  return [
+    `no push after ${time} (TIMEOUT). Check that`,
+    "the pod's annotation pod.boostport.com/vault-approle names a role,",
+    "the pod's annotation pod.boostport.com/vault-init-container names this init container,",
+    "the controller watches this pod's namespace (kubernetes.watchNamespace) and authorization allows it,",
+    'the controller is running and its log shows no problem with this pod or role,',
+    `and no network policy blocks the controller from TCP port ${listenPort} of this pod.`,
+  ].join(' ');
+}

@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { IncomingMessage } from 'node:http';
+import { Socket } from 'node:net';
+import type { Clock } from '../../../src/base/clock.ts';
+import { Secret } from '../../../src/base/secret.ts';
+import type { Environment } from '../../../src/base/user-text.ts';
+import { type Files, nodeFiles } from '../../../src/init/files.ts';
+import { run } from '../../../src/init/init-container.ts';
+import type { LogIn } from '../../../src/init/login.ts';
+import type { Machine } from '../../../src/init/pod.ts';
+import type { Endpoint, HttpReply } from '../../../src/init/port.ts';
+import { asksForSecrets } from '../../../src/init/settings.ts';
+import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
+import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
+import type { ClientToken } from '../../../src/vault/token.ts';
+import { seededRandom } from '../seeded-random.ts';
+import type { InMemoryVault } from '../vault/in-memory-vault.ts';
+
+interface VirtualPodOptions {
+  readonly clock: Clock;
+  readonly vault: VaultClient;
+  readonly environment: Environment;
+  readonly files?: Files;
+}
+
+/** One run of the whole init container on virtual time. The test hands it a token, in place of a push. */
+export function virtualPod({ clock, vault, environment, files = nodeFiles }: VirtualPodOptions) {
+  const lines: { level: string; msg: string }[] = [];
+  const endpoints = new Map<string, Endpoint>();
+  const sigterm = Promise.withResolvers<number>();
+  const token = Promise.withResolvers<ClientToken>();
+  const machine: Machine = {
+    clock,
+    random: seededRandom(3),
+    environment: { VAULT_ROLE_ID: 'role-id', VAULT_ADDR: 'https://vault:8200', ...environment },
+    files,
+    readFile: () => assert.fail('no file is read'),
+    ownAddresses: () => ['127.0.0.1'],
+    openPort: async ({ port }) => ({
+      address: { address: '127.0.0.1', port },
+      serve: (path, endpoint) => void endpoints.set(path, endpoint),
+      drained: async () => {},
+      [Symbol.dispose]: () => endpoints.clear(),
+    }),
+    writeLine: (line) => void lines.push(JSON.parse(line)),
+    catchStopSignal: () => sigterm.promise,
+    planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
+    writeTermination() {},
+  };
+  const logIn: LogIn = async () => ({
+    credential: { kind: 'token', token: await token.promise },
+    vault,
+    address: 'https://vault:8200',
+    ca: () => undefined,
+    role: 'shop',
+    accessors: {},
+    loggedInAt: clock.now(),
+    reportSuccess: async () => {},
+    reportFailure: async () => {},
+    [Symbol.dispose]() {},
+  });
+  let exitCode: number | undefined;
+  void run(machine, logIn).then((code) => {
+    exitCode = code;
+  });
+  const get = async (url: string): Promise<HttpReply> => {
+    const request = Object.assign(new IncomingMessage(new Socket()), { method: 'GET', url });
+    const endpoint = endpoints.get(url) ?? assert.fail(`nothing serves ${url}`);
+    return await endpoint(request, Buffer.alloc(0));
+  };
+  return {
+    logIn: token.resolve,
+    /** SIGTERM. */
+    stop: () => sigterm.resolve(143),
+    /** Its exit code, once it has ended. */
+    end: () => exitCode,
+    saidAt: (level: string) =>
+      lines
+        .filter((line) => line.level === level && !/no probe/.test(line.msg))
+        .map(({ msg }) => msg),
+    /** Why the readiness probe fails; undefined if it succeeds. */
+    async unready() {
+      const { status, body } = await get('/readyz');
+      return status < 400 ? undefined : body;
+    },
+    expiry: async () => JSON.parse((await get('/expiry')).body),
+  };
+}
+
+/** A token of the embedded Vault, created with these parameters. */
+export function aToken({ asRoot }: InMemoryVault, parameters: object): ClientToken {
+  const made = asRoot('POST', 'auth/token/create', { policies: ['default'], ...parameters });
+  const { auth } = made as {
+    auth: { client_token: string; lease_duration: number; renewable: boolean };
+  };
+  return {
+    token: new Secret(auth.client_token),
+    accessor: 'accessor',
+    leaseDurationSeconds: auth.lease_duration,
+    renewable: auth.renewable,
+    uses: 0,
+  };
+}
