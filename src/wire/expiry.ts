@@ -1,6 +1,7 @@
 import { fieldsIn } from '../base/json.ts';
+import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
-/** Where a native sidecar says what it has failed to renew. Anyone can ask, so the answer has only numbers. */
+/** Where a native sidecar says what it has failed to renew. Anyone can ask, so the answer has only times and names. */
 export const EXPIRY_PATH = '/expiry';
 
 /** The milliseconds that are left, negative after the end. A field is missing unless it expires soon. */
@@ -8,6 +9,8 @@ export interface Expiry {
   readonly tokenMs?: number | undefined;
   /** Of the secret that expires first. */
   readonly secretMs?: number | undefined;
+  /** At most one for each reason, the worst first. Missing if there is none, and before 1.0.0-alpha.5. */
+  readonly problems?: readonly SecretProblem[] | undefined;
 }
 
 const WEEK_MS = 7 * 24 * 3_600_000;
@@ -20,8 +23,9 @@ export function expiresSoon(leftMs: number, lifetimeMs: number): boolean {
 
 /** The pod can answer anything. What is no plausible time counts as missing. */
 export function parseExpiry(body: string): Expiry {
-  const { tokenMs, secretMs } = fieldsIn(body);
+  const { tokenMs, secretMs, problems } = fieldsIn(body);
   const plausible = (ms: unknown) =>
     typeof ms === 'number' && Math.abs(ms) < TEN_YEARS_MS ? ms : undefined;
-  return { tokenMs: plausible(tokenMs), secretMs: plausible(secretMs) };
+  const times = { tokenMs: plausible(tokenMs), secretMs: plausible(secretMs) };
+  return problems === undefined ? times : { ...times, problems: parseProblems(problems) };
 }

@@ -1,4 +1,6 @@
+import { fieldsIn } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
 /** Why an init container ended without its files. The values of a metric's label. */
 export const END_REASONS = [
@@ -45,6 +47,8 @@ export interface DeliveredToken {
   readonly secretTtlSeconds?: number | undefined;
   /** What depends on a token that the app does not have. Undefined if the app has it. */
   readonly use?: 'leases' | 'none' | undefined;
+  /** What is known to go wrong with the secrets of a pod that has no sidecar to say so later. */
+  readonly problems?: readonly SecretProblem[] | undefined;
 }
 
 /** The termination message after a success, if the app logs in by itself. */
@@ -52,13 +56,15 @@ export const NO_TOKEN = 'delivered: secret_id';
 
 /** The termination message after a login. With `tokens.keepAlive`, the controllers renew and revoke that token. */
 export function encodeToken(token: DeliveredToken): string {
-  const { accessor, ttlSeconds, secretTtlSeconds, use } = token;
+  const { accessor, ttlSeconds, secretTtlSeconds, use, problems = [] } = token;
   const secret = secretTtlSeconds === undefined ? '' : ` secret-ttl=${secretTtlSeconds}`;
-  return `delivered: token accessor=${accessor} ttl=${ttlSeconds}${secret}${use ? ` use=${use}` : ''}`;
+  const line = `delivered: token accessor=${accessor} ttl=${ttlSeconds}${secret}${use ? ` use=${use}` : ''}`;
+  return problems.length === 0 ? line : `${line}\n${JSON.stringify({ problems })}`;
 }
 
-/** Later versions may add fields at the end. */
-export function parseToken(text: string): DeliveredToken | undefined {
+/** Later versions may add fields at the end of the first line, and to the JSON in the second. */
+export function parseToken(message: string): DeliveredToken | undefined {
+  const [text = '', json] = message.split('\n', 2);
   const [, accessor, ttl] =
     /^delivered: token accessor=([\w.-]{0,128}) ttl=(\d{1,10})\b/.exec(text) ?? [];
   if (accessor === undefined) return undefined;
@@ -68,5 +74,6 @@ export function parseToken(text: string): DeliveredToken | undefined {
     ttlSeconds: Number(ttl),
     secretTtlSeconds: secretTtl === undefined ? undefined : Number(secretTtl),
     use: (['leases', 'none'] as const).find((use) => text.includes(` use=${use}`)),
+    ...(json === undefined ? {} : { problems: parseProblems(fieldsIn(json)['problems']) }),
   };
 }
