@@ -27,6 +27,8 @@ export class VaultFixture {
   controller = '';
   /** Whether it is HashiCorp's Vault, which has some other messages than OpenBao. */
   isHashiCorps = false;
+  /** HashiCorp's Vault 2.0 or later. */
+  isVault2 = false;
   #roleId = '';
 
   constructor(vault: VaultUnderTest) {
@@ -35,7 +37,9 @@ export class VaultFixture {
 
   async setUp(): Promise<void> {
     // Only HashiCorp's Vault reports its edition.
-    this.isHashiCorps = 'enterprise' in (await this.ask('GET', 'sys/health')).json;
+    const { json: health } = await this.ask('GET', 'sys/health');
+    this.isHashiCorps = 'enterprise' in health;
+    this.isVault2 = this.isHashiCorps && Number.parseInt(health.version, 10) >= 2;
     const mounted = await this.asRoot('POST', 'sys/auth/approle', { type: 'approle' });
     assert.equal(mounted.status, 204, mounted.text);
     await this.asRoot('PUT', 'sys/policies/acl/controller', { policy: POLICY });

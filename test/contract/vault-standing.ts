@@ -127,7 +127,9 @@ export function standing(on: VaultFixture): void {
 
   test('invalid JSON, durations, paths and methods are refused as by Vault', async () => {
     const broken = await on.ask('POST', 'auth/approle/login', '{"role_id":"x"');
-    on.expectError(broken, 400, 'failed to decode JSON input: unexpected EOF');
+    // Vault 2 checks the limits of a JSON body before it parses it, and reports what it finds there as 500.
+    if (on.isVault2) expectErrors(broken, 500, 'malformed JSON, unclosed containers');
+    else on.expectError(broken, 400, 'failed to decode JSON input: unexpected EOF');
     const duration = await on.mint({ 'x-vault-wrap-ttl': 'soon' });
     const problem = 'error parsing X-Vault-Wrap-TTL header: time: invalid duration "soon"';
     expectErrors(duration, 400, problem);

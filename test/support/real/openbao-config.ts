@@ -37,6 +37,8 @@ export function openBaoConfig(setup: OpenBaoSetup, folder: ScratchFolder): strin
       { tcp: { address: hostPort(setup.address, setup.port), cluster_address: cluster, ...tls } },
       ...(setup.tls ? [{ tcp: strict }] : []),
     ],
+    // Vault 1.20 and later refuse raft storage unless this is set. OpenBao never locks memory.
+    disable_mlock: true,
     api_addr: setup.addr,
     cluster_addr: `https://${cluster}`,
     ...(setup.audit ? { audit: [{ file: { [AUDIT_DEVICE]: auditDevice(folder) } }] } : {}),
