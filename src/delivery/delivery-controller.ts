@@ -2,7 +2,7 @@ import { type Cancel, pause, stoppable } from '../base/clock.ts';
 import type { Term } from '../base/term.ts';
 import { exitCodeOf, type PodEvent, type PodFacts, sameStart } from '../kube/pod-facts.ts';
 import { type DeliveryParts, deliver, type SharedDeliveryParts } from './deliver.ts';
-import { Delivery, type KnownPod } from './delivery.ts';
+import { Delivery, type KnownPod, type TermGuard } from './delivery.ts';
 import type { DelayReason, WaitingPod } from './delivery-report.ts';
 import {
   checkEligibility,
@@ -34,17 +34,20 @@ export class DeliveryController {
   constructor(given: DeliveryParts & EligibilityOptions) {
     const { stop, ...clock } = stoppable(given.clock);
     const parts = { ...given, clock };
-    const isLeading = () => this.#checkTerm();
-    const queue = new WorkQueue(parts, isLeading);
+    const term: TermGuard = {
+      isLeading: () => this.#isLeading(),
+      stepDownIfExpired: () => this.stepDownIfExpired(),
+    };
+    const queue = new WorkQueue(parts, term);
     this.#options = given;
     this.#stopTimers = stop;
     this.#parts = {
       ...parts,
+      ...term,
       queue,
-      isLeading,
       mintLimit: new PodMintLimit(),
       secretIds: new SecretIds({ ...parts, queue }),
-      reports: new PodReports(parts.report, clock, isLeading),
+      reports: new PodReports(parts.report, clock, term),
       succeeded: (delivery) => this.#succeeded(delivery),
       recheck: ({ pod }) => this.#update(pod.facts),
     };
@@ -72,9 +75,9 @@ export class DeliveryController {
   /** Starts, continues or ends the pod's delivery, by what the pod looks like now. */
   #update(seen: PodFacts): void {
     const { reports, secretIds } = this.#parts;
-    const isLeading = this.#checkTerm();
+    this.stepDownIfExpired();
     const delivery = this.#pods.get(seen.uid)?.delivery;
-    const facts = delivery?.withAnswer(seen, isLeading) ?? seen;
+    const facts = delivery?.withAnswer(seen, this.#isLeading()) ?? seen;
     if (delivery !== undefined) {
       delivery.pod.facts = facts;
       // Exit code 0 is what proves a delivery.
@@ -161,20 +164,23 @@ export class DeliveryController {
   async stop(withinMs: number): Promise<void> {
     const { clock, queue } = this.#parts;
     const endsAt = clock.now() + withinMs;
-    this.#checkTerm();
+    this.stepDownIfExpired();
     this.#isStopping = true;
     this.#stepDown(({ step }) => step.kind === 'connecting');
     this.#term = { isValid: (now) => now <= endsAt };
     // The interrupted deliveries need a moment to hand in their unsent tokens.
-    await Promise.race([pause(clock, 0).then(() => queue.idle()), pause(clock, withinMs)]);
+    await Promise.race([pause(clock, 0).then(() => queue.waitUntilIdle()), pause(clock, withinMs)]);
     for (const delivery of this.#running) delivery.finish('cancelled');
     this.#stopTimers();
   }
 
-  /** Whether this controller leads. A process that was paused may not, whatever wakes it first (S44). */
-  #checkTerm(): boolean {
+  #isLeading(): boolean {
+    return !this.#isStopping && this.#term?.isValid(this.#parts.clock.now()) === true;
+  }
+
+  /** Interrupts all deliveries if the term has ended unnoticed, as it can while the process is paused (S44). */
+  stepDownIfExpired(): void {
     if (this.#term?.isValid(this.#parts.clock.now()) === false) this.#stepDown();
-    return this.#term !== undefined && !this.#isStopping;
   }
 
   /** Another controller may be leading: no mint or push starts, and tokens that were not sent are destroyed. */
@@ -185,7 +191,7 @@ export class DeliveryController {
 
   /** Every pod that asks for a credential and has none. Empty unless leading: only the leader knows. */
   *waitingPods(): Generator<WaitingPod> {
-    if (!this.#checkTerm()) return;
+    if (!this.#isLeading()) return;
     for (const { facts, seenAt, ineligible, delivery } of this.#pods.values()) {
       if (ineligible !== undefined) yield { ...ineligible, facts, sinceMs: seenAt };
       if (delivery === undefined) continue;

@@ -23,8 +23,8 @@ export class FairQueue<Pod extends Ticket = Ticket> {
 
   add(pod: Pod): void {
     const { namespace, role, uid } = pod;
-    const lane = inner(inner(this.#lanes, role), namespace).set(uid, pod);
-    if (!this.#parked.has(role)) inner(this.#turns, namespace).set(role, lane);
+    const lane = ensureInner(ensureInner(this.#lanes, role), namespace).set(uid, pod);
+    if (!this.#parked.has(role)) ensureInner(this.#turns, namespace).set(role, lane);
   }
 
   remove({ namespace, role, uid }: Ticket): void {
@@ -58,7 +58,7 @@ export class FairQueue<Pod extends Ticket = Ticket> {
   unpark(role: string): void {
     if (!this.#parked.delete(role)) return;
     for (const [namespace, lane] of this.#lanes.get(role) ?? []) {
-      inner(this.#turns, namespace).set(role, lane);
+      ensureInner(this.#turns, namespace).set(role, lane);
     }
   }
 
@@ -83,7 +83,10 @@ export class FairQueue<Pod extends Ticket = Ticket> {
 }
 
 /** The map under `key`, which is created if it is missing. */
-function inner<Value>(maps: Map<string, Map<string, Value>>, key: string): Map<string, Value> {
+function ensureInner<Value>(
+  maps: Map<string, Map<string, Value>>,
+  key: string,
+): Map<string, Value> {
   const map = maps.get(key) ?? new Map<string, Value>();
   maps.set(key, map);
   return map;

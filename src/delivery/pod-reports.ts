@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { type Delivery, type KnownPod, podRef } from './delivery.ts';
+import { type Delivery, type KnownPod, podRef, type TermGuard } from './delivery.ts';
 import {
   type DelayReason,
   type DeliveryReport,
@@ -20,7 +20,7 @@ const MOST_EVENTS = 1_000;
 export class PodReports {
   readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
-  readonly #isLeading: () => boolean;
+  readonly #term: TermGuard;
   #leadingSince = 0;
   /** Pods that the leader has served, and by when it should have written their Events. */
   readonly #servedByLeader: {
@@ -28,10 +28,10 @@ export class PodReports {
     readonly dueAt: number;
   }[] = [];
 
-  constructor(report: (report: DeliveryReport) => void, clock: Clock, isLeading: () => boolean) {
+  constructor(report: (report: DeliveryReport) => void, clock: Clock, term: TermGuard) {
     this.#report = report;
     this.#clock = clock;
-    this.#isLeading = isLeading;
+    this.#term = term;
   }
 
   /** Reports what the previous leader may have had no time to report: later, so that it does not delay the first mints. */
@@ -41,7 +41,8 @@ export class PodReports {
   }
 
   #catchUp(pods: ReadonlyMap<string, KnownPod>): void {
-    if (!this.#isLeading()) return;
+    this.#term.stepDownIfExpired();
+    if (!this.#term.isLeading()) return;
     for (const pod of pods.values()) {
       this.initFailed(pod, false);
       if (pod.ineligible && !isNormalAtStart(pod.ineligible.reason)) this.ineligible(pod);
@@ -55,13 +56,15 @@ export class PodReports {
   }
 
   ineligible({ facts, ineligible }: KnownPod): void {
-    if (!this.#isLeading() || ineligible === undefined) return;
+    this.#term.stepDownIfExpired();
+    if (!this.#term.isLeading() || ineligible === undefined) return;
     this.#report({ ...ineligible, pod: podRef(facts) });
   }
 
   /** Once for each kind of reason, start of the init container, and leader. */
   waiting(delivery: Delivery, reason: DelayReason): void {
-    if (!this.#isLeading()) return;
+    this.#term.stepDownIfExpired();
+    if (!this.#term.isLeading()) return;
     if (reason.kind === 'not-listening' && delivery.refusals < REFUSALS_BEFORE_REPORT) return;
     // What holds back a queued pod is the queue's to say.
     if (delivery.step.kind !== 'queued') delivery.problem = reason;
@@ -74,7 +77,8 @@ export class PodReports {
   /** Once for each failure that the init container explains. `isReported`: its answer to a push has said it. */
   initFailed(pod: KnownPod, isReported: boolean): void {
     const { failure } = pod.facts;
-    if (!this.#isLeading() || failure === undefined) return;
+    this.#term.stepDownIfExpired();
+    if (!this.#term.isLeading() || failure === undefined) return;
     if (pod.failure?.containerId === failure.containerId) return;
     pod.failure = failure;
     const { reason, message: detail } = failure;
@@ -85,7 +89,8 @@ export class PodReports {
   notFinished({ pod, target, step, subject }: Delivery, exitCode?: number): void {
     // While another controller leads, most containers were served by that one.
     const isOurs = step.kind === 'sent' || step.kind === 'connecting';
-    if (!this.#isLeading() && !isOurs) return;
+    this.#term.stepDownIfExpired();
+    if (!this.#term.isLeading() && !isOurs) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
     if (!isExplained) this.#report({ kind: 'not-finished', ...subject, exitCode });
@@ -113,14 +118,15 @@ export class PodReports {
     const { subject, target, seenAt, reported, wasWaiting } = delivery;
     const hasWarned = reported.size > 0;
     if (!wasWaiting && !hasWarned) return;
+    this.#term.stepDownIfExpired();
     // No other controller can have pushed, so this container succeeded without a credential.
-    if (wasWaiting && this.#isLeading() && seenAt > this.#leadingSince + TAKEOVER_MS) return;
+    if (wasWaiting && this.#term.isLeading() && seenAt > this.#leadingSince + TAKEOVER_MS) return;
     const report: DeliveryReport = {
       kind: 'delivered-by-another',
       ...subject,
       containerStartedAt: target.startedAt,
     };
-    if (this.#isLeading() || hasWarned) return this.#report(report);
+    if (this.#term.isLeading() || hasWarned) return this.#report(report);
     const served = this.#servedByLeader;
     const next = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_MS;
     served.push({ report, dueAt: Math.min(next, now + MOST_EVENTS * EVENT_MS) });

@@ -59,14 +59,14 @@ noticedBy('unit/raft/cluster/rules', {}, [
   {
     title: 'starts a second cluster beside one that works',
     file: `${CLUSTER}/bootstrapping.ts`,
-    from: 'if (isTold) return false;',
+    from: 'if (isTold) return Number.POSITIVE_INFINITY;',
     to: '',
   },
   {
     title: 'repeats a write after a conflict without reading first',
     file: `${CLUSTER}/core.ts`,
-    from: "if (readAt !== undefined) return isDue(step, readAt) ? { kind: 'read' } : undefined;",
-    to: '',
+    from: 'if (readAt !== undefined) {',
+    to: 'if (false) {',
   },
   {
     title: 'gives every server a vote',
@@ -95,8 +95,8 @@ noticedBy('unit/raft/cluster/rules', {}, [
   {
     title: 'removes a server that is silent for a moment',
     file: `${CLUSTER}/members.ts`,
-    from: 'return isDue(step, contactAt + settings.goneMs);',
-    to: 'return true;',
+    from: 'const goneAt = contactAt + settings.goneMs;',
+    to: 'const goneAt = now;',
   },
   {
     title: 'never removes a server whose pod is gone',

@@ -35,7 +35,7 @@ export async function runStatus(command: StatusCommand): Promise<never> {
   const given = command.url?.map(
     (url): StatusSource => ({ name: url, read: (filter) => statusAt(url, filter, clock) }),
   );
-  const read = clusterStatus(async () => given ?? (await forwards.sources()), clock);
+  const read = clusterStatus(async () => given ?? (await forwards.openForwards()), clock);
   try {
     if (stderr.isTTY) stderr.write('Asking the controllers…\n');
     const first = await read(command.filter ?? '');
@@ -74,13 +74,14 @@ async function watch(command: StatusCommand, read: ReadStatus, first: Status): P
 /** What matters most comes first, and must not scroll away. */
 function oneScreen(text: string): string {
   let rows = 0;
-  const isBelow = (line: string) => {
-    rows += Math.max(1, Math.ceil(stripVTControlCharacters(line).length / stdout.columns));
-    return rows >= stdout.rows;
-  };
   const lines = text.split('\n');
-  const end = lines.findIndex(isBelow);
-  return end < 1 ? text : [...lines.slice(0, end), '… (--web shows the rest)'].join('\n');
+  for (const [index, line] of lines.entries()) {
+    rows += Math.max(1, Math.ceil(stripVTControlCharacters(line).length / stdout.columns));
+    if (rows >= stdout.rows) {
+      return index === 0 ? text : [...lines.slice(0, index), '… (--web shows the rest)'].join('\n');
+    }
+  }
+  return text;
 }
 
 function render(status: Status, { output, watch, filter }: StatusCommand): string {

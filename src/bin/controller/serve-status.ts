@@ -79,9 +79,12 @@ function statusReader(parts: StatusParts & GetTextOptions, survey: ExpirySurvey)
     );
     const filter = parseFilter(filterText);
     const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
+    delivery.stepDownIfExpired();
     const waiting = listWaiting(delivery.waitingPods(), clock);
     const isBusy = waiting.filter(({ cause }) => cause === BEING_SERVED).length > BUSY_PODS;
-    const { listed, ...state } = election.leader()?.isUs ? survey.read(isBusy) : NO_SURVEY;
+    const isLeader = election.leader()?.isUs;
+    if (isLeader) survey.refresh(isBusy);
+    const { listed, ...state } = isLeader ? survey.findings : NO_SURVEY;
     return {
       time: timeText(clock.wallClock()),
       source,

@@ -113,7 +113,9 @@ export function parseTree(written: string, problems: ConfigProblem[]): YamlTree 
 function toTree(walk: Walk, node: yaml.Node | null, path: ConfigPath, outerAt: Position): YamlTree {
   const [start, end] = node?.range ?? [0, 0];
   const at = start === end ? outerAt : walk.positionAt(start);
-  if (node === null || !isRoomLeft(walk, path, at)) return scalar(at, '');
+  if (node === null) return scalar(at, '');
+  countValue(walk, path, at);
+  if (walk.values > MOST_VALUES || path.length >= DEEPEST) return scalar(at, '');
   if (yaml.isAlias(node)) return follow(walk, node, path, at);
   if (yaml.isScalar(node)) return scalar(at, node.value === null ? '' : (node.source ?? ''));
   walk.around.add(node);
@@ -128,8 +130,8 @@ function scalar(at: Position, text: string): YamlTree {
   return { kind: 'scalar', at, text };
 }
 
-/** Counts the values, and reports it once if there are too many. */
-function isRoomLeft(walk: Walk, path: ConfigPath, at: Position): boolean {
+/** Reports the first value that is one too many, and each that is nested too deep. */
+function countValue(walk: Walk, path: ConfigPath, at: Position): void {
   walk.values += 1;
   if (walk.values === MOST_VALUES + 1) {
     const wrong = `the configuration has more than ${MOST_VALUES} values from here on`;
@@ -139,7 +141,6 @@ function isRoomLeft(walk: Walk, path: ConfigPath, at: Position): boolean {
     const wrong = `is nested ${DEEPEST} levels deep`;
     walk.report(at, path, wrong, 'no setting needs more than 4 levels');
   }
-  return walk.values <= MOST_VALUES && path.length < DEEPEST;
 }
 
 function follow(walk: Walk, alias: yaml.Alias, path: ConfigPath, at: Position): YamlTree {

@@ -53,7 +53,7 @@ export class EventQueue {
     const earlier = this.entriesOf(uid).filter((one) => one !== same);
     for (const one of earlier) one.dueAt = Math.min(one.dueAt, entry.dueAt);
     this.#set(uid, [...earlier, entry]);
-    return this.#overflow();
+    return this.#evictOverflow();
   }
 
   putBack(entry: QueuedEvent): void {
@@ -88,7 +88,7 @@ export class EventQueue {
     this.#pods.set(uid, { uid, entries: [first, ...others], rank });
   }
 
-  #overflow(): readonly QueuedEvent[] {
+  #evictOverflow(): readonly QueuedEvent[] {
     const { size } = this.#pods;
     const usual =
       size - this.podsOfRank(EVENT_RANK.correction) - this.podsOfRank(EVENT_RANK.urgent);

@@ -78,7 +78,7 @@ export class EventRecorder {
       this.#lastNormal.noticedAt = now;
     }
     const key = `${pod.uid} ${reason} ${topic}`;
-    if (!this.#passesPodLimit(key, notice, now)) {
+    if (!this.#tryAccept(key, notice, now)) {
       const event = this.#events.get(key);
       if (event === undefined) this.#countDropped(notice);
       else event.count += 1;
@@ -113,7 +113,8 @@ export class EventRecorder {
     this.#cancelDropReport?.();
   }
 
-  #passesPodLimit(key: string, { pod, type, urgency }: PodNotice, now: number): boolean {
+  /** Charges the notice to the rate limit of its pod. Returns false if the notice is over the limit. */
+  #tryAccept(key: string, { pod, type, urgency }: PodNotice, now: number): boolean {
     const last = this.#pods.get(pod.uid);
     const rate = last?.rate ?? new TokenBucket(EACH_POD.perSecond, EACH_POD.burst);
     this.#pods.set(pod.uid, { rate, type });

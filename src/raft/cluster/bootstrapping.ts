@@ -3,15 +3,15 @@ import type { ClusterName, ServerInfo } from '../consensus/messages.ts';
 import {
   type Ask,
   type ClusterState,
+  folderIfOpen,
   hasData,
-  isDue,
   isSameCluster,
   type LeaseSays,
   leads,
   leaseSays,
-  openFolder,
   type Step,
-  soSince,
+  scheduleWake,
+  trackSince,
 } from './cluster-view.ts';
 import { isAlive, mayBeThere } from './members.ts';
 import type { ClusterMember } from './messages.ts';
@@ -20,31 +20,34 @@ import type { ClusterMember } from './messages.ts';
  * Whether this process should start a new cluster, with itself as the first server. If the old one may still
  * work, it first writes that suspicion into the Lease, so that the old leader can refute it.
  */
-export function bootstrap(step: Step, signs: Signs): Ask | undefined {
+export function planBootstrap(step: Step, signs: Signs): Ask | undefined {
   const { state } = step;
   const says = leaseSays(state);
   // While the folder is being opened, its content is unknown.
   const isKnown = state.folder?.kind !== 'opening';
   if (!isKnown || leads(state) || state.leaving !== undefined) return undefined;
   switch (says.kind) {
-    case 'vacant':
-      return isFree(step, signs) ? firstCluster(step) : undefined;
+    case 'vacant': {
+      const at = freeAt(step, signs);
+      scheduleWake(step, at);
+      return step.now >= at ? firstCluster(step) : undefined;
+    }
     case 'ended':
       return { kind: 'bootstrap', cluster: next(says.cluster), cause: 'ended' };
     case 'named':
-      return successor(step, says.cluster, signs);
+      return planSuccessor(step, says.cluster, signs);
     default:
       return undefined;
   }
 }
 
-/** Whether no other controller can know of an existing cluster. */
-function isFree(step: Step, { vacant, leaderless }: Signs): boolean {
-  const { state, settings } = step;
-  if (hasData(state)) return isDue(step, Math.max(vacant, leaderless) + settings.vacantMs);
+/** From when no other controller can know of an existing cluster. */
+function freeAt(step: Step, { vacant, leaderless }: Signs): number {
+  const { state, settings, now } = step;
+  if (hasData(state)) return Math.max(vacant, leaderless) + settings.vacantMs;
   const isTold = state.members.some((member) => isAlive(member) && member.server?.hasData);
-  if (isTold) return false;
-  return areAllMet(step) || isDue(step, vacant + settings.meetMs);
+  if (isTold) return Number.POSITIVE_INFINITY;
+  return areAllMet(step) ? now : vacant + settings.meetMs;
 }
 
 function firstCluster({ state, settings }: Step): Ask {
@@ -53,8 +56,8 @@ function firstCluster({ state, settings }: Step): Ask {
 }
 
 /** The next epoch, if the present one is lost. */
-function successor(step: Step, cluster: ClusterName, signs: Signs): Ask | undefined {
-  const { state, settings } = step;
+function planSuccessor(step: Step, cluster: ClusterName, signs: Signs): Ask | undefined {
+  const { state, settings, now } = step;
   const { goneMs, leaderlessMs, noDataMs, refuteMs, refutedMs } = settings;
   const lostAt = hasData(state)
     ? Math.min(signs.quorumGone + goneMs, signs.leaderless + leaderlessMs)
@@ -62,10 +65,13 @@ function successor(step: Step, cluster: ClusterName, signs: Signs): Ask | undefi
   const cause = hasData(state) ? 'quorum-lost' : 'data-lost';
   const at = Math.max(lostAt, state.refutedAt + refutedMs);
   if (state.known?.lease?.suspectedBy === undefined) {
-    return isDue(step, at - refuteMs) ? { kind: 'suspect', cluster, cause } : undefined;
+    const suspectAt = at - refuteMs;
+    scheduleWake(step, suspectAt);
+    return now >= suspectAt ? { kind: 'suspect', cluster, cause } : undefined;
   }
-  const isFinal = isDue(step, Math.max(at, signs.suspected + refuteMs));
-  return isFinal ? { kind: 'bootstrap', cluster: next(cluster), cause } : undefined;
+  const finalAt = Math.max(at, signs.suspected + refuteMs);
+  scheduleWake(step, finalAt);
+  return now >= finalAt ? { kind: 'bootstrap', cluster: next(cluster), cause } : undefined;
 }
 
 function next({ id, epoch }: ClusterName): ClusterName {
@@ -89,21 +95,22 @@ export interface Signs {
 }
 
 /** Must be called at each step, to notice when a sign begins. */
-export function readSigns(step: Step, says: LeaseSays): Signs {
+export function trackSigns(step: Step, says: LeaseSays): Signs {
   const { state } = step;
   const leaderless = state.raft?.leader === undefined;
-  const isNamed = says.kind === 'named' && isSameCluster(says.cluster, openFolder(state)?.cluster);
+  const isNamed =
+    says.kind === 'named' && isSameCluster(says.cluster, folderIfOpen(state)?.cluster);
   return {
-    vacant: soSince(step, 'vacant', says.kind === 'vacant'),
-    leaderless: soSince(step, 'leaderless', leaderless),
-    ...readLoss(step, isNamed && leaderless),
-    suspected: soSince(step, 'suspected', state.known?.lease?.suspectedBy !== undefined),
+    vacant: trackSince(step, 'vacant', says.kind === 'vacant'),
+    leaderless: trackSince(step, 'leaderless', leaderless),
+    ...trackLoss(step, isNamed && leaderless),
+    suspected: trackSince(step, 'suspected', state.known?.lease?.suspectedBy !== undefined),
   };
 }
 
 type LossSigns = Pick<Signs, 'quorumGone' | 'allEmpty' | 'noneHas'>;
 
-function readLoss(step: Step, mayBeLost: boolean): LossSigns {
+function trackLoss(step: Step, mayBeLost: boolean): LossSigns {
   const { state, settings } = step;
   const isGone =
     mayBeLost &&
@@ -111,9 +118,9 @@ function readLoss(step: Step, mayBeLost: boolean): LossSigns {
     lacksMajority(state, (server) => mayBeThere(state, settings, server));
   const noneHas = mayBeLost && !hasData(state) && !hasAnybodyData(state);
   return {
-    quorumGone: soSince(step, 'quorum-gone', isGone),
-    allEmpty: soSince(step, 'all-empty', noneHas && areAllMet(step)),
-    noneHas: soSince(step, 'none-has', noneHas),
+    quorumGone: trackSince(step, 'quorum-gone', isGone),
+    allEmpty: trackSince(step, 'all-empty', noneHas && areAllMet(step)),
+    noneHas: trackSince(step, 'none-has', noneHas),
   };
 }
 

@@ -121,18 +121,16 @@ export function report({ actions }: Step, content: ClusterReport): void {
   actions.push({ kind: 'report', report: content });
 }
 
-/** Whether the time `at` has come. If not, `step` is called again then. */
-export function isDue({ state, now }: Step, at: number): boolean {
-  if (now >= at) return true;
-  state.wakeAt = Math.min(state.wakeAt, at);
-  return false;
+/** Has `step` called again at the time `at`, unless that time has come. */
+export function scheduleWake({ state, now }: Step, at: number): void {
+  if (now < at) state.wakeAt = Math.min(state.wakeAt, at);
 }
 
 /** Spreads the reactions of controllers that see the same change at the same time. */
 const JITTER_MS = 500;
 
 /** Since when a condition is true, plus some jitter. Infinity: it is not true. Must be called at each step. */
-export function soSince({ state, now, random }: Step, what: string, isSo: boolean): number {
+export function trackSince({ state, now, random }: Step, what: string, isSo: boolean): number {
   if (!isSo) {
     state.since.delete(what);
     return Number.POSITIVE_INFINITY;
@@ -149,7 +147,7 @@ export function isSameCluster(
   return one?.id === other?.id && one?.epoch === other?.epoch;
 }
 
-export function openFolder({ folder }: ClusterState): OpenFolder | undefined {
+export function folderIfOpen({ folder }: ClusterState): OpenFolder | undefined {
   return folder?.kind === 'open' ? folder : undefined;
 }
 

@@ -1,21 +1,21 @@
 import type { ClusterName } from '../consensus/messages.ts';
-import { bootstrap, readSigns, type Signs } from './bootstrapping.ts';
+import { planBootstrap, type Signs, trackSigns } from './bootstrapping.ts';
 import {
   type Ask,
   type ClusterState,
+  folderIfOpen,
   hasData,
   initialState,
-  isDue,
   isSameCluster,
   leads,
   leaseSays,
-  openFolder,
   report,
   type Step,
+  scheduleWake,
 } from './cluster-view.ts';
 import { begin, see, takeAnswer } from './lease-requests.ts';
-import { ending, leave } from './leaving.ts';
-import { nextChange } from './members.ts';
+import { leave, planEnd } from './leaving.ts';
+import { planChange } from './members.ts';
 import type { ClusterAction, ClusterInput, ClusterSettings, Description } from './messages.ts';
 import { opened, rememberData, serve, takeStatus } from './serving.ts';
 
@@ -88,11 +88,13 @@ const ASKED_MS = 500;
 function tend(step: Step): void {
   const { state, now, actions } = step;
   const { raft, asked } = state;
-  const folder = openFolder(state);
+  const folder = folderIfOpen(state);
   if (folder === undefined || raft?.canChange !== true) return;
   const isNew = raft.configurationIndex !== asked?.configurationIndex;
-  if (asked !== undefined && !isNew && !isDue(step, asked.at + ASKED_MS)) return;
-  const change = nextChange(step, folder, raft);
+  const askAt = asked === undefined || isNew ? now : asked.at + ASKED_MS;
+  scheduleWake(step, askAt);
+  if (now < askAt) return;
+  const change = planChange(step, folder, raft);
   if (change === undefined) return;
   state.asked = { configurationIndex: raft.configurationIndex, at: now };
   actions.push({ kind: 'change', change });
@@ -101,16 +103,21 @@ function tend(step: Step): void {
 
 function write(step: Step): void {
   const { state } = step;
-  const signs = readSigns(step, leaseSays(state));
-  if (state.hasLeft || state.request !== undefined || !isDue(step, state.pausedUntil)) return;
-  const ask = nextAsk(step, signs);
+  const signs = trackSigns(step, leaseSays(state));
+  if (state.hasLeft || state.request !== undefined) return;
+  scheduleWake(step, state.pausedUntil);
+  if (step.now < state.pausedUntil) return;
+  const ask = planRequest(step, signs);
   if (ask !== undefined) begin(step, ask);
 }
 
-function nextAsk(step: Step, signs: Signs): Ask | undefined {
+function planRequest(step: Step, signs: Signs): Ask | undefined {
   const { readAt } = step.state;
-  if (readAt !== undefined) return isDue(step, readAt) ? { kind: 'read' } : undefined;
-  return repair(step) ?? ending(step) ?? bootstrap(step, signs);
+  if (readAt !== undefined) {
+    scheduleWake(step, readAt);
+    return step.now >= readAt ? { kind: 'read' } : undefined;
+  }
+  return repair(step) ?? planEnd(step) ?? planBootstrap(step, signs);
 }
 
 function describe({ state, actions }: Step): void {
@@ -130,7 +137,7 @@ function isSame(one: Description, other: Description): boolean {
 }
 
 function descriptionOf(state: ClusterState): Description {
-  const folder = openFolder(state);
+  const folder = folderIfOpen(state);
   return {
     serverId: folder?.serverId,
     cluster: folder?.cluster,
@@ -141,7 +148,7 @@ function descriptionOf(state: ClusterState): Description {
 
 /** A leader repairs a Lease that is missing, damaged or outdated, and refutes that its cluster is lost. */
 function repair({ state }: Step): Ask | undefined {
-  const folder = openFolder(state);
+  const folder = folderIfOpen(state);
   if (!leads(state) || folder === undefined) return undefined;
   const { cluster } = folder;
   const says = leaseSays(state);

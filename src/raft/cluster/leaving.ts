@@ -3,14 +3,14 @@ import type { RaftStatus } from '../consensus/core/io.ts';
 import {
   type Ask,
   type ClusterState,
-  isDue,
+  folderIfOpen,
   isSameCluster,
   type Leaving,
   leads,
   leaseSays,
   type OpenFolder,
-  openFolder,
   type Step,
+  scheduleWake,
 } from './cluster-view.ts';
 import { isGoing, memberOf } from './members.ts';
 
@@ -19,18 +19,18 @@ const OFFER_MS = 600;
 
 /** Leaves once the cluster can do without this server. A leader hands over first. */
 export function leave(step: Step): void {
-  const { state, actions } = step;
+  const { state, settings, now, actions } = step;
   const { leaving } = state;
   if (leaving === undefined || state.hasLeft) return;
-  if (isNeeded(step, leaving)) return offerLead(step, leaving);
+  const deadline = leaving.since + settings.leaveMs;
+  scheduleWake(step, deadline);
+  if (now < deadline && isNeeded(state)) return offerLead(step, leaving);
   state.hasLeft = true;
   actions.push({ kind: 'left' });
 }
 
-function isNeeded(step: Step, { since }: Leaving): boolean {
-  const { state, settings } = step;
-  if (isDue(step, since + settings.leaveMs)) return false;
-  const folder = openFolder(state);
+function isNeeded(state: ClusterState): boolean {
+  const folder = folderIfOpen(state);
   const { raft } = state;
   if (folder === undefined || raft === undefined) return false;
   const says = leaseSays(state);
@@ -44,7 +44,10 @@ function offerLead(step: Step, leaving: Leaving): void {
   const { raft } = state;
   if (raft?.role !== 'leader' || raft.transferTo !== undefined) return;
   const to = bestCandidate(state, raft);
-  if (to === undefined || !isDue(step, leaving.offeredAt + OFFER_MS)) return;
+  if (to === undefined) return;
+  const offerAt = leaving.offeredAt + OFFER_MS;
+  scheduleWake(step, offerAt);
+  if (now < offerAt) return;
   leaving.offeredAt = now;
   actions.push({ kind: 'transfer', to });
 }
@@ -65,10 +68,10 @@ function bestCandidate(
 }
 
 /** The last server marks the cluster as ended, so that the next controller need not wait for the others. */
-export function ending(step: Step): Ask | undefined {
+export function planEnd(step: Step): Ask | undefined {
   const { state, settings } = step;
   const { leaving, raft } = state;
-  const folder = openFolder(state);
+  const folder = folderIfOpen(state);
   if (leaving === undefined || folder === undefined || raft === undefined || !leads(state)) {
     return undefined;
   }
@@ -76,7 +79,9 @@ export function ending(step: Step): Ask | undefined {
   if (says.kind !== 'named' || !isSameCluster(says.cluster, folder.cluster)) return undefined;
   if (votersOf(raft.configuration).length > 1) return undefined;
   // The first half of the time is for a successor to take over.
-  const isTooLate = isDue(step, leaving.since + settings.leaveMs / 2);
+  const halfTime = leaving.since + settings.leaveMs / 2;
+  scheduleWake(step, halfTime);
+  const isTooLate = step.now >= halfTime;
   return isTooLate || !hasSuccessors(state, folder) ? { kind: 'end' } : undefined;
 }
 

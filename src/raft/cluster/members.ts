@@ -4,11 +4,11 @@ import type { Change, PeerStatus, RaftStatus } from '../consensus/core/io.ts';
 import type { Configuration, ServerInfo } from '../consensus/messages.ts';
 import {
   type ClusterState,
-  isDue,
+  folderIfOpen,
   isSameCluster,
   type OpenFolder,
-  openFolder,
   type Step,
+  scheduleWake,
 } from './cluster-view.ts';
 import type { ClusterMember, ClusterSettings } from './messages.ts';
 
@@ -31,7 +31,7 @@ export function memberOf({ members }: ClusterState, serverId: string): ClusterMe
 
 /** Whether gossip reaches the server. Our own always counts. */
 function isHeard(state: ClusterState, { id }: ServerInfo): boolean {
-  if (openFolder(state)?.serverId === id) return true;
+  if (folderIfOpen(state)?.serverId === id) return true;
   const member = memberOf(state, id);
   return member !== undefined && isAlive(member);
 }
@@ -63,7 +63,7 @@ const HEARD_AGAIN_MS = 500;
  * The next change that a leader should make to the list of servers. Living servers are added, servers that leave
  * or are lost are removed, and the number of voters is adjusted.
  */
-export function nextChange(step: Step, folder: OpenFolder, raft: RaftStatus): Change | undefined {
+export function planChange(step: Step, folder: OpenFolder, raft: RaftStatus): Change | undefined {
   return (
     removeGoing(step, folder, raft) ??
     removeGone(step, folder, raft) ??
@@ -110,7 +110,9 @@ function removeGoing(
   if (canCommit || !isVoter(configuration, going.id)) return { kind: 'remove', id: going.id };
   // Raft stops before gossip does. Then the silent voter is the only hope for a majority.
   if (memberOf(state, going.id)?.status !== 'alive') return undefined;
-  if (!isDue(step, since + HEARD_AGAIN_MS)) return undefined;
+  const demoteAt = since + HEARD_AGAIN_MS;
+  scheduleWake(step, demoteAt);
+  if (now < demoteAt) return undefined;
   const [first] = silent;
   return first && { kind: 'demote', id: first.id };
 }
@@ -121,13 +123,15 @@ function removeGone(
   { serverId }: OpenFolder,
   { configuration, peers }: RaftStatus,
 ): Change | undefined {
-  const { state, settings } = step;
-  const gone = configuration.servers.find((server) => {
-    if (server.id === serverId || mayBeThere(state, settings, server)) return false;
+  const { state, settings, now } = step;
+  for (const server of configuration.servers) {
+    if (server.id === serverId || mayBeThere(state, settings, server)) continue;
     const contactAt = peerOf(peers, server.id)?.contactAt ?? Number.POSITIVE_INFINITY;
-    return isDue(step, contactAt + settings.goneMs);
-  });
-  return gone && { kind: 'remove', id: gone.id };
+    const goneAt = contactAt + settings.goneMs;
+    scheduleWake(step, goneAt);
+    if (now >= goneAt) return { kind: 'remove', id: server.id };
+  }
+  return undefined;
 }
 
 /** Adds a server without a vote, or updates the address of one that has come back elsewhere. */

@@ -2,20 +2,20 @@ import type { RaftStatus } from '../consensus/core/io.ts';
 import type { ClusterName } from '../consensus/messages.ts';
 import {
   hasData,
-  isDue,
   isSameCluster,
   leaseSays,
   type OpenFolder,
   ownCluster,
   report,
   type Step,
-  soSince,
+  scheduleWake,
+  trackSince,
 } from './cluster-view.ts';
 
 /** Runs a server of the right cluster. */
 export function serve(step: Step): void {
   const { state } = step;
-  const cluster = clusterToServe(step);
+  const cluster = chooseCluster(step);
   const { folder } = state;
   if (cluster === undefined || folder?.kind === 'opening' || state.leaving !== undefined) return;
   if (!isSameCluster(folder?.cluster, cluster)) return move(step, cluster);
@@ -23,16 +23,17 @@ export function serve(step: Step): void {
 }
 
 /** The cluster that this process should belong to. Undefined: no change. */
-function clusterToServe(step: Step): ClusterName | undefined {
+function chooseCluster(step: Step): ClusterName | undefined {
   const { state, settings } = step;
   const says = leaseSays(state);
-  const behindSince = soSince(step, 'behind', says.kind === 'behind');
+  const followAt = trackSince(step, 'behind', says.kind === 'behind') + settings.goneMs;
   switch (says.kind) {
     case 'named':
       return says.cluster;
     case 'behind':
       // A leader gets the time to repair the Lease. Without one, the Lease is followed.
-      return isDue(step, behindSince + settings.goneMs) ? says.cluster : ownCluster(state);
+      scheduleWake(step, followAt);
+      return step.now >= followAt ? says.cluster : ownCluster(state);
     case 'vacant':
       return state.folder?.cluster ?? state.kept;
     default:

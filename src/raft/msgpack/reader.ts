@@ -38,7 +38,7 @@ export class MsgpackReader {
   }
 
   /** Reads a nil, if it comes next. Returns whether it did. */
-  nil(): boolean {
+  skipNil(): boolean {
     if (this.#peek() !== 0xc0) return false;
     this.#position += 1;
     return true;
@@ -73,13 +73,13 @@ export class MsgpackReader {
 
   /** Reads bytes, and returns a copy. Empty for nil. */
   raw(): Uint8Array {
-    if (this.nil()) return new Uint8Array(0);
+    if (this.skipNil()) return new Uint8Array(0);
     return this.verbatim(this.#rawLength());
   }
 
   /** Reads the header of an array, and returns its length. 0 for nil. */
   array(): number {
-    if (this.nil()) return 0;
+    if (this.skipNil()) return 0;
     const head = this.#uint(1);
     if (head >= 0x90 && head <= 0x9f) return this.#fitting(head & 0x0f, 1);
     if (head === 0xdc) return this.#fitting(this.#uint(2), 1);
@@ -89,7 +89,7 @@ export class MsgpackReader {
 
   /** Reads the header of a map, and returns its size. 0 for nil. */
   map(): number {
-    if (this.nil()) return 0;
+    if (this.skipNil()) return 0;
     const head = this.#uint(1);
     if (head >= 0x80 && head <= 0x8f) return this.#fitting(head & 0x0f, 2);
     if (head === 0xde) return this.#fitting(this.#uint(2), 2);

@@ -135,7 +135,7 @@ function readField<T extends object>(
 }
 
 function readOrZero<T>(reader: MsgpackReader, field: Field<T>): T {
-  return reader.nil() ? field.zero : field.read(reader);
+  return reader.skipNil() ? field.zero : field.read(reader);
 }
 
 function zeroOf<T extends object>(fields: Fields<T>): T {

@@ -26,16 +26,17 @@ const QUIET_MS = 60_000;
 const STRANGE = ['unreadable', 'label', 'replayed'] as const;
 
 export function reportCluster({ logger, metrics, clock }: ClusterReporterParts): ClusterReporter {
-  const isDue = onceInAWhile(clock);
+  const throttle = throttleByKind(clock);
   // An alert on an increase needs the counter to exist before the first event.
   for (const reason of STRANGE) metrics.cluster.dropped.inc({ protocol: 'gossip', reason }, 0);
   metrics.cluster.dropped.inc({ protocol: 'raft', reason: 'stranger' }, 0);
   const drop = (protocol: 'gossip' | 'raft', reason: string, error: Error, from?: Endpoint) => {
     metrics.cluster.dropped.inc({ protocol, reason });
-    if (!isDue(`${protocol} ${reason}`)) return;
-    logger.warn(
-      { protocol, reason, from, error },
-      `${protocol}: dropped an invalid message: ${error.message}`,
+    throttle(`${protocol} ${reason}`, () =>
+      logger.warn(
+        { protocol, reason, from, error },
+        `${protocol}: dropped an invalid message: ${error.message}`,
+      ),
     );
   };
   return {
@@ -47,8 +48,9 @@ export function reportCluster({ logger, metrics, clock }: ClusterReporterParts):
       if (report.kind === 'dropped') drop('gossip', report.reason, report.error, report.from);
       else if (report.kind === 'conflict') {
         const { node, endpoint } = report;
-        if (!isDue('conflict')) return;
-        logger.warn({ node, endpoint }, `two controllers have the same gossip name ${node}`);
+        throttle('conflict', () =>
+          logger.warn({ node, endpoint }, `two controllers have the same gossip name ${node}`),
+        );
       } else if (report.kind === 'failed') {
         const { error } = report;
         logger.error({ error }, `gossip: ${error.message}`);
@@ -65,14 +67,14 @@ export function reportCluster({ logger, metrics, clock }: ClusterReporterParts):
   };
 }
 
-/** Whether a line of that kind may be logged now. */
-function onceInAWhile(clock: Clock): (kind: string) => boolean {
+/** Calls `log`, unless a line of the same kind was logged within `QUIET_MS`. */
+function throttleByKind(clock: Clock): (kind: string, log: () => void) => void {
   const loggedAt = new Map<string, number>();
-  return (kind) => {
+  return (kind, log) => {
     const now = clock.now();
-    if (now < (loggedAt.get(kind) ?? Number.NEGATIVE_INFINITY) + QUIET_MS) return false;
+    if (now < (loggedAt.get(kind) ?? Number.NEGATIVE_INFINITY) + QUIET_MS) return;
     loggedAt.set(kind, now);
-    return true;
+    log();
   };
 }
 

@@ -154,14 +154,17 @@ export class ExpirySurvey implements Disposable {
     this.#parts = parts;
   }
 
-  /** The latest findings. Starts a survey if one is due, unless the controller `isBusy` with deliveries. */
-  read(isBusy: boolean): Findings {
+  get findings(): Findings {
+    return this.#findings;
+  }
+
+  /** Notes that someone reads. Starts a survey if one is due, unless the controller `isBusy` with deliveries. */
+  refresh(isBusy: boolean): void {
     const now = this.#parts.clock.now();
     if (this.#isForgotten()) this.#findings = NOT_CHECKED;
     this.#readAt = now;
     this.#isBusy = isBusy;
     if (now >= this.#nextAt && !isBusy) void this.#survey();
-    return this.#findings;
   }
 
   [Symbol.dispose](): void {
@@ -177,7 +180,7 @@ export class ExpirySurvey implements Disposable {
     try {
       const found = await listAll({ ...pods, decode }, { fieldSelector: 'status.phase=Running' });
       restMs = Math.max(restMs, (clock.now() - startedAt) / LISTING_SHARE);
-      if (!(await this.#complete(found))) restMs = 0;
+      if (!(await this.#askSidecars(found))) restMs = 0;
     } catch (error) {
       const gap = `The running pods cannot be checked: ${messageOf(error)}`;
       this.#findings = { ...this.#findings, gap };
@@ -194,14 +197,14 @@ export class ExpirySurvey implements Disposable {
   }
 
   /** Asks the sidecars. False if the reader has left before the end. */
-  async #complete(pods: readonly (ListedPod | Sidecar | 'unknown')[]): Promise<boolean> {
+  async #askSidecars(pods: readonly (ListedPod | Sidecar | 'unknown')[]): Promise<boolean> {
     const { clock, ask } = this.#parts;
     const known = pods.filter((one) => one !== 'unknown');
     const sidecars = known.filter((one) => 'ip' in one);
     const listed = known.filter((one) => 'cause' in one);
     let unknown = pods.length - known.length;
     const askInTurn = async () => {
-      while (sidecars.length > 0 && (await this.#mayAsk())) {
+      while (sidecars.length > 0 && (await this.#waitToAsk())) {
         const next = sidecars.pop();
         if (next === undefined) return;
         if (this.#findings.checked === null) {
@@ -223,7 +226,7 @@ export class ExpirySurvey implements Disposable {
   }
 
   /** Waits while deliveries go first or no one reads. False if the reader has left. */
-  async #mayAsk(): Promise<boolean> {
+  async #waitToAsk(): Promise<boolean> {
     const { clock } = this.#parts;
     while (!this.#isForgotten()) {
       if (!this.#isBusy && clock.now() < this.#readAt + UNWATCHED_MS) return true;

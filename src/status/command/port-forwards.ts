@@ -50,7 +50,7 @@ export class PortForwards implements Disposable {
   }
 
   /** @throws Error that says why no controllers were found, and what to do */
-  async sources(): Promise<StatusSource[]> {
+  async openForwards(): Promise<StatusSource[]> {
     if (this.#clock.now() >= this.#updateAt) {
       this.#updateAt = Infinity;
       this.#updated = this.#update().finally(() => {

@@ -95,10 +95,11 @@ function surveying(sidecars: number) {
   });
   const watch = async (seconds: number, isBusy = false) => {
     for (let passed = 0; passed < seconds; passed += 1) {
-      survey.read(isBusy);
+      survey.refresh(isBusy);
       await clock.advanceAsync(1_000);
     }
-    return survey.read(isBusy);
+    survey.refresh(isBusy);
+    return survey.findings;
   };
   const lists = () => requests.filter(({ query }) => !query?.['continue']).length;
   return { clock, counts, lists, watch };

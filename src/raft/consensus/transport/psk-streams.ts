@@ -30,7 +30,7 @@ export function pskStreams(keyring: () => Keyring, cluster: ClusterName): Stream
           new Error('it presented a certificate instead of the shared key'),
       });
       const stream = await connected(socket, 'secureConnect', signal);
-      return proven(stream);
+      return requirePsk(stream);
     },
     server({ onStream, onStranger }) {
       const server = createServer(
@@ -62,7 +62,7 @@ function hasLeft(error: NodeJS.ErrnoException): boolean {
 }
 
 /** TLS allows a server to ignore the key and present a certificate instead. That is refused. */
-function proven(socket: TLSSocket): TLSSocket {
+function requirePsk(socket: TLSSocket): TLSSocket {
   if (socket.getPeerX509Certificate() === undefined) return socket;
   socket.destroy();
   throw new Error('it presented a certificate instead of the shared key');

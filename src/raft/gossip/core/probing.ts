@@ -25,7 +25,7 @@ export function probeOn(step: Step): void {
   const { state, settings, now } = step;
   if (state.probe !== undefined || state.probeAt > now) return;
   state.probeAt = now + settings.probeEveryMs;
-  const member = nextInOrder(step);
+  const member = takeNextInOrder(step);
   if (member !== undefined) beginProbe(step, member);
 }
 
@@ -37,7 +37,7 @@ export function nextProbeStep({ probe, order, probeAt }: Step['state']): number 
 
 function beginProbe(step: Step, member: Member): void {
   const { state, settings, now } = step;
-  const ping = nextPing(step, member.node);
+  const ping = createPing(step, member.node);
   state.probe = {
     sequence: ping.sequence,
     member,
@@ -56,7 +56,7 @@ function beginProbe(step: Step, member: Member): void {
 }
 
 /** Creates our own ping. The caller sends it. */
-function nextPing(step: Step, node: string): Ping {
+function createPing(step: Step, node: string): Ping {
   const { state } = step;
   state.sequence = (state.sequence + 1) >>> 0;
   return { kind: 'ping', sequence: state.sequence, node, source: ownSource(step) };
@@ -128,7 +128,7 @@ export function handleStreamAck({ state }: Step, sequence: number): void {
 }
 
 /** Each member has its turn once in a round. After a round, members that are long gone are forgotten. */
-function nextInOrder(step: Step): Member | undefined {
+function takeNextInOrder(step: Step): Member | undefined {
   const { state } = step;
   for (let looked = 0; looked <= state.order.length; looked += 1) {
     if (state.nextInOrder >= state.order.length) beginRound(step);
@@ -162,7 +162,7 @@ export function handleStreamPing(step: Step, connection: Connection, ping: Ping)
 /** Pings a member on behalf of another one. */
 export function handleIndirectPing(step: Step, from: Endpoint, asked: IndirectPing): void {
   const { state, settings, now } = step;
-  const ping = nextPing(step, asked.node);
+  const ping = createPing(step, asked.node);
   state.relays.set(ping.sequence, {
     sequence: asked.sequence,
     to: asked.source ?? from,

@@ -97,9 +97,9 @@ export interface Sealing {
 const REMEMBERED_NONCES = 4_096;
 
 export function sealing({ label, keyring, randomBytes }: GossipNodeParts): Sealing {
-  const isReplay = replayFilter(REMEMBERED_NONCES);
+  const replays = replayFilter(REMEMBERED_NONCES);
   return {
-    envelope: () => ({ label, keyring: keyring(), isReplay }),
+    envelope: () => ({ label, keyring: keyring(), replays }),
     nonce: () => randomBytes(NONCE_BYTES),
   };
 }

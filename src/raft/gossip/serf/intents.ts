@@ -51,7 +51,7 @@ export function handleLeave(step: SerfStep, { kind, time, node }: Leave): boolea
 /** Announces this member, with a later time than all earlier news about it. */
 function sayJoin(step: SerfStep): void {
   const { clock, me } = step.state;
-  const join: Join = { kind: 'join', time: clock.next(), node: me.node };
+  const join: Join = { kind: 'join', time: clock.increment(), node: me.node };
   handleJoin(step, join);
   say(step, join);
 }
@@ -124,7 +124,7 @@ export function beginToLeave(step: SerfStep): void {
   if (state.leaving.kind !== 'no') return;
   state.leaving = { kind: 'intent', until: now + settings.broadcastTimeoutMs };
   const { node } = state.me;
-  const leave = { kind: 'leave', time: state.clock.next(), node } as const;
+  const leave = { kind: 'leave', time: state.clock.increment(), node } as const;
   handleLeave(step, leave);
   const others = [...state.members.values()].filter((known) => known !== state.me);
   if (others.some(isThere)) say(step, leave, INTENT);

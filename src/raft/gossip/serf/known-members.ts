@@ -107,7 +107,7 @@ interface LamportClock {
   /** The time of the next event. */
   readonly time: number;
   /** Returns the time, and advances. */
-  next(): number;
+  increment(): number;
   /** Advances beyond another clock's time. */
   witness(time: number): void;
 }
@@ -119,7 +119,7 @@ function lamportClock(): LamportClock {
     get time() {
       return time;
     },
-    next() {
+    increment() {
       time += 1;
       return time - 1;
     },

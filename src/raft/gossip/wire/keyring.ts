@@ -35,14 +35,14 @@ export function seal(
 
 /**
  * Decrypts with any key of the ring.
- * @param isReplay refuses bytes that came before. Only called for authentic bytes.
+ * @param replays refuses bytes that came before. It remembers only authentic bytes.
  * @throws GossipWireError
  */
 export function open(
   keyring: Keyring,
   sealed: Uint8Array,
   authenticated: Uint8Array,
-  isReplay?: IsReplay,
+  replays?: ReplayFilter,
 ): Uint8Array {
   if (sealed[0] !== UNPADDED) {
     throw new GossipWireError('unreadable', 'not encrypted, or in an unknown way');
@@ -53,8 +53,9 @@ export function open(
   for (const key of keyring) {
     const plain = openWith(key, sealed, authenticated);
     if (plain === undefined) continue;
-    if (isReplay?.(nonceOf(sealed)))
+    if (replays?.has(nonceOf(sealed)))
       throw new GossipWireError('replayed', 'a duplicate of an earlier message');
+    replays?.add(nonceOf(sealed));
     return plain;
   }
   throw new GossipWireError('unreadable', 'encrypted with another key, or damaged');
@@ -82,21 +83,25 @@ function nonceOf(sealed: Uint8Array): Uint8Array {
   return sealed.subarray(1, 1 + NONCE_BYTES);
 }
 
-/** Whether a message with this nonce came before. Remembers the nonce. */
-export type IsReplay = (nonce: Uint8Array) => boolean;
+/** The nonces of the messages that came before. */
+export interface ReplayFilter {
+  has(nonce: Uint8Array): boolean;
+  add(nonce: Uint8Array): void;
+}
 
 /**
  * Remembers the last `most` nonces. Older messages do no harm: their incarnations and Lamport times are outdated.
  */
-export function replayFilter(most: number): IsReplay {
+export function replayFilter(most: number): ReplayFilter {
   const known = new Set<string>();
-  return (nonce) => {
-    const text = Buffer.from(nonce).toString('latin1');
-    if (known.has(text)) return true;
-    known.add(text);
-    if (known.size <= most) return false;
-    const [oldest = text] = known;
-    known.delete(oldest);
-    return false;
+  const textOf = (nonce: Uint8Array) => Buffer.from(nonce).toString('latin1');
+  return {
+    has: (nonce) => known.has(textOf(nonce)),
+    add(nonce) {
+      known.add(textOf(nonce));
+      if (known.size <= most) return;
+      const [oldest = ''] = known;
+      known.delete(oldest);
+    },
   };
 }

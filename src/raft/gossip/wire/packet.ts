@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { Message } from '../messages.ts';
-import { ENCRYPTION_BYTES, type IsReplay, type Keyring, open, seal } from './keyring.ts';
+import { ENCRYPTION_BYTES, type Keyring, open, type ReplayFilter, seal } from './keyring.ts';
 import { decodeMessage, MESSAGE_TYPE } from './messages.ts';
 import { GossipWireError, malformed } from './wire-error.ts';
 
@@ -35,7 +35,7 @@ export interface Envelope {
   /** Undefined: no encryption. */
   readonly keyring: Keyring | undefined;
   /** Refuses encrypted messages that came before. */
-  readonly isReplay?: IsReplay;
+  readonly replays?: ReplayFilter;
 }
 
 const CHECKSUM_BYTES = 5;
@@ -111,9 +111,9 @@ export function decodePacket(packet: Uint8Array, envelope: Envelope): PacketCont
   return { messages, faults };
 }
 
-function unwrap(packet: Uint8Array, { label, keyring, isReplay }: Envelope): Uint8Array {
+function unwrap(packet: Uint8Array, { label, keyring, replays }: Envelope): Uint8Array {
   const body = withoutLabel(packet, label);
-  const plain = keyring === undefined ? body : open(keyring, body, Buffer.from(label), isReplay);
+  const plain = keyring === undefined ? body : open(keyring, body, Buffer.from(label), replays);
   if (plain[0] !== MESSAGE_TYPE.checksum || plain.length < CHECKSUM_BYTES) return plain;
   const checked = plain.subarray(CHECKSUM_BYTES);
   if (new DataView(plain.buffer, plain.byteOffset).getUint32(1) !== crc32(checked)) {

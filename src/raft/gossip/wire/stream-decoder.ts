@@ -93,7 +93,7 @@ function takeType(
 
 function readEncrypted(
   bytes: Uint8Array,
-  { label, keyring, isReplay }: Envelope,
+  { label, keyring, replays }: Envelope,
 ): StreamMessage | undefined {
   if (keyring === undefined)
     throw new GossipWireError('unreadable', 'an encrypted stream, but there are no keys here');
@@ -103,7 +103,7 @@ function readEncrypted(
   if (bytes.length < FRAME_HEADER_BYTES + length) return undefined;
   const authenticated = Buffer.concat([bytes.subarray(0, FRAME_HEADER_BYTES), Buffer.from(label)]);
   const sealed = bytes.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + length);
-  return readWhole(open(keyring, sealed, authenticated, isReplay));
+  return readWhole(open(keyring, sealed, authenticated, replays));
 }
 
 /** Reads a decrypted message, which is always complete. */

@@ -24,7 +24,7 @@ function read(name: string, bytes: Uint8Array): unknown {
   if (/int/.test(name)) return reader.integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
   if (name.startsWith('text')) return reader.text().length;
   if (name.startsWith('array')) return reader.array();
-  return name === 'nil' ? reader.nil() : reader.bool();
+  return name === 'nil' ? reader.skipNil() : reader.bool();
 }
 
 for (const [name, base64] of Object.entries(recorded)) {
