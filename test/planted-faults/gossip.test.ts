@@ -36,7 +36,7 @@ noticedBy('simulation/gossip', FEW, [
   },
   {
     title: 'declares members dead after a pause before it has read their answers',
-    file: 'src/raft/gossip/core/core.ts',
+    file: 'src/raft/gossip/core/gossip-core.ts',
     from: 'state.judgeAt = now + readMs;',
     to: '',
   },
@@ -87,7 +87,7 @@ noticedBy('unit/raft/gossip/rules', {}, [
   },
   {
     title: 'counts the time in which it was paused',
-    file: 'src/raft/gossip/core/core.ts',
+    file: 'src/raft/gossip/core/gossip-core.ts',
     from: 'if (ms <= settings.stallMs) return;',
     to: 'return;',
   },
@@ -118,7 +118,7 @@ noticedBy('unit/raft/gossip/rules', {}, [
   {
     title: 'leaves without telling the others',
     file: 'src/raft/gossip/serf/intents.ts',
-    from: 'if (others.some(isThere)) say(step, leave, INTENT);\n  else goBelow(step);',
+    from: 'if (others.some(isThere)) broadcastMessage(step, leave, INTENT);\n  else goBelow(step);',
     to: "step.actions.push({ kind: 'left' });",
   },
   {

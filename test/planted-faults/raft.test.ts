@@ -24,13 +24,13 @@ noticedBy('simulation/raft', FEW, [
   },
   {
     title: 'does not write its vote and its term to the disk',
-    file: 'src/raft/consensus/core/raft.ts',
+    file: 'src/raft/consensus/core/raft-core.ts',
     from: 'if (state.term !== term || state.votedFor !== votedFor) {',
     to: 'if (false) {',
   },
   {
     title: 'writes its term to the disk, but not its vote',
-    file: 'src/raft/consensus/core/raft.ts',
+    file: 'src/raft/consensus/core/raft-core.ts',
     from: 'if (state.term !== term || state.votedFor !== votedFor) {',
     to: 'if (state.term !== term) {',
   },
@@ -96,13 +96,13 @@ noticedBy('simulation/raft', FEW, [
   },
   {
     title: 'starts a change while another is pending',
-    file: 'src/raft/consensus/core/membership.ts',
+    file: 'src/raft/consensus/core/conf-change.ts',
     from: "return configuration.index > commit ? 'change-pending' : undefined;",
     to: 'return undefined;',
   },
   {
     title: 'starts a change before it has committed an entry of its term',
-    file: 'src/raft/consensus/core/membership.ts',
+    file: 'src/raft/consensus/core/conf-change.ts',
     from: "if (commit < role.firstIndex) return 'not-ready';",
     to: '',
   },

@@ -1,26 +1,26 @@
 import { isMajority, votersOf } from '../consensus/core/configuration.ts';
-import type { ClusterName, ServerInfo } from '../consensus/messages.ts';
+import type { ClusterName, ServerInfo } from '../consensus/raft-messages.ts';
+import type { ClusterMember } from './cluster-io.ts';
 import {
   type Ask,
   type ClusterState,
+  type ClusterStep,
   folderIfOpen,
   hasData,
   isSameCluster,
   type LeaseSays,
   leads,
   leaseSays,
-  type Step,
   scheduleWake,
   trackSince,
 } from './cluster-view.ts';
-import { isAlive, mayBeThere } from './members.ts';
-import type { ClusterMember } from './messages.ts';
+import { isAlive, mayBeThere } from './server-changes.ts';
 
 /**
  * Whether this process should start a new cluster, with itself as the first server. If the old one may still
  * work, it first writes that suspicion into the Lease, so that the old leader can refute it.
  */
-export function planBootstrap(step: Step, signs: Signs): Ask | undefined {
+export function planBootstrap(step: ClusterStep, signs: Signs): Ask | undefined {
   const { state } = step;
   const says = leaseSays(state);
   // While the folder is being opened, its content is unknown.
@@ -42,7 +42,7 @@ export function planBootstrap(step: Step, signs: Signs): Ask | undefined {
 }
 
 /** From when no other controller can know of an existing cluster. */
-function freeAt(step: Step, { vacant, leaderless }: Signs): number {
+function freeAt(step: ClusterStep, { vacant, leaderless }: Signs): number {
   const { state, settings, now } = step;
   if (hasData(state)) return Math.max(vacant, leaderless) + settings.vacantMs;
   const isTold = state.members.some((member) => isAlive(member) && member.server?.hasData);
@@ -50,13 +50,13 @@ function freeAt(step: Step, { vacant, leaderless }: Signs): number {
   return areAllMet(step) ? now : vacant + settings.meetMs;
 }
 
-function firstCluster({ state, settings }: Step): Ask {
+function firstCluster({ state, settings }: ClusterStep): Ask {
   const cluster = { id: settings.newClusterId(), epoch: 1 };
   return { kind: 'bootstrap', cluster, cause: hasData(state) ? 'leaderless' : 'none' };
 }
 
 /** The next epoch, if the present one is lost. */
-function planSuccessor(step: Step, cluster: ClusterName, signs: Signs): Ask | undefined {
+function planSuccessor(step: ClusterStep, cluster: ClusterName, signs: Signs): Ask | undefined {
   const { state, settings, now } = step;
   const { goneMs, leaderlessMs, noDataMs, refuteMs, refutedMs } = settings;
   const lostAt = hasData(state)
@@ -95,7 +95,7 @@ export interface Signs {
 }
 
 /** Must be called at each step, to notice when a sign begins. */
-export function trackSigns(step: Step, says: LeaseSays): Signs {
+export function trackSigns(step: ClusterStep, says: LeaseSays): Signs {
   const { state } = step;
   const leaderless = state.raft?.leader === undefined;
   const isNamed =
@@ -110,7 +110,7 @@ export function trackSigns(step: Step, says: LeaseSays): Signs {
 
 type LossSigns = Pick<Signs, 'quorumGone' | 'allEmpty' | 'noneHas'>;
 
-function trackLoss(step: Step, mayBeLost: boolean): LossSigns {
+function trackLoss(step: ClusterStep, mayBeLost: boolean): LossSigns {
   const { state, settings } = step;
   const isGone =
     mayBeLost &&
@@ -139,7 +139,7 @@ function hasDataOf({ server }: ClusterMember, cluster: ClusterName | undefined):
 }
 
 /** Whether each pod of the Service is a gossip member with tags. */
-function areAllMet({ state, settings }: Step): boolean {
+function areAllMet({ state, settings }: ClusterStep): boolean {
   const met = state.members.filter((member) => isAlive(member) && member.server !== undefined);
   const ips = new Set([settings.podIp, ...met.map(({ podIp }) => podIp)]);
   return state.pods !== undefined && [...state.pods].every((ip) => ips.has(ip));

@@ -6,7 +6,7 @@ import {
   leaseFields,
   microTime,
 } from '../../kube/lease-api.ts';
-import type { ClusterName } from '../consensus/messages.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 
 /** What the controllers read of the Lease (coordination.k8s.io/v1) that names the current cluster. */
 export interface ClusterLease {

@@ -1,6 +1,6 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
-import type { RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterName } from '../consensus/messages.ts';
+import type { RaftStatus } from '../consensus/core/raft-io.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import type {
   BootstrapCause,
   ClusterAction,
@@ -9,7 +9,7 @@ import type {
   ClusterSettings,
   ClusterSight,
   Description,
-} from './messages.ts';
+} from './cluster-io.ts';
 
 export interface ClusterState {
   /** The newest known version of the Lease. Immutable. */
@@ -17,7 +17,7 @@ export interface ClusterState {
   /** `known` is outdated: when to read the Lease, unless the watch is faster. */
   readAt: number | undefined;
   /** The request in progress. There is one at a time. */
-  request: Request | undefined;
+  request: PendingRequest | undefined;
   /** The number of the last request. */
   requests: number;
   /** No request is sent before this time. */
@@ -29,7 +29,7 @@ export interface ClusterState {
   members: readonly ClusterMember[];
   /** The cluster that the disk had data of at the start. */
   kept: ClusterName | undefined;
-  folder: Folder | undefined;
+  folder: FolderState | undefined;
   /** The status of our Raft server. */
   raft: RaftStatus | undefined;
   /** The clusters that this process has started or had data of. It starts none of them again. */
@@ -49,7 +49,7 @@ export interface ClusterState {
   wakeAt: number;
 }
 
-export type Folder = { readonly kind: 'opening'; readonly cluster: ClusterName } | OpenFolder;
+export type FolderState = { readonly kind: 'opening'; readonly cluster: ClusterName } | OpenFolder;
 
 export interface OpenFolder {
   readonly kind: 'open';
@@ -74,7 +74,7 @@ export type Write =
   | { readonly kind: 'suspect'; readonly cluster: ClusterName; readonly cause: BootstrapCause }
   | { readonly kind: 'bootstrap'; readonly cluster: ClusterName; readonly cause: BootstrapCause };
 
-export interface Request {
+export interface PendingRequest {
   readonly id: number;
   /** What was known when it was sent. A write changes this version only. */
   readonly knew: ClusterSight | undefined;
@@ -82,7 +82,7 @@ export interface Request {
 }
 
 /** What a transition works with: the state, what came with the input, and the actions so far. */
-export interface Step {
+export interface ClusterStep {
   readonly state: ClusterState;
   readonly settings: ClusterSettings;
   /** Milliseconds, monotonic. */
@@ -92,7 +92,7 @@ export interface Step {
   readonly actions: ClusterAction[];
 }
 
-export function initialState(kept: ClusterName | undefined): ClusterState {
+export function initialClusterState(kept: ClusterName | undefined): ClusterState {
   return {
     known: undefined,
     readAt: undefined,
@@ -117,12 +117,12 @@ export function initialState(kept: ClusterName | undefined): ClusterState {
   };
 }
 
-export function report({ actions }: Step, content: ClusterReport): void {
+export function report({ actions }: ClusterStep, content: ClusterReport): void {
   actions.push({ kind: 'report', report: content });
 }
 
 /** Has `step` called again at the time `at`, unless that time has come. */
-export function scheduleWake({ state, now }: Step, at: number): void {
+export function scheduleWake({ state, now }: ClusterStep, at: number): void {
   if (now < at) state.wakeAt = Math.min(state.wakeAt, at);
 }
 
@@ -130,7 +130,11 @@ export function scheduleWake({ state, now }: Step, at: number): void {
 const JITTER_MS = 500;
 
 /** Since when a condition is true, plus some jitter. Infinity: it is not true. Must be called at each step. */
-export function trackSince({ state, now, random }: Step, what: string, isSo: boolean): number {
+export function trackSince(
+  { state, now, random }: ClusterStep,
+  what: string,
+  isSo: boolean,
+): number {
   if (!isSo) {
     state.since.delete(what);
     return Number.POSITIVE_INFINITY;

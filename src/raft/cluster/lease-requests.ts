@@ -1,15 +1,15 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
 import { isNewerVersion } from '../../kube/lease-api.ts';
+import type { ClusterInput, ClusterReport, ClusterSight } from './cluster-io.ts';
 import type { ClusterLease, ClusterLeaseChange } from './cluster-lease.ts';
 import {
   type Ask,
+  type ClusterStep,
   isSameCluster,
-  type Request,
+  type PendingRequest,
   report,
-  type Step,
   type Write,
 } from './cluster-view.ts';
-import type { ClusterInput, ClusterReport, ClusterSight } from './messages.ts';
 
 type Answer = Extract<ClusterInput, { request: number }>;
 
@@ -19,7 +19,7 @@ const WATCH_MS = 250;
 const SLOW_RETRY_MS = 2_000;
 
 /** Sends a request that is based on what is known now. */
-export function begin(step: Step, ask: Ask): void {
+export function beginRequest(step: ClusterStep, ask: Ask): void {
   const { state, actions } = step;
   const id = ++state.requests;
   state.request = { id, knew: state.known, ask };
@@ -37,7 +37,7 @@ export function begin(step: Step, ask: Ask): void {
   }
 }
 
-function changeOf({ settings }: Step, ask: Write): ClusterLeaseChange {
+function changeOf({ settings }: ClusterStep, ask: Write): ClusterLeaseChange {
   const { identity } = settings;
   switch (ask.kind) {
     case 'bootstrap':
@@ -68,7 +68,7 @@ function reportOf(ask: Write, lease: ClusterLease | undefined): ClusterReport {
   }
 }
 
-export function takeAnswer(step: Step, answer: Answer): void {
+export function takeLeaseAnswer(step: ClusterStep, answer: Answer): void {
   const { state, settings, now } = step;
   const { request } = state;
   if (request === undefined || request.id !== answer.request) return;
@@ -83,7 +83,7 @@ export function takeAnswer(step: Step, answer: Answer): void {
   else adoptAnswer(step, request, { version: lease.version, lease });
 }
 
-function takeFailure(step: Step, request: Request, error: KubeError): void {
+function takeFailure(step: ClusterStep, request: PendingRequest, error: KubeError): void {
   const { state, settings, now, random } = step;
   if (error.kind === 'conflict') {
     recover(step);
@@ -100,32 +100,32 @@ function takeFailure(step: Step, request: Request, error: KubeError): void {
   state.failing = error;
 }
 
-function recover(step: Step): void {
+function recover(step: ClusterStep): void {
   if (step.state.failing === undefined) return;
   step.state.failing = undefined;
   report(step, { kind: 'recovered' });
 }
 
 /** Takes what the watch shows, unless something newer is known. */
-export function see(step: Step, sight: ClusterSight): void {
+export function observeLease(step: ClusterStep, sight: ClusterSight): void {
   const { known } = step.state;
   if (known !== undefined && !isNewerVersion(sight.version, known.version)) return;
   adopt(step, sight);
 }
 
 /** Takes the result of a request. Its version matters only if the watch was faster. */
-export function adoptAnswer(step: Step, request: Request, sight: ClusterSight): void {
+export function adoptAnswer(step: ClusterStep, request: PendingRequest, sight: ClusterSight): void {
   if (step.state.known === request.knew) adopt(step, sight);
-  else see(step, sight);
+  else observeLease(step, sight);
 }
 
 /** The API server has no such Lease. Its answer has no version. */
-export function adoptAbsence(step: Step, request: Request): void {
+export function adoptAbsence(step: ClusterStep, request: PendingRequest): void {
   const { known } = step.state;
   if (known === request.knew) adopt(step, { version: known?.version ?? '0', lease: undefined });
 }
 
-function adopt({ state, now }: Step, sight: ClusterSight): void {
+function adopt({ state, now }: ClusterStep, sight: ClusterSight): void {
   const before = state.known?.lease;
   const { lease } = sight;
   state.known = sight;

@@ -1,24 +1,24 @@
 import { findServer, isVoter, votersOf } from '../consensus/core/configuration.ts';
-import type { RaftStatus } from '../consensus/core/io.ts';
+import type { RaftStatus } from '../consensus/core/raft-io.ts';
 import {
   type Ask,
   type ClusterState,
+  type ClusterStep,
   folderIfOpen,
   isSameCluster,
   type Leaving,
   leads,
   leaseSays,
   type OpenFolder,
-  type Step,
   scheduleWake,
 } from './cluster-view.ts';
-import { isGoing, memberOf } from './members.ts';
+import { isGoing, memberOf } from './server-changes.ts';
 
 /** If no one has taken the lead after this time, it is offered again. */
 const OFFER_MS = 600;
 
 /** Leaves once the cluster can do without this server. A leader hands over first. */
-export function leave(step: Step): void {
+export function leaveCluster(step: ClusterStep): void {
   const { state, settings, now, actions } = step;
   const { leaving } = state;
   if (leaving === undefined || state.hasLeft) return;
@@ -39,7 +39,7 @@ function isNeeded(state: ClusterState): boolean {
   return findServer(raft.configuration, folder.serverId) !== undefined;
 }
 
-function offerLead(step: Step, leaving: Leaving): void {
+function offerLead(step: ClusterStep, leaving: Leaving): void {
   const { state, now, actions } = step;
   const { raft } = state;
   if (raft?.role !== 'leader' || raft.transferTo !== undefined) return;
@@ -68,7 +68,7 @@ function bestCandidate(
 }
 
 /** The last server marks the cluster as ended, so that the next controller need not wait for the others. */
-export function planEnd(step: Step): Ask | undefined {
+export function planEnd(step: ClusterStep): Ask | undefined {
   const { state, settings } = step;
   const { leaving, raft } = state;
   const folder = folderIfOpen(state);

@@ -1,19 +1,19 @@
-import type { RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterName } from '../consensus/messages.ts';
+import type { RaftStatus } from '../consensus/core/raft-io.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import {
+  type ClusterStep,
   hasData,
   isSameCluster,
   leaseSays,
   type OpenFolder,
   ownCluster,
   report,
-  type Step,
   scheduleWake,
   trackSince,
 } from './cluster-view.ts';
 
 /** Runs a server of the right cluster. */
-export function serve(step: Step): void {
+export function serve(step: ClusterStep): void {
   const { state } = step;
   const cluster = chooseCluster(step);
   const { folder } = state;
@@ -23,7 +23,7 @@ export function serve(step: Step): void {
 }
 
 /** The cluster that this process should belong to. Undefined: no change. */
-function chooseCluster(step: Step): ClusterName | undefined {
+function chooseCluster(step: ClusterStep): ClusterName | undefined {
   const { state, settings } = step;
   const says = leaseSays(state);
   const followAt = trackSince(step, 'behind', says.kind === 'behind') + settings.goneMs;
@@ -41,7 +41,7 @@ function chooseCluster(step: Step): ClusterName | undefined {
   }
 }
 
-function move(step: Step, cluster: ClusterName): void {
+function move(step: ClusterStep, cluster: ClusterName): void {
   const { state, actions } = step;
   const dropped = ownCluster(state);
   if (dropped !== undefined && !isSameCluster(dropped, cluster)) {
@@ -57,7 +57,7 @@ function move(step: Step, cluster: ClusterName): void {
 }
 
 /** The process that wrote the Lease starts the cluster, unless it has had data of that cluster before. */
-function run(step: Step, folder: OpenFolder): void {
+function run(step: ClusterStep, folder: OpenFolder): void {
   const { state, settings, actions } = step;
   const { cluster, isEmpty } = folder;
   const lease = state.known?.lease;
@@ -70,7 +70,10 @@ function run(step: Step, folder: OpenFolder): void {
   report(step, { kind: 'serving', cluster, as });
 }
 
-export function opened({ state }: Step, folder: Omit<OpenFolder, 'kind' | 'isRunning'>): void {
+export function opened(
+  { state }: ClusterStep,
+  folder: Omit<OpenFolder, 'kind' | 'isRunning'>,
+): void {
   const { cluster, serverId, isEmpty } = folder;
   if (!isSameCluster(state.folder?.cluster, cluster)) return;
   state.folder = { kind: 'open', cluster, serverId, isEmpty, isRunning: false };
@@ -78,7 +81,7 @@ export function opened({ state }: Step, folder: Omit<OpenFolder, 'kind' | 'isRun
 }
 
 /** The status of a server that has been stopped is ignored. */
-export function takeStatus({ state }: Step, status: RaftStatus | undefined): void {
+export function takeStatus({ state }: ClusterStep, status: RaftStatus | undefined): void {
   const { folder } = state;
   if (folder?.kind !== 'open' || !folder.isRunning) return;
   state.raft = status;
@@ -87,7 +90,7 @@ export function takeStatus({ state }: Step, status: RaftStatus | undefined): voi
 }
 
 /** A process never starts a cluster that it has had data of, even if its disk is lost. */
-export function rememberData({ state }: Step): void {
+export function rememberData({ state }: ClusterStep): void {
   const { folder } = state;
   if (folder !== undefined && hasData(state)) state.begun.add(nameOf(folder.cluster));
 }

@@ -1,9 +1,9 @@
-import type { RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterName } from '../consensus/messages.ts';
+import type { RaftStatus } from '../consensus/core/raft-io.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import type { Claim } from './claim.ts';
 
 /** What decides whether this controller campaigns for the Lease. Times are ms, monotonic. */
-export interface Situation {
+export interface CampaignFacts {
   readonly canServe: boolean;
   readonly cluster: ClusterName | undefined;
   readonly status: RaftStatus | undefined;
@@ -13,7 +13,7 @@ export interface Situation {
   readonly candidates: readonly string[];
 }
 
-export type Decision =
+export type CampaignDecision =
   | { readonly kind: 'step-down' }
   | { readonly kind: 'campaign'; readonly claim: Claim }
   /** This server cannot serve pods or hold the Lease, so another one should lead. */
@@ -21,7 +21,7 @@ export type Decision =
 
 /** Remembers only how long this server has led without the Lease. */
 export interface CampaignPolicy {
-  decide(situation: Situation, now: number): Decision;
+  decide(situation: CampaignFacts, now: number): CampaignDecision;
   /** When to decide again, if nothing comes before. */
   nextWake(): number | undefined;
 }
@@ -72,7 +72,7 @@ export function campaignPolicy(): CampaignPolicy {
 }
 
 /** The one with the longest log, of those that could serve pods. */
-function bestCandidate({ candidates }: Situation, { peers }: RaftStatus): string | undefined {
+function bestCandidate({ candidates }: CampaignFacts, { peers }: RaftStatus): string | undefined {
   const able = peers.filter(({ id }) => candidates.includes(id));
   return able.sort((one, other) => other.match - one.match || other.contactAt - one.contactAt)[0]
     ?.id;

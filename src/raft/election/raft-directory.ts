@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ClusterName } from '../consensus/messages.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import { nodeFolder } from '../consensus/storage/folder.ts';
 import { openStorage, type Storage } from '../consensus/storage/storage.ts';
 import { storageError } from '../consensus/storage/storage-error.ts';

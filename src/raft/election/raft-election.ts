@@ -1,9 +1,9 @@
 import { wakeTimer } from '../../base/driver.ts';
 import type { Election } from '../../election/election.ts';
 import type { CheckState, ReadinessCheck } from '../../telemetry/health.ts';
-import { createClusterCore } from '../cluster/core.ts';
+import { createClusterCore } from '../cluster/cluster-core.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';
-import type { SerfChange, SerfMember } from '../gossip/serf/surface.ts';
+import type { SerfChange, SerfMember } from '../gossip/serf/serf-io.ts';
 import { membersView } from '../members/members-of.ts';
 import type { MembersView } from '../members/members-view.ts';
 import { campaignPolicy } from './campaign-policy.ts';
@@ -15,14 +15,14 @@ import {
   campaignOrStepDown,
   describe,
   type Fence,
-  feed,
+  feedCluster,
   lookAtRaft,
   metaOf,
   missLeader,
   type RaftElectionParts,
-  type Running,
+  type RunningElection,
   tellMembers,
-} from './running.ts';
+} from './running-election.ts';
 
 export interface RaftElection extends Election {
   /** The cluster as this controller sees it. */
@@ -49,9 +49,9 @@ export async function startRaftElection(parts: RaftElectionParts): Promise<RaftE
   return electionOf(running, ends);
 }
 
-function createRunning(parts: RaftElectionParts): Running {
+function createRunning(parts: RaftElectionParts): RunningElection {
   const { clock, settings } = parts;
-  const running: Running = {
+  const running: RunningElection = {
     parts,
     core: createClusterCore(settings, parts.kept),
     fence: startFence(parts, () => running),
@@ -60,7 +60,7 @@ function createRunning(parts: RaftElectionParts): Running {
     news: statusNews(),
     timer: wakeTimer(clock, () => {
       lookAtRaft(running);
-      feed(running, { kind: 'wake' });
+      feedCluster(running, { kind: 'wake' });
     }),
     abort: new AbortController(),
     left: Promise.withResolvers(),
@@ -74,7 +74,7 @@ function createRunning(parts: RaftElectionParts): Running {
   return running;
 }
 
-function startFence(parts: RaftElectionParts, running: () => Running): Fence {
+function startFence(parts: RaftElectionParts, running: () => RunningElection): Fence {
   return parts.startFence({
     mayLead(now) {
       const until = running().host.node()?.status().leadsUntil;
@@ -88,7 +88,7 @@ function startFence(parts: RaftElectionParts, running: () => Running): Fence {
   });
 }
 
-function hostFor(parts: RaftElectionParts, running: () => Running): RaftHost {
+function hostFor(parts: RaftElectionParts, running: () => RunningElection): RaftHost {
   const { clock, open } = parts;
   const look = () => lookAtRaft(running());
   return createRaftHost({
@@ -97,7 +97,7 @@ function hostFor(parts: RaftElectionParts, running: () => Running): RaftHost {
     start: (run) => parts.startNode(run, look),
     started: look,
     opened: (cluster, serverId, isEmpty) =>
-      feed(running(), { kind: 'opened', cluster, serverId, isEmpty }),
+      feedCluster(running(), { kind: 'opened', cluster, serverId, isEmpty }),
     trouble(error) {
       const isNews = error?.message !== running().trouble?.message;
       running().trouble = error;
@@ -107,14 +107,14 @@ function hostFor(parts: RaftElectionParts, running: () => Running): RaftHost {
   });
 }
 
-function begin(running: Running, gossip: GossipNode): DisposableStack {
+function begin(running: RunningElection, gossip: GossipNode): DisposableStack {
   const { parts } = running;
   const { clock, random, settings } = parts;
   const ends = new DisposableStack();
   const seeking = ends.use(discovery({ gossip, settings, clock, random }));
   ends.use(
     parts.api.follow(
-      (sight) => feed(running, { kind: 'seen', sight }),
+      (sight) => feedCluster(running, { kind: 'seen', sight }),
       // The Lease election watches in the same way, and reports the same errors.
       () => {},
     ),
@@ -122,14 +122,14 @@ function begin(running: Running, gossip: GossipNode): DisposableStack {
   ends.use(
     parts.followPods((ips) => {
       seeking.look(ips);
-      feed(running, { kind: 'pods', ips });
+      feedCluster(running, { kind: 'pods', ips });
     }),
   );
   tellMembers(running);
   return ends;
 }
 
-function electionOf(running: Running, ends: DisposableStack): RaftElection {
+function electionOf(running: RunningElection, ends: DisposableStack): RaftElection {
   const { fence, host, left, abort } = running;
   return {
     leader: () => fence.leader(),
@@ -142,7 +142,7 @@ function electionOf(running: Running, ends: DisposableStack): RaftElection {
     // Stops leading at once. The server leaves the cluster only when the others can do without it.
     async handOver() {
       const released = fence.handOver();
-      feed(running, { kind: 'leave' });
+      feedCluster(running, { kind: 'leave' });
       await Promise.all([released, left.promise]);
     },
     check: checkOf(running),
@@ -159,7 +159,7 @@ function electionOf(running: Running, ends: DisposableStack): RaftElection {
   };
 }
 
-function checkOf(running: Running): ReadinessCheck {
+function checkOf(running: RunningElection): ReadinessCheck {
   const { fence, host } = running;
   return {
     name: fence.check.name,
@@ -173,7 +173,14 @@ function checkOf(running: Running): ReadinessCheck {
   };
 }
 
-function viewOf({ gossip, host, cluster, description, fence, parts }: Running): MembersView {
+function viewOf({
+  gossip,
+  host,
+  cluster,
+  description,
+  fence,
+  parts,
+}: RunningElection): MembersView {
   return membersView({
     gossip: gossip?.members() ?? [],
     status: host.node()?.status(),

@@ -1,6 +1,6 @@
 import { type Clock, pause } from '../../base/clock.ts';
-import type { ClusterName } from '../consensus/messages.ts';
 import type { RaftNode } from '../consensus/node/raft-node.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import { hasConfiguration } from '../consensus/storage/kept-state.ts';
 import type { Storage } from '../consensus/storage/storage.ts';
 

@@ -1,6 +1,6 @@
-import type { ClusterReport } from '../cluster/messages.ts';
-import type { RaftStatus } from '../consensus/core/io.ts';
-import type { SerfChange, SerfMember } from '../gossip/serf/surface.ts';
+import type { ClusterReport } from '../cluster/cluster-io.ts';
+import type { RaftStatus } from '../consensus/core/raft-io.ts';
+import type { SerfChange, SerfMember } from '../gossip/serf/serf-io.ts';
 
 /** What is logged and measured, besides the reports of the Lease election. */
 export type RaftElectionReport =

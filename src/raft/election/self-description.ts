@@ -1,6 +1,6 @@
 import { hostPort } from '../../base/ip.ts';
-import type { ClusterMember, Description } from '../cluster/messages.ts';
-import type { SerfMember } from '../gossip/serf/surface.ts';
+import type { ClusterMember, Description } from '../cluster/cluster-io.ts';
+import type { SerfMember } from '../gossip/serf/serf-io.ts';
 import { decodeTags, encodeTags } from '../gossip/wire/serf-codec.ts';
 import { GossipWireError } from '../gossip/wire/wire-error.ts';
 

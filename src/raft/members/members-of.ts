@@ -1,8 +1,8 @@
-import type { RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterName, ServerInfo } from '../consensus/messages.ts';
+import type { RaftStatus } from '../consensus/core/raft-io.ts';
+import type { ClusterName, ServerInfo } from '../consensus/raft-messages.ts';
 import type { Claim } from '../election/claim.ts';
 import { clusterMember, describedBy } from '../election/self-description.ts';
-import type { SerfMember } from '../gossip/serf/surface.ts';
+import type { SerfMember } from '../gossip/serf/serf-io.ts';
 import type { MembersView, MemberView } from './members-view.ts';
 
 export interface MembersFacts {

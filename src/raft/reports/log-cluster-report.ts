@@ -1,10 +1,10 @@
 import type { Logger } from '../../base/logger.ts';
-import type { ClusterReport } from '../cluster/messages.ts';
-import type { Change } from '../consensus/core/io.ts';
-import type { ClusterName } from '../consensus/messages.ts';
+import type { ClusterReport } from '../cluster/cluster-io.ts';
+import type { ConfChange } from '../consensus/core/raft-io.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import type { RaftElectionReport } from '../election/reports.ts';
 import { describedBy } from '../election/self-description.ts';
-import type { SerfChange, SerfMember } from '../gossip/serf/surface.ts';
+import type { SerfChange, SerfMember } from '../gossip/serf/serf-io.ts';
 
 type Cause = Extract<ClusterReport, { kind: 'bootstrapping' }>['cause'];
 type Serving = Extract<ClusterReport, { kind: 'serving' }>['as'];
@@ -29,7 +29,7 @@ const SERVING: Readonly<Record<Serving, string>> = {
   new: 'as a new server',
 };
 
-const CHANGING: Readonly<Record<Change['kind'], string>> = {
+const CHANGING: Readonly<Record<ConfChange['kind'], string>> = {
   add: 'is being added to the Raft cluster',
   promote: 'is becoming a voter',
   demote: 'is no longer a voter',

@@ -1,10 +1,10 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Metrics } from '../../telemetry/metrics/metrics.ts';
-import type { RaftNodeReport } from '../consensus/node/running.ts';
+import type { RaftNodeReport } from '../consensus/node/running-node.ts';
 import type { RaftElectionReport, ShapeReport } from '../election/reports.ts';
 import type { Endpoint } from '../gossip/messages.ts';
-import type { NodeReport } from '../gossip/node/parts.ts';
+import type { NodeReport } from '../gossip/node/node-parts.ts';
 import { logClusterReport } from './log-cluster-report.ts';
 
 /** Logs and measures the reports of all parts of the election by Raft. */

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
-import { type ClusterCore, createClusterCore } from '../../../src/raft/cluster/core.ts';
+import { type ClusterCore, createClusterCore } from '../../../src/raft/cluster/cluster-core.ts';
 import {
   type ClusterAction,
   type ClusterInput,
   DEFAULT_CLUSTER_TIMES,
-} from '../../../src/raft/cluster/messages.ts';
-import type { ClusterName } from '../../../src/raft/consensus/messages.ts';
+} from '../../../src/raft/cluster/cluster-io.ts';
+import type { ClusterName } from '../../../src/raft/consensus/raft-messages.ts';
 import {
   hasConfiguration,
   type KeptState,

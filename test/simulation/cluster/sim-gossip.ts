@@ -1,4 +1,4 @@
-import type { ClusterMember, Description } from '../../../src/raft/cluster/messages.ts';
+import type { ClusterMember, Description } from '../../../src/raft/cluster/cluster-io.ts';
 import type { World } from '../raft/world.ts';
 
 /** A gossip member. */

@@ -1,5 +1,5 @@
+import type { ClusterSight } from '../../../src/raft/cluster/cluster-io.ts';
 import type { ClusterLease, ClusterLeaseChange } from '../../../src/raft/cluster/cluster-lease.ts';
-import type { ClusterSight } from '../../../src/raft/cluster/messages.ts';
 
 /** A write of the Lease by a process or a person. */
 export interface LeaseWrite {

@@ -8,7 +8,7 @@ import {
   type SerfAction,
   type SerfChange,
   type SerfInput,
-} from '../../../src/raft/gossip/serf/surface.ts';
+} from '../../../src/raft/gossip/serf/serf-io.ts';
 import { VERSIONS } from '../../support/raft/gossip/message-text.ts';
 import { textCodec } from '../../support/raft/gossip/text-codec.ts';
 import type { SimProcess } from '../sim-process.ts';

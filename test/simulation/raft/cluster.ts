@@ -4,7 +4,7 @@ import {
   findServer,
   votersOf,
 } from '../../../src/raft/consensus/core/configuration.ts';
-import type { RaftStatus } from '../../../src/raft/consensus/core/io.ts';
+import type { RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
 import { digestOf } from './digest.ts';
 import { Judge } from './judge.ts';
 import { GOOD_WEATHER, Network } from './network.ts';

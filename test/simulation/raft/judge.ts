@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { findServer, isVoter, votersOf } from '../../../src/raft/consensus/core/configuration.ts';
-import type { RaftOutput, RaftStatus } from '../../../src/raft/consensus/core/io.ts';
+import type { RaftOutput, RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
 import type {
   Configuration,
   Entry,
   Request,
   Response,
-} from '../../../src/raft/consensus/messages.ts';
-import type { Change, KeptState } from '../../../src/raft/consensus/storage/kept-state.ts';
+} from '../../../src/raft/consensus/raft-messages.ts';
+import type { KeptState, StateChange } from '../../../src/raft/consensus/storage/kept-state.ts';
 import { restoredDigest } from './digest.ts';
 import { hold } from './hold.ts';
 import type { Release, SimServer } from './sim-server.ts';
@@ -62,7 +62,7 @@ export class Judge {
     hold(differ <= 1, () => `one server at a time: ${id}`);
   }
 
-  written(server: SimServer, { append = [] }: Change): void {
+  written(server: SimServer, { append = [] }: StateChange): void {
     for (const entry of append) {
       const key = `${entry.index}:${entry.term}`;
       const before = keptTermAt(server.kept, entry.index - 1);

@@ -1,16 +1,16 @@
+import { createRaft, type Raft } from '../../../src/raft/consensus/core/raft-core.ts';
 import {
   DEFAULT_SETTINGS,
   type RaftInput,
   type RaftOutput,
   type RaftStatus,
-} from '../../../src/raft/consensus/core/io.ts';
-import { createRaft, type Raft } from '../../../src/raft/consensus/core/raft.ts';
+} from '../../../src/raft/consensus/core/raft-io.ts';
 import { isHeartbeat } from '../../../src/raft/consensus/core/replicating.ts';
-import type { Request, Response } from '../../../src/raft/consensus/messages.ts';
+import type { Request, Response } from '../../../src/raft/consensus/raft-messages.ts';
 import {
-  changed,
   type KeptState,
   NOTHING_KEPT,
+  withChange,
 } from '../../../src/raft/consensus/storage/kept-state.ts';
 import { applied, restoredDigest } from './digest.ts';
 import { hold } from './hold.ts';
@@ -218,7 +218,7 @@ export class SimServer {
 
   #write({ output: { persist } }: Release): void {
     if (persist === undefined) return;
-    this.kept = changed(this.kept, persist);
+    this.kept = withChange(this.kept, persist);
     this.#judge.written(this, persist);
   }
 

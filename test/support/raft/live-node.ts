@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { systemClock, systemRandom } from '../../../src/base/clock.ts';
-import { DEFAULT_SETTINGS } from '../../../src/raft/consensus/core/io.ts';
-import type { Entry } from '../../../src/raft/consensus/messages.ts';
+import { DEFAULT_SETTINGS } from '../../../src/raft/consensus/core/raft-io.ts';
 import { type RaftNode, startRaftNode } from '../../../src/raft/consensus/node/raft-node.ts';
-import type { RaftNodeParts } from '../../../src/raft/consensus/node/running.ts';
+import type { RaftNodeParts } from '../../../src/raft/consensus/node/running-node.ts';
+import type { Entry } from '../../../src/raft/consensus/raft-messages.ts';
 import { nodeFolder } from '../../../src/raft/consensus/storage/folder.ts';
 import { openStorage } from '../../../src/raft/consensus/storage/storage.ts';
 import { tcpStreams } from '../../../src/raft/consensus/transport/streams.ts';

@@ -1,25 +1,28 @@
 import type { LeaseHooks } from '../../../src/election/lease/lease-election.ts';
+import { DEFAULT_CLUSTER_TIMES } from '../../../src/raft/cluster/cluster-io.ts';
 import type {
   ClusterLease,
   ClusterLeaseChange,
   ClusterLeasesApi,
 } from '../../../src/raft/cluster/cluster-lease.ts';
-import { DEFAULT_CLUSTER_TIMES } from '../../../src/raft/cluster/messages.ts';
-import type { RaftStatus } from '../../../src/raft/consensus/core/io.ts';
+import type { RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
 import type { RaftNode } from '../../../src/raft/consensus/node/raft-node.ts';
 import { NOTHING_KEPT } from '../../../src/raft/consensus/storage/kept-state.ts';
 import { type Claim, claimText, parseClaim } from '../../../src/raft/election/claim.ts';
 import { startRaftElection } from '../../../src/raft/election/raft-election.ts';
 import type { NodeRun } from '../../../src/raft/election/raft-host.ts';
 import type { RaftElectionReport } from '../../../src/raft/election/reports.ts';
-import type { GossipHooks, RaftElectionParts } from '../../../src/raft/election/running.ts';
+import type {
+  GossipHooks,
+  RaftElectionParts,
+} from '../../../src/raft/election/running-election.ts';
 import {
   describedBy,
   encodeDescription,
   type SelfDescription,
 } from '../../../src/raft/election/self-description.ts';
 import type { GossipNode } from '../../../src/raft/gossip/node/gossip-node.ts';
-import type { SerfChange, SerfMember } from '../../../src/raft/gossip/serf/surface.ts';
+import type { SerfChange, SerfMember } from '../../../src/raft/gossip/serf/serf-io.ts';
 import type { CheckState } from '../../../src/telemetry/health.ts';
 import { virtualClock } from '../virtual-clock.ts';
 import { aRaftStatus } from './raft-status.ts';

@@ -1,8 +1,8 @@
-import type { Folder, OpenFile } from '../../../src/raft/consensus/storage/folder.ts';
+import type { DataFolder, OpenFile } from '../../../src/raft/consensus/storage/folder.ts';
 import { pick } from '../seeded-random.ts';
 
 /** A folder on a disk that loses everything without an fsync when the machine stops. */
-export interface SimFolder extends Folder {
+export interface SimFolder extends DataFolder {
   /** The number of operations. */
   readonly operations: () => number;
   /** The machine stops at this operation, which may be done or not. All later ones fail. */

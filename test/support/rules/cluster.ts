@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import type { ClusterLease } from '../../../src/raft/cluster/cluster-lease.ts';
-import { createClusterCore } from '../../../src/raft/cluster/core.ts';
+import { createClusterCore } from '../../../src/raft/cluster/cluster-core.ts';
 import {
   type ClusterInput,
   type ClusterMember,
   DEFAULT_CLUSTER_TIMES,
-} from '../../../src/raft/cluster/messages.ts';
-import type { RaftStatus } from '../../../src/raft/consensus/core/io.ts';
-import type { ClusterName, ServerInfo } from '../../../src/raft/consensus/messages.ts';
+} from '../../../src/raft/cluster/cluster-io.ts';
+import type { ClusterLease } from '../../../src/raft/cluster/cluster-lease.ts';
+import type { RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
+import type { ClusterName, ServerInfo } from '../../../src/raft/consensus/raft-messages.ts';
 import { apiServerInputs } from './lease.ts';
 import { type Inputs, option, type Subject, type Words } from './rules.ts';
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { createGossipCore } from '../../../src/raft/gossip/core/core.ts';
+import { createGossipCore } from '../../../src/raft/gossip/core/gossip-core.ts';
+import type { GossipAction, GossipInput } from '../../../src/raft/gossip/core/gossip-io.ts';
 import { type GossipSettings, LAN_RULES } from '../../../src/raft/gossip/core/settings.ts';
-import type { GossipAction, GossipInput } from '../../../src/raft/gossip/core/surface.ts';
 import { createSerf } from '../../../src/raft/gossip/serf/serf.ts';
 import {
   SERF_RULES,
   type SerfAction,
   type SerfInput,
-} from '../../../src/raft/gossip/serf/surface.ts';
+} from '../../../src/raft/gossip/serf/serf-io.ts';
 import {
   bytes,
   endpointOf,

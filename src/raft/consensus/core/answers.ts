@@ -1,11 +1,11 @@
-import type { Response } from '../messages.ts';
+import type { Response } from '../raft-messages.ts';
 import { takePreVote, takeVote } from './elections.ts';
 import { isHeartbeat, loseTouch, takeAppendAnswer, takeInstallAnswer } from './replicating.ts';
-import { becomeFollower, type Call, type Peer, type Step } from './roles.ts';
+import { becomeFollower, type Call, type Peer, type RaftStep } from './roles.ts';
 
 /** Answers to requests from an earlier role are ignored. */
 export function takeAnswer(
-  step: Step,
+  step: RaftStep,
   id: number,
   from: string | undefined,
   response: Response,
@@ -24,22 +24,27 @@ export function takeAnswer(
   if (peer !== undefined) takeFromPeer(step, peer, call, response);
 }
 
-export function takeFailure(step: Step, id: number): void {
+export function takeFailure(step: RaftStep, id: number): void {
   const call = takeCall(step, id);
   if (call !== undefined) fail(step, call);
 }
 
-function takeCall({ state: { calls } }: Step, id: number): Call | undefined {
+function takeCall({ state: { calls } }: RaftStep, id: number): Call | undefined {
   const call = calls.get(id);
   calls.delete(id);
   return call;
 }
 
-function peerOf({ state: { role } }: Step, { to }: Call): Peer | undefined {
+function peerOf({ state: { role } }: RaftStep, { to }: Call): Peer | undefined {
   return role.kind === 'leader' ? role.peers.get(to) : undefined;
 }
 
-function takeFromPeer(step: Step, peer: Peer, { request, sentAt }: Call, response: Response): void {
+function takeFromPeer(
+  step: RaftStep,
+  peer: Peer,
+  { request, sentAt }: Call,
+  response: Response,
+): void {
   peer.contactAt = Math.max(peer.contactAt, sentAt);
   if (isHeartbeat(request) || request.kind === 'timeout-now') return;
   peer.inFlight -= 1;
@@ -50,7 +55,7 @@ function takeFromPeer(step: Step, peer: Peer, { request, sentAt }: Call, respons
   }
 }
 
-function fail(step: Step, call: Call): void {
+function fail(step: RaftStep, call: Call): void {
   const { role } = step.state;
   const peer = peerOf(step, call);
   if (role.kind !== 'leader' || peer === undefined || isHeartbeat(call.request)) return;

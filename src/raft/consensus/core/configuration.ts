@@ -1,4 +1,4 @@
-import type { Configuration, ServerInfo } from '../messages.ts';
+import type { Configuration, ServerInfo } from '../raft-messages.ts';
 import type { KeptState } from '../storage/kept-state.ts';
 
 export function findServer({ servers }: Configuration, id: string): ServerInfo | undefined {

@@ -4,7 +4,7 @@ import type {
   RequestVote,
   TimeoutNowResponse,
   VoteResponse,
-} from '../messages.ts';
+} from '../raft-messages.ts';
 import { isMajority, isVoter, votersOf } from './configuration.ts';
 import { becomeLeader } from './leading.ts';
 import { configurationAt, lastIndexOf, lastTermOf } from './log.ts';
@@ -12,13 +12,13 @@ import {
   ask,
   becomeFollower,
   type RaftState,
-  type Step,
+  type RaftStep,
   takeRole,
   waitForElection,
 } from './roles.ts';
 
 /** The election timeout has passed. A server that cannot be elected keeps waiting. */
-export function beginElection(step: Step): void {
+export function beginElection(step: RaftStep): void {
   const { state, settings } = step;
   state.leader = undefined;
   if (!mayLead(step)) {
@@ -32,14 +32,14 @@ export function beginElection(step: Step): void {
  * Whether this server can be elected. It can if it is a voter, or was one before a change that may not be committed:
  * its log may be the only one that is complete enough to win (Raft's dissertation, 4.2.2).
  */
-function mayLead({ state, settings }: Step): boolean {
+function mayLead({ state, settings }: RaftStep): boolean {
   const { configuration, index } = state.configuration;
   if (isVoter(configuration, settings.id)) return true;
   if (index <= state.commit) return false;
   return isVoter(configurationAt(state.log, index - 1).configuration, settings.id);
 }
 
-function preCampaign(step: Step): void {
+function preCampaign(step: RaftStep): void {
   const { state, settings, now, random } = step;
   const { id, heartbeatMs } = settings;
   const term = state.term + 1;
@@ -51,7 +51,7 @@ function preCampaign(step: Step): void {
 }
 
 /** Starts a new term, and votes for itself. */
-function campaign(step: Step, { isTransfer }: { readonly isTransfer: boolean }): void {
+function campaign(step: RaftStep, { isTransfer }: { readonly isTransfer: boolean }): void {
   const { state, settings } = step;
   state.term += 1;
   state.votedFor = settings.id;
@@ -64,7 +64,7 @@ function campaign(step: Step, { isTransfer }: { readonly isTransfer: boolean }):
   countVotes(step);
 }
 
-function askVoters(step: Step, request: (end: LogEnd) => Parameters<typeof ask>[2]): void {
+function askVoters(step: RaftStep, request: (end: LogEnd) => Parameters<typeof ask>[2]): void {
   const { state, settings } = step;
   const end = { lastIndex: lastIndexOf(state.log), lastTerm: lastTermOf(state.log) };
   for (const voter of votersOf(state.configuration.configuration)) {
@@ -77,7 +77,11 @@ interface LogEnd {
   readonly lastTerm: number;
 }
 
-export function takePreVote(step: Step, from: string, { term, granted }: PreVoteResponse): void {
+export function takePreVote(
+  step: RaftStep,
+  from: string,
+  { term, granted }: PreVoteResponse,
+): void {
   const { role } = step.state;
   if (role.kind !== 'pre-candidate') return;
   // A granted pre-vote repeats the proposed term. Only a later term is new.
@@ -87,13 +91,13 @@ export function takePreVote(step: Step, from: string, { term, granted }: PreVote
   countPreVotes(step);
 }
 
-function countPreVotes(step: Step): void {
+function countPreVotes(step: RaftStep): void {
   const { role, configuration } = step.state;
   if (role.kind !== 'pre-candidate') return;
   if (isMajority(configuration.configuration, role.votes)) campaign(step, { isTransfer: false });
 }
 
-export function takeVote(step: Step, from: string, { term, granted }: VoteResponse): void {
+export function takeVote(step: RaftStep, from: string, { term, granted }: VoteResponse): void {
   const { role } = step.state;
   if (role.kind !== 'candidate') return;
   if (term > step.state.term) return becomeFollower(step, term);
@@ -107,12 +111,12 @@ export function takeVote(step: Step, from: string, { term, granted }: VoteRespon
  * If two servers start at the same time, neither may win. They try again after a short time, because they are not
  * waiting for a leader. Without pre-votes a new attempt could disturb the winner.
  */
-function tryAgainSoon({ state, settings, now, random }: Step): void {
+function tryAgainSoon({ state, settings, now, random }: RaftStep): void {
   if (!settings.preVote) return;
   state.electionAt = Math.min(state.electionAt, now + settings.heartbeatMs * (1 + random));
 }
 
-function countVotes(step: Step): void {
+function countVotes(step: RaftStep): void {
   const { role, configuration } = step.state;
   if (role.kind !== 'candidate') return;
   if (isMajority(configuration.configuration, role.votes)) becomeLeader(step);
@@ -123,7 +127,7 @@ function countVotes(step: Step): void {
  * configuration: we may lack the change that made it one, and it may need our vote. A removed server cannot disturb,
  * because votes are refused while there is a leader, unless the leader itself asked for the election.
  */
-export function answerVote(step: Step, from: string, request: RequestVote): VoteResponse {
+export function answerVote(step: RaftStep, from: string, request: RequestVote): VoteResponse {
   const { state } = step;
   if (!request.leadershipTransfer && hasLeader(step, from)) return vote(state, false);
   if (request.term > state.term) becomeFollower(step, request.term);
@@ -140,14 +144,18 @@ function vote({ term }: RaftState, granted: boolean): VoteResponse {
 }
 
 /** A pre-vote changes neither the term nor a timer. */
-export function answerPreVote(step: Step, from: string, request: RequestPreVote): PreVoteResponse {
+export function answerPreVote(
+  step: RaftStep,
+  from: string,
+  request: RequestPreVote,
+): PreVoteResponse {
   const { state } = step;
   const granted =
     request.term >= state.term && !hasLeader(step, from) && isUpToDate(state, request);
   return { kind: 'request-pre-vote', term: granted ? request.term : state.term, granted };
 }
 
-function hasLeader({ state, settings, now }: Step, from: string): boolean {
+function hasLeader({ state, settings, now }: RaftStep, from: string): boolean {
   if (state.role.kind === 'leader') return true;
   if (state.leader === undefined || state.leader === from) return false;
   return now < state.heardAt + settings.electionMinMs;
@@ -163,7 +171,7 @@ function isUpToDate(
 }
 
 /** The leader hands over to us. Only the leader can ask for that. */
-export function answerTimeoutNow(step: Step, from: string): TimeoutNowResponse {
+export function answerTimeoutNow(step: RaftStep, from: string): TimeoutNowResponse {
   if (step.state.leader === from && mayLead(step)) campaign(step, { isTransfer: true });
   return { kind: 'timeout-now' };
 }

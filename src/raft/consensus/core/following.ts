@@ -5,7 +5,7 @@ import type {
   InstallSnapshot,
   InstallSnapshotResponse,
   Snapshot,
-} from '../messages.ts';
+} from '../raft-messages.ts';
 import {
   configurationAt,
   discardThrough,
@@ -15,18 +15,18 @@ import {
   lastIndexOf,
   termAt,
 } from './log.ts';
-import { deliver } from './replicating.ts';
+import { commitTo } from './replicating.ts';
 import {
   appendEntries,
   becomeFollower,
   cutLog,
   type RaftState,
-  type Step,
+  type RaftStep,
   waitForElection,
 } from './roles.ts';
 
 /** Accepts the sender as the leader. False: its term is over, or another server leads this term. */
-function heed(step: Step, from: string, term: number): boolean {
+function heed(step: RaftStep, from: string, term: number): boolean {
   const { state, now } = step;
   if (term < state.term) return false;
   // A term has one leader, so a second one must be wrong.
@@ -40,7 +40,7 @@ function heed(step: Step, from: string, term: number): boolean {
 }
 
 export function answerAppend(
-  step: Step,
+  step: RaftStep,
   from: string,
   request: AppendEntries,
 ): AppendEntriesResponse {
@@ -55,7 +55,7 @@ export function answerAppend(
   if (first !== undefined && first.index <= lastIndexOf(state.log)) cutLog(step, first.index - 1);
   appendEntries(step, news);
   // Entries after the last compared one may differ from the leader's.
-  deliver(step, Math.min(request.commit, prevIndex + entries.length));
+  commitTo(step, Math.min(request.commit, prevIndex + entries.length));
   return answer(state, lastIndexOf(state.log), true);
 }
 
@@ -101,7 +101,7 @@ function answer({ term }: RaftState, lastIndex: number, success: boolean): Appen
 
 /** Takes the leader's snapshot, unless our state is as new. */
 export function answerInstall(
-  step: Step,
+  step: RaftStep,
   from: string,
   request: InstallSnapshot,
 ): InstallSnapshotResponse {
@@ -116,7 +116,7 @@ function snapshotOf(request: InstallSnapshot): Snapshot {
   return { lastIndex, lastTerm, configuration, configurationIndex, data };
 }
 
-function install({ state, output }: Step, snapshot: Snapshot): void {
+function install({ state, output }: RaftStep, snapshot: Snapshot): void {
   const { log } = state;
   const { lastIndex } = snapshot;
   fitToSnapshot(log, snapshot);
@@ -130,7 +130,11 @@ function install({ state, output }: Step, snapshot: Snapshot): void {
 }
 
 /** Makes a snapshot. The last entries that it covers stay, for followers that are a little behind. */
-export function compact({ state, settings, output }: Step, index: number, data: Uint8Array): void {
+export function compact(
+  { state, settings, output }: RaftStep,
+  index: number,
+  data: Uint8Array,
+): void {
   const { log, commit } = state;
   const lastTerm = termAt(log, index);
   const isCovered = index <= (log.snapshot?.lastIndex ?? 0);

@@ -1,6 +1,6 @@
 import { findServer, isVoter, majorityReach } from './configuration.ts';
-import type { Refusal } from './io.ts';
 import { lastIndexOf } from './log.ts';
+import type { Refusal } from './raft-io.ts';
 import { advanceCommit, heartbeatOf, nextAppendAt, replicate } from './replicating.ts';
 import {
   appendEntries,
@@ -9,14 +9,14 @@ import {
   type Leading,
   type Peer,
   type RaftState,
-  type Step,
+  type RaftStep,
   takeRole,
 } from './roles.ts';
 
 const NOTHING = new Uint8Array();
 
 /** A new leader appends an entry of its own term, because only such an entry can commit the earlier ones. */
-export function becomeLeader(step: Step): void {
+export function becomeLeader(step: RaftStep): void {
   const { state, settings } = step;
   const index = lastIndexOf(state.log) + 1;
   const leading: Leading = {
@@ -32,7 +32,7 @@ export function becomeLeader(step: Step): void {
 }
 
 /** Makes the peers match the configuration. */
-export function followConfiguration(step: Step, { peers }: Leading): void {
+export function followConfiguration(step: RaftStep, { peers }: Leading): void {
   const { state, settings } = step;
   const { configuration } = state.configuration;
   for (const id of peers.keys()) if (!findServer(configuration, id)) forget(step, peers, id);
@@ -45,12 +45,12 @@ export function followConfiguration(step: Step, { peers }: Leading): void {
 }
 
 /** Removes a peer and its open requests, because it may come back as a new peer. */
-function forget({ state: { calls } }: Step, peers: Leading['peers'], id: string): void {
+function forget({ state: { calls } }: RaftStep, peers: Leading['peers'], id: string): void {
   peers.delete(id);
   for (const [call, { to }] of calls) if (to === id) calls.delete(call);
 }
 
-function newPeer({ state, now }: Step, server: Peer['server']): Peer {
+function newPeer({ state, now }: RaftStep, server: Peer['server']): Peer {
   return {
     server,
     mode: 'probing',
@@ -65,7 +65,7 @@ function newPeer({ state, now }: Step, server: Peer['server']): Peer {
 }
 
 /** Must run first at each step: the process may have been paused, and the term may be over. */
-export function passTime(step: Step): void {
+export function passTime(step: RaftStep): void {
   const { state, now } = step;
   const { role } = state;
   if (role.kind !== 'leader') return;
@@ -74,7 +74,7 @@ export function passTime(step: Step): void {
 }
 
 /** The work of a leader after each input. */
-export function lead(step: Step): void {
+export function lead(step: RaftStep): void {
   passTime(step);
   const { role } = step.state;
   if (role.kind !== 'leader') return;
@@ -89,7 +89,7 @@ export function lead(step: Step): void {
 
 /** When a leader without answers of a majority steps down, because another may have been elected. */
 export function quorumEndsAt(
-  { state, settings }: Pick<Step, 'state' | 'settings'>,
+  { state, settings }: Pick<RaftStep, 'state' | 'settings'>,
   { peers }: Leading,
 ): number {
   const { configuration } = state.configuration;
@@ -98,14 +98,14 @@ export function quorumEndsAt(
   return majorityReach(configuration, contactAt) + settings.electionMinMs;
 }
 
-function beat(step: Step, peer: Peer): void {
+function beat(step: RaftStep, peer: Peer): void {
   const { state, settings, now } = step;
   if (now < peer.heartbeatAt) return;
   peer.heartbeatAt = now + settings.heartbeatMs;
   ask(step, peer.server, heartbeatOf(state.term));
 }
 
-function askToTakeOver(step: Step, { transfer, peers }: Leading): void {
+function askToTakeOver(step: RaftStep, { transfer, peers }: Leading): void {
   const peer = peers.get(transfer?.to ?? '');
   if (transfer === undefined || peer === undefined || transfer.isAsked) return;
   if (peer.match !== lastIndexOf(step.state.log)) return;
@@ -115,7 +115,7 @@ function askToTakeOver(step: Step, { transfer, peers }: Leading): void {
 
 export function leaderWakesAt(
   state: RaftState,
-  settings: Step['settings'],
+  settings: RaftStep['settings'],
   leading: Leading,
 ): number {
   let next = Math.min(
@@ -129,7 +129,7 @@ export function leaderWakesAt(
 }
 
 /** Appends an entry to the leader's log. It is final once it is in the output's `committed`. */
-export function propose(step: Step, kind: 'command' | 'barrier', data: Uint8Array): void {
+export function propose(step: RaftStep, kind: 'command' | 'barrier', data: Uint8Array): void {
   const { state, output } = step;
   const { role, term, log } = state;
   if (role.kind !== 'leader' || role.transfer !== undefined) {
@@ -146,7 +146,7 @@ export function propose(step: Step, kind: 'command' | 'barrier', data: Uint8Arra
  * Hands over: accepts nothing new until the other server has caught up, then asks it to start an election (Raft's
  * dissertation, 3.10). If no other server leads in time, this one continues.
  */
-export function beginTransfer(step: Step, to: string | undefined): void {
+export function beginTransfer(step: RaftStep, to: string | undefined): void {
   const { state, settings, now, output } = step;
   const { role } = state;
   const refuse = (why: Refusal) => {
@@ -164,7 +164,7 @@ export function beginTransfer(step: Step, to: string | undefined): void {
   output.result = { kind: 'begun' };
 }
 
-function votersAmong({ state }: Step, { peers }: Leading): Peer[] {
+function votersAmong({ state }: RaftStep, { peers }: Leading): Peer[] {
   const { configuration } = state.configuration;
   return [...peers.values()].filter(({ server }) => isVoter(configuration, server.id));
 }

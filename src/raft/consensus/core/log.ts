@@ -1,4 +1,4 @@
-import type { Configuration, Entry, Snapshot } from '../messages.ts';
+import type { Configuration, Entry, Snapshot } from '../raft-messages.ts';
 import type { KeptState } from '../storage/kept-state.ts';
 
 /** The entries after `base`, and a snapshot that covers at least everything up to `base`. */

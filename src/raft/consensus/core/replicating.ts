@@ -3,13 +3,13 @@ import type {
   AppendEntriesResponse,
   InstallSnapshotResponse,
   Request,
-} from '../messages.ts';
+} from '../raft-messages.ts';
 import { isVoter, majorityReach } from './configuration.ts';
 import { entriesBetween, lastIndexOf, termAt } from './log.ts';
-import { ask, becomeFollower, type Leading, type Peer, type Step } from './roles.ts';
+import { ask, becomeFollower, type Leading, type Peer, type RaftStep } from './roles.ts';
 
 /** Sends the entries that the peer lacks, or an empty append when one is due. */
-export function replicate(step: Step, peer: Peer): void {
+export function replicate(step: RaftStep, peer: Peer): void {
   const { state, settings, now } = step;
   while (now >= peer.pausedUntil && peer.inFlight < room(peer, settings)) {
     const isBehind = peer.next <= lastIndexOf(state.log);
@@ -19,17 +19,17 @@ export function replicate(step: Step, peer: Peer): void {
   }
 }
 
-function room({ mode }: Peer, { maxInFlight }: Step['settings']): number {
+function room({ mode }: Peer, { maxInFlight }: RaftStep['settings']): number {
   return mode === 'streaming' ? maxInFlight : 1;
 }
 
 /** When the next append is due. */
-export function nextAppendAt(peer: Peer, settings: Step['settings']): number {
+export function nextAppendAt(peer: Peer, settings: RaftStep['settings']): number {
   if (peer.inFlight >= room(peer, settings)) return Infinity;
   return Math.max(peer.appendAt, peer.pausedUntil);
 }
 
-function sendNext(step: Step, peer: Peer): void {
+function sendNext(step: RaftStep, peer: Peer): void {
   const { state, settings, now } = step;
   const { log, term, commit } = state;
   const prevIndex = peer.next - 1;
@@ -43,7 +43,7 @@ function sendNext(step: Step, peer: Peer): void {
 }
 
 /** The entries that the peer lacks are no longer in the log, so it gets a snapshot. */
-function sendSnapshot(step: Step, peer: Peer): void {
+function sendSnapshot(step: RaftStep, peer: Peer): void {
   const { term, log } = step.state;
   if (log.snapshot === undefined) throw new Error('the log begins after its first entry');
   peer.mode = 'installing';
@@ -51,7 +51,7 @@ function sendSnapshot(step: Step, peer: Peer): void {
 }
 
 export function takeAppendAnswer(
-  step: Step,
+  step: RaftStep,
   peer: Peer,
   request: AppendEntries,
   { success, lastIndex, noRetryBackoff }: AppendEntriesResponse,
@@ -73,7 +73,7 @@ function matched(peer: Peer, index: number): void {
 }
 
 export function takeInstallAnswer(
-  step: Step,
+  step: RaftStep,
   peer: Peer,
   lastIndex: number,
   { success }: InstallSnapshotResponse,
@@ -83,13 +83,13 @@ export function takeInstallAnswer(
 }
 
 /** After a failure, starts again from the last index that is known to agree, one append at a time. */
-export function loseTouch(step: Step, peer: Peer): void {
+export function loseTouch(step: RaftStep, peer: Peer): void {
   if (peer.mode === 'streaming') peer.next = peer.match + 1;
   peer.mode = 'probing';
   pauseFor(step, peer);
 }
 
-function pauseFor({ settings, now }: Step, peer: Peer): void {
+function pauseFor({ settings, now }: RaftStep, peer: Peer): void {
   peer.pausedUntil = now + settings.appendMs;
 }
 
@@ -107,7 +107,7 @@ export function isHeartbeat(request: Request): boolean {
 }
 
 /** Commits everything up to `index`. */
-export function deliver({ state, output }: Step, index: number): void {
+export function commitTo({ state, output }: RaftStep, index: number): void {
   if (index <= state.commit) return;
   output.committed.push(...entriesBetween(state.log, state.commit + 1, index));
   state.commit = index;
@@ -117,14 +117,14 @@ export function deliver({ state, output }: Step, index: number): void {
  * Commits what a majority of the voters has, if its last entry is of this term. An entry of an older term can be lost
  * even if a majority has it (Raft, 5.4.2).
  */
-export function advanceCommit(step: Step, leading: Leading): void {
+export function advanceCommit(step: RaftStep, leading: Leading): void {
   const { state, settings } = step;
   const { configuration } = state.configuration;
   const index = majorityReach(configuration, (id) =>
     id === settings.id ? lastIndexOf(state.log) : (leading.peers.get(id)?.match ?? 0),
   );
   if (index <= state.commit || termAt(state.log, index) !== state.term) return;
-  deliver(step, index);
+  commitTo(step, index);
   // A leader that has removed itself leads until that change is committed.
   const isOut = !isVoter(configuration, settings.id) && state.configuration.index <= index;
   if (isOut) becomeFollower(step, state.term);

@@ -1,6 +1,5 @@
-import type { Entry, Request, Response, ServerInfo, Snapshot } from '../messages.ts';
-import type { Change } from '../storage/kept-state.ts';
-import type { OutgoingRequest, RaftSettings, Result } from './io.ts';
+import type { Entry, Request, Response, ServerInfo, Snapshot } from '../raft-messages.ts';
+import type { StateChange } from '../storage/kept-state.ts';
 import {
   type ConfigurationPlace,
   configurationAt,
@@ -8,6 +7,7 @@ import {
   lastIndexOf,
   truncateAfter,
 } from './log.ts';
+import type { OutgoingRequest, RaftResult, RaftSettings } from './raft-io.ts';
 
 export interface RaftState {
   term: number;
@@ -87,27 +87,27 @@ export interface Call {
 }
 
 /** What a transition works with: the state, what came with the input, and the output so far. */
-export interface Step {
+export interface RaftStep {
   readonly state: RaftState;
   readonly settings: RaftSettings;
   /** Milliseconds, monotonic. */
   readonly now: number;
   /** 0 to 1. */
   readonly random: number;
-  readonly output: Draft;
+  readonly output: OutputDraft;
 }
 
 /** A `RaftOutput` that is being made. */
-export interface Draft {
-  readonly persist: { -readonly [Key in keyof Change]: Change[Key] };
+export interface OutputDraft {
+  readonly persist: { -readonly [Key in keyof StateChange]: StateChange[Key] };
   readonly requests: OutgoingRequest[];
   readonly responses: { readonly call: number; readonly response: Response }[];
   installed: Snapshot | undefined;
   readonly committed: Entry[];
-  result: Result | undefined;
+  result: RaftResult | undefined;
 }
 
-export function ask(step: Step, to: ServerInfo, request: Request): void {
+export function ask(step: RaftStep, to: ServerInfo, request: Request): void {
   const { state, now, output } = step;
   state.callCount += 1;
   const id = state.callCount;
@@ -115,7 +115,7 @@ export function ask(step: Step, to: ServerInfo, request: Request): void {
   output.requests.push({ id, to: to.id, address: to.address, request });
 }
 
-export function appendEntries({ state, output }: Step, entries: readonly Entry[]): void {
+export function appendEntries({ state, output }: RaftStep, entries: readonly Entry[]): void {
   if (entries.length === 0) return;
   state.log.entries.push(...entries);
   output.persist.append = [...(output.persist.append ?? []), ...entries];
@@ -127,25 +127,25 @@ export function appendEntries({ state, output }: Step, entries: readonly Entry[]
 }
 
 /** Removes the entries after `index`. If a configuration is among them, the one before is in force again. */
-export function cutLog({ state, output }: Step, index: number): void {
+export function cutLog({ state, output }: RaftStep, index: number): void {
   truncateAfter(state.log, index);
   output.persist.truncateAfter = index;
   state.configuration = configurationAt(state.log, lastIndexOf(state.log));
 }
 
 /** Changes the role, and drops the open requests of the role before. */
-export function takeRole({ state }: Step, role: Role): void {
+export function takeRole({ state }: RaftStep, role: Role): void {
   state.role = role;
   state.calls.clear();
 }
 
-export function waitForElection(step: Step): void {
+export function waitForElection(step: RaftStep): void {
   const { electionMinMs, electionMaxMs } = step.settings;
   step.state.electionAt = step.now + electionMinMs + step.random * (electionMaxMs - electionMinMs);
 }
 
 /** Becomes a follower in this term or a later one, without a known leader. */
-export function becomeFollower(step: Step, term: number): void {
+export function becomeFollower(step: RaftStep, term: number): void {
   const { state } = step;
   const { kind } = state.role;
   if (term > state.term) {

@@ -1,12 +1,12 @@
-import type { OutgoingRequest, RaftOutput } from '../core/io.ts';
+import type { OutgoingRequest, RaftOutput } from '../core/raft-io.ts';
 import { isHeartbeat } from '../core/replicating.ts';
-import type { Request, Response } from '../messages.ts';
-import type { Change } from '../storage/kept-state.ts';
+import type { Request, Response } from '../raft-messages.ts';
+import type { StateChange } from '../storage/kept-state.ts';
 
 interface OutboxParts {
   /** The term that is on the disk. */
   readonly term: number;
-  readonly save: (change: Change) => Promise<void>;
+  readonly save: (change: StateChange) => Promise<void>;
   readonly send: (request: OutgoingRequest) => void;
   readonly answer: (call: number, response: Response) => void;
   /** The request of that call. */

@@ -1,19 +1,19 @@
 import { bootstrapped } from '../core/configuration.ts';
-import type { Change, RaftStatus, Result } from '../core/io.ts';
+import type { ConfChange, RaftResult, RaftStatus } from '../core/raft-io.ts';
 import { isNothing, type KeptState } from '../storage/kept-state.ts';
 import { startRaftServer } from '../transport/raft-server.ts';
 import { WIRE_LIMITS } from '../wire/readers.ts';
 import {
   answer,
-  createRunning,
-  feed,
+  createRunningNode,
+  feedRaft,
   halt,
   hasHalted,
+  nodeStatusOf,
   type RaftNodeParts,
-  type Running,
-  statusOf,
+  type RunningNode,
   wakeInTime,
-} from './running.ts';
+} from './running-node.ts';
 
 /** A running server of a Raft cluster, with its disk and its port. */
 export interface RaftNode {
@@ -23,9 +23,9 @@ export interface RaftNode {
    * node is a follower without a leader.
    */
   status(): RaftStatus;
-  change(change: Change): Result;
+  change(change: ConfChange): RaftResult;
   /** Hands over to `to`, or to the voter with the longest log. */
-  transfer(to?: string): Result;
+  transfer(to?: string): RaftResult;
   /** The leader's process has ended, so there is no need to wait for the election timeout. */
   missLeader(leader: string): void;
   /** Stops sending at once. Resolves when the storage is closed. Never rejects. */
@@ -39,7 +39,7 @@ export interface RaftNode {
 export async function startRaftNode(parts: RaftNodeParts): Promise<RaftNode> {
   const { storage } = parts;
   try {
-    const running = createRunning(parts, await beginning(parts));
+    const running = createRunningNode(parts, await beginning(parts));
     await startServer(running);
     return nodeOf(running);
   } catch (error) {
@@ -56,7 +56,7 @@ async function beginning({ storage, bootstrap, address }: RaftNodeParts): Promis
   return first;
 }
 
-async function startServer(running: Running): Promise<void> {
+async function startServer(running: RunningNode): Promise<void> {
   const { storage, streams, address, listen, report } = running.parts;
   const server = await startRaftServer({
     streams,
@@ -74,17 +74,17 @@ async function startServer(running: Running): Promise<void> {
   wakeInTime(running);
 }
 
-const NOT_LEADER: Result = { kind: 'refused', why: 'not-leader' };
+const NOT_LEADER: RaftResult = { kind: 'refused', why: 'not-leader' };
 
-function nodeOf(running: Running): RaftNode {
+function nodeOf(running: RunningNode): RaftNode {
   return {
     id: running.parts.storage.serverId,
-    status: () => statusOf(running),
-    change: (change) => feed(running, { kind: 'change', change }) ?? NOT_LEADER,
+    status: () => nodeStatusOf(running),
+    change: (change) => feedRaft(running, { kind: 'change', change }) ?? NOT_LEADER,
     transfer: (to) =>
-      feed(running, to === undefined ? { kind: 'transfer' } : { kind: 'transfer', to }) ??
+      feedRaft(running, to === undefined ? { kind: 'transfer' } : { kind: 'transfer', to }) ??
       NOT_LEADER,
-    missLeader: (leader) => void feed(running, { kind: 'leader-gone', leader }),
+    missLeader: (leader) => void feedRaft(running, { kind: 'leader-gone', leader }),
     stop: () => halt(running),
   };
 }

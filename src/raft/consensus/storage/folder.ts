@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { storageError } from './storage-error.ts';
 
 /** The folder of a server's data: the few file operations that the storage needs. */
-export interface Folder {
+export interface DataFolder {
   /** For error messages. */
   readonly path: string;
   /** The whole file. Undefined if it does not exist. */
@@ -34,7 +34,7 @@ const FILE_MODE = 0o600;
  * Opens the folder at `path`, or creates it for this user only. An existing folder keeps its permissions.
  * @throws StorageError
  */
-export async function nodeFolder(path: string): Promise<Folder> {
+export async function nodeFolder(path: string): Promise<DataFolder> {
   try {
     await makeFolder(path);
   } catch (error) {

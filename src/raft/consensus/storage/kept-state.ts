@@ -1,4 +1,4 @@
-import type { Entry, HardState, Snapshot } from '../messages.ts';
+import type { Entry, HardState, Snapshot } from '../raft-messages.ts';
 
 /** The state that a server must never lose while it keeps its id. */
 export interface KeptState {
@@ -25,7 +25,7 @@ export function hasConfiguration({ snapshot, entries }: KeptState): boolean {
 }
 
 /** An atomic change of the state. Its parts are applied in this order. */
-export interface Change {
+export interface StateChange {
   readonly hardState?: HardState;
   /** Replaces the snapshot before. */
   readonly snapshot?: Snapshot;
@@ -37,7 +37,7 @@ export interface Change {
 }
 
 /** @throws RangeError for entries that would leave a gap */
-export function changed(state: KeptState, change: Change): KeptState {
+export function withChange(state: KeptState, change: StateChange): KeptState {
   const { truncateAfter = Number.POSITIVE_INFINITY, discardThrough = 0, append = [] } = change;
   const kept = between(state.entries, 0, truncateAfter);
   checkContiguous([...kept.slice(-1), ...append]);

@@ -1,9 +1,9 @@
 import { MsgpackReader } from '../../msgpack/reader.ts';
 import { arrayOf, bytes, type Field, struct, text, uint8, uint64 } from '../../msgpack/struct.ts';
 import { MsgpackWriter } from '../../msgpack/writer.ts';
-import type { HardState, Snapshot } from '../messages.ts';
+import type { HardState, Snapshot } from '../raft-messages.ts';
 import { decodeConfiguration, encodeConfiguration, entry } from '../wire/entries.ts';
-import type { Change, KeptState } from './kept-state.ts';
+import type { KeptState, StateChange } from './kept-state.ts';
 
 /** The version of the file format. Increase it with each change, and keep reading the older ones. */
 const FORMAT = 1;
@@ -104,7 +104,7 @@ export function decodeBeginning(payload: Uint8Array): Beginning {
 }
 
 /** Changes without a snapshot. A snapshot starts a new file. */
-export function encodeChanges(changes: readonly Change[]): Uint8Array {
+export function encodeChanges(changes: readonly StateChange[]): Uint8Array {
   const writer = new MsgpackWriter();
   for (const change of changes) {
     changeStruct.write(writer, {
@@ -118,14 +118,14 @@ export function encodeChanges(changes: readonly Change[]): Uint8Array {
 }
 
 /** @throws MsgpackError, RaftWireError */
-export function decodeChanges(payload: Uint8Array): Change[] {
+export function decodeChanges(payload: Uint8Array): StateChange[] {
   const reader = new MsgpackReader(payload);
-  const changes: Change[] = [];
+  const changes: StateChange[] = [];
   while (reader.position < payload.length) changes.push(changeOf(changeStruct.read(reader)));
   return changes;
 }
 
-function changeOf(wire: typeof changeStruct.zero): Change {
+function changeOf(wire: typeof changeStruct.zero): StateChange {
   return {
     ...(wire.HardState && { hardState: wire.HardState }),
     ...(wire.TruncateAfter !== undefined && { truncateAfter: wire.TruncateAfter }),

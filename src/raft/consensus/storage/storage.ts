@@ -1,5 +1,5 @@
-import type { Folder, OpenFile } from './folder.ts';
-import { type Change, changed, type KeptState, NOTHING_KEPT } from './kept-state.ts';
+import type { DataFolder, OpenFile } from './folder.ts';
+import { type KeptState, NOTHING_KEPT, type StateChange, withChange } from './kept-state.ts';
 import {
   type Beginning,
   decodeBeginning,
@@ -21,7 +21,7 @@ export interface Storage {
    * together. After an error, every further call fails.
    * @throws StorageError; RangeError for entries that would leave a gap
    */
-  save(change: Change): Promise<void>;
+  save(change: StateChange): Promise<void>;
   /** Waits for the current write. Further calls of `save` fail. */
   close(): Promise<void>;
 }
@@ -40,7 +40,7 @@ const MOST_CHANGES_BYTES = 1_024 * 1_024;
  * @param newId makes a random UUID
  * @throws StorageError
  */
-export async function openStorage(folder: Folder, newId: () => string): Promise<Storage> {
+export async function openStorage(folder: DataFolder, newId: () => string): Promise<Storage> {
   const path = `${folder.path}/${FILE}`;
   try {
     const log = await openLog(folder, path, newId);
@@ -57,7 +57,7 @@ interface Log extends Beginning {
   readonly beginningSize: number;
 }
 
-async function openLog(folder: Folder, path: string, newId: () => string): Promise<Log> {
+async function openLog(folder: DataFolder, path: string, newId: () => string): Promise<Log> {
   const content = await folder.read(FILE);
   if (content === undefined) {
     return beginLog(folder, { serverId: newId(), state: NOTHING_KEPT });
@@ -80,14 +80,14 @@ function replay(path: string, first: Uint8Array, others: readonly Uint8Array[]):
   try {
     const { serverId, state } = decodeBeginning(first);
     const changes = others.flatMap(decodeChanges);
-    return { serverId, state: changes.reduce(changed, state) };
+    return { serverId, state: changes.reduce(withChange, state) };
   } catch (error) {
     throw damaged(path, 'intact, but not in a format that this version writes', error);
   }
 }
 
 /** Writes a new file to the disk, then replaces the old one. */
-async function beginLog(folder: Folder, beginning: Beginning): Promise<Log> {
+async function beginLog(folder: DataFolder, beginning: Beginning): Promise<Log> {
   const record = frame(encodeBeginning(beginning));
   const file = await folder.create(NEW_FILE);
   await file.write(record, 0);
@@ -98,16 +98,16 @@ async function beginLog(folder: Folder, beginning: Beginning): Promise<Log> {
 }
 
 interface Writing {
-  readonly folder: Folder;
+  readonly folder: DataFolder;
   readonly path: string;
   log: Log;
   /** The changes that wait for the disk, and the promise of their write. */
-  waiting: { readonly changes: Change[]; readonly written: Promise<void> } | undefined;
+  waiting: { readonly changes: StateChange[]; readonly written: Promise<void> } | undefined;
   /** Stays rejected after an error, so that every later write fails, too. */
   last: Promise<void>;
 }
 
-function storageOf(folder: Folder, path: string, opened: Log): Storage {
+function storageOf(folder: DataFolder, path: string, opened: Log): Storage {
   const writing: Writing = {
     folder,
     path,
@@ -123,7 +123,7 @@ function storageOf(folder: Folder, path: string, opened: Log): Storage {
   };
 }
 
-function save(writing: Writing, change: Change): Promise<void> {
+function save(writing: Writing, change: StateChange): Promise<void> {
   if (writing.waiting !== undefined) {
     writing.waiting.changes.push(change);
     return writing.waiting.written;
@@ -147,9 +147,9 @@ async function close(writing: Writing): Promise<void> {
   await writing.log.file.close();
 }
 
-async function write(writing: Writing, changes: readonly Change[]): Promise<void> {
+async function write(writing: Writing, changes: readonly StateChange[]): Promise<void> {
   const { folder, path, log } = writing;
-  const state = changes.reduce(changed, log.state);
+  const state = changes.reduce(withChange, log.state);
   try {
     const needsNewFile = changes.some(({ snapshot }) => snapshot !== undefined);
     if (needsNewFile || isOvergrown(log)) {
@@ -164,7 +164,11 @@ async function write(writing: Writing, changes: readonly Change[]): Promise<void
 }
 
 /** Writes the changes as one record, so that a crash leaves all of them or none. */
-async function appendToLog(log: Log, state: KeptState, changes: readonly Change[]): Promise<Log> {
+async function appendToLog(
+  log: Log,
+  state: KeptState,
+  changes: readonly StateChange[],
+): Promise<Log> {
   const record = frame(encodeChanges(changes));
   await log.file.write(record, log.size);
   await log.file.sync();

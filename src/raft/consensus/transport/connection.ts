@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import type { Cancel, Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { sanitize } from '../../../base/sanitize.ts';
-import type { Request, Response } from '../messages.ts';
+import type { Request, Response } from '../raft-messages.ts';
 import type { Sender } from '../wire/header.ts';
 import { type ReplyReader, replyReader, type WireLimits } from '../wire/readers.ts';
 import { encodeRequest } from '../wire/requests.ts';
@@ -25,7 +25,7 @@ export interface Answer {
 }
 
 /** A connection to one server. Answers come in the order of the requests. */
-export interface Connection {
+export interface RaftConnection {
   /**
    * @param timeoutMs for the answer. A late answer closes the connection.
    * @throws TransportError
@@ -55,7 +55,7 @@ interface State {
 }
 
 /** Starts to connect at once. Requests wait until it is connected. */
-export function openConnection(parts: ConnectionParts, address: string): Connection {
+export function openConnection(parts: ConnectionParts, address: string): RaftConnection {
   const state: State = {
     parts,
     address,

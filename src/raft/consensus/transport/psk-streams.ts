@@ -1,10 +1,10 @@
 import { hkdfSync, type KeyObject } from 'node:crypto';
 import { connect, createServer, type TLSSocket } from 'node:tls';
-import type { ClusterName } from '../messages.ts';
-import { connected, parseHostPort, SOCKET_OPTIONS, type Streams } from './streams.ts';
+import type { ClusterName } from '../raft-messages.ts';
+import { connected, requireHostPort, SOCKET_OPTIONS, type Streams } from './streams.ts';
 
 /** The first key is used to connect. All of them are accepted from others. */
-export type Keyring = readonly [KeyObject, ...KeyObject[]];
+export type PskKeyring = readonly [KeyObject, ...KeyObject[]];
 
 /** TLS 1.3 combines the pre-shared key with a new key exchange, so recorded traffic stays secret. */
 const VERSION = { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3' } as const;
@@ -18,11 +18,11 @@ const SESSION_SECONDS = 1;
  * common key and belong to the same cluster.
  * @param keyring is called for each connection, so that keys can be rotated
  */
-export function pskStreams(keyring: () => Keyring, cluster: ClusterName): Streams {
+export function pskStreams(keyring: () => PskKeyring, cluster: ClusterName): Streams {
   return {
     async dial(address, signal) {
       const socket = connect({
-        ...parseHostPort(address),
+        ...requireHostPort(address),
         ...SOCKET_OPTIONS,
         ...VERSION,
         pskCallback: () => pskOf(keyring()[0], cluster),
@@ -51,7 +51,7 @@ export function pskStreams(keyring: () => Keyring, cluster: ClusterName): Stream
   };
 }
 
-function pskNamed(keyring: Keyring, cluster: ClusterName, identity: string): Buffer | null {
+function pskNamed(keyring: PskKeyring, cluster: ClusterName, identity: string): Buffer | null {
   const psks = keyring.map((key) => pskOf(key, cluster));
   return psks.find((psk) => psk.identity === identity)?.psk ?? null;
 }

@@ -1,10 +1,10 @@
 import { isHeartbeat } from '../core/replicating.ts';
-import type { Request } from '../messages.ts';
+import type { Request } from '../raft-messages.ts';
 import {
   type Answer,
-  type Connection,
   type ConnectionParts,
   openConnection,
+  type RaftConnection,
   TransportError,
 } from './connection.ts';
 
@@ -35,9 +35,9 @@ type Lane = 'heartbeats' | 'appends' | 'others';
 export function raftClient(parts: RaftClientParts): RaftClient {
   const { timeoutMs } = parts;
   let isClosed = false;
-  const connections = new Map<string, Connection>();
-  const snapshots = new Set<Connection>();
-  const connectionTo = (address: string, lane: Lane): Connection => {
+  const connections = new Map<string, RaftConnection>();
+  const snapshots = new Set<RaftConnection>();
+  const connectionTo = (address: string, lane: Lane): RaftConnection => {
     const name = `${lane} ${address}`;
     const known = connections.get(name);
     if (known !== undefined && !known.hasEnded()) return known;

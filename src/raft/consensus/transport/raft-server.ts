@@ -1,7 +1,7 @@
 import type { Server, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connectionLimit } from '../../../base/connection-limit.ts';
-import type { Response } from '../messages.ts';
+import type { Response } from '../raft-messages.ts';
 import { RaftWireError, type Sender } from '../wire/header.ts';
 import { type ReceivedRequest, requestReader, type WireLimits } from '../wire/readers.ts';
 import { encodeRefusal, encodeResponse } from '../wire/responses.ts';

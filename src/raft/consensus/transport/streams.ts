@@ -24,7 +24,7 @@ interface StreamTaker {
 /** Connections without authentication, for `cluster.insecure`. */
 export const tcpStreams: Streams = {
   dial: async (address, signal) =>
-    connected(connect({ ...parseHostPort(address), ...SOCKET_OPTIONS }), 'connect', signal),
+    connected(connect({ ...requireHostPort(address), ...SOCKET_OPTIONS }), 'connect', signal),
   server: ({ onStream }) => createServer(SOCKET_OPTIONS, onStream),
 };
 
@@ -38,7 +38,7 @@ export const SOCKET_OPTIONS = {
 const HOST_PORT = /^(?:\[(?<bracketed>[^\]]+)\]|(?<bare>[^:]+)):(?<port>\d{1,5})$/;
 
 /** @throws RangeError for what is no host and port */
-export function parseHostPort(address: string): HostPort {
+export function requireHostPort(address: string): HostPort {
   const groups = HOST_PORT.exec(address)?.groups;
   const host = groups?.['bracketed'] ?? groups?.['bare'];
   const port = Number(groups?.['port']);

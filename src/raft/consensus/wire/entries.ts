@@ -10,7 +10,7 @@ import {
   uint64,
 } from '../../msgpack/struct.ts';
 import { MsgpackWriter } from '../../msgpack/writer.ts';
-import type { Configuration, Entry, ServerInfo } from '../messages.ts';
+import type { Configuration, Entry, ServerInfo } from '../raft-messages.ts';
 import { RaftWireError, readIfComplete } from './header.ts';
 
 /** Far more than any cluster has. */

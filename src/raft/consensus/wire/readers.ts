@@ -1,6 +1,6 @@
 import { type InputBuffer, inputBuffer } from '../../msgpack/input-buffer.ts';
 import { MsgpackReader } from '../../msgpack/reader.ts';
-import type { Request, Response } from '../messages.ts';
+import type { Request, Response } from '../raft-messages.ts';
 import { RaftWireError, readIfComplete, type Sender } from './header.ts';
 import { decodeRequest, type RequestHead } from './requests.ts';
 import { decodeReply, type Reply } from './responses.ts';

@@ -10,7 +10,7 @@ import {
   uint64,
 } from '../../msgpack/struct.ts';
 import { MsgpackWriter } from '../../msgpack/writer.ts';
-import type { AppendEntries, Entry, InstallSnapshot, Request } from '../messages.ts';
+import type { AppendEntries, Entry, InstallSnapshot, Request } from '../raft-messages.ts';
 import { decodeConfiguration, encodeConfiguration, entry } from './entries.ts';
 import { header, headerOf, RaftWireError, type Sender, senderOf } from './header.ts';
 

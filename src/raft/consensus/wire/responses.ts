@@ -1,7 +1,7 @@
 import type { MsgpackReader } from '../../msgpack/reader.ts';
 import { bool, bytes, struct, uint64 } from '../../msgpack/struct.ts';
 import { MsgpackWriter } from '../../msgpack/writer.ts';
-import type { Response } from '../messages.ts';
+import type { Response } from '../raft-messages.ts';
 import { answererOf, header, headerOf, type Sender } from './header.ts';
 
 /** The reply to a request: a response, or the error message of a server that has failed. */

@@ -15,7 +15,7 @@ interface Entry extends QueuedBroadcast {
 }
 
 /** The messages to send now, and the tokens of those that have then been sent often enough. */
-export interface Taken {
+export interface TakenBroadcasts {
   readonly messages: readonly Message[];
   readonly finished: readonly string[];
 }
@@ -33,7 +33,7 @@ export interface BroadcastQueue {
   /** Returns the tokens of the messages that it replaces or drops. */
   add(broadcast: QueuedBroadcast): string[];
   /** Takes what fits into `bytes`. Each message is sent `limit` times at most. */
-  take(bytes: number, limit: number): Taken;
+  take(bytes: number, limit: number): TakenBroadcasts;
 }
 
 export function broadcastQueue(most: number): BroadcastQueue {

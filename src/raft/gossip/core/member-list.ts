@@ -1,9 +1,9 @@
 import type { Random } from '../../../base/clock.ts';
 import type { Endpoint, Message, NodeState, RemoteNode, Versions } from '../messages.ts';
 import { type BroadcastQueue, broadcastQueue } from './broadcast-queue.ts';
+import type { GossipAction, GossipReport, MemberChange } from './gossip-io.ts';
 import type { Suspicion } from './membership.ts';
 import type { GossipSettings } from './settings.ts';
-import type { GossipAction, GossipReport, MemberChange } from './surface.ts';
 
 /** The state of a member as seen from here, and since when (ms, monotonic). */
 type Status =
@@ -72,7 +72,7 @@ export interface GossipState {
 }
 
 /** What a transition works with: the state, what came with the input, and the actions so far. */
-export interface Step {
+export interface GossipStep {
   readonly state: GossipState;
   readonly settings: GossipSettings;
   readonly random: Random;
@@ -82,7 +82,11 @@ export interface Step {
 }
 
 /** The timers start at random, so that members that start together do not send at the same time. */
-export function initialState(settings: GossipSettings, now: number, random: Random): GossipState {
+export function initialGossipState(
+  settings: GossipSettings,
+  now: number,
+  random: Random,
+): GossipState {
   const me: Member = {
     node: settings.node,
     endpoint: settings.endpoint,
@@ -120,16 +124,16 @@ export function toRemote(member: Member): RemoteNode {
   return { node, endpoint, meta, incarnation, state, versions };
 }
 
-export function report({ actions }: Step, content: GossipReport): void {
+export function addGossipReport({ actions }: GossipStep, content: GossipReport): void {
   actions.push({ kind: 'report', report: content });
 }
 
-export function tellChange({ actions }: Step, change: MemberChange, member: Member): void {
+export function tellChange({ actions }: GossipStep, change: MemberChange, member: Member): void {
   actions.push({ kind: 'member', change, member: toRemote(member) });
 }
 
 /** Broadcasts news of a member. They replace older news of the same member. */
-export function spread(step: Step, about: string, message: Message, token?: string): void {
+export function spread(step: GossipStep, about: string, message: Message, token?: string): void {
   const { state, settings, actions } = step;
   const bytes = settings.sizeOf(message);
   const finished = state.queue.add({ message, about, bytes, token });
@@ -137,7 +141,7 @@ export function spread(step: Step, about: string, message: Message, token?: stri
 }
 
 /** Changes the health score (memberlist, awareness). A negative number means better health. */
-export function feelWorse({ state, settings }: Step, by: number): void {
+export function adjustAwareness({ state, settings }: GossipStep, by: number): void {
   const score = Math.max(0, state.unhealthy + by);
   state.unhealthy = Math.min(score, settings.mostUnhealthy - 1);
 }

@@ -1,33 +1,33 @@
 import type { Alive, Dead, Endpoint, Suspect, Versions } from '../messages.ts';
+import { LEFT } from './gossip-io.ts';
 import {
-  feelWorse,
+  addGossipReport,
+  adjustAwareness,
+  type GossipStep,
   insertAnywhere,
   isGone,
   type Member,
-  report,
-  type Step,
   spread,
   tellChange,
 } from './member-list.ts';
 import { sendAlone } from './sending.ts';
 import { type GossipRules, suspicionMs } from './settings.ts';
-import { LEFT } from './surface.ts';
 
 /** A member says that it is alive. Only a higher incarnation is news (memberlist, aliveNode). */
-export function handleAlive(step: Step, alive: Alive): void {
+export function handleAlive(step: GossipStep, alive: Alive): void {
   if (!isPossible(alive.versions)) return;
   if (alive.node === step.settings.node) return handleAliveOfUs(step, alive);
   const member = step.state.members.get(alive.node);
   if (member === undefined) return takeIn(step, alive);
   const isElsewhere = !isSameEndpoint(member.endpoint, alive.endpoint);
   if (isElsewhere && !mayMove(step, member)) {
-    return report(step, { kind: 'conflict', node: alive.node, endpoint: alive.endpoint });
+    return addGossipReport(step, { kind: 'conflict', node: alive.node, endpoint: alive.endpoint });
   }
   if (alive.incarnation <= member.incarnation && !isElsewhere) return;
   comeAlive(step, member, alive);
 }
 
-function comeAlive(step: Step, member: Member, alive: Alive): void {
+function comeAlive(step: GossipStep, member: Member, alive: Alive): void {
   const wasGone = isGone(member);
   const isChanged = Buffer.compare(member.meta, alive.meta) !== 0;
   const { endpoint, meta, versions, incarnation } = alive;
@@ -38,12 +38,12 @@ function comeAlive(step: Step, member: Member, alive: Alive): void {
   else if (isChanged) tellChange(step, 'updated', member);
 }
 
-function takeIn(step: Step, alive: Alive): void {
+function takeIn(step: GossipStep, alive: Alive): void {
   const { state, settings, now, random } = step;
   const { node, endpoint, meta, versions, incarnation } = alive;
   if (incarnation === 0) return;
   if (state.members.size >= settings.mostMembers) {
-    return report(step, { kind: 'refused', node, reason: 'crowd' });
+    return addGossipReport(step, { kind: 'refused', node, reason: 'crowd' });
   }
   const status = { kind: 'alive', since: now } as const;
   const member: Member = { node, endpoint, meta, versions, incarnation, status };
@@ -54,11 +54,11 @@ function takeIn(step: Step, alive: Alive): void {
 }
 
 /** After a restart under the same name, old news about this member may still be around. It is refuted. */
-function handleAliveOfUs(step: Step, alive: Alive): void {
+function handleAliveOfUs(step: GossipStep, alive: Alive): void {
   const { me, isLeaving } = step.state;
   if (isLeaving || alive.incarnation < me.incarnation) return;
   if (!isSameEndpoint(me.endpoint, alive.endpoint)) {
-    return report(step, { kind: 'conflict', node: me.node, endpoint: alive.endpoint });
+    return addGossipReport(step, { kind: 'conflict', node: me.node, endpoint: alive.endpoint });
   }
   if (alive.incarnation === me.incarnation && isSameDescription(me, alive)) return;
   refute(step, alive.incarnation);
@@ -71,7 +71,7 @@ function isSameDescription(me: Member, alive: Alive): boolean {
 }
 
 /** A name belongs to one address until its member has left or has been dead for long. */
-function mayMove({ settings, now }: Step, { status }: Member): boolean {
+function mayMove({ settings, now }: GossipStep, { status }: Member): boolean {
   const { reclaimDeadAfterMs } = settings;
   if (status.kind === 'left') return true;
   return (
@@ -88,7 +88,7 @@ function isPossible([min, max]: Versions): boolean {
 }
 
 /** A member suspects another one (memberlist, suspectNode). */
-export function handleSuspect(step: Step, message: Suspect): void {
+export function handleSuspect(step: GossipStep, message: Suspect): void {
   const { state, settings, now } = step;
   const member = state.members.get(message.node);
   if (member === undefined) return;
@@ -101,13 +101,18 @@ export function handleSuspect(step: Step, message: Suspect): void {
   const suspicion = suspect(settings, message.from, state.order.length + 1, now);
   member.incarnation = message.incarnation;
   member.status = { kind: 'suspect', since: now, suspicion };
-  report(step, { kind: 'suspected', node: member.node, by: message.from });
+  addGossipReport(step, { kind: 'suspected', node: member.node, by: message.from });
 }
 
 type Suspected = Extract<Member['status'], { kind: 'suspect' }>;
 
 /** Passes on a new accusation, so that all members count the accusers. */
-function handleConfirmed(step: Step, member: Member, status: Suspected, message: Suspect): void {
+function handleConfirmed(
+  step: GossipStep,
+  member: Member,
+  status: Suspected,
+  message: Suspect,
+): void {
   const suspicion = confirm(status.suspicion, message.from);
   if (suspicion === undefined) return;
   member.status = { ...status, suspicion };
@@ -115,7 +120,7 @@ function handleConfirmed(step: Step, member: Member, status: Suspected, message:
 }
 
 /** A member has left, or another one declares it dead (memberlist, deadNode). */
-export function handleDead(step: Step, message: Dead): void {
+export function handleDead(step: GossipStep, message: Dead): void {
   const { state, now } = step;
   const member = state.members.get(message.node);
   if (member === undefined) return;
@@ -134,7 +139,7 @@ export function handleDead(step: Step, message: Dead): void {
  * An accuser that has not heard our refutation gets it directly, before the suspicion times out. Memberlist leaves
  * that to chance.
  */
-function setRight(step: Step, { node, from }: Suspect | Dead): void {
+function setRight(step: GossipStep, { node, from }: Suspect | Dead): void {
   const { me, members, isLeaving } = step.state;
   const accuser = members.get(from);
   if (node !== me.node || isLeaving || accuser === undefined || accuser === me) return;
@@ -142,7 +147,7 @@ function setRight(step: Step, { node, from }: Suspect | Dead): void {
 }
 
 /** Declares suspects dead that have not refuted in time. */
-export function endSuspicions(step: Step): void {
+export function endSuspicions(step: GossipStep): void {
   const { state, settings, now } = step;
   if (now < state.judgeAt) return;
   for (const { node, incarnation, status } of state.order) {
@@ -152,7 +157,7 @@ export function endSuspicions(step: Step): void {
 }
 
 /** Announces that this member leaves. From then on it refutes nothing. */
-export function leave(step: Step): void {
+export function leave(step: GossipStep): void {
   const { state, settings, actions } = step;
   if (state.isLeaving) return;
   state.isLeaving = true;
@@ -173,20 +178,20 @@ export function isRefutable(incarnation: number): boolean {
  * Refutes an accusation with a higher incarnation. An accused member may be slow, so it also lowers its own health
  * score (memberlist, refute).
  */
-function refute(step: Step, accused: number): void {
+function refute(step: GossipStep, accused: number): void {
   const { me } = step.state;
   me.incarnation = Math.max(me.incarnation, accused) + 1;
-  feelWorse(step, 1);
+  adjustAwareness(step, 1);
   announce(step);
-  report(step, { kind: 'refuted', incarnation: me.incarnation });
+  addGossipReport(step, { kind: 'refuted', incarnation: me.incarnation });
 }
 
 /** Sends the description of this member to all. */
-export function announce(step: Step): void {
+export function announce(step: GossipStep): void {
   spread(step, step.settings.node, ownAlive(step));
 }
 
-function ownAlive({ state }: Step): Alive {
+function ownAlive({ state }: GossipStep): Alive {
   const { node, endpoint, meta, versions, incarnation } = state.me;
   return { kind: 'alive', incarnation, node, endpoint, meta, versions };
 }

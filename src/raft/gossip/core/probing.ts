@@ -1,17 +1,17 @@
 import type { Ack, Endpoint, IndirectPing, Nack, Ping } from '../messages.ts';
+import type { ConnectionId } from './gossip-io.ts';
 import {
+  addGossipReport,
+  adjustAwareness,
   choose,
-  feelWorse,
+  type GossipStep,
   isGone,
   type Member,
   type Relay,
-  report,
-  type Step,
   shuffled,
 } from './member-list.ts';
 import { handleSuspect } from './membership.ts';
 import { ownSource, send, sendAlone } from './sending.ts';
-import type { Connection } from './surface.ts';
 
 /** The protocol version from which members answer nacks. */
 const NACK_SINCE = 4;
@@ -19,7 +19,7 @@ const NACK_SINCE = 4;
 const STREAM_PING_SINCE = 3;
 
 /** Probes one member at a time, in turn (memberlist, probe and probeNode). */
-export function probeOn(step: Step): void {
+export function probeOn(step: GossipStep): void {
   endProbe(step);
   askOthers(step);
   const { state, settings, now } = step;
@@ -30,12 +30,12 @@ export function probeOn(step: Step): void {
 }
 
 /** When `probeOn` has something to do. */
-export function nextProbeStep({ probe, order, probeAt }: Step['state']): number | undefined {
+export function nextProbeStep({ probe, order, probeAt }: GossipStep['state']): number | undefined {
   if (probe === undefined) return order.length === 0 ? undefined : probeAt;
   return probe.askedOthers ? probe.endsAt : Math.min(probe.indirectAt, probe.endsAt);
 }
 
-function beginProbe(step: Step, member: Member): void {
+function beginProbe(step: GossipStep, member: Member): void {
   const { state, settings, now } = step;
   const ping = createPing(step, member.node);
   state.probe = {
@@ -56,14 +56,14 @@ function beginProbe(step: Step, member: Member): void {
 }
 
 /** Creates our own ping. The caller sends it. */
-function createPing(step: Step, node: string): Ping {
+function createPing(step: GossipStep, node: string): Ping {
   const { state } = step;
   state.sequence = (state.sequence + 1) >>> 0;
   return { kind: 'ping', sequence: state.sequence, node, source: ownSource(step) };
 }
 
 /** Tries other ways after a missing ack: through other members, and over TCP. */
-function askOthers(step: Step): void {
+function askOthers(step: GossipStep): void {
   const { state, settings, now, random, actions } = step;
   const { probe } = state;
   if (probe === undefined || probe.askedOthers || probe.indirectAt > now) return;
@@ -92,43 +92,43 @@ function sendsNacks({ versions }: Member): boolean {
 }
 
 /** The probe has failed. If the members that were asked to help are silent too, the problem may be ours. */
-function endProbe(step: Step): void {
+function endProbe(step: GossipStep): void {
   const { state, settings, now } = step;
   const { probe } = state;
   if (probe === undefined || probe.endsAt > now) return;
   state.probe = undefined;
   const { node } = probe.member;
   if (probe.isReachedByStream) {
-    feelWorse(step, -1);
-    return report(step, { kind: 'reached-by-stream', node });
+    adjustAwareness(step, -1);
+    return addGossipReport(step, { kind: 'reached-by-stream', node });
   }
-  feelWorse(step, probe.missingNacks ?? 1);
+  adjustAwareness(step, probe.missingNacks ?? 1);
   const { incarnation } = probe;
   handleSuspect(step, { kind: 'suspect', incarnation, node, from: settings.node });
 }
 
 /** Returns whether it answers our probe. */
-export function handleAckOfProbe(step: Step, { sequence }: Ack): boolean {
+export function handleAckOfProbe(step: GossipStep, { sequence }: Ack): boolean {
   const { state } = step;
   if (state.probe?.sequence !== sequence) return false;
   state.probe = undefined;
-  feelWorse(step, -1);
+  adjustAwareness(step, -1);
   return true;
 }
 
-export function handleNack({ state }: Step, { sequence }: Nack): void {
+export function handleNack({ state }: GossipStep, { sequence }: Nack): void {
   const { probe } = state;
   if (probe?.sequence !== sequence || probe.missingNacks === undefined) return;
   state.probe = { ...probe, missingNacks: Math.max(0, probe.missingNacks - 1) };
 }
 
-export function handleStreamAck({ state }: Step, sequence: number): void {
+export function handleStreamAck({ state }: GossipStep, sequence: number): void {
   const { probe } = state;
   if (probe?.sequence === sequence) state.probe = { ...probe, isReachedByStream: true };
 }
 
 /** Each member has its turn once in a round. After a round, members that are long gone are forgotten. */
-function takeNextInOrder(step: Step): Member | undefined {
+function takeNextInOrder(step: GossipStep): Member | undefined {
   const { state } = step;
   for (let looked = 0; looked <= state.order.length; looked += 1) {
     if (state.nextInOrder >= state.order.length) beginRound(step);
@@ -139,7 +139,7 @@ function takeNextInOrder(step: Step): Member | undefined {
   return undefined;
 }
 
-function beginRound({ state, settings, now, random }: Step): void {
+function beginRound({ state, settings, now, random }: GossipStep): void {
   state.nextInOrder = 0;
   const isKept = (member: Member) =>
     !isGone(member) || now - member.status.since <= settings.gossipToDeadMs;
@@ -150,17 +150,17 @@ function beginRound({ state, settings, now, random }: Step): void {
 const NOTHING = new Uint8Array();
 
 /** Answers a ping, unless it is for a member with another name. */
-export function handlePing(step: Step, from: Endpoint, ping: Ping): void {
+export function handlePing(step: GossipStep, from: Endpoint, ping: Ping): void {
   if (!isForUs(step, ping)) return;
   send(step, ping.source ?? from, ping.source?.node, ackOf(ping));
 }
 
-export function handleStreamPing(step: Step, connection: Connection, ping: Ping): void {
+export function handleStreamPing(step: GossipStep, connection: ConnectionId, ping: Ping): void {
   if (isForUs(step, ping)) step.actions.push({ kind: 'stream-ack', connection, ack: ackOf(ping) });
 }
 
 /** Pings a member on behalf of another one. */
-export function handleIndirectPing(step: Step, from: Endpoint, asked: IndirectPing): void {
+export function handleIndirectPing(step: GossipStep, from: Endpoint, asked: IndirectPing): void {
   const { state, settings, now } = step;
   const ping = createPing(step, asked.node);
   state.relays.set(ping.sequence, {
@@ -173,7 +173,7 @@ export function handleIndirectPing(step: Step, from: Endpoint, asked: IndirectPi
   send(step, asked.target, asked.node, ping);
 }
 
-export function handleAckForOther(step: Step, { sequence }: Ack): void {
+export function handleAckForOther(step: GossipStep, { sequence }: Ack): void {
   const relay = step.state.relays.get(sequence);
   if (relay === undefined) return;
   step.state.relays.delete(sequence);
@@ -181,7 +181,7 @@ export function handleAckForOther(step: Step, { sequence }: Ack): void {
 }
 
 /** Sends a nack, which shows that this member works and only the pinged one is silent. */
-export function endRelays(step: Step): void {
+export function endRelays(step: GossipStep): void {
   const { relays } = step.state;
   for (const [sequence, relay] of relays) {
     if (relay.endsAt > step.now) continue;
@@ -190,13 +190,13 @@ export function endRelays(step: Step): void {
   }
 }
 
-function answer(step: Step, { sequence, to, asker }: Relay, kind: 'ack' | 'nack'): void {
+function answer(step: GossipStep, { sequence, to, asker }: Relay, kind: 'ack' | 'nack'): void {
   const message =
     kind === 'ack' ? ({ kind, sequence, payload: NOTHING } as const) : { kind, sequence };
   send(step, to, asker, message);
 }
 
-function isForUs({ settings }: Step, { node }: Ping): boolean {
+function isForUs({ settings }: GossipStep, { node }: Ping): boolean {
   return node === '' || node === settings.node;
 }
 

@@ -1,13 +1,18 @@
 import type { Endpoint, Message, Ping } from '../messages.ts';
 import { COMPOUND_BYTES } from './broadcast-queue.ts';
-import { choose, type GossipState, type Member, type Step } from './member-list.ts';
+import { choose, type GossipState, type GossipStep, type Member } from './member-list.ts';
 import { retransmits } from './settings.ts';
 
 /** The protocol version from which members understand checksums. */
 const CHECKSUM_SINCE = 5;
 
 /** Sends a message, and fills the packet with waiting broadcasts (memberlist, sendMsg). */
-export function send(step: Step, to: Endpoint, node: string | undefined, message: Message): void {
+export function send(
+  step: GossipStep,
+  to: Endpoint,
+  node: string | undefined,
+  message: Message,
+): void {
   const { state, settings, actions } = step;
   const room = settings.packetBytes - settings.sizeOf(message) - COMPOUND_BYTES;
   const messages = [message, ...takeBroadcasts(step, room)];
@@ -16,13 +21,13 @@ export function send(step: Step, to: Endpoint, node: string | undefined, message
 }
 
 /** Sends a packet of these messages alone. */
-export function sendAlone({ actions }: Step, to: Member, messages: readonly Message[]): void {
+export function sendAlone({ actions }: GossipStep, to: Member, messages: readonly Message[]): void {
   const hasChecksum = understandsChecksums(to);
   actions.push({ kind: 'send', to: to.endpoint, messages, hasChecksum });
 }
 
 /** The waiting broadcasts that fit into `bytes`. */
-function takeBroadcasts(step: Step, bytes: number): readonly Message[] {
+function takeBroadcasts(step: GossipStep, bytes: number): readonly Message[] {
   const { state, settings, actions } = step;
   if (state.queue.size === 0) return [];
   const limit = retransmits(settings, state.order.length + 1);
@@ -31,7 +36,7 @@ function takeBroadcasts(step: Step, bytes: number): readonly Message[] {
   return messages;
 }
 
-export function ownSource({ settings }: Step): NonNullable<Ping['source']> {
+export function ownSource({ settings }: GossipStep): NonNullable<Ping['source']> {
   return { node: settings.node, ...settings.endpoint };
 }
 
@@ -40,7 +45,7 @@ function understandsChecksums(member: Member | undefined): boolean {
 }
 
 /** Sends waiting broadcasts to some random members (memberlist, gossip). */
-export function gossipOn(step: Step): void {
+export function gossipOn(step: GossipStep): void {
   const { state, settings, now, random } = step;
   if (state.gossipAt > now || state.queue.size === 0) return;
   const listeners = state.order.filter((member) => isListener(step, member));
@@ -59,7 +64,7 @@ export function nextGossip({ queue, order, gossipAt }: GossipState): number | un
 }
 
 /** Members that were just declared dead are included, so that they can refute. */
-function isListener({ settings, now }: Step, { status }: Member): boolean {
+function isListener({ settings, now }: GossipStep, { status }: Member): boolean {
   if (status.kind === 'left') return false;
   return status.kind !== 'dead' || now - status.since <= settings.gossipToDeadMs;
 }

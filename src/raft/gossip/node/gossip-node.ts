@@ -1,10 +1,10 @@
 import { drive } from '../../../base/driver.ts';
 import type { Endpoint } from '../messages.ts';
 import type { Serf } from '../serf/serf.ts';
-import type { SerfAction, SerfInput, SerfMember } from '../serf/surface.ts';
+import type { SerfAction, SerfInput, SerfMember } from '../serf/serf-io.ts';
 import { type GossipSockets, openSockets } from './listening.ts';
-import { newMember, requireShort, sealing } from './member.ts';
-import type { GossipNodeParts, NodeReport } from './parts.ts';
+import { createLocalMember, requireShort, sealing } from './local-member.ts';
+import type { GossipNodeParts, NodeReport } from './node-parts.ts';
 import { type GossipWire, gossipWire } from './wire.ts';
 
 /** A running gossip member, over UDP and TCP. */
@@ -37,7 +37,7 @@ function run(given: GossipNodeParts, sockets: GossipSockets): GossipNode {
   const parts = { ...given, report };
   const { clock } = parts;
   const seals = sealing(parts);
-  const { serf, rules, packetBytes } = newMember(parts, seals);
+  const { serf, rules, packetBytes } = createLocalMember(parts, seals);
   const left = Promise.withResolvers<void>();
   stack.defer(left.resolve);
   const feed = (input: SerfInput) => feeder.feed(input);

@@ -1,9 +1,9 @@
 import type { Endpoint, Message, PushPull } from '../messages.ts';
-import type { SerfInput } from '../serf/surface.ts';
-import { encodeMessage } from '../wire/messages.ts';
-import type { PushPullMessage } from '../wire/streams.ts';
+import type { SerfInput } from '../serf/serf-io.ts';
+import { encodeMessage } from '../wire/message-codec.ts';
+import type { PushPullMessage } from '../wire/stream-messages.ts';
 import { GossipWireError, malformed } from '../wire/wire-error.ts';
-import type { NodeReport } from './parts.ts';
+import type { NodeReport } from './node-parts.ts';
 
 export interface IntakeParts {
   readonly report: (report: NodeReport) => void;

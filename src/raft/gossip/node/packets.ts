@@ -1,12 +1,12 @@
 import type { RemoteInfo, Socket } from 'node:dgram';
-import type { Send } from '../core/surface.ts';
+import type { Send } from '../core/gossip-io.ts';
 import type { Endpoint, Message } from '../messages.ts';
-import { encodeMessage } from '../wire/messages.ts';
+import { encodeMessage } from '../wire/message-codec.ts';
 import { decodePacket, encodePacket } from '../wire/packet.ts';
 import { malformed } from '../wire/wire-error.ts';
 import { reportFaults } from './intake.ts';
-import type { Sealing } from './member.ts';
-import type { NodeReport } from './parts.ts';
+import type { Sealing } from './local-member.ts';
+import type { NodeReport } from './node-parts.ts';
 
 export interface PacketsParts {
   readonly sealing: Sealing;

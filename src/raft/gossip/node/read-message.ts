@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../base/clock.ts';
 import type { StreamDecoder } from '../wire/stream-decoder.ts';
-import type { StreamMessage } from '../wire/streams.ts';
+import type { StreamMessage } from '../wire/stream-messages.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
-import { StreamError } from './parts.ts';
+import { StreamError } from './node-parts.ts';
 
 /** Room for two messages of the largest size. The state of 20 controllers takes some kilobytes. */
 const MOST_BYTES_WAITING = 8 * 1024 * 1024;

@@ -3,11 +3,11 @@ import type { Clock } from '../../../base/clock.ts';
 import { hostPort } from '../../../base/ip.ts';
 import type { Endpoint, Ping, PushPull } from '../messages.ts';
 import { streamDecoder } from '../wire/stream-decoder.ts';
-import { encodeStream, type StreamMessage } from '../wire/streams.ts';
+import { encodeStream, type StreamMessage } from '../wire/stream-messages.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
 import { type IntakeParts, takeState } from './intake.ts';
-import type { Sealing } from './member.ts';
-import { StreamError } from './parts.ts';
+import type { Sealing } from './local-member.ts';
+import { StreamError } from './node-parts.ts';
 import { closeAfter, readMessage, streamBudget } from './read-message.ts';
 import { STREAM_MS } from './stream-server.ts';
 

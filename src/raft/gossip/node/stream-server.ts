@@ -1,13 +1,13 @@
 import type { Server, Socket } from 'node:net';
 import type { Clock } from '../../../base/clock.ts';
 import { connectionLimit } from '../../../base/connection-limit.ts';
-import type { Connection } from '../core/surface.ts';
+import type { ConnectionId } from '../core/gossip-io.ts';
 import type { Endpoint } from '../messages.ts';
 import { streamDecoder } from '../wire/stream-decoder.ts';
-import { encodeStream, type StreamMessage } from '../wire/streams.ts';
+import { encodeStream, type StreamMessage } from '../wire/stream-messages.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
-import type { Sealing } from './member.ts';
-import { type DropReason, type NodeReport, StreamError } from './parts.ts';
+import type { Sealing } from './local-member.ts';
+import { type DropReason, type NodeReport, StreamError } from './node-parts.ts';
 import { type ByteBudget, closeAfter, readMessage, streamBudget } from './read-message.ts';
 
 export interface StreamServerParts {
@@ -15,11 +15,11 @@ export interface StreamServerParts {
   readonly clock: Clock;
   readonly report: (report: NodeReport) => void;
   /** The sender only gets an answer if `answer` is called before `heard` returns. */
-  readonly heard: (connection: Connection, from: Endpoint, message: StreamMessage) => void;
+  readonly heard: (connection: ConnectionId, from: Endpoint, message: StreamMessage) => void;
 }
 
 export interface StreamServer extends Disposable {
-  answer(connection: Connection, message: StreamMessage): void;
+  answer(connection: ConnectionId, message: StreamMessage): void;
 }
 
 /** The most connections in all. A member rarely needs more than one at a time. */
@@ -32,7 +32,7 @@ export function streamServer(tcp: Server, parts: StreamServerParts): StreamServe
   const { sealing, clock, report, heard } = parts;
   const connections = connectionLimit(MOST_CONNECTIONS);
   const budget = streamBudget();
-  const waiting = new Map<Connection, Socket>();
+  const waiting = new Map<ConnectionId, Socket>();
   let count = 0;
   const serve = async (socket: Socket) => {
     const connection = count++;

@@ -1,11 +1,11 @@
 import type { Clock } from '../../../base/clock.ts';
-import type { Connection } from '../core/surface.ts';
+import type { ConnectionId } from '../core/gossip-io.ts';
 import type { Endpoint } from '../messages.ts';
-import type { SerfAction } from '../serf/surface.ts';
-import type { StreamMessage } from '../wire/streams.ts';
+import type { SerfAction } from '../serf/serf-io.ts';
+import type { StreamMessage } from '../wire/stream-messages.ts';
 import { handleMessages, type IntakeParts, takeState } from './intake.ts';
 import type { GossipSockets } from './listening.ts';
-import type { Sealing } from './member.ts';
+import type { Sealing } from './local-member.ts';
 import { packets } from './packets.ts';
 import { asking, streamClient } from './stream-client.ts';
 import { streamServer } from './stream-server.ts';
@@ -18,13 +18,13 @@ export interface GossipWireParts extends IntakeParts {
 }
 
 /** The actions that send something. */
-export type SaidAction = Extract<
+export type SendAction = Extract<
   SerfAction,
   { readonly kind: 'send' | 'push-pull' | 'pull' | 'stream-ping' | 'stream-ack' }
 >;
 
 export interface GossipWire extends Disposable {
-  carryOut(action: SaidAction): void;
+  carryOut(action: SendAction): void;
 }
 
 /** Sends messages to other members, and gives theirs to the core, until it is disposed of. */
@@ -33,7 +33,7 @@ export function gossipWire({ udp, tcp }: GossipSockets, parts: GossipWireParts):
   const heard = (from: Endpoint, messages: Parameters<typeof handleMessages>[2]) =>
     handleMessages(parts, from, messages);
   const datagrams = stack.use(packets(udp, { ...parts, heard }));
-  const heardOnStream = (connection: Connection, from: Endpoint, message: StreamMessage) =>
+  const heardOnStream = (connection: ConnectionId, from: Endpoint, message: StreamMessage) =>
     handleStream(parts, connection, from, message);
   const server = stack.use(streamServer(tcp, { ...parts, heard: heardOnStream }));
   const client = stack.use(streamClient(parts));
@@ -59,7 +59,7 @@ export function gossipWire({ udp, tcp }: GossipSockets, parts: GossipWireParts):
 
 function handleStream(
   parts: IntakeParts,
-  connection: Connection,
+  connection: ConnectionId,
   from: Endpoint,
   message: StreamMessage,
 ): void {

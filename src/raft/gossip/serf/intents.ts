@@ -1,13 +1,13 @@
-import { LEFT, type Merged } from '../core/surface.ts';
+import { LEFT, type Merged } from '../core/gossip-io.ts';
 import {
+  broadcastMessage,
   isThere,
-  type Known,
+  type KnownMember,
+  type SerfCoreState,
   type SerfStep,
-  type SerfWorld,
-  say,
-  tellChange,
+  tellSerfChange,
 } from './known-members.ts';
-import type { Join, Leave, SerfState } from './surface.ts';
+import type { Join, Leave, SerfState } from './serf-io.ts';
 
 /**
  * A member has joined. Returns whether that is news, which must be passed on (serf, handleNodeJoinIntent).
@@ -43,7 +43,7 @@ export function handleLeave(step: SerfStep, { kind, time, node }: Leave): boolea
   if (known.status === 'alive') known.status = 'leaving';
   if (known.status === 'failed') {
     known.status = 'left';
-    tellChange(step, 'left', known);
+    tellSerfChange(step, 'left', known);
   }
   return true;
 }
@@ -53,11 +53,11 @@ function sayJoin(step: SerfStep): void {
   const { clock, me } = step.state;
   const join: Join = { kind: 'join', time: clock.increment(), node: me.node };
   handleJoin(step, join);
-  say(step, join);
+  broadcastMessage(step, join);
 }
 
 /** Applies an intent that came before the member itself was known. */
-export function applyIntent({ state }: SerfStep, known: Known): void {
+export function applyIntent({ state }: SerfStep, known: KnownMember): void {
   const intent = state.intents.get(known.node);
   if (intent === undefined) return;
   known.statusTime = intent.time;
@@ -79,12 +79,12 @@ function remember(step: SerfStep, node: string, kind: 'join' | 'leave', time: nu
   return true;
 }
 
-function isOurLeave({ state }: SerfStep, known: Known): boolean {
+function isOurLeave({ state }: SerfStep, known: KnownMember): boolean {
   return known === state.me && state.leaving.kind !== 'no';
 }
 
 /** What this member knows (serf, LocalState). */
-export function ownState({ members, clock }: SerfWorld): SerfState {
+export function ownState({ members, clock }: SerfCoreState): SerfState {
   const all = [...members.values()];
   return {
     time: clock.time,
@@ -127,7 +127,7 @@ export function beginToLeave(step: SerfStep): void {
   const leave = { kind: 'leave', time: state.clock.increment(), node } as const;
   handleLeave(step, leave);
   const others = [...state.members.values()].filter((known) => known !== state.me);
-  if (others.some(isThere)) say(step, leave, INTENT);
+  if (others.some(isThere)) broadcastMessage(step, leave, INTENT);
   else goBelow(step);
 }
 

@@ -1,6 +1,6 @@
 import type { Random } from '../../../base/clock.ts';
+import type { GossipInput } from '../core/gossip-io.ts';
 import type { GossipSettings } from '../core/settings.ts';
-import type { GossipInput } from '../core/surface.ts';
 import type { Endpoint } from '../messages.ts';
 import type {
   SerfAction,
@@ -9,14 +9,14 @@ import type {
   SerfMessage,
   SerfRules,
   SerfStatus,
-} from './surface.ts';
+} from './serf-io.ts';
 
 export interface SerfSettings extends SerfRules {
   readonly gossip: GossipSettings;
   readonly codec: SerfCodec;
 }
 
-export interface Known {
+export interface KnownMember {
   readonly node: string;
   endpoint: Endpoint;
   meta: Uint8Array;
@@ -35,7 +35,7 @@ interface Intent {
 }
 
 /** The progress of leaving. */
-export type Leaving =
+export type LeaveProgress =
   | { readonly kind: 'no' }
   /** First the intent to leave is broadcast, then that this member has left. */
   | { readonly kind: 'intent'; readonly until: number }
@@ -44,18 +44,18 @@ export type Leaving =
   | { readonly kind: 'lingering'; readonly until: number }
   | { readonly kind: 'left' };
 
-export interface SerfWorld {
-  readonly members: Map<string, Known>;
-  readonly me: Known;
+export interface SerfCoreState {
+  readonly members: Map<string, KnownMember>;
+  readonly me: KnownMember;
   readonly intents: Map<string, Intent>;
   readonly clock: LamportClock;
-  leaving: Leaving;
+  leaving: LeaveProgress;
   reconnectAt: number;
 }
 
 /** What a transition works with: the state, what came with the input, and the actions so far. */
 export interface SerfStep {
-  readonly state: SerfWorld;
+  readonly state: SerfCoreState;
   /** Inputs for the memberlist core. */
   readonly below: GossipInput[];
   readonly settings: SerfSettings;
@@ -65,9 +65,9 @@ export interface SerfStep {
   readonly actions: SerfAction[];
 }
 
-export function initialSerf(settings: SerfSettings, now: number): SerfWorld {
+export function initialSerf(settings: SerfSettings, now: number): SerfCoreState {
   const { node, endpoint, meta } = settings.gossip;
-  const me: Known = {
+  const me: KnownMember = {
     node,
     endpoint,
     meta,
@@ -85,20 +85,28 @@ export function initialSerf(settings: SerfSettings, now: number): SerfWorld {
   };
 }
 
-export function tellChange({ actions }: SerfStep, change: SerfChange, known: Known): void {
+export function tellSerfChange(
+  { actions }: SerfStep,
+  change: SerfChange,
+  known: KnownMember,
+): void {
   const { node, endpoint, meta, status } = known;
   actions.push({ kind: 'member', change, member: { node, endpoint, meta, status } });
 }
 
 /** Broadcasts a message. `told` follows with the token. */
-export function say({ settings, below }: SerfStep, message: SerfMessage, token?: string): void {
+export function broadcastMessage(
+  { settings, below }: SerfStep,
+  message: SerfMessage,
+  token?: string,
+): void {
   const payload = settings.codec.encode(message);
   const broadcast = { kind: 'broadcast', payload } as const;
   below.push(token === undefined ? broadcast : { ...broadcast, token });
 }
 
 /** Whether the member is running, as far as is known. */
-export function isThere({ status }: Known): boolean {
+export function isThere({ status }: KnownMember): boolean {
   return status === 'alive' || status === 'leaving';
 }
 

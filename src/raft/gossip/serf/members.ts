@@ -1,8 +1,14 @@
-import type { MemberChange } from '../core/surface.ts';
+import type { MemberChange } from '../core/gossip-io.ts';
 import type { RemoteNode } from '../messages.ts';
 import { applyIntent } from './intents.ts';
-import { isThere, type Known, type SerfStep, type SerfWorld, tellChange } from './known-members.ts';
-import type { SerfRules } from './surface.ts';
+import {
+  isThere,
+  type KnownMember,
+  type SerfCoreState,
+  type SerfStep,
+  tellSerfChange,
+} from './known-members.ts';
+import type { SerfRules } from './serf-io.ts';
 
 /** Takes a change that the layer below reports. */
 export function handleChange(step: SerfStep, change: MemberChange, remote: RemoteNode): void {
@@ -17,35 +23,39 @@ export function handleChange(step: SerfStep, change: MemberChange, remote: Remot
   }
 }
 
-function comeAlive(step: SerfStep, known: Known | undefined, remote: RemoteNode): void {
+function comeAlive(step: SerfStep, known: KnownMember | undefined, remote: RemoteNode): void {
   const { state, now } = step;
   const { node, endpoint, meta } = remote;
   const back = { endpoint, meta, status: 'alive', since: now } as const;
   if (known !== undefined) {
     Object.assign(known, back);
-    return tellChange(step, 'joined', known);
+    return tellSerfChange(step, 'joined', known);
   }
-  const fresh: Known = { ...back, node, status: 'alive', statusTime: 0 };
+  const fresh: KnownMember = { ...back, node, status: 'alive', statusTime: 0 };
   applyIntent(step, fresh);
   state.members.set(node, fresh);
-  tellChange(step, 'joined', fresh);
+  tellSerfChange(step, 'joined', fresh);
 }
 
-function update(step: SerfStep, known: Known | undefined, { endpoint, meta }: RemoteNode): void {
+function update(
+  step: SerfStep,
+  known: KnownMember | undefined,
+  { endpoint, meta }: RemoteNode,
+): void {
   if (known === undefined) return;
   Object.assign(known, { endpoint, meta });
-  tellChange(step, 'updated', known);
+  tellSerfChange(step, 'updated', known);
 }
 
 /**
  * A member that has announced its leaving has left, however it ended. If the announcement was lost, serf counts the
  * member as failed, even if the layer below knows that it left. Here it has left in that case, too.
  */
-function go(step: SerfStep, known: Known | undefined, change: 'left' | 'failed'): void {
+function go(step: SerfStep, known: KnownMember | undefined, change: 'left' | 'failed'): void {
   if (known === undefined || !isThere(known)) return;
   known.status = known.status === 'leaving' ? 'left' : change;
   known.since = step.now;
-  tellChange(step, known.status === 'left' ? 'left' : 'failed', known);
+  tellSerfChange(step, known.status === 'left' ? 'left' : 'failed', known);
 }
 
 /** Forgets members that are long gone (serf, handleReap). */
@@ -55,12 +65,12 @@ export function reap(step: SerfStep): void {
     const at = forgottenAt(known, settings);
     if (known === state.me || at === undefined || at > now) continue;
     state.members.delete(known.node);
-    tellChange(step, 'reaped', known);
+    tellSerfChange(step, 'reaped', known);
   }
 }
 
 /** When a member is forgotten unless it comes back (ms, monotonic). */
-export function forgottenAt({ status, since }: Known, rules: SerfRules): number | undefined {
+export function forgottenAt({ status, since }: KnownMember, rules: SerfRules): number | undefined {
   if (status === 'failed') return since + rules.reconnectTimeoutMs;
   return status === 'left' ? since + rules.tombstoneTimeoutMs : undefined;
 }
@@ -82,6 +92,6 @@ export function reconnect(step: SerfStep): void {
   if (one !== undefined) below.push({ kind: 'join', to: one.endpoint });
 }
 
-function failedOf({ members }: SerfWorld): Known[] {
+function failedOf({ members }: SerfCoreState): KnownMember[] {
   return [...members.values()].filter(({ status }) => status === 'failed');
 }

@@ -1,6 +1,6 @@
 import type { Random } from '../../../base/clock.ts';
-import { createGossipCore, type GossipCore } from '../core/core.ts';
-import type { GossipAction } from '../core/surface.ts';
+import { createGossipCore, type GossipCore } from '../core/gossip-core.ts';
+import type { GossipAction } from '../core/gossip-io.ts';
 import type { PushPull } from '../messages.ts';
 import {
   beginToLeave,
@@ -12,9 +12,14 @@ import {
   leaveOn,
   ownState,
 } from './intents.ts';
-import { initialSerf, type SerfSettings, type SerfStep, type SerfWorld } from './known-members.ts';
+import {
+  initialSerf,
+  type SerfCoreState,
+  type SerfSettings,
+  type SerfStep,
+} from './known-members.ts';
 import { forgottenAt, handleChange, reap, reconnect } from './members.ts';
-import type { SerfAction, SerfInput, SerfMember } from './surface.ts';
+import type { SerfAction, SerfInput, SerfMember } from './serf-io.ts';
 
 /**
  * A member by the rules of hashicorp/serf, a layer above memberlist. It distinguishes members that left from members
@@ -106,7 +111,7 @@ function handleMessage(step: SerfStep, payload: Uint8Array): void {
 }
 
 function nextWake(
-  state: SerfWorld,
+  state: SerfCoreState,
   settings: SerfSettings,
   below: number | undefined,
 ): number | undefined {

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { Message } from '../messages.ts';
 import { ENCRYPTION_BYTES, type Keyring, open, type ReplayFilter, seal } from './keyring.ts';
-import { decodeMessage, MESSAGE_TYPE } from './messages.ts';
+import { decodeMessage, MESSAGE_TYPE } from './message-codec.ts';
 import { GossipWireError, malformed } from './wire-error.ts';
 
 const LONGEST_LABEL = 255;
@@ -122,18 +122,18 @@ function unwrap(packet: Uint8Array, { label, keyring, replays }: Envelope): Uint
   return checked;
 }
 
-interface Parts {
+interface CompoundParts {
   readonly parts: readonly Uint8Array[];
   readonly isCut: boolean;
 }
 
 /** Splits a compound message. Nested and compressed ones are refused, because controllers send none. */
-function unpack(body: Uint8Array): Parts {
+function unpack(body: Uint8Array): CompoundParts {
   return body[0] === MESSAGE_TYPE.compound ? split(body) : { parts: [body], isCut: false };
 }
 
 /** If the packet is cut, the complete messages are still used, as in memberlist. */
-function split(plain: Uint8Array): Parts {
+function split(plain: Uint8Array): CompoundParts {
   const count = plain[1] ?? 0;
   const view = new DataView(plain.buffer, plain.byteOffset, plain.byteLength);
   if (plain.length < 2 + 2 * count) throw malformed('the lengths of its messages are truncated');

@@ -1,8 +1,8 @@
 import { MsgpackReader } from '../../msgpack/reader.ts';
 import { arrayOf, bool, type Field, mapOf, struct, text, uint64 } from '../../msgpack/struct.ts';
 import { MsgpackWriter } from '../../msgpack/writer.ts';
-import type { SerfMessage, SerfState } from '../serf/surface.ts';
-import { named } from './messages.ts';
+import type { SerfMessage, SerfState } from '../serf/serf-io.ts';
+import { requireName } from './message-codec.ts';
 import { GossipWireError, malformed, reading } from './wire-error.ts';
 
 // The structs of serf's messages.go. Go reads any number of items. These limits are far above what a cluster of
@@ -73,7 +73,7 @@ export function decodeSerfMessage(payload: Uint8Array): SerfMessage | undefined 
   const struct = type === SERF_TYPE.join ? joinStruct : leaveStruct;
   const read = () => struct.read(new MsgpackReader(payload, 1));
   const { LTime, Node } = reading(`serf's type ${type}`, read);
-  return { kind: type === SERF_TYPE.join ? 'join' : 'leave', time: LTime, node: named(Node) };
+  return { kind: type === SERF_TYPE.join ? 'join' : 'leave', time: LTime, node: requireName(Node) };
 }
 
 /** The user state of a push/pull. */

@@ -1,6 +1,6 @@
 import { type InputBuffer, inputBuffer } from '../../msgpack/input-buffer.ts';
 import { open } from './keyring.ts';
-import { MESSAGE_TYPE } from './messages.ts';
+import { MESSAGE_TYPE } from './message-codec.ts';
 import { type Envelope, labelHeader, withoutLabel } from './packet.ts';
 import {
   type BodyReader,
@@ -9,8 +9,8 @@ import {
   MOST_STREAM_BYTES,
   type StreamEnd,
   type StreamMessage,
-} from './streams.ts';
-import { GossipWireError, malformed, readIfComplete } from './wire-error.ts';
+} from './stream-messages.ts';
+import { GossipWireError, malformed, readGossipIfComplete } from './wire-error.ts';
 
 export interface StreamDecoder {
   /**
@@ -59,7 +59,7 @@ function advance(
     case 'type':
       return takeType(input, envelope);
     case 'body':
-      return readIfComplete('a stream', () => stage.read(input.bytes()));
+      return readGossipIfComplete('a stream', () => stage.read(input.bytes()));
     case 'encrypted':
       return readEncrypted(input.bytes(), envelope);
   }
@@ -111,7 +111,7 @@ function readWhole(plain: Uint8Array): StreamMessage {
   const [type] = plain;
   if (type === undefined) throw malformed('no message');
   const read = bodyReader(type);
-  const message = readIfComplete('a stream', () => read(plain.subarray(1)));
+  const message = readGossipIfComplete('a stream', () => read(plain.subarray(1)));
   if (message === undefined) throw malformed('the message is truncated');
   return message;
 }

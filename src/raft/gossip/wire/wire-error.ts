@@ -51,7 +51,7 @@ export function reading<T>(what: string, read: () => T): T {
  * The result of `read`. Undefined: the message is not complete yet.
  * @throws GossipWireError instead of MsgpackError
  */
-export function readIfComplete<T>(what: string, read: () => T): T | undefined {
+export function readGossipIfComplete<T>(what: string, read: () => T): T | undefined {
   return reading(what, () => {
     try {
       return read();

@@ -3,8 +3,8 @@ import type { TestContext } from 'node:test';
 import { systemClock, systemRandom } from '../../../../src/base/clock.ts';
 import { hostPort } from '../../../../src/base/ip.ts';
 import { startGossipNode } from '../../../../src/raft/gossip/node/gossip-node.ts';
-import type { GossipNodeParts, NodeReport } from '../../../../src/raft/gossip/node/parts.ts';
-import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/surface.ts';
+import type { GossipNodeParts, NodeReport } from '../../../../src/raft/gossip/node/node-parts.ts';
+import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/serf-io.ts';
 import { decodeTags, encodeTags } from '../../../../src/raft/gossip/wire/serf-codec.ts';
 import { freePort } from '../../real/process/free-port.ts';
 

@@ -2,7 +2,7 @@ import type {
   SerfCodec,
   SerfMessage,
   SerfState,
-} from '../../../../src/raft/gossip/serf/surface.ts';
+} from '../../../../src/raft/gossip/serf/serf-io.ts';
 import { bytes, textOf } from './message-text.ts';
 
 /**

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { campaignPolicy, type Situation } from '../../../../src/raft/election/campaign-policy.ts';
+import {
+  type CampaignFacts,
+  campaignPolicy,
+} from '../../../../src/raft/election/campaign-policy.ts';
 import { aRaftStatus } from '../../../support/raft/raft-status.ts';
 
 const CLUSTER = { id: 'c1', epoch: 2 };
 const CANDIDATE = 'candidate';
 
 /** A confirmed leader that knows another server which could take over. */
-function leading(but: Partial<Situation> = {}): Situation {
+function leading(but: Partial<CampaignFacts> = {}): CampaignFacts {
   const peers = [{ id: CANDIDATE, match: 7, contactAt: 0 }];
   const status = aRaftStatus({ role: 'leader', term: 5, leadsUntil: 1e9, peers });
   return {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { discovery } from '../../../../src/raft/election/discovery.ts';
-import type { SerfMember, SerfStatus } from '../../../../src/raft/gossip/serf/surface.ts';
+import type { SerfMember, SerfStatus } from '../../../../src/raft/gossip/serf/serf-io.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const US = '192.0.2.1';

@@ -7,7 +7,7 @@ import {
   encodeDescription,
   type SelfDescription,
 } from '../../../../src/raft/election/self-description.ts';
-import type { SerfMember } from '../../../../src/raft/gossip/serf/surface.ts';
+import type { SerfMember } from '../../../../src/raft/gossip/serf/serf-io.ts';
 import { encodeTags } from '../../../../src/raft/gossip/wire/serf-codec.ts';
 
 const ID = '4c53b5a4-7f4e-4c5c-9d4e-8d0a3f6f1a55';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeDescription } from '../../../../src/raft/election/self-description.ts';
-import type { SerfMember, SerfStatus } from '../../../../src/raft/gossip/serf/surface.ts';
+import type { SerfMember, SerfStatus } from '../../../../src/raft/gossip/serf/serf-io.ts';
 import { type MembersFacts, membersView } from '../../../../src/raft/members/members-of.ts';
 import { aRaftStatus } from '../../../support/raft/raft-status.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { FinalKubeError } from '../../../../src/kube/api/kube-error.ts';
 import { RaftWireError } from '../../../../src/raft/consensus/wire/header.ts';
 import type { RaftElectionReport, ShapeReport } from '../../../../src/raft/election/reports.ts';
-import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/surface.ts';
+import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/serf-io.ts';
 import { reportCluster } from '../../../../src/raft/reports/report-cluster.ts';
 import { createMetrics } from '../../../../src/telemetry/metrics/metrics.ts';
 import { otherMember } from '../../../support/raft/raft-election.ts';

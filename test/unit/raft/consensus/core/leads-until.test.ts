@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createRaft, type Raft } from '../../../../../src/raft/consensus/core/raft-core.ts';
 import {
   DEFAULT_SETTINGS,
   type RaftInput,
   type RaftOutput,
-} from '../../../../../src/raft/consensus/core/io.ts';
-import { createRaft, type Raft } from '../../../../../src/raft/consensus/core/raft.ts';
-import type { Response } from '../../../../../src/raft/consensus/messages.ts';
+} from '../../../../../src/raft/consensus/core/raft-io.ts';
+import type { Response } from '../../../../../src/raft/consensus/raft-messages.ts';
 import { toConfiguration } from '../../../../support/rules/raft.ts';
 
 /** Server `a` among these voters. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
+import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/raft-io.ts';
 import { heartbeatOf } from '../../../../../src/raft/consensus/core/replicating.ts';
 import { TransportError } from '../../../../../src/raft/consensus/transport/connection.ts';
 import { agreeTo } from '../transport/rig.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
+import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/raft-io.ts';
 import { heartbeatOf } from '../../../../../src/raft/consensus/core/replicating.ts';
 import { aLeader, aNode, SlowDisk, type TestNode, World } from './rig.ts';
 

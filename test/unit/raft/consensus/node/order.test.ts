@@ -5,7 +5,7 @@ import type {
   AppendEntries,
   Request,
   Response,
-} from '../../../../../src/raft/consensus/messages.ts';
+} from '../../../../../src/raft/consensus/raft-messages.ts';
 import { openStorage } from '../../../../../src/raft/consensus/storage/storage.ts';
 import { toConfiguration } from '../../../../support/rules/raft.ts';
 import { agreeTo } from '../transport/rig.ts';

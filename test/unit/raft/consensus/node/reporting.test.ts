@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
+import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/raft-io.ts';
 import { agreeTo } from '../transport/rig.ts';
 import { aLeader, World } from './rig.ts';
 

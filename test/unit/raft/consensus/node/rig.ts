@@ -1,11 +1,11 @@
 import { mock } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/io.ts';
-import type { Request, Response } from '../../../../../src/raft/consensus/messages.ts';
+import { DEFAULT_SETTINGS } from '../../../../../src/raft/consensus/core/raft-io.ts';
 import { startRaftNode } from '../../../../../src/raft/consensus/node/raft-node.ts';
 import type {
   RaftNodeParts,
   RaftNodeReport,
-} from '../../../../../src/raft/consensus/node/running.ts';
+} from '../../../../../src/raft/consensus/node/running-node.ts';
+import type { Request, Response } from '../../../../../src/raft/consensus/raft-messages.ts';
 import { openStorage, type Storage } from '../../../../../src/raft/consensus/storage/storage.ts';
 import type { StorageError } from '../../../../../src/raft/consensus/storage/storage-error.ts';
 import { raftClient } from '../../../../../src/raft/consensus/transport/raft-client.ts';

@@ -1,9 +1,9 @@
-import type { Entry, Snapshot } from '../../../../../src/raft/consensus/messages.ts';
+import type { Entry, Snapshot } from '../../../../../src/raft/consensus/raft-messages.ts';
 import {
-  type Change,
-  changed,
   type KeptState,
   NOTHING_KEPT,
+  type StateChange,
+  withChange,
 } from '../../../../../src/raft/consensus/storage/kept-state.ts';
 
 const configuration = {
@@ -24,20 +24,20 @@ export function aSnapshot(lastIndex: number, lastTerm: number, size = 20): Snaps
 export function someChanges(
   count: number,
   random: () => number,
-): { changes: Change[]; states: KeptState[] } {
-  const changes: Change[] = [];
+): { changes: StateChange[]; states: KeptState[] } {
+  const changes: StateChange[] = [];
   const states = [NOTHING_KEPT];
   let state = NOTHING_KEPT;
   while (changes.length < count) {
     const change = aChange(state, random);
-    state = changed(state, change);
+    state = withChange(state, change);
     changes.push(change);
     states.push(state);
   }
   return { changes, states };
 }
 
-function aChange(state: KeptState, random: () => number): Change {
+function aChange(state: KeptState, random: () => number): StateChange {
   const { hardState, snapshot, entries } = state;
   const last = entries.at(-1)?.index ?? snapshot?.lastIndex ?? 0;
   const first = entries[0]?.index ?? last + 1;

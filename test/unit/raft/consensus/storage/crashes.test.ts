@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { Change } from '../../../../../src/raft/consensus/storage/kept-state.ts';
+import type { StateChange } from '../../../../../src/raft/consensus/storage/kept-state.ts';
 import { openStorage } from '../../../../../src/raft/consensus/storage/storage.ts';
 import { type SimFolder, simFolder } from '../../../../support/raft/sim-folder.ts';
 import { seededRandom } from '../../../../support/seeded-random.ts';
@@ -59,7 +59,7 @@ async function survives(seed: number, stop: number): Promise<boolean> {
 
 async function run(
   folder: SimFolder,
-  changes: readonly Change[],
+  changes: readonly StateChange[],
   atOnce: number,
 ): Promise<{ serverId: string | undefined; done: number }> {
   let serverId: string | undefined;

@@ -10,7 +10,7 @@ import {
 } from 'node:tls';
 import { TransportError } from '../../../../../src/raft/consensus/transport/connection.ts';
 import {
-  type Keyring,
+  type PskKeyring,
   pskOf,
   pskStreams,
 } from '../../../../../src/raft/consensus/transport/psk-streams.ts';
@@ -41,7 +41,7 @@ test('a client with the key gets answers, also to a snapshot', async (t) => {
   assert.deepEqual(reports, []);
 });
 
-const ROTATION: readonly (readonly [what: string, client: Keyring, server: Keyring])[] = [
+const ROTATION: readonly (readonly [what: string, client: PskKeyring, server: PskKeyring])[] = [
   ['the new key is added behind the old one, here first', [OLD, NEW], [OLD]],
   ['the new key is added behind the old one, there first', [OLD], [OLD, NEW]],
   ['the new key is used here first', [NEW, OLD], [OLD, NEW]],
@@ -57,7 +57,7 @@ for (const [what, clientKeys, serverKeys] of ROTATION) {
 }
 
 test('a removed key is refused from the next connection on', async (t) => {
-  let keys: Keyring = [NEW, OLD];
+  let keys: PskKeyring = [NEW, OLD];
   const { address, reports } = await aServer(t, { streams: pskStreams(() => keys, CLUSTER) });
   await within('the answer', aClient(t, { streams }).send(address, heartbeat));
   keys = [NEW];

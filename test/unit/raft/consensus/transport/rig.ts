@@ -9,7 +9,7 @@ import type {
   AppendEntries,
   Request,
   Response,
-} from '../../../../../src/raft/consensus/messages.ts';
+} from '../../../../../src/raft/consensus/raft-messages.ts';
 import type { TransportError } from '../../../../../src/raft/consensus/transport/connection.ts';
 import {
   type RaftClient,

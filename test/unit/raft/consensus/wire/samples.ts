@@ -4,7 +4,7 @@ import type {
   Configuration,
   Request,
   Response,
-} from '../../../../../src/raft/consensus/messages.ts';
+} from '../../../../../src/raft/consensus/raft-messages.ts';
 import type { Sender } from '../../../../../src/raft/consensus/wire/header.ts';
 
 // The messages that test/go/raft-wire/main.go records, with the same names.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NodeReport } from '../../../../../src/raft/gossip/node/parts.ts';
+import type { NodeReport } from '../../../../../src/raft/gossip/node/node-parts.ts';
 import { LOOPBACK } from '../../../../support/raft/gossip/live-node.ts';
 import { seededRandom } from '../../../../support/seeded-random.ts';
 import { recorded } from '../wire/recorded.ts';

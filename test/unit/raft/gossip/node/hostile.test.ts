@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { connect, type Socket as Stream } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { Message } from '../../../../../src/raft/gossip/messages.ts';
-import { VERSIONS } from '../../../../../src/raft/gossip/node/member.ts';
-import { encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
+import { VERSIONS } from '../../../../../src/raft/gossip/node/local-member.ts';
+import { encodeMessage } from '../../../../../src/raft/gossip/wire/message-codec.ts';
 import type { Envelope } from '../../../../../src/raft/gossip/wire/packet.ts';
 import { encodeSerfMessage } from '../../../../../src/raft/gossip/wire/serf-codec.ts';
-import { MOST_STREAM_BYTES } from '../../../../../src/raft/gossip/wire/streams.ts';
+import { MOST_STREAM_BYTES } from '../../../../../src/raft/gossip/wire/stream-messages.ts';
 import {
   aGossipKey,
   aLiveNode,

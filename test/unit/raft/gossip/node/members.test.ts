@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import type { NodeRules } from '../../../../../src/raft/gossip/node/member.ts';
+import type { NodeRules } from '../../../../../src/raft/gossip/node/local-member.ts';
 import type { Keyring } from '../../../../../src/raft/gossip/wire/keyring.ts';
 import {
   aGossipKey,

@@ -5,16 +5,19 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { TestContext } from 'node:test';
 import type { Message, Ping } from '../../../../../src/raft/gossip/messages.ts';
-import type { GossipNodeParts } from '../../../../../src/raft/gossip/node/parts.ts';
+import type { GossipNodeParts } from '../../../../../src/raft/gossip/node/node-parts.ts';
 import { type Keyring, NONCE_BYTES } from '../../../../../src/raft/gossip/wire/keyring.ts';
-import { encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
+import { encodeMessage } from '../../../../../src/raft/gossip/wire/message-codec.ts';
 import {
   decodePacket,
   type Envelope,
   encodePacket,
 } from '../../../../../src/raft/gossip/wire/packet.ts';
 import { streamDecoder } from '../../../../../src/raft/gossip/wire/stream-decoder.ts';
-import { encodeStream, type StreamMessage } from '../../../../../src/raft/gossip/wire/streams.ts';
+import {
+  encodeStream,
+  type StreamMessage,
+} from '../../../../../src/raft/gossip/wire/stream-messages.ts';
 import {
   aGossipKey,
   aLiveNode,

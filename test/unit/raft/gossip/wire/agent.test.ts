@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
+import { encodeMessage } from '../../../../../src/raft/gossip/wire/message-codec.ts';
 import {
   decodePacket,
   type Envelope,

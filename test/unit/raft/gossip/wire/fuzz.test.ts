@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
 import type { Random } from '../../../../../src/base/clock.ts';
 import { NONCE_BYTES, open, seal } from '../../../../../src/raft/gossip/wire/keyring.ts';
-import { decodeMessage, encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
+import { decodeMessage, encodeMessage } from '../../../../../src/raft/gossip/wire/message-codec.ts';
 import {
   decodePacket,
   type Envelope,

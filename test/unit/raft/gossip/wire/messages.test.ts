@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { decodeMessage, encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
+import { decodeMessage, encodeMessage } from '../../../../../src/raft/gossip/wire/message-codec.ts';
 import { MsgpackWriter } from '../../../../../src/raft/msgpack/writer.ts';
 import { NAMED_MESSAGES } from './named-messages.ts';
 import { namesOf, recorded, wireError } from './recorded.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { Message } from '../../../../../src/raft/gossip/messages.ts';
 import { NONCE_BYTES } from '../../../../../src/raft/gossip/wire/keyring.ts';
-import { encodeMessage } from '../../../../../src/raft/gossip/wire/messages.ts';
+import { encodeMessage } from '../../../../../src/raft/gossip/wire/message-codec.ts';
 import {
   decodePacket,
   type Envelope,

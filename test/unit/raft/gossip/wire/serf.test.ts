@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { SerfMessage, SerfState } from '../../../../../src/raft/gossip/serf/surface.ts';
+import type { SerfMessage, SerfState } from '../../../../../src/raft/gossip/serf/serf-io.ts';
 import {
   decodeSerfMessage,
   decodeSerfState,

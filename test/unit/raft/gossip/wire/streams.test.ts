@@ -10,7 +10,7 @@ import {
   MOST_STREAM_BYTES,
   type StreamEnd,
   type StreamMessage,
-} from '../../../../../src/raft/gossip/wire/streams.ts';
+} from '../../../../../src/raft/gossip/wire/stream-messages.ts';
 import { MsgpackWriter } from '../../../../../src/raft/msgpack/writer.ts';
 import { BOTH, KEY_TWO, KEYED, LABELLED, namesOf, PLAIN, recorded, wireError } from './recorded.ts';
 

@@ -1,16 +1,16 @@
-import type { Configuration, ServerInfo } from '../messages.ts';
+import type { Configuration, ServerInfo } from '../raft-messages.ts';
 import { findServer, votersOf } from './configuration.ts';
-import type { Change, Refusal } from './io.ts';
 import { followConfiguration } from './leading.ts';
 import { lastIndexOf } from './log.ts';
+import type { ConfChange, Refusal } from './raft-io.ts';
 import { replicate } from './replicating.ts';
-import { appendEntries, type Leading, type RaftState, type Step } from './roles.ts';
+import { appendEntries, type Leading, type RaftState, type RaftStep } from './roles.ts';
 
 /**
  * Changes one server at a time, so that every majority before and after the change share a server. The change is in
  * force as soon as it is appended (Raft's dissertation, 4.1).
  */
-export function change(step: Step, asked: Change): void {
+export function proposeConfChange(step: RaftStep, asked: ConfChange): void {
   const { state, output } = step;
   const { role } = state;
   const refused = refusalOf(state) ?? refusalOfChange(state.configuration.configuration, asked);
@@ -36,7 +36,7 @@ export function refusalOf({ role, commit, configuration }: RaftState): Refusal |
   return configuration.index > commit ? 'change-pending' : undefined;
 }
 
-function refusalOfChange(configuration: Configuration, asked: Change): Refusal | undefined {
+function refusalOfChange(configuration: Configuration, asked: ConfChange): Refusal | undefined {
   const server = findServer(configuration, asked.id);
   if (asked.kind === 'add') return server?.address === asked.address ? 'unchanged' : undefined;
   if (server === undefined) return 'unknown-server';
@@ -46,7 +46,7 @@ function refusalOfChange(configuration: Configuration, asked: Change): Refusal |
   return asked.kind === 'demote' ? 'unchanged' : undefined;
 }
 
-function changed({ servers }: Configuration, asked: Change): Configuration {
+function changed({ servers }: Configuration, asked: ConfChange): Configuration {
   const others = servers.filter(({ id }) => id !== asked.id);
   if (asked.kind === 'remove') return { servers: others };
   if (asked.kind === 'add' && others.length === servers.length) {
@@ -57,13 +57,13 @@ function changed({ servers }: Configuration, asked: Change): Configuration {
   return { servers: servers.map(change) };
 }
 
-function edited(server: ServerInfo, asked: Change): ServerInfo {
+function edited(server: ServerInfo, asked: ConfChange): ServerInfo {
   if (asked.kind === 'add') return { ...server, address: asked.address };
   return { ...server, suffrage: asked.kind === 'promote' ? 'voter' : 'nonvoter' };
 }
 
 /** Sends the removed server a last append, so that it may learn of its removal. */
-function tellRemoved(step: Step, { peers }: Leading, id: string): void {
+function tellRemoved(step: RaftStep, { peers }: Leading, id: string): void {
   const peer = peers.get(id);
   if (peer !== undefined) replicate(step, peer);
 }

@@ -1,22 +1,22 @@
-import type { ClusterName } from '../consensus/messages.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import { planBootstrap, type Signs, trackSigns } from './bootstrapping.ts';
+import type { ClusterAction, ClusterInput, ClusterSettings, Description } from './cluster-io.ts';
 import {
   type Ask,
   type ClusterState,
+  type ClusterStep,
   folderIfOpen,
   hasData,
-  initialState,
+  initialClusterState,
   isSameCluster,
   leads,
   leaseSays,
   report,
-  type Step,
   scheduleWake,
 } from './cluster-view.ts';
-import { begin, see, takeAnswer } from './lease-requests.ts';
-import { leave, planEnd } from './leaving.ts';
-import { planChange } from './members.ts';
-import type { ClusterAction, ClusterInput, ClusterSettings, Description } from './messages.ts';
+import { beginRequest, observeLease, takeLeaseAnswer } from './lease-requests.ts';
+import { leaveCluster, planEnd } from './leaving.ts';
+import { planChange } from './server-changes.ts';
 import { opened, rememberData, serve, takeStatus } from './serving.ts';
 
 /**
@@ -35,18 +35,18 @@ export function createClusterCore(
   settings: ClusterSettings,
   kept: ClusterName | undefined,
 ): ClusterCore {
-  const state = initialState(kept);
+  const state = initialClusterState(kept);
   return {
     step(input, now, random) {
       if (state.hasLeft) return [];
-      const step: Step = { state, settings, now, random, actions: [] };
+      const step: ClusterStep = { state, settings, now, random, actions: [] };
       state.wakeAt = Number.POSITIVE_INFINITY;
       take(step, input);
       rememberData(step);
       serve(step);
       describe(step);
       tend(step);
-      leave(step);
+      leaveCluster(step);
       write(step);
       return step.actions;
     },
@@ -56,13 +56,13 @@ export function createClusterCore(
   };
 }
 
-function take(step: Step, input: ClusterInput): void {
+function take(step: ClusterStep, input: ClusterInput): void {
   const { state, settings, now } = step;
   switch (input.kind) {
     case 'wake':
       return;
     case 'seen':
-      return see(step, input.sight);
+      return observeLease(step, input.sight);
     case 'pods':
       state.pods = input.ips && new Set(input.ips);
       return;
@@ -77,7 +77,7 @@ function take(step: Step, input: ClusterInput): void {
       state.leaving ??= { since: now, offeredAt: Number.NEGATIVE_INFINITY };
       return;
     default:
-      return takeAnswer(step, input);
+      return takeLeaseAnswer(step, input);
   }
 }
 
@@ -85,7 +85,7 @@ function take(step: Step, input: ClusterInput): void {
 const ASKED_MS = 500;
 
 /** Requests the next change of the servers. Raft allows one at a time. */
-function tend(step: Step): void {
+function tend(step: ClusterStep): void {
   const { state, now, actions } = step;
   const { raft, asked } = state;
   const folder = folderIfOpen(state);
@@ -101,17 +101,17 @@ function tend(step: Step): void {
   report(step, { kind: 'changing', change });
 }
 
-function write(step: Step): void {
+function write(step: ClusterStep): void {
   const { state } = step;
   const signs = trackSigns(step, leaseSays(state));
   if (state.hasLeft || state.request !== undefined) return;
   scheduleWake(step, state.pausedUntil);
   if (step.now < state.pausedUntil) return;
   const ask = planRequest(step, signs);
-  if (ask !== undefined) begin(step, ask);
+  if (ask !== undefined) beginRequest(step, ask);
 }
 
-function planRequest(step: Step, signs: Signs): Ask | undefined {
+function planRequest(step: ClusterStep, signs: Signs): Ask | undefined {
   const { readAt } = step.state;
   if (readAt !== undefined) {
     scheduleWake(step, readAt);
@@ -120,7 +120,7 @@ function planRequest(step: Step, signs: Signs): Ask | undefined {
   return repair(step) ?? planEnd(step) ?? planBootstrap(step, signs);
 }
 
-function describe({ state, actions }: Step): void {
+function describe({ state, actions }: ClusterStep): void {
   const description = descriptionOf(state);
   if (state.described !== undefined && isSame(description, state.described)) return;
   state.described = description;
@@ -147,7 +147,7 @@ function descriptionOf(state: ClusterState): Description {
 }
 
 /** A leader repairs a Lease that is missing, damaged or outdated, and refutes that its cluster is lost. */
-function repair({ state }: Step): Ask | undefined {
+function repair({ state }: ClusterStep): Ask | undefined {
   const folder = folderIfOpen(state);
   if (!leads(state) || folder === undefined) return undefined;
   const { cluster } = folder;

@@ -209,7 +209,7 @@ function decodeAccusation(reader: MsgpackReader) {
   const fields = accusationStruct.read(reader);
   return {
     incarnation: fields.Incarnation,
-    node: named(fields.Node),
+    node: requireName(fields.Node),
     from: fields.From,
   };
 }
@@ -219,7 +219,7 @@ function decodeAlive(reader: MsgpackReader): Alive {
   return {
     kind: 'alive',
     incarnation: fields.Incarnation,
-    node: named(fields.Node),
+    node: requireName(fields.Node),
     endpoint: readEndpoint(fields.Addr, fields.Port),
     meta: readMeta(fields.Meta),
     versions: readVersions(fields.Vsn),
@@ -227,7 +227,7 @@ function decodeAlive(reader: MsgpackReader): Alive {
 }
 
 /** Only a ping may lack a name. */
-export function named(node: string): string {
+export function requireName(node: string): string {
   if (node === '') throw malformed('a member without a name');
   return node;
 }

@@ -2,16 +2,16 @@ import type { Server } from 'node:net';
 import type { Clock, Random } from '../../../base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../../base/driver.ts';
 import { messageOf } from '../../../base/errors.ts';
+import { createRaft, type Raft } from '../core/raft-core.ts';
 import type {
   OutgoingRequest,
   PeerStatus,
   RaftInput,
+  RaftResult,
   RaftSettings,
   RaftStatus,
-  Result,
-} from '../core/io.ts';
-import { createRaft, type Raft } from '../core/raft.ts';
-import type { Response } from '../messages.ts';
+} from '../core/raft-io.ts';
+import type { Response } from '../raft-messages.ts';
 import type { KeptState } from '../storage/kept-state.ts';
 import type { Storage } from '../storage/storage.ts';
 import { StorageError } from '../storage/storage-error.ts';
@@ -51,7 +51,7 @@ export type RaftNodeReport =
   | { readonly kind: 'unanswered'; readonly to: string; readonly error: unknown };
 
 /** The core, and the parts that run it. */
-export interface Running {
+export interface RunningNode {
   readonly parts: RaftNodeParts;
   readonly raft: Raft;
   readonly client: RaftClient;
@@ -69,12 +69,12 @@ export interface Running {
 const NO_DATA = new Uint8Array();
 const HALTED = 'this server has stopped';
 
-export function createRunning(parts: RaftNodeParts, kept: KeptState): Running {
+export function createRunningNode(parts: RaftNodeParts, kept: KeptState): RunningNode {
   const { storage, streams, clock, random, settings, address } = parts;
   const id = storage.serverId;
   const raft = createRaft({ ...settings, id }, kept, clock.now(), random());
   const calls = createCalls();
-  const running: Running = {
+  const running: RunningNode = {
     parts,
     raft,
     calls,
@@ -87,7 +87,7 @@ export function createRunning(parts: RaftNodeParts, kept: KeptState): Running {
       // After an election timeout, an answer is too late to matter.
       timeoutMs: settings.electionMaxMs,
     }),
-    timer: wakeTimer(clock, () => feed(running, { kind: 'wake' })),
+    timer: wakeTimer(clock, () => feedRaft(running, { kind: 'wake' })),
     put: outbox({
       term: kept.hardState.term,
       save: (change) => storage.save(change),
@@ -105,7 +105,7 @@ export function createRunning(parts: RaftNodeParts, kept: KeptState): Running {
 }
 
 /** Gives the core an input, and carries out its output. Undefined if the node has stopped. */
-export function feed(running: Running, input: RaftInput): Result | undefined {
+export function feedRaft(running: RunningNode, input: RaftInput): RaftResult | undefined {
   const { raft, parts, put } = running;
   if (hasHalted(running)) return undefined;
   const output = raft.step(input, parts.clock.now(), parts.random());
@@ -120,22 +120,22 @@ export function feed(running: Running, input: RaftInput): Result | undefined {
   return output.result;
 }
 
-export function wakeInTime({ raft, timer }: Running): void {
+export function wakeInTime({ raft, timer }: RunningNode): void {
   const at = raft.nextWake();
   timer.set(at === Number.POSITIVE_INFINITY ? undefined : at);
 }
 
 /** Makes a snapshot when the log is long. It has no data, because there is no state besides the configuration. */
-function compactIfLong(running: Running): void {
+function compactIfLong(running: RunningNode): void {
   const { raft, parts } = running;
   const { commit, snapshotIndex } = raft.status();
   if (commit - snapshotIndex <= 2 * parts.settings.trailingEntries) return;
-  feed(running, { kind: 'compact', index: commit, data: NO_DATA });
+  feedRaft(running, { kind: 'compact', index: commit, data: NO_DATA });
 }
 
 /** Reports a changed status, but never during a call of the owner. */
-function tell(running: Running): void {
-  const status = statusOf(running);
+function tell(running: RunningNode): void {
+  const status = nodeStatusOf(running);
   const { settings, changed } = running.parts;
   if (!isNews(running.told, status, settings.electionMinMs)) return;
   running.told = status;
@@ -144,7 +144,7 @@ function tell(running: Running): void {
   });
 }
 
-export function statusOf(running: Running): RaftStatus {
+export function nodeStatusOf(running: RunningNode): RaftStatus {
   const status = running.raft.status();
   if (hasHalted(running)) return atRest(status);
   const isBelieved = running.believedTerm === status.term;
@@ -165,36 +165,36 @@ function atRest(status: RaftStatus): RaftStatus {
   };
 }
 
-function send(running: Running, { id, to, address, request }: OutgoingRequest): void {
+function send(running: RunningNode, { id, to, address, request }: OutgoingRequest): void {
   if (hasHalted(running)) return;
   const failed = (error: unknown) => {
     if (hasHalted(running)) return;
     running.parts.report({ kind: 'unanswered', to, error });
-    feed(running, { kind: 'failed', id });
+    feedRaft(running, { kind: 'failed', id });
   };
   void running.client.send(address, request).then(({ from, response }) => {
-    feed(running, { kind: 'answered', id, from: from.id || undefined, response });
+    feedRaft(running, { kind: 'answered', id, from: from.id || undefined, response });
   }, failed);
 }
 
 /** @throws when it halts before it has answered */
 export async function answer(
-  running: Running,
+  running: RunningNode,
   { from, request }: ReceivedRequest,
 ): Promise<Response> {
   if (hasHalted(running)) throw new Error(HALTED);
   return running.calls.ask(request, (call) => {
     // hashicorp/raft before 1.3 sends no id, and uses addresses instead.
-    feed(running, { kind: 'request', from: from.id || from.address, call, request });
+    feedRaft(running, { kind: 'request', from: from.id || from.address, call, request });
   });
 }
 
-export function hasHalted({ closing }: Running): boolean {
+export function hasHalted({ closing }: RunningNode): boolean {
   return closing !== undefined;
 }
 
 /** Stops everything. Resolves when the storage is closed, even after an error. */
-export function halt(running: Running): Promise<void> {
+export function halt(running: RunningNode): Promise<void> {
   if (running.closing !== undefined) return running.closing;
   const { timer, server, client, calls, parts } = running;
   running.closing = parts.storage.close().catch(() => undefined);
@@ -205,7 +205,7 @@ export function halt(running: Running): Promise<void> {
   return running.closing;
 }
 
-function fail(running: Running, cause: unknown): void {
+function fail(running: RunningNode, cause: unknown): void {
   if (hasHalted(running)) return;
   void halt(running);
   running.parts.failed(

@@ -17,11 +17,11 @@ import {
   decodePing,
   encodeMessage,
   MESSAGE_TYPE,
-  named,
   nodeStateStruct,
   pushPullStruct,
+  requireName,
   userStruct,
-} from './messages.ts';
+} from './message-codec.ts';
 import { type Envelope, labelHeader } from './packet.ts';
 import { GossipWireError, malformed } from './wire-error.ts';
 
@@ -222,7 +222,7 @@ function readNode(reader: MsgpackReader): RemoteNode | undefined {
   const fields = nodeStateStruct.read(reader);
   try {
     return {
-      node: named(fields.Name),
+      node: requireName(fields.Name),
       endpoint: readEndpoint(fields.Addr, fields.Port),
       meta: readMeta(fields.Meta),
       incarnation: fields.Incarnation,

@@ -1,14 +1,20 @@
-import type { Request, Response } from '../messages.ts';
+import type { Request, Response } from '../raft-messages.ts';
 import type { KeptState } from '../storage/kept-state.ts';
 import { takeAnswer, takeFailure } from './answers.ts';
+import { proposeConfChange, refusalOf } from './conf-change.ts';
 import { votersOf } from './configuration.ts';
 import { answerPreVote, answerTimeoutNow, answerVote, beginElection } from './elections.ts';
 import { answerAppend, answerInstall, compact } from './following.ts';
-import type { RaftInput, RaftOutput, RaftSettings, RaftStatus } from './io.ts';
 import { beginTransfer, lead, leaderWakesAt, passTime, propose, quorumEndsAt } from './leading.ts';
 import { configurationAt, lastIndexOf, restoreLog } from './log.ts';
-import { change, refusalOf } from './membership.ts';
-import { type Draft, type Leading, type RaftState, type Step, waitForElection } from './roles.ts';
+import type { RaftInput, RaftOutput, RaftSettings, RaftStatus } from './raft-io.ts';
+import {
+  type Leading,
+  type OutputDraft,
+  type RaftState,
+  type RaftStep,
+  waitForElection,
+} from './roles.ts';
 
 /**
  * One server of a Raft cluster, with the protocol of hashicorp/raft, version 3. Pure: no I/O, no clock. It takes what
@@ -62,7 +68,7 @@ function initialState(kept: KeptState): RaftState {
   };
 }
 
-function draft(): Draft {
+function draft(): OutputDraft {
   return {
     persist: {},
     requests: [],
@@ -73,12 +79,12 @@ function draft(): Draft {
   };
 }
 
-function finished(output: Draft): RaftOutput {
+function finished(output: OutputDraft): RaftOutput {
   const isNothing = Object.keys(output.persist).length === 0;
   return { ...output, persist: isNothing ? undefined : output.persist };
 }
 
-function run(step: Step, input: RaftInput): void {
+function run(step: RaftStep, input: RaftInput): void {
   const { state, output } = step;
   const { term, votedFor } = state;
   passTime(step);
@@ -90,7 +96,7 @@ function run(step: Step, input: RaftInput): void {
   }
 }
 
-function take(step: Step, input: RaftInput): void {
+function take(step: RaftStep, input: RaftInput): void {
   switch (input.kind) {
     case 'wake':
       return;
@@ -108,7 +114,7 @@ function take(step: Step, input: RaftInput): void {
     case 'propose':
       return propose(step, input.entry, input.data);
     case 'change':
-      return change(step, input.change);
+      return proposeConfChange(step, input.change);
     case 'transfer':
       return beginTransfer(step, input.to);
     case 'compact':
@@ -116,7 +122,7 @@ function take(step: Step, input: RaftInput): void {
   }
 }
 
-function answer(step: Step, from: string, request: Request): Response {
+function answer(step: RaftStep, from: string, request: Request): Response {
   switch (request.kind) {
     case 'append-entries':
       return answerAppend(step, from, request);
@@ -132,7 +138,7 @@ function answer(step: Step, from: string, request: Request): Response {
 }
 
 /** Starts an election after a short random time, so that not all servers start one at once. */
-function missLeader({ state, settings, now, random }: Step, leader: string): void {
+function missLeader({ state, settings, now, random }: RaftStep, leader: string): void {
   if (state.role.kind !== 'follower' || state.leader !== leader) return;
   state.leader = undefined;
   state.electionAt = Math.min(state.electionAt, now + settings.heartbeatMs * random);

@@ -1,7 +1,7 @@
 import type { KubeError } from '../../kube/api/kube-error.ts';
 import type { LeaseAnswer, LeaseRequest, LeaseSight } from '../../kube/lease-api.ts';
-import type { Change, RaftStatus } from '../consensus/core/io.ts';
-import type { ClusterName } from '../consensus/messages.ts';
+import type { ConfChange, RaftStatus } from '../consensus/core/raft-io.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import type { ClusterLease, ClusterLeaseChange } from './cluster-lease.ts';
 
 /** Times are milliseconds on this machine's monotonic clock. */
@@ -112,7 +112,7 @@ export type ClusterAction =
   /** Stop the Raft server and close its folder. */
   | { readonly kind: 'stop' }
   /** Request this change from the Raft server. Its status shows the result. */
-  | { readonly kind: 'change'; readonly change: Change }
+  | { readonly kind: 'change'; readonly change: ConfChange }
   | { readonly kind: 'transfer'; readonly to: string }
   | { readonly kind: 'describe'; readonly description: Description }
   /** The cluster can do without this server, or the time is up. Stop the server, then leave the gossip. */
@@ -149,7 +149,7 @@ export type ClusterReport =
   | { readonly kind: 'refuting'; readonly suspectedBy: string | undefined }
   /** The Lease does not name the cluster that this server leads, and is written again. */
   | { readonly kind: 'repairing'; readonly cluster: ClusterName }
-  | { readonly kind: 'changing'; readonly change: Change }
+  | { readonly kind: 'changing'; readonly change: ConfChange }
   /** The last server leaves, and marks the cluster as ended. */
   | { readonly kind: 'ending'; readonly cluster: ClusterName | undefined }
   /** Requests fail. Reported once for each kind of error. */

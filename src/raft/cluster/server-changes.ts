@@ -1,16 +1,16 @@
 import { parseHostPort } from '../../base/ip.ts';
 import { findServer, isVoter, votersOf } from '../consensus/core/configuration.ts';
-import type { Change, PeerStatus, RaftStatus } from '../consensus/core/io.ts';
-import type { Configuration, ServerInfo } from '../consensus/messages.ts';
+import type { ConfChange, PeerStatus, RaftStatus } from '../consensus/core/raft-io.ts';
+import type { Configuration, ServerInfo } from '../consensus/raft-messages.ts';
+import type { ClusterMember, ClusterSettings } from './cluster-io.ts';
 import {
   type ClusterState,
+  type ClusterStep,
   folderIfOpen,
   isSameCluster,
   type OpenFolder,
-  type Step,
   scheduleWake,
 } from './cluster-view.ts';
-import type { ClusterMember, ClusterSettings } from './messages.ts';
 
 /** Whether gossip reaches it. */
 export function isAlive({ status }: ClusterMember): boolean {
@@ -63,7 +63,11 @@ const HEARD_AGAIN_MS = 500;
  * The next change that a leader should make to the list of servers. Living servers are added, servers that leave
  * or are lost are removed, and the number of voters is adjusted.
  */
-export function planChange(step: Step, folder: OpenFolder, raft: RaftStatus): Change | undefined {
+export function planChange(
+  step: ClusterStep,
+  folder: OpenFolder,
+  raft: RaftStatus,
+): ConfChange | undefined {
   return (
     removeGoing(step, folder, raft) ??
     removeGone(step, folder, raft) ??
@@ -89,10 +93,10 @@ function wantedVoters({ servers }: Configuration): number {
  * to stop a moment later.
  */
 function removeGoing(
-  step: Step,
+  step: ClusterStep,
   { serverId }: OpenFolder,
   { configuration, peers }: RaftStatus,
-): Change | undefined {
+): ConfChange | undefined {
   const { state, now } = step;
   const going = configuration.servers.find(({ id }) => {
     const member = id === serverId ? undefined : memberOf(state, id);
@@ -119,10 +123,10 @@ function removeGoing(
 
 /** Removes a server whose pod is gone and that Raft has not reached for a while. */
 function removeGone(
-  step: Step,
+  step: ClusterStep,
   { serverId }: OpenFolder,
   { configuration, peers }: RaftStatus,
-): Change | undefined {
+): ConfChange | undefined {
   const { state, settings, now } = step;
   for (const server of configuration.servers) {
     if (server.id === serverId || mayBeThere(state, settings, server)) continue;
@@ -136,10 +140,10 @@ function removeGone(
 
 /** Adds a server without a vote, or updates the address of one that has come back elsewhere. */
 function add(
-  { state, settings }: Step,
+  { state, settings }: ClusterStep,
   { cluster, serverId }: OpenFolder,
   { configuration }: RaftStatus,
-): Change | undefined {
+): ConfChange | undefined {
   const ours = { id: serverId, address: settings.raftAddress };
   const others = state.members.flatMap((member) => {
     const { server, status } = member;
@@ -156,10 +160,10 @@ function add(
 
 /** Takes the vote of the server that has been silent the longest, but never the leader's own. */
 function demote(
-  { state }: Step,
+  { state }: ClusterStep,
   { serverId }: OpenFolder,
   { configuration, peers }: RaftStatus,
-): Change | undefined {
+): ConfChange | undefined {
   // A leaving leader needs a successor, even if that is one voter too many.
   if (state.leaving !== undefined) return undefined;
   const voters = votersOf(configuration);
@@ -171,7 +175,7 @@ function demote(
   return first && { kind: 'demote', id: first.id };
 }
 
-function promote({ state, now }: Step, raft: RaftStatus): Change | undefined {
+function promote({ state, now }: ClusterStep, raft: RaftStatus): ConfChange | undefined {
   const { configuration, peers, commit } = raft;
   const voters = votersOf(configuration);
   const needsSuccessor = state.leaving !== undefined && voters.length === 1;

@@ -1,7 +1,14 @@
 import type { Random } from '../../../base/clock.ts';
 import type { Endpoint, Message, RemoteNode } from '../messages.ts';
 import { exchangeOn, handlePushed, merge, push } from './exchange.ts';
-import { type GossipState, initialState, report, type Step, toRemote } from './member-list.ts';
+import type { Broadcast, GossipAction, GossipInput } from './gossip-io.ts';
+import {
+  addGossipReport,
+  type GossipState,
+  type GossipStep,
+  initialGossipState,
+  toRemote,
+} from './member-list.ts';
 import {
   announce,
   endSuspicions,
@@ -26,7 +33,6 @@ import {
 } from './probing.ts';
 import { gossipOn, nextGossip } from './sending.ts';
 import type { GossipSettings } from './settings.ts';
-import type { Broadcast, GossipAction, GossipInput } from './surface.ts';
 
 /**
  * Failure detection by the rules of SWIM and Lifeguard, as in hashicorp/memberlist. Pure: no I/O, no clock.
@@ -45,11 +51,11 @@ export function createGossipCore(
   now: number,
   random: Random,
 ): GossipCore {
-  const state = initialState(settings, now, random);
+  const state = initialGossipState(settings, now, random);
   announce({ state, settings, random, now, actions: [] });
   return {
     step(input, at) {
-      const step: Step = { state, settings, random, now: at, actions: [] };
+      const step: GossipStep = { state, settings, random, now: at, actions: [] };
       allowForStall(step);
       take(step, input);
       passTime(step);
@@ -65,7 +71,7 @@ export function createGossipCore(
 }
 
 /** Runs after the input was taken: a member that is about to be suspected may just have answered. */
-function passTime(step: Step): void {
+function passTime(step: GossipStep): void {
   endRelays(step);
   endSuspicions(step);
   probeOn(step);
@@ -85,7 +91,7 @@ function nextWake(state: GossipState): number | undefined {
   return next === Infinity ? undefined : next;
 }
 
-function take(step: Step, input: GossipInput): void {
+function take(step: GossipStep, input: GossipInput): void {
   switch (input.kind) {
     case 'wake':
       return;
@@ -111,7 +117,7 @@ function take(step: Step, input: GossipInput): void {
   }
 }
 
-function hear(step: Step, from: Endpoint, message: Message): void {
+function hear(step: GossipStep, from: Endpoint, message: Message): void {
   if ('incarnation' in message && !isRefutable(message.incarnation)) return;
   switch (message.kind) {
     case 'ping':
@@ -137,14 +143,14 @@ function hear(step: Step, from: Endpoint, message: Message): void {
   }
 }
 
-function broadcast({ state, settings, actions }: Step, { payload, token }: Broadcast): void {
+function broadcast({ state, settings, actions }: GossipStep, { payload, token }: Broadcast): void {
   const message = { kind: 'user', payload } as const;
   const bytes = settings.sizeOf(message);
   const finished = state.queue.add({ message, about: undefined, bytes, token });
   for (const told of finished) actions.push({ kind: 'told', token: told });
 }
 
-function describe(step: Step, meta: Uint8Array): void {
+function describe(step: GossipStep, meta: Uint8Array): void {
   const { me } = step.state;
   if (step.state.isLeaving) return;
   me.incarnation += 1;
@@ -156,7 +162,7 @@ function describe(step: Step, meta: Uint8Array): void {
  * Time in which this process was paused does not count against other members. Memberlist counts it, and then declares
  * members dead whose answers it has not read yet.
  */
-function allowForStall(step: Step): void {
+function allowForStall(step: GossipStep): void {
   const { state, settings, now } = step;
   const { wantedWake, probe } = state;
   if (wantedWake === undefined) return;
@@ -175,5 +181,5 @@ function allowForStall(step: Step): void {
     const suspicion = { ...status.suspicion, since: status.suspicion.since + ms };
     member.status = { ...status, suspicion };
   }
-  report(step, { kind: 'stalled', ms: Math.round(ms) });
+  addGossipReport(step, { kind: 'stalled', ms: Math.round(ms) });
 }

@@ -1,12 +1,12 @@
 import type { Clock, Random } from '../../../base/clock.ts';
 import { sanitize } from '../../../base/sanitize.ts';
-import type { GossipReport } from '../core/surface.ts';
+import type { GossipReport } from '../core/gossip-io.ts';
 import type { Endpoint } from '../messages.ts';
-import type { SerfChange, SerfMember } from '../serf/surface.ts';
+import type { SerfChange, SerfMember } from '../serf/serf-io.ts';
 import type { Keyring } from '../wire/keyring.ts';
 import type { WireFault } from '../wire/wire-error.ts';
 import type { Bind } from './listening.ts';
-import type { NodeRules } from './member.ts';
+import type { NodeRules } from './local-member.ts';
 
 export interface GossipNodeParts {
   /** The unique name of this process, `ip:port`. */

@@ -1,4 +1,4 @@
-import type { GossipAction, GossipInput } from '../core/surface.ts';
+import type { GossipAction, GossipInput } from '../core/gossip-io.ts';
 import type { Endpoint } from '../messages.ts';
 
 /**

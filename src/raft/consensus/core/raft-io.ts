@@ -1,5 +1,5 @@
-import type { Configuration, Entry, Request, Response, Snapshot } from '../messages.ts';
-import type { Change as KeptChange } from '../storage/kept-state.ts';
+import type { Configuration, Entry, Request, Response, Snapshot } from '../raft-messages.ts';
+import type { StateChange as KeptChange } from '../storage/kept-state.ts';
 
 /** Times are milliseconds on this machine's monotonic clock. */
 export interface RaftSettings {
@@ -63,14 +63,14 @@ export type RaftInput =
       readonly entry: 'command' | 'barrier';
       readonly data: Uint8Array;
     }
-  | { readonly kind: 'change'; readonly change: Change }
+  | { readonly kind: 'change'; readonly change: ConfChange }
   /** Hand over to `to`, or to the voter with the longest log. */
   | { readonly kind: 'transfer'; readonly to?: string }
   /** Make a snapshot. `data` is the state up to `index`, which must be committed here. */
   | { readonly kind: 'compact'; readonly index: number; readonly data: Uint8Array };
 
 /** A change to the list of servers. */
-export type Change =
+export type ConfChange =
   /** Adds a nonvoter. For a known server, only the address changes. */
   | { readonly kind: 'add'; readonly id: string; readonly address: string }
   /** Promote a server only when it has caught up: until then, nothing might be committed. */
@@ -105,10 +105,10 @@ export interface RaftOutput {
   /** Newly committed entries, in order, each one once. */
   readonly committed: readonly Entry[];
   /** The result of `propose`, `change`, `transfer` and `compact`. An accepted entry may still be lost. */
-  readonly result: Result | undefined;
+  readonly result: RaftResult | undefined;
 }
 
-export type Result =
+export type RaftResult =
   | { readonly kind: 'appended'; readonly index: number; readonly term: number }
   | { readonly kind: 'begun' }
   | { readonly kind: 'refused'; readonly why: Refusal };

@@ -1,7 +1,7 @@
 import type { Ack, Endpoint, Message, Ping, PushPull, RemoteNode } from '../messages.ts';
 
 /** The caller's number for an incoming connection. */
-export type Connection = number;
+export type ConnectionId = number;
 
 /** What has happened since the last step. */
 export type GossipInput =
@@ -12,10 +12,10 @@ export type GossipInput =
   /** Exchange everything with the member at `to` (push/pull). */
   | { readonly kind: 'join'; readonly to: Endpoint }
   /** Another member has sent its state over a stream, and waits for ours. */
-  | { readonly kind: 'pushed'; readonly connection: Connection; readonly state: PushPull }
+  | { readonly kind: 'pushed'; readonly connection: ConnectionId; readonly state: PushPull }
   /** The answer to our `push-pull`. */
   | { readonly kind: 'pulled'; readonly isJoin: boolean; readonly state: PushPull }
-  | { readonly kind: 'stream-pinged'; readonly connection: Connection; readonly ping: Ping }
+  | { readonly kind: 'stream-pinged'; readonly connection: ConnectionId; readonly ping: Ping }
   /** The member has answered our `stream-ping`. */
   | { readonly kind: 'stream-acked'; readonly sequence: number }
   | Broadcast
@@ -38,11 +38,11 @@ export const LEFT = 'left';
 export type GossipAction =
   | Send
   | { readonly kind: 'stream-ping'; readonly to: Endpoint; readonly ping: Ping }
-  | { readonly kind: 'stream-ack'; readonly connection: Connection; readonly ack: Ack }
+  | { readonly kind: 'stream-ack'; readonly connection: ConnectionId; readonly ack: Ack }
   /** Open a stream, send our state, and read theirs. `pulled` is the answer. */
   | { readonly kind: 'push-pull'; readonly to: Endpoint; readonly state: PushPull }
   /** Our state, as the answer to `pushed`. */
-  | { readonly kind: 'pull'; readonly connection: Connection; readonly state: PushPull }
+  | { readonly kind: 'pull'; readonly connection: ConnectionId; readonly state: PushPull }
   /** A message of serf. */
   | { readonly kind: 'user'; readonly payload: Uint8Array }
   | Merged

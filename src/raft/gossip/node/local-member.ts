@@ -1,7 +1,7 @@
 import { type GossipRules, LAN_RULES } from '../core/settings.ts';
 import type { Versions } from '../messages.ts';
 import { createSerf, type Serf } from '../serf/serf.ts';
-import { SERF_RULES, type SerfCodec, type SerfRules } from '../serf/surface.ts';
+import { SERF_RULES, type SerfCodec, type SerfRules } from '../serf/serf-io.ts';
 import { NONCE_BYTES, replayFilter } from '../wire/keyring.ts';
 import { type Envelope, packetOverhead } from '../wire/packet.ts';
 import {
@@ -12,14 +12,14 @@ import {
 } from '../wire/serf-codec.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
 import { sizeOf } from './intake.ts';
-import type { GossipNodeParts, NodeReport } from './parts.ts';
+import type { GossipNodeParts, NodeReport } from './node-parts.ts';
 
 /** The packet size of memberlist, which fits every network. */
 const UDP_BYTES = 1_400;
 /** memberlist's MetaMaxSize. */
 const LONGEST_META = 512;
 
-export interface Member {
+export interface LocalMember {
   readonly serf: Serf;
   readonly rules: NodeRules;
   /** Room for messages in a packet. */
@@ -27,7 +27,7 @@ export interface Member {
 }
 
 /** Creates the core and its settings. */
-export function newMember(parts: GossipNodeParts, seals: Sealing): Member {
+export function createLocalMember(parts: GossipNodeParts, seals: Sealing): LocalMember {
   const { node, endpoint, meta, clock, random, report } = parts;
   const rules = { ...NODE_RULES, ...parts.rules };
   const packetBytes = UDP_BYTES - packetOverhead(seals.envelope());

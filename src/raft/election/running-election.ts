@@ -2,18 +2,18 @@ import type { Clock, Random } from '../../base/clock.ts';
 import type { WakeTimer } from '../../base/driver.ts';
 import type { LeaseElection, LeaseHooks } from '../../election/lease/lease-election.ts';
 import { requestLease } from '../../kube/lease-api.ts';
-import type { ClusterLeasesApi } from '../cluster/cluster-lease.ts';
-import type { ClusterCore } from '../cluster/core.ts';
+import type { ClusterCore } from '../cluster/cluster-core.ts';
 import type {
   ClusterAction,
   ClusterInput,
   ClusterSettings,
   Description,
-} from '../cluster/messages.ts';
-import type { ClusterName } from '../consensus/messages.ts';
+} from '../cluster/cluster-io.ts';
+import type { ClusterLeasesApi } from '../cluster/cluster-lease.ts';
 import type { RaftNode } from '../consensus/node/raft-node.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';
-import type { SerfChange, SerfMember } from '../gossip/serf/surface.ts';
+import type { SerfChange, SerfMember } from '../gossip/serf/serf-io.ts';
 import type { CampaignPolicy } from './campaign-policy.ts';
 import { claimText, parseClaim } from './claim.ts';
 import type { NodeRun, RaftHost, RaftHostParts } from './raft-host.ts';
@@ -55,7 +55,7 @@ export interface GossipHooks {
 }
 
 /** The parts of the election by Raft in this process, and their shared state. */
-export interface Running {
+export interface RunningElection {
   readonly parts: RaftElectionParts;
   readonly core: ClusterCore;
   readonly fence: Fence;
@@ -80,7 +80,7 @@ export interface Running {
 }
 
 /** Gives the core an input, and carries out the actions that it returns. */
-export function feed(running: Running, input: ClusterInput): void {
+export function feedCluster(running: RunningElection, input: ClusterInput): void {
   const { parts, core, abort, timer } = running;
   if (abort.signal.aborted) return;
   for (const action of core.step(input, parts.clock.now(), parts.random())) {
@@ -90,7 +90,7 @@ export function feed(running: Running, input: ClusterInput): void {
   timer.set(core.nextWake());
 }
 
-function perform(running: Running, action: ClusterAction): void {
+function perform(running: RunningElection, action: ClusterAction): void {
   const { host, parts } = running;
   switch (action.kind) {
     case 'open':
@@ -115,7 +115,7 @@ function perform(running: Running, action: ClusterAction): void {
       return parts.report(action.report);
     default:
       return void requestLease(parts.api, action, running.abort.signal).then((answer) => {
-        if (answer !== undefined) feed(running, answer);
+        if (answer !== undefined) feedCluster(running, answer);
       });
   }
 }
@@ -123,7 +123,7 @@ function perform(running: Running, action: ClusterAction): void {
 /** The longest wait for a disk that hangs. The Raft server is silent by then. */
 const DISK_MS = 500;
 
-async function leave({ host, gossip, left, parts: { clock } }: Running): Promise<void> {
+async function leave({ host, gossip, left, parts: { clock } }: RunningElection): Promise<void> {
   const hung = Promise.withResolvers<void>();
   const cancel = clock.callAt(clock.now() + DISK_MS, hung.resolve);
   await Promise.race([host.stop(), hung.promise]);
@@ -133,18 +133,18 @@ async function leave({ host, gossip, left, parts: { clock } }: Running): Promise
 }
 
 /** Called when the Raft server's status may have changed. Taking the Lease comes before all other work of a leader. */
-export function lookAtRaft(running: Running): void {
+export function lookAtRaft(running: RunningElection): void {
   const { host, news, parts, cluster, abort } = running;
   if (abort.signal.aborted) return;
   campaignOrStepDown(running);
   if (cluster === undefined) return;
   const status = host.node()?.status();
   if (status !== undefined) for (const report of news(status, cluster.epoch)) parts.report(report);
-  feed(running, { kind: 'raft', status });
+  feedCluster(running, { kind: 'raft', status });
 }
 
 /** Only the Raft leader campaigns for the Lease, and not if it is about to leave. */
-export function campaignOrStepDown(running: Running): void {
+export function campaignOrStepDown(running: RunningElection): void {
   const { host, fence, policy, parts, timer, canServe, cluster, heldAt } = running;
   if (running.description.isLeaving) return;
   const status = host.node()?.status();
@@ -160,7 +160,7 @@ export function campaignOrStepDown(running: Running): void {
 }
 
 /** The voters that could serve pods, as their gossip says. */
-function transferCandidates({ gossip, host }: Running): string[] {
+function transferCandidates({ gossip, host }: RunningElection): string[] {
   const able = new Set<string | undefined>();
   for (const member of gossip?.members() ?? []) {
     const described = member.status === 'alive' ? describedBy(member) : undefined;
@@ -171,7 +171,7 @@ function transferCandidates({ gossip, host }: Running): string[] {
 }
 
 /** The leader's process has ended: Raft can elect another without waiting for the election timeout. */
-export function missLeader({ host, cluster }: Running, tag: string): void {
+export function missLeader({ host, cluster }: RunningElection, tag: string): void {
   const claim = parseClaim(tag);
   const node = host.node();
   const status = node?.status();
@@ -180,13 +180,13 @@ export function missLeader({ host, cluster }: Running, tag: string): void {
   node?.missLeader(status.leader);
 }
 
-export function tellMembers(running: Running): void {
+export function tellMembers(running: RunningElection): void {
   const members = running.gossip?.members() ?? [];
-  feed(running, { kind: 'members', members: members.map(clusterMember) });
+  feedCluster(running, { kind: 'members', members: members.map(clusterMember) });
   campaignOrStepDown(running);
 }
 
-export function describe(running: Running): void {
+export function describe(running: RunningElection): void {
   running.gossip?.describe(metaOf(running));
 }
 
@@ -194,6 +194,6 @@ export function metaOf({
   description,
   canServe,
   parts,
-}: Pick<Running, 'description' | 'canServe' | 'parts'>) {
+}: Pick<RunningElection, 'description' | 'canServe' | 'parts'>) {
   return encodeDescription({ ...parts.settings, ...description, canServe });
 }
