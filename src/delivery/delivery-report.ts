@@ -1,6 +1,6 @@
 import type { PodFacts } from '../kube/pod-facts.ts';
 import type { VaultErrorKind } from '../vault/client/vault-error.ts';
-import type { Result } from '../wire/answer.ts';
+import type { Result } from '../wire/push-answer.ts';
 import type { RoleName } from '../wire/role-name.ts';
 import type { EndReason } from '../wire/termination.ts';
 import type { Ineligible } from './eligibility.ts';

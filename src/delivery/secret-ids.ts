@@ -5,7 +5,7 @@ import {
   sameStart,
   successfulStart,
 } from '../kube/pod-facts.ts';
-import { PUSH_DEADLINE_MS } from '../wire/answer.ts';
+import { PUSH_DEADLINE_MS } from '../wire/push-answer.ts';
 import { toVaultFailure, type WrappingToken } from './credential-source.ts';
 import type { QueueParts } from './mint-queue.ts';
 import type { WorkQueue } from './work-queue.ts';

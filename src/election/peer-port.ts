@@ -6,7 +6,7 @@ import { codeOf } from '../base/errors.ts';
 import type { HostPort } from '../base/ip.ts';
 import { fieldsIn } from '../base/json.ts';
 import type { Logger } from '../base/logger.ts';
-import { type Endpoint, listen } from '../telemetry/http-server.ts';
+import { type ListenAddress, listenOn } from '../telemetry/http-server.ts';
 
 const MOST_CONNECTIONS = 200;
 /** A missing heartbeat speeds up a takeover, so this and `MISSED_HEARTBEATS` decide how fast one can be. */
@@ -38,7 +38,7 @@ export function readHello(line: string): Hello | undefined {
 }
 
 interface PeerServerParts {
-  readonly endpoint: Endpoint;
+  readonly endpoint: ListenAddress;
   /** Names this process. No other process has the same. */
   readonly identity: string;
   readonly clock: Clock;
@@ -64,7 +64,7 @@ export async function startPeerServer(parts: PeerServerParts): Promise<Disposabl
     const heartbeats = every(clock, HEARTBEAT_MS, () => socket.write('\n'));
     socket.once('close', () => heartbeats[Symbol.dispose]());
   });
-  await listen(server, endpoint);
+  await listenOn(server, endpoint);
   server.on('error', (error) =>
     logger.warn({ error }, 'cannot accept a connection from a standby'),
   );

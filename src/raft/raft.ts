@@ -9,7 +9,7 @@ import type { RaftSettings } from '../config/controller-settings.ts';
 import type { Election } from '../election/election.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { createLeaseApi, type LeasePlace } from '../kube/lease-api.ts';
-import { listen } from '../telemetry/http-server.ts';
+import { listenOn } from '../telemetry/http-server.ts';
 import type { Metrics } from '../telemetry/metrics/metrics.ts';
 import { DEFAULT_CLUSTER_TIMES } from './cluster/cluster-io.ts';
 import { CLUSTER_LEASE } from './cluster/cluster-lease.ts';
@@ -154,7 +154,7 @@ function startServer(
     bootstrap,
     address: hostPort(address, port),
     streams: keyFile ? pskStreams(() => file.keys() ?? keyFile.keys, cluster) : tcpStreams,
-    listen: (server: Server) => listen(server, endpoint),
+    listen: (server: Server) => listenOn(server, endpoint),
     settings: TIMES,
     clock,
     random,

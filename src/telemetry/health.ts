@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import type { Logger } from '../base/logger.ts';
 import {
-  type Endpoint,
+  type ListenAddress,
   plainTextAnswer,
   SERVER_LIMITS,
   serve,
@@ -51,7 +51,7 @@ export class Readiness<Work extends string> {
  * @throws ListenError
  */
 export async function startHealthServer(
-  endpoint: Endpoint,
+  endpoint: ListenAddress,
   checks: readonly ReadinessCheck[],
   logger: Logger,
 ): Promise<Disposable> {

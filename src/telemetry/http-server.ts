@@ -76,7 +76,7 @@ function send(request: IncomingMessage, response: ServerResponse, answer: TextAn
 }
 
 /** Where a server listens, and the names of the settings for it. */
-export interface Endpoint {
+export interface ListenAddress {
   readonly port: number;
   /** An IP address. Undefined: all. */
   readonly address: string | undefined;
@@ -93,14 +93,14 @@ export class ListenError extends Error {
  * Listens until the result is disposed of, which also closes all connections.
  * @throws ListenError
  */
-export async function serve(server: HttpServer, endpoint: Endpoint): Promise<Disposable> {
+export async function serve(server: HttpServer, endpoint: ListenAddress): Promise<Disposable> {
   server.maxConnections = MAX_CONNECTIONS;
-  await listen(server, endpoint);
+  await listenOn(server, endpoint);
   return { [Symbol.dispose]: () => server.close().closeAllConnections() };
 }
 
 /** @throws ListenError */
-export async function listen(server: Server, endpoint: Endpoint): Promise<void> {
+export async function listenOn(server: Server, endpoint: ListenAddress): Promise<void> {
   const { port, address } = endpoint;
   const listening = once(server, 'listening');
   server.listen({ port, host: address });
@@ -111,7 +111,10 @@ export async function listen(server: Server, endpoint: Endpoint): Promise<void> 
   }
 }
 
-function explain({ port, address, ...keys }: Endpoint, { code, message }: NodeJS.ErrnoException) {
+function explain(
+  { port, address, ...keys }: ListenAddress,
+  { code, message }: NodeJS.ErrnoException,
+) {
   const place = `port ${port}${address === undefined ? '' : ` of ${address}`}`;
   switch (code) {
     case 'EADDRINUSE':

@@ -24,7 +24,7 @@ import { TokenKeeper } from '../../vault/own-token/keeper.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** The controller's access to Vault: the CA certificates that verify it, and a valid token. */
-export interface VaultAccess extends Disposable {
+export interface ControllerVault extends Disposable {
   /** Requests wait until there is a token. */
   readonly client: VaultClient;
   /** The CA certificates that verify Vault, as PEM. They are pushed to the pods as well. */
@@ -45,7 +45,7 @@ export interface VaultAccess extends Disposable {
 export const KEEP_CONNECTED_MS = 15_000;
 
 /** First obtains the CA certificates for Vault, then a token, and keeps both up to date. */
-export function openVault(context: ControllerContext): VaultAccess {
+export function openVault(context: ControllerContext): ControllerVault {
   const { settings, clock, logger, metrics } = context;
   const open = new DisposableStack();
   const { trust, agents, certificate } = connectionTo(context, open);

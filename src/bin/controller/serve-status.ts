@@ -29,11 +29,11 @@ import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
 import { decodeClaimingPod } from '../../tokens/claim.ts';
 import type { KeepAlive } from '../../tokens/keep-alive.ts';
 import type { ControllerContext } from './controller-context.ts';
-import type { VaultAccess } from './open-vault.ts';
+import type { ControllerVault } from './open-vault.ts';
 import type { Roster } from './start-election.ts';
 
 interface StatusParts extends ControllerContext {
-  readonly vault: VaultAccess;
+  readonly vault: ControllerVault;
   readonly delivery: DeliveryController;
   readonly tokens: KeepAlive | undefined;
   readonly election: Election;

@@ -12,12 +12,12 @@ import { vaultAccessors } from '../../tokens/accessors.ts';
 import { isPodAlive } from '../../tokens/claim.ts';
 import { KeepAlive } from '../../tokens/keep-alive.ts';
 import type { ControllerContext } from './controller-context.ts';
-import type { VaultAccess } from './open-vault.ts';
+import type { ControllerVault } from './open-vault.ts';
 
 /** Gives pods their credentials, while this controller leads. */
 export function createDelivery(
   context: ControllerContext,
-  vault: VaultAccess,
+  vault: ControllerVault,
   report: (report: DeliveryReport) => void,
 ): DeliveryController {
   const { settings, clock, random, metrics } = context;
@@ -49,7 +49,7 @@ export function createDelivery(
 /** Undefined unless `tokens.keepAlive` is set. */
 export function keepTokensAlive(
   context: ControllerContext,
-  { client }: VaultAccess,
+  { client }: ControllerVault,
 ): KeepAlive | undefined {
   const { settings, kube } = context;
   if (!settings.tokens.keepAlive) return undefined;

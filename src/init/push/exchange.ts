@@ -5,7 +5,7 @@ import type { Secret } from '../../base/secret.ts';
 import { isVaultError } from '../../vault/client/vault-error.ts';
 import { type Unwrapped, unwrapSecretId } from '../../vault/secret-id.ts';
 import { loginAppRole } from '../../vault/token.ts';
-import type { Answer } from '../../wire/answer.ts';
+import type { Answer } from '../../wire/push-answer.ts';
 import type { Credential } from '../credential-files.ts';
 import { type RetryParts, retryUntilDeadline } from '../retry.ts';
 import type { Settings } from '../settings.ts';

@@ -3,8 +3,8 @@ import { type Cancel, pause, type Timing } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CallOptions } from '../../vault/client/vault-client.ts';
-import { type Answer, EXCHANGE_BUDGET_MS, type Result } from '../../wire/answer.ts';
 import type { Push } from '../../wire/push.ts';
+import { type Answer, EXCHANGE_BUDGET_MS, type Result } from '../../wire/push-answer.ts';
 import type { Target } from './target.ts';
 
 /** How long one lookup of a token may take. */

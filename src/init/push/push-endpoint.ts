@@ -1,7 +1,7 @@
 import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../../wire/answer.ts';
 import { BadPushError, type Push, parsePush } from '../../wire/push.ts';
+import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../../wire/push-answer.ts';
 import { type Endpoint, type HttpReply, methodNotAllowed, textReply } from '../port.ts';
 import { refusal } from './intake.ts';
 

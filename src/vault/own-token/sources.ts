@@ -5,13 +5,13 @@ import type { ReadTextFile } from '../../base/keep-fresh.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { type OwnTokenSettings, Secret } from '../../base/secret.ts';
 import { credentialProblem } from '../../base/user-text.ts';
-import { saysSecretIdRejected } from '../../wire/answer.ts';
+import { saysSecretIdRejected } from '../../wire/push-answer.ts';
 import type { CallOptions, VaultClient } from '../client/vault-client.ts';
 import { FinalVaultError } from '../client/vault-error.ts';
 import { loginAppRole, loginKubernetes } from '../token.ts';
 
 /** Makes a new token each time. Throws VaultError, or UnreadableCredentialError. */
-export type LogIn = (options?: CallOptions) => Promise<Secret>;
+export type ControllerLogin = (options?: CallOptions) => Promise<Secret>;
 
 export interface LoginParts {
   /** Its own token, if it has one, is never used: requests carry the token they are about. */
@@ -24,7 +24,7 @@ export interface LoginParts {
 type LoginSettings = Extract<OwnTokenSettings, { mount: string }>;
 
 /** Each login reads its file again, since the kubelet replaces it. */
-export function loginBy(settings: LoginSettings, parts: LoginParts): LogIn {
+export function loginBy(settings: LoginSettings, parts: LoginParts): ControllerLogin {
   if (settings.kind === 'approle') return appRoleLogin(settings, parts);
   const { mount, role, jwtFile = join(parts.serviceAccountDir, 'token') } = settings;
   return async (options) => {
@@ -42,7 +42,7 @@ const REJECTED_AGAIN_MS = 60 * 60_000;
 function appRoleLogin(
   { mount, roleId, secretIdFile }: Extract<LoginSettings, { kind: 'approle' }>,
   { client, read, clock }: LoginParts,
-): LogIn {
+): ControllerLogin {
   let rejected: { secretId: string; until: number; error: FinalVaultError } | undefined;
   return async (options) => {
     const secretId = await readCredential(secretIdFile, read);

@@ -20,7 +20,7 @@ import {
   RetryableVaultError,
   type VaultErrorKind,
 } from '../../../src/vault/client/vault-error.ts';
-import type { Reply, Result } from '../../../src/wire/answer.ts';
+import type { Reply, Result } from '../../../src/wire/push-answer.ts';
 import type { RoleName } from '../../../src/wire/role-name.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
 import { aPod, type PodBuilder } from './pods.ts';

@@ -7,8 +7,8 @@ import { type AcceptedPush, Intake, type IntakeParts } from '../../../src/init/p
 import type { Target } from '../../../src/init/push/target.ts';
 import { readSettings, type Settings } from '../../../src/init/settings.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
-import type { Answer } from '../../../src/wire/answer.ts';
 import type { Push } from '../../../src/wire/push.ts';
+import type { Answer } from '../../../src/wire/push-answer.ts';
 import { virtualClock } from '../virtual-clock.ts';
 
 /** The target of a push without pins. */

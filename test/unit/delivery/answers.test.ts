@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
-import type { Reply, Result } from '../../../src/wire/answer.ts';
+import type { Reply, Result } from '../../../src/wire/push-answer.ts';
 import { answered, leading, minted, WEB } from '../../support/delivery/rig.ts';
 
 /** Half of a backoff of 1 s is jitter, and the rig uses the middle. */

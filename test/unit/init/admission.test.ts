@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { LookUpOutcome } from '../../../src/init/push/intake.ts';
-import type { Answer, Result } from '../../../src/wire/answer.ts';
+import type { Answer, Result } from '../../../src/wire/push-answer.ts';
 import { anIntake, aPush } from '../../support/init/parts.ts';
 
 const BUDGET_MS = 20_000;

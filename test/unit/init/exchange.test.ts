@@ -11,7 +11,7 @@ import type {
   VaultRequest,
 } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
-import type { Answer } from '../../../src/wire/answer.ts';
+import type { Answer } from '../../../src/wire/push-answer.ts';
 import { aPush, aTarget } from '../../support/init/parts.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import type { IntakeParts } from '../../../src/init/push/intake.ts';
-import type { Answer } from '../../../src/wire/answer.ts';
 import { BadPushError } from '../../../src/wire/push.ts';
+import type { Answer } from '../../../src/wire/push-answer.ts';
 import { anIntake, aPush, EXCHANGED } from '../../support/init/parts.ts';
 import type { VirtualClock } from '../../support/virtual-clock.ts';
 

@@ -7,7 +7,7 @@ import { type Connection, IdleConnectionLimit } from '../../../src/init/idle-con
 import { openPort } from '../../../src/init/port.ts';
 import { serveProbes } from '../../../src/init/probes.ts';
 import { PUSH_PATH, pushEndpoint } from '../../../src/init/push/push-endpoint.ts';
-import { type Answer, encodeAnswer } from '../../../src/wire/answer.ts';
+import { type Answer, encodeAnswer } from '../../../src/wire/push-answer.ts';
 import { initSettings } from '../../support/init/parts.ts';
 import { post } from '../../support/init/post.ts';
 import { IDENTITY } from '../../support/servers/tls-peer.ts';

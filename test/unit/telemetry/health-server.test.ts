@@ -6,7 +6,7 @@ import {
   type ReadinessCheck,
   startHealthServer,
 } from '../../../src/telemetry/health.ts';
-import { ListenError, listen } from '../../../src/telemetry/http-server.ts';
+import { ListenError, listenOn } from '../../../src/telemetry/http-server.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 import { scrape } from '../../support/telemetry/scrape.ts';
@@ -84,7 +84,7 @@ for (const [code, address, message] of FAILURES) {
       process.nextTick(() => server.emit('error', error));
       return server;
     });
-    const listening = listen(server, { port: 80, address, ...KEYS });
+    const listening = listenOn(server, { port: 80, address, ...KEYS });
     await assert.rejects(listening, { constructor: ListenError, message });
   });
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { LARGEST_ANSWER_BYTES } from '../../../src/wire/answer.ts';
 import { parseExpiry } from '../../../src/wire/expiry.ts';
+import { LARGEST_ANSWER_BYTES } from '../../../src/wire/push-answer.ts';
 import {
   describeProblem,
   encodeProbeWarning,

@@ -3,7 +3,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { encodeAnswer, type Reply, type Result, STATUS_OF } from '../../../../src/wire/answer.ts';
+import {
+  encodeAnswer,
+  type Reply,
+  type Result,
+  STATUS_OF,
+} from '../../../../src/wire/push-answer.ts';
 import {
   answering,
   EXCHANGED,
