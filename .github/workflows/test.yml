@@ -20,3 +20,10 @@ jobs:
         with:
           persist-credentials: false
       - run: make test
+
+  # Helm, the admission policies and the programs on the real API server.
+  real:
+    uses: ./.github/workflows/in-debian.yml
+    with:
+      servers: servers-main
+      command: make test-real-main

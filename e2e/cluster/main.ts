@@ -22,6 +22,7 @@ E2E_STATE=FOLDER      the folder for the cluster's files (default: in TMPDIR); n
 `;
 
 const TESTS = join(import.meta.dirname, '..', '*.test.ts');
+const REPORTER = `--test-reporter=${join(import.meta.dirname, '../../tools/file-times.ts')}`;
 const another = anotherCluster();
 
 type Command = (args: readonly string[]) => Promise<number | undefined>;
@@ -81,7 +82,7 @@ async function test(files: readonly string[]): Promise<number> {
 async function testOn(files: readonly string[]): Promise<number> {
   await loadAll([]);
   const chosen = files.length > 0 ? files : globSync(TESTS);
-  return run([process.execPath, '--test', '--test-concurrency=1', ...chosen]);
+  return run([process.execPath, '--test', '--test-concurrency=1', REPORTER, ...chosen]);
 }
 
 async function bringUpInSight(outliving: boolean): Promise<void> {

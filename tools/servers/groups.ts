@@ -2,24 +2,23 @@ import type { ServerName } from './table.ts';
 
 /** Groups of servers that are obtained together, the fastest first. */
 export const groups: Readonly<Record<string, readonly ServerName[]>> = {
-  /** For `make test-real`. */
+  /** For `make test-real-main`. */
   real: [
     'openbao',
     'prometheus',
     'promtool',
-    'serf',
     'nft',
     'postgres',
     'initdb',
     'pgbench',
-    'raft-member',
-    'old-raft-member',
     'actionlint',
     'etcd',
     'kube-apiserver',
     'kubectl',
     'helm',
   ],
+  /** For the rest of `make test-real`: HashiCorp's Raft and gossip, as peers of ours. */
+  'hashicorp-raft': ['serf', 'raft-member', 'old-raft-member'],
   /** For `make e2e`, in addition: the programs of a whole cluster on one machine. */
   e2e: [
     'openbao',

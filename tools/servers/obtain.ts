@@ -2,6 +2,7 @@
  * Obtains the real servers for the tests, into a cache folder outside of the checkout. Usage: tools/node
  * tools/servers/obtain.ts [SERVER | GROUP ...] (default: the group real; groups.ts)
  */
+import { totalmem } from 'node:os';
 import { dirname } from 'node:path';
 import { cachedPath, isExecutable, pathFromEnvironment, pathOfInstalled } from './cache.ts';
 import { Failure } from './failure.ts';
@@ -12,6 +13,8 @@ import type { Server } from './server.ts';
 import { servers } from './table.ts';
 import { obtainWheel } from './wheel.ts';
 
+const TWO_BUILDS_BYTES = 7e9;
+
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],
@@ -20,7 +23,7 @@ for (const [signal, code] of [
 }
 
 try {
-  for (const server of wanted(process.argv.slice(2))) await obtain(server);
+  await Promise.all(lanesOf(wanted(process.argv.slice(2))).map(obtainInTurn));
 } catch (error) {
   if (!(error instanceof Failure)) throw error;
   console.error(`obtain: ${error.message}`);
@@ -38,6 +41,21 @@ function wanted(names: readonly string[]): Server[] {
     const known = [...Object.keys(groups), ...table.keys()].join(', ');
     throw new Failure(`there is no server or group ${name}, only ${known}`);
   });
+}
+
+/**
+ * A Go build leaves cores idle while it downloads and links, so the other servers are built beside Kubernetes if
+ * the memory is enough for two linkers. The programs of Kubernetes take turns, as they share most of their code.
+ */
+function lanesOf(all: readonly Server[]): (readonly Server[])[] {
+  if (totalmem() < TWO_BUILDS_BYTES) return [all];
+  const isKubernetes = ({ source }: Server) =>
+    source.kind === 'go' && source.folder === 'kubernetes';
+  return [...Map.groupBy(all, isKubernetes).values()];
+}
+
+async function obtainInTurn(lane: readonly Server[]): Promise<void> {
+  for (const server of lane) await obtain(server);
 }
 
 async function obtain(server: Server): Promise<void> {
