@@ -27,9 +27,16 @@ export class EndError extends Error {
   }
 }
 
+/** Of a longer termination message, the kubelet keeps only the end, which lacks the reason. */
+const LONGEST_END_BYTES = 4_096;
+const CUT = "… (the rest is in the container's log)";
+
 /** The container's termination message, which the kubelet copies into the pod's status. */
 export function encodeEnd({ reason, message }: Pick<EndError, 'reason' | 'message'>): string {
-  return `${reason}: ${message}`;
+  const text = `${reason}: ${message}`;
+  if (Buffer.byteLength(text) <= LONGEST_END_BYTES) return text;
+  const room = new Uint8Array(LONGEST_END_BYTES - Buffer.byteLength(CUT));
+  return text.slice(0, new TextEncoder().encodeInto(text, room).read) + CUT;
 }
 
 /** What a termination message says; undefined if another program wrote it. The message is sanitised. */

@@ -3,7 +3,7 @@ import { cleanText } from '../base/user-text.ts';
 
 /** Vault's address. */
 export interface VaultAddress {
-  /** As written, because pods and apps get it: with its path, but without `/v1`. */
+  /** As written, because pods and apps get it: with its path, but without `/v1` or a final slash. */
   readonly text: string;
   readonly url: URL;
 }
@@ -35,7 +35,8 @@ export function readVaultAddress(written: string): VaultAddress | WrongAddress {
   if (!/^(?:[\w.-]+|\[.+\])$/.test(url.hostname)) {
     return { wrong: 'names a host that is neither a DNS name nor an IP address' };
   }
-  return { text, url };
+  // Apps append /v1/…, and Vault 2 refuses a path with two slashes in a row.
+  return { text: text.replace(/\/+$/, ''), url };
 }
 
 function missingBrackets(text: string): WrongAddress | undefined {

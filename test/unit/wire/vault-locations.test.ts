@@ -9,7 +9,8 @@ import {
 
 for (const [written, text] of [
   ['https://vault.example:8200', 'https://vault.example:8200'],
-  ['HTTP://Vault/', 'HTTP://Vault/'],
+  ['HTTP://Vault/', 'HTTP://Vault'],
+  ['https://proxy/vault//', 'https://proxy/vault'],
   [' "https://vault:8200"\r\n', 'https://vault:8200'],
   ['https://vault:8200/v1', 'https://vault:8200'],
   ['https://vault:8200/ui/vault/secrets?page=1', 'https://vault:8200'],
