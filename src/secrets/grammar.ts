@@ -37,6 +37,7 @@ const TARGET = /^(?<written>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
 const WORD = /\w+=(?:"[^"]*"|'[^']*')(?!\S)|\S+/g;
 /** A path and then another `FILE = `, or `FILE = ` and a path after a template. */
 const NEXT_LINE = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\//;
+const QUOTED_ARGUMENT = / \w+=(?:"[^"]*"|'[^']*')(?!\S)/g;
 const STRAY_QUOTE = /^["'`“‘]|["'`”’]$/;
 const FOLDED =
   'this looks like several lines in one: give each file its own line, and in YAML write | instead of >';
@@ -78,7 +79,7 @@ function parseLine(line: string, delimiter: string, reserved: string[]): SecretF
   if (file === '' || source === '') {
     throw new LineError('write FILE = PATH, such as db.json = database/creds/shop');
   }
-  if (NEXT_LINE.test(source)) throw new LineError(FOLDED);
+  if (NEXT_LINE.test(source.replace(QUOTED_ARGUMENT, ''))) throw new LineError(FOLDED);
   const problem = STRAY_QUOTE.test(file) ? 'has a stray quote' : fileProblem(file, reserved);
   if (problem !== undefined) throw new LineError(`the file ${sanitize(file)} ${problem}`);
   const { mode, ...rest } = parseOptions(options);
@@ -174,7 +175,10 @@ function argumentsOf(path: string, words: readonly string[]): SecretRequest['arg
     }
     const isFileAndPath = /[./-]/.test(name) && value.includes('/');
     const isSameMount = value.startsWith(path.slice(0, path.indexOf('/') + 1));
-    if (isFileAndPath || isSameMount || looksLikeKv(value)) throw new LineError(FOLDED);
+    // An ARN, a URL or a ciphertext has a colon before its first slash, and a quoted value is meant as it is.
+    const mayBePath = !/^[^/]*:|^["']/.test(value);
+    if (mayBePath && (isFileAndPath || isSameMount || looksLikeKv(value)))
+      throw new LineError(FOLDED);
     return [name, cleanText(value)];
   });
   return Object.fromEntries(pairs);

@@ -59,6 +59,21 @@ for (const [line, path, source, mode] of LINES) {
   });
 }
 
+test('an argument that only resembles a path or a line is an argument', () => {
+  const args = {
+    role_arn: 'arn:aws:iam::000000000000:role/data/etl',
+    'post-logout': 'https://shop.test/bye',
+    ciphertext: 'vault:v1:ab/data/cd',
+  };
+  const words = Object.entries(args).map((pair) => pair.join('='));
+  const { source } = only(`a = aws/sts/app ${words.join(' ')} b="x/data/y" c="1 = 2"`);
+  assert.deepEqual(source.kind === 'secret' && source.request.args, {
+    ...args,
+    b: 'x/data/y',
+    c: '1 = 2',
+  });
+});
+
 test('reads a template', () => {
   const text = '{{with secret "database/creds/shop"}}db://{{.Data.username}}{{end}}';
   const source = { kind: 'template', text };
