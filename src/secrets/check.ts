@@ -1,6 +1,7 @@
 import type { Environment } from '../base/user-text.ts';
 import { planSecrets, requestsOf, wantedBy } from './plan.ts';
-import { policyLine, type Wanted } from './request.ts';
+import { didYouMean } from './refusals.ts';
+import { needsArguments, policyLine, type Wanted } from './request.ts';
 
 /** `kubernetes-vault-init check`: says which files the pod will have, and which policy they need. Asks no Vault. */
 export function checkSecrets(environment: Environment): { text: string; isGood: boolean } {
@@ -25,6 +26,8 @@ export function checkSecrets(environment: Environment): { text: string; isGood: 
   if (requests.some(mayLackData)) {
     text.push('', 'In a policy, KV version 2 paths have data/ after the mount: secret/data/shop.');
   }
+  const doubts = requests.flatMap(doubtsAbout);
+  if (doubts.length > 0) text.push('', ...doubts);
   return { text: `${text.join('\n')}\n`, isGood: true };
 }
 
@@ -36,6 +39,14 @@ function withVariables(environment: Environment): Environment {
     (_, name: string) => environment[name] ?? `<${name}>`,
   );
   return { ...environment, VAULT_SECRETS: expanded };
+}
+
+/** Guesses from the path alone, which may be wrong, so they do not fail the check. */
+function doubtsAbout({ request }: Wanted): string[] {
+  const doubt = needsArguments(request)
+    ? 'this path usually takes only writes: add an argument, such as ttl=1h.'
+    : didYouMean(request.path).trim();
+  return doubt === '' ? [] : [`${request.path}: ${doubt}`];
 }
 
 /** Only Vault knows which mounts are of KV version 2. */

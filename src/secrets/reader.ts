@@ -2,21 +2,36 @@ import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
-import { type Fields, fields, isObject } from '../base/json.ts';
+import { type Fields, isObject } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
 import { limitOf } from '../init/renewal.ts';
 import type { RetryParts } from '../init/retry.ts';
+import { OversizeError } from '../vault/client/http-round-trip.ts';
 import { ask, parseFields } from '../vault/client/vault-client.ts';
-import { FinalVaultError, isVaultError, type VaultError } from '../vault/client/vault-error.ts';
+import {
+  FinalVaultError,
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
-import { keepDigits, lifetimeOf, type SecretAnswer } from './answer.ts';
+import {
+  isRotationPending,
+  keepDigits,
+  kvVersionOf,
+  namespaceOf,
+  type SecretAnswer,
+} from './answer.ts';
+import { type Engine, isTakenInVersion2, pathsToRead } from './engine.ts';
+import { isOneTimeCode, lifetimeOf } from './lifetime.ts';
+import { Mounts } from './mounts.ts';
+import { didYouMean, EngineChangedError, explainRefusal, lacksEngine } from './refusals.ts';
 import {
   keyOf,
   looksLikeAction,
   looksLikeKv,
-  policyLine,
   type SecretRequest,
   type Wanted,
   WOULD_OVERWRITE,
@@ -30,8 +45,6 @@ const QUICK_MS = 10_000;
 const SLOW_MS = 90_000;
 /** Arguments that stay readable in Vault's errors. Any other can be a password. */
 const PUBLIC_ARGUMENT = /^(?:common_name|alt_names|(?:ip|uri)_sans|valid_principals|policies)$/;
-/** `generic` is the former name of KV, and `plugin` can be any engine. */
-const STORES_ARGUMENTS = /\bkv|cubbyhole|^generic$|^plugin$/;
 
 /** Sends the requests for secrets, with one token, and holds the latest answers. */
 export class SecretReader {
@@ -39,14 +52,15 @@ export class SecretReader {
   readonly answers = new Map<string, SecretAnswer | undefined>();
   readonly access: VaultAccess;
   readonly #parts: RetryParts;
-  /** Paths of KV version 2 that lack their `data/`, and the complete ones. */
-  readonly #dataPaths = new Map<string, string>();
+  readonly #mounts: Mounts;
+  readonly #warnings = new Set<string>();
   #sent = 0;
   #isClockReported = false;
 
   constructor(parts: RetryParts, access: VaultAccess) {
     this.#parts = parts;
     this.access = access;
+    this.#mounts = new Mounts(access);
   }
 
   /**
@@ -92,7 +106,7 @@ export class SecretReader {
         const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
         if (isOver || clock.now() + delay >= refusedUntil) {
           log.error({ reason }, 'could not read a secret');
-          throw this.#endOf(error, this.#completed(wanted.request));
+          throw this.#endOf(error, wanted.request);
         }
         log.debug({ reason }, 'could not read a secret: retrying');
         await pause(clock, delay);
@@ -100,57 +114,112 @@ export class SecretReader {
     }
   }
 
-  /** What an operator can do. Contains nothing of Vault's words, which may repeat an argument. */
-  #endOf({ kind, detail }: VaultError, request: SecretRequest): EndError {
+  /** What an operator can do. */
+  #endOf(error: VaultError, request: SecretRequest): EndError {
     const { role, login } = this.access;
-    const path = sanitize(request.path);
     const isUsedUp = login.uses > 0 && this.#sent >= login.uses;
-    const limit = isUsedUp || detail.includes('batch token') ? limitOf(login) : undefined;
-    if (limit !== undefined && (kind === 'denied' || kind === 'rejected')) {
+    const limit = isUsedUp || error.detail.includes('batch token') ? limitOf(login) : undefined;
+    if (limit !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
+      const path = sanitize(request.path);
       return new EndError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);
     }
-    if (kind === 'denied') {
-      const line = policyLine(request);
-      return new EndError('secret-denied', `the policy of the AppRole ${role} needs: ${line}`);
-    }
-    if (kind === 'missing') {
-      const advice = 'create it, correct the path, or mark its file [optional]';
-      return new EndError('secret-missing', `Vault has no secret at ${path}: ${advice}`);
-    }
-    if (kind === 'rejected') {
-      const advice = "the init container's log says why";
-      return new EndError('secret-rejected', `Vault rejected the request for ${path}: ${advice}`);
-    }
-    const problem = `Vault did not deliver ${path} in time (${kind})`;
-    const advice = 'check Vault, and the network between it and the pod';
-    return new EndError('vault-unavailable', `${problem}: ${advice}`);
-  }
-
-  /** The request as it is sent, and as a policy must allow it. */
-  #completed(request: SecretRequest): SecretRequest {
-    const path = request.args === undefined ? this.#dataPaths.get(request.path) : undefined;
-    return { ...request, path: path ?? request.path };
+    return explainRefusal(error, request, this.#mounts.known(request.path), role);
   }
 
   /**
    * Reads a secret, or writes the arguments and reads the answer.
    * @returns undefined if there is no such secret, and it is optional
-   * @throws VaultError, or EndError
+   * @throws VaultError, or EndError, which can be an EngineChangedError
    */
   async read(wanted: Wanted, withinMs: number = SLOW_MS): Promise<SecretAnswer | undefined> {
-    const request = this.#completed(wanted.request);
-    if (request.args !== undefined) await this.#requireNoKv(request.path);
-    try {
-      return await this.#send(request, withinMs);
-    } catch (error) {
-      if (!(error instanceof FinalVaultError) || error.kind === 'rejected') throw error;
-      const mayLackData = request.args === undefined && request.path === wanted.request.path;
-      if (mayLackData && (await this.#findDataPath(request.path))) {
-        return await this.read(wanted, withinMs);
-      }
-      if (wanted.optional && error.kind === 'missing') return undefined;
-      throw error;
+    const { request, optional } = wanted;
+    const held = this.answers.get(keyOf(request));
+    const attempt =
+      request.args === undefined
+        ? this.#read(wanted, held, withinMs)
+        : this.#write(request, withinMs);
+    const result = await attempt.catch(vaultFailure);
+    if (!isVaultError(result)) return this.#asSuccessor(result, held);
+    const engine = this.#mounts.known(request.path);
+    if (lacksEngine(result) && (held ?? engine) !== undefined) {
+      throw new EngineChangedError(request.path, 'was moved or removed');
     }
+    if (!optional || result.kind !== 'missing') throw result;
+    const doubt = lacksEngine(result)
+      ? 'no secrets engine is mounted at its path'
+      : didYouMean(request.path, engine).trim();
+    if (doubt !== '') this.warnOnce(request.path, `an [optional] secret has no file: ${doubt}`);
+    return undefined;
+  }
+
+  /** Logs a doubt about a path, which each later read would raise again. */
+  warnOnce(path: string, message: string): void {
+    if (this.#warnings.has(path + message)) return;
+    this.#warnings.add(path + message);
+    this.#parts.log.warn({ path: sanitize(path) }, message);
+  }
+
+  async #read(
+    wanted: Wanted,
+    held: SecretAnswer | undefined,
+    withinMs: number,
+  ): Promise<SecretAnswer> {
+    const { path } = wanted.request;
+    const readFrom = (engine: Engine | undefined) => {
+      if (held !== undefined) requireSameMeaning(wanted, held, engine);
+      return this.#readFirst(wanted, engine, withinMs).catch(vaultFailure);
+    };
+    const assumed = (await this.#mounts.find(path)) ?? held?.engine;
+    let result = await readFrom(assumed);
+    if (isVaultError(result) && !isAbsent(result)) throw result;
+    // Neither a refusal nor an answer at one of these paths shows whether KV was upgraded.
+    const mayHaveChanged =
+      isVaultError(result) ||
+      (held && assumed?.kvVersion === 1 && isTakenInVersion2(path, assumed));
+    const engine =
+      (await (mayHaveChanged ? this.#mounts.lookUp(path) : this.#mounts.find(path, true))) ??
+      assumed;
+    if (engine?.kvVersion !== assumed?.kvVersion) result = await readFrom(engine);
+    if (isVaultError(result)) throw result;
+    return result;
+  }
+
+  /** The answer from the first of the paths that a request can stand for. */
+  async #readFirst(
+    { request, optional }: Wanted,
+    engine: Engine | undefined,
+    withinMs: number,
+  ): Promise<SecretAnswer> {
+    const [path, other] = pathsToRead(request.path, engine);
+    const readAt = (at: string) => this.#send({ ...request, path: at }, engine, withinMs);
+    const first = await readAt(path).catch(vaultFailure);
+    if (!isVaultError(first)) return first;
+    if (other === undefined || !isAbsent(first)) throw first;
+    const second = await readAt(other).catch(vaultFailure);
+    if (!isVaultError(second)) return second;
+    throw second.retryable || (optional && second.kind === 'missing') ? second : first;
+  }
+
+  /** A write to a KV engine replaces the secret. The engine is looked up before each write, because a mount can change. */
+  async #write(request: SecretRequest, withinMs: number): Promise<SecretAnswer> {
+    const engine = await this.#mounts.require(request.path);
+    const refusal = (why: string) =>
+      new EndError('secret-rejected', `${sanitize(request.path)}: ${why}`);
+    if (engine === undefined) {
+      throw refusal(
+        'its engine is unknown and may be KV, so no arguments are sent: let the pod reach sys/internal/ui/mounts',
+      );
+    }
+    // `plugin` can be any engine.
+    if (engine.kvVersion !== undefined || engine.type === 'plugin') throw refusal(WOULD_OVERWRITE);
+    return await this.#send(request, engine, withinMs);
+  }
+
+  #asSuccessor(next: SecretAnswer, held: SecretAnswer | undefined): SecretAnswer {
+    const now = this.#parts.clock.now();
+    return held !== undefined && isRotationPending(held, next, now)
+      ? { ...next, endsAt: now }
+      : next;
   }
 
   /**
@@ -175,27 +244,53 @@ export class SecretReader {
     }
   }
 
-  async #send(request: SecretRequest, withinMs: number): Promise<SecretAnswer> {
+  async #send(
+    request: SecretRequest,
+    engine: Engine | undefined,
+    withinMs: number,
+  ): Promise<SecretAnswer> {
     const { vault, login } = this.access;
     const { path, query, args } = request;
     const name = `${args === undefined ? 'read' : 'write'} ${sanitize(path)}`;
     const read = { name, method: 'GET', path, query, token: login.token } as const;
     let date = Number.NaN;
     this.#sent += 1;
-    const text = await vault.send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
-      deadlineMs: looksLikeKv(path) ? QUICK_MS : Math.max(QUICK_MS, Math.min(SLOW_MS, withinMs)),
-      onDate(header) {
-        date = Date.parse(header);
-      },
-    });
+    const isQuick =
+      engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;
+    const unusable = (problem: string) => new EndError('secret-unusable', problem);
+    const text = await vault
+      .send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
+        deadlineMs: isQuick ? QUICK_MS : Math.max(QUICK_MS, Math.min(SLOW_MS, withinMs)),
+        onDate(header) {
+          date = Date.parse(header);
+        },
+      })
+      .catch((error: unknown) => {
+        if (!(isVaultError(error) && error.cause instanceof OversizeError)) throw error;
+        throw unusable(
+          `${sanitize(path)} is larger than 1 MiB, the limit for a secret: split it into several`,
+        );
+      });
+    if (/^(?:-----BEGIN |ssh-|ecdsa-)/.test(text)) {
+      throw unusable(
+        `${sanitize(path)} returns plain text: use a path that returns fields, such as pki/cert/ca#certificate or ssh/config/ca#public_key`,
+      );
+    }
     const { data, auth }: Fields = text === '' ? {} : parseFields(name, text).values;
     if (!isObject(data ?? auth)) {
-      const problem = `Vault accepted the request to ${name}, but returned no secret: correct the path`;
-      throw new EndError('secret-unusable', problem);
+      throw unusable(
+        `Vault accepted the request to ${name}, but returned no secret: correct the path`,
+      );
     }
-    const json: Fields = JSON.parse(text, keepDigits);
-    const lifetime = lifetimeOf(request, json, this.#timeAtVault(date));
-    return { request, json, lifetime, endsAt: this.#parts.clock.now() + lifetime.ms };
+    const exchange = { request, engine, json: JSON.parse(text, keepDigits) };
+    if (isOneTimeCode(exchange)) {
+      throw unusable(
+        `${sanitize(path)} is a one-time code, which expires too soon for a file or a variable: let the app ask Vault for it (WRITE_TOKEN=true)`,
+      );
+    }
+    const lifetime = lifetimeOf(exchange, this.#timeAtVault(date));
+    const endsAt = this.#parts.clock.now() + lifetime.ms;
+    return { ...exchange, namespace: namespaceOf(exchange), lifetime, endsAt };
   }
 
   /** The node's time, unless the Date of Vault's answer, which has whole seconds, contradicts it. */
@@ -211,47 +306,24 @@ export class SecretReader {
     }
     return offMs > 2_000 ? date : now;
   }
+}
 
-  /** A write to a KV engine replaces the secret. Asked before each write, because a mount can change. */
-  async #requireNoKv(path: string): Promise<void> {
-    const { type, options } = await this.#mountOf(path, ['missing', 'rejected']);
-    const refusal = (why: string) => new EndError('secret-rejected', `${sanitize(path)}: ${why}`);
-    if (typeof type !== 'string' || type === '') {
-      throw refusal(
-        'its engine is unknown and may be KV, so no arguments are sent: let the pod reach sys/internal/ui/mounts',
-      );
-    }
-    // A KV plugin can be registered under any name.
-    if (STORES_ARGUMENTS.test(type) || 'version' in fields(options)) throw refusal(WOULD_OVERWRITE);
-  }
+function isAbsent({ kind }: VaultError): boolean {
+  return kind === 'denied' || kind === 'missing';
+}
 
-  async #findDataPath(path: string): Promise<boolean> {
-    const mount = await this.#mountOf(path, ['missing', 'rejected', 'denied', 'malformed']);
-    const { path: at, type, options } = mount;
-    const isVersioned = type === 'kv' && fields(options)['version'] === '2';
-    if (!isVersioned || typeof at !== 'string') return false;
-    if (!path.startsWith(at) || path.startsWith(`${at}data/`)) return false;
-    this.#dataPaths.set(path, `${at}data/${path.slice(at.length)}`);
-    return true;
-  }
-
-  /**
-   * Vault API: `sys/internal/ui/mounts/:path`, which every token may ask about the mounts in its policies, without
-   * spending a use.
-   * @param unknownAfter the kinds of errors that give an empty result
-   */
-  async #mountOf(of: string, unknownAfter: readonly string[]): Promise<Fields> {
-    const { vault, login } = this.access;
-    const path = `sys/internal/ui/mounts/${of}`;
-    const name = `read ${sanitize(path)}`;
-    try {
-      const answer = await ask(vault, { name, method: 'GET', path, token: login.token });
-      return answer.object('data').values;
-    } catch (error) {
-      if (isVaultError(error) && unknownAfter.includes(error.kind)) return {};
-      throw error;
-    }
-  }
+/** A line follows an upgrade of KV. A template cannot: its `.Data.key` is `.Data.data.key` afterwards. */
+function requireSameMeaning(
+  { request: { path }, inTemplate }: Wanted,
+  held: SecretAnswer,
+  engine: Engine | undefined,
+): void {
+  const before = kvVersionOf(held);
+  if (before === undefined || engine?.mount === undefined || engine.kvVersion === before) return;
+  if (engine.kvVersion !== 2) throw new EngineChangedError(path, 'was replaced by another kind');
+  // `config` stays a secret, because `data/` is added to it.
+  const isMisread = isTakenInVersion2(path, engine) && pathsToRead(path, engine)[0] === path;
+  if (inTemplate || isMisread) throw new EngineChangedError(path, 'was upgraded to KV version 2');
 }
 
 function makesLease({ request }: Wanted): boolean {

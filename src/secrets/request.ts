@@ -13,6 +13,8 @@ export interface Wanted {
   readonly request: SecretRequest;
   /** Whether the secret may be missing. */
   readonly optional: boolean;
+  /** Whether a template uses the answer, and so depends on its shape. */
+  readonly inTemplate?: boolean | undefined;
 }
 
 export function keyOf({ path, query, args }: SecretRequest): string {
@@ -34,6 +36,13 @@ export function looksLikeKv(path: string): boolean {
 /** Whether the path looks like one at which an engine creates something. */
 export function looksLikeAction(path: string): boolean {
   return /\/(?:creds|sts|token|issue|sign|encrypt|decrypt)\//.test(path);
+}
+
+/** Whether the request is a read of a path at which the usual engines take only writes. */
+export function needsArguments({ path, args }: SecretRequest): boolean {
+  const writeOnly =
+    /\/(?:issue|sign|encrypt|decrypt|datakey\/\w+)\/[^/]+$|^auth\/.+\/(?:secret-id|create)$/;
+  return args === undefined && writeOnly.test(path) && !/^(?:secret|kv|[^/]+\/data)\//.test(path);
 }
 
 export const WOULD_OVERWRITE =

@@ -42,11 +42,10 @@ export class HttpFailure extends Error {
   readonly maybeSent: boolean;
 
   constructor(cause: Error, address: string, maybeSent: boolean) {
-    const foreign =
-      cause instanceof OversizeError || failedConnection(cause).problem === 'not-http';
+    const isNotHttp = failedConnection(cause).problem === 'not-http';
     // A parser's error holds the bytes that could not be parsed, and so perhaps a secret.
-    super(explainFailure(cause, address), foreign ? undefined : { cause });
-    this.foreign = foreign;
+    super(explainFailure(cause, address), isNotHttp ? undefined : { cause });
+    this.foreign = isNotHttp || cause instanceof OversizeError;
     this.maybeSent = maybeSent;
   }
 }
@@ -99,7 +98,8 @@ function connection(request: ClientRequest, url: URL): () => boolean {
   return () => made;
 }
 
-class OversizeError extends Error {}
+/** The `cause` of a failure whose answer was too large. */
+export class OversizeError extends Error {}
 
 function read(
   response: IncomingMessage,

@@ -115,6 +115,8 @@ const TEMPORARY = [
     kind: 'unavailable',
     maybeDone: false,
   },
+  // A KV engine, for a moment after it was enabled or upgraded.
+  { status: 400, error: 'non-versioned to versioned data', kind: 'unavailable', maybeDone: false },
   // This quota is checked first; a lease count quota only after the secret_id.
   { status: 429, error: 'rate limit quota exceeded', kind: 'throttled', maybeDone: false },
 ] as const;

@@ -32,6 +32,24 @@ The policy of the pod's AppRole needs:
   assert.match(text, /KV version 2 paths have data\/ after the mount/);
 });
 
+test('the check doubts a path from the UI, and a write without arguments', () => {
+  const lastLine = (path: string) => {
+    const { text, isGood } = checkSecrets({ VAULT_SECRETS: `a = ${path}#key` });
+    assert.ok(isGood);
+    return text.trim().split('\n').at(-1) ?? '';
+  };
+  for (const path of [
+    'secret/show/shop/app',
+    'secret/metadata/shop/app',
+    'secret/kv/shop%2Fapp/details',
+    'vault/secrets/secret/show/shop/app',
+  ]) {
+    assert.equal(lastLine(path), `${path}: did you mean secret/shop/app?`);
+  }
+  assert.match(lastLine('pki/issue/web'), /takes only writes: add an argument/);
+  assert.doesNotMatch(lastLine('secret/data/show/issue/web'), /did you mean|only writes/);
+});
+
 test('the check keeps variables that only Kubernetes can replace', () => {
   const secrets = 'a = secret/data/$(POD_NAMESPACE)/$(APP)';
   const { text } = checkSecrets({ VAULT_SECRETS: secrets, APP: 'shop' });

@@ -1,0 +1,269 @@
+/** Which engine a path leads to, and what follows from that, on a real Vault. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { fieldsOf } from '../../../src/secrets/answer.ts';
+import { isGenerated } from '../../../src/secrets/lifetime.ts';
+import { EngineChangedError } from '../../../src/secrets/refusals.ts';
+import { secretsVault } from '../../support/init/secrets-vault.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { realReader, wanted } from '../../support/secrets/real-reader.ts';
+import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
+import { until } from '../../support/until.ts';
+
+const it = await shared(secretsVault());
+const { vault } = it;
+const V = { v: 'mine' };
+const CERTIFICATE = { args: { common_name: 'a.test' } };
+const post = (path: string, body: object = {}) => vault.request('POST', path, body);
+/** A KV engine refuses requests for a moment after it was enabled or upgraded. */
+const store = (path: string, body: object) =>
+  until(`${path} is stored`, () =>
+    post(path, body).then(
+      () => true,
+      () => false,
+    ),
+  );
+await store('secret/data/shop/app', { data: V });
+await store('old/shop/app', V);
+
+test("a user's fields are values, whatever their names", async () => {
+  using pod = await realReader(vault);
+  for (const [index, own] of [
+    { data: { a: 1 }, metadata: { version: 3 } },
+    { ttl: 0, expiration: 1 },
+    { ttl: 0, last_vault_rotation: 'yesterday' },
+    { token: 't', ttl: 60, expires_at: '2020-01-01T00:00:00Z' },
+  ].entries()) {
+    const name = `data/static-creds/${index}`;
+    await Promise.all([post(`old/${name}`, own), it.put(name, own)]);
+    await pod.reader.access.vault.send({
+      name,
+      method: 'POST',
+      path: `cubbyhole/${name}`,
+      body: own,
+      token: pod.reader.access.login.token,
+    });
+    for (const mount of ['old', 'secret/data', 'cubbyhole']) {
+      const answer = (await pod.answer(`${mount}/${name}`)) ?? assert.fail();
+      assert.deepEqual(
+        [fieldsOf(answer), answer.lifetime.kind, isGenerated(answer)],
+        [own, 'lasting', false],
+        mount,
+      );
+    }
+  }
+});
+
+test("a secret can have the name of one of KV's own endpoints", async () => {
+  using pod = await realReader(vault);
+  for (const name of ['config', 'delete/a', 'destroy/a', 'undelete/a', 'metadata/a', 'subkeys/a']) {
+    await it.put(name, V);
+    assert.deepEqual(await pod.fields(`secret/${name}`), V, name);
+  }
+  assert.equal((await pod.fields('secret/metadata/shop/app'))?.['current_version'], 1);
+});
+
+test('a password that is new at each read is told from what is stored', async () => {
+  await post('sys/policies/password/p', {
+    policy: 'length = 9\nrule "charset" { charset = "ab" }',
+  });
+  using pod = await realReader(vault);
+  const password = (await pod.answer('sys/policies/password/p/generate')) ?? assert.fail();
+  assert.deepEqual([password.lifetime.kind, isGenerated(password)], ['lasting', true]);
+  for (const path of ['sys/policies/password/p', 'pki/cert/ca']) {
+    assert.equal(isGenerated((await pod.answer(path)) ?? assert.fail()), false, path);
+  }
+});
+
+test('each mount is looked up once, which spends no use of a token', async () => {
+  const paths = Array.from({ length: 10 }, (_, index) => `many/${index}`);
+  await Promise.all(paths.flatMap((path) => [it.put(path, V), post(`old/${path}`, V)]));
+  using pod = await realReader(vault, { uses: 20 });
+  await pod.reader.gather(
+    paths.flatMap((path) => [wanted(`secret/${path}`), wanted(`old/${path}`)]),
+  );
+  assert.equal(pod.sent.length, 22);
+});
+
+test('secrets are read behind a proxy that blocks the lookup', async () => {
+  await using proxy = await faultyProxy(vault.addr);
+  for (const [status, body] of [
+    [403, '<h1>Forbidden</h1>'],
+    [403, '{"errors":["permission denied"]}'],
+    [404, '{"errors":[]}'],
+    [502, ''],
+  ] as const) {
+    proxy.insteadOf(({ url }) => (url.includes('/sys/') ? { status, body } : undefined));
+    using pod = await realReader(vault, { address: proxy.url });
+    for (const path of ['secret/data/shop/app', 'old/shop/app'])
+      assert.deepEqual(await pod.fields(path), V);
+    assert.ok(pod.sent.length <= 4, pod.sent.join());
+  }
+});
+
+test('a lookup that fails once does not leave the settings of KV in place of a secret', async () => {
+  await it.put('config', V);
+  await using proxy = await faultyProxy(vault.addr);
+  proxy.faults.order({
+    url: /ui\/mounts/,
+    fault: { kind: 'answer', status: 502, body: '' },
+    times: 1,
+  });
+  using pod = await realReader(vault, { address: proxy.url });
+  assert.deepEqual(await pod.fields('secret/config'), V);
+});
+
+test('paths in a child namespace work as they do in the namespace of the login', async (t) => {
+  if (
+    !(await post('sys/namespaces/admin').then(
+      () => true,
+      () => false,
+    ))
+  ) {
+    return t.skip('this Vault has no namespaces');
+  }
+  await post('admin/sys/namespaces/team');
+  await post('admin/team/sys/namespaces/sub');
+  for (const at of ['admin/team', 'admin/team/sub']) {
+    await post(`${at}/sys/mounts/kv/shop`, { type: 'kv-v2' });
+    await store(`${at}/kv/shop/data/app`, { data: { at } });
+    await post(`${at}/sys/mounts/pki`, { type: 'pki' });
+    await post(`${at}/pki/root/generate/internal`, { common_name: 'test', key_type: 'ec' });
+    await post(`${at}/pki/roles/web`, {
+      allow_any_name: true,
+      key_type: 'ec',
+      ttl: '1h',
+      generate_lease: true,
+    });
+  }
+  for (const [login, child] of [
+    [{ namespace: 'admin' }, 'team/'],
+    [{ namespace: 'admin' }, 'team/sub/'],
+    [{ namespace: 'admin/team' }, ''],
+    [{}, 'admin/team/'],
+  ] as const) {
+    const at = child.includes('sub') ? 'admin/team/sub' : 'admin/team';
+    using pod = await realReader(vault, {
+      ...login,
+      allowed: [`${child}kv/shop/data/app`, `${child}pki/issue/web`],
+    });
+    assert.deepEqual(await pod.fields(`${child}kv/shop/app`, { optional: true }), { at });
+    assert.equal((await pod.answer(`${child}pki/issue/web`, CERTIFICATE))?.namespace, child);
+    assert.match(await pod.refusal(`${child}kv/shop/app`, CERTIFICATE), /would overwrite/);
+    assert.ok(
+      (await pod.refusal(`${child}kv/shop/other`)).includes(
+        `needs: path "${child}kv/shop/data/other"`,
+      ),
+    );
+  }
+});
+
+test('after an upgrade of KV, a line follows, unless its path now means another secret, and a template does not', async () => {
+  await post('sys/mounts/grown', { type: 'kv' });
+  for (const name of ['line', 'template', 'config', 'data/line'])
+    await store(`grown/${name}`, { name });
+  const [line, config, shadowed] = [
+    wanted('grown/line', { optional: true }),
+    wanted('grown/config'),
+    wanted('grown/data/line'),
+  ];
+  const template = wanted('grown/template', { inTemplate: true });
+  const all = [line, config, shadowed, template];
+  using first = await realReader(vault);
+  await first.reader.gather(all);
+  const running = await Promise.all(all.map(() => realReader(vault)));
+  for (const { reader } of running) await reader.gather(all);
+  await post('sys/mounts/grown/tune', { options: { version: '2' } });
+  await store('grown/data/other', { data: V });
+  // A restarted sidecar has the answers of its last run.
+  using restarted = await realReader(vault);
+  for (const [key, answer] of first.reader.answers)
+    restarted.reader.answers.set(key, JSON.parse(JSON.stringify(answer)));
+  for (const [index, one] of all.entries()) {
+    using pod = running[index] ?? assert.fail();
+    for (const { reader } of [pod, restarted]) {
+      if (one === shadowed || one === template)
+        await assert.rejects(reader.read(one), EngineChangedError);
+      else
+        assert.deepEqual(fieldsOf((await reader.read(one)) ?? assert.fail()), {
+          name: one.request.path.slice('grown/'.length),
+        });
+    }
+  }
+});
+
+test('an optional secret may be deleted, but its engine may not vanish unnoticed', async () => {
+  await post('sys/mounts/leaving', { type: 'kv' });
+  for (const name of ['a', 'b']) await store(`leaving/${name}`, V);
+  const [a, b] = [wanted('leaving/a', { optional: true }), wanted('leaving/b', { optional: true })];
+  using running = await realReader(vault);
+  await running.reader.gather([a, b]);
+  await vault.request('DELETE', 'leaving/a');
+  assert.deepEqual([await running.reader.read(a), running.logged()], [undefined, '']);
+  await vault.request('DELETE', 'sys/mounts/leaving');
+  await assert.rejects(running.reader.read(b), EngineChangedError);
+
+  using started = await realReader(vault);
+  await started.reader.gather([b]);
+  assert.equal(await started.reader.read(b), undefined);
+  assert.equal(started.logged().match(/no secrets engine is mounted/g)?.length, 1);
+  assert.match(
+    await started.refusal('leaving/b'),
+    /^secret-missing: Vault has no secrets engine at/,
+  );
+});
+
+test('a path from the UI gets a question', async () => {
+  using narrow = await realReader(vault, { allowed: ['secret/data/shop/*'] });
+  using wide = await realReader(vault);
+  for (const path of ['secret/show/shop/app', 'secret/kv/shop%2Fapp/details']) {
+    assert.match(await narrow.refusal(path), /^secret-denied: did you mean secret\/shop\/app\? /);
+    assert.match(await wide.refusal(path), /^secret-missing: did you mean secret\/shop\/app\? /);
+  }
+  assert.match(
+    await narrow.refusal('secret/metadata/shop/app'),
+    /did you mean secret\/shop\/app\? .* path "secret\/metadata\/shop\/app"/,
+  );
+  await wide.answer('old/show/shop/app', { optional: true });
+  assert.match(wide.logged(), /has no file: did you mean old\/shop\/app\?/);
+});
+
+test('a request that cannot give a file says why, and what to write', async () => {
+  await post('sys/mounts/codes', { type: 'totp' });
+  await post('codes/keys/t', { generate: true, issuer: 'shop', account_name: 'web' });
+  await it.put('big', { a: 'x'.repeat(600_000), b: 'x'.repeat(600_000) });
+  using pod = await realReader(vault);
+  assert.match(await pod.refusal('codes/code/t'), /^secret-unusable: .* one-time code/);
+  assert.match(await pod.refusal('secret/big'), /^secret-unusable: .* larger than 1 MiB/);
+  assert.match(await pod.refusal('pki/ca/pem'), /^secret-unusable: .* plain text: .*pki\/cert\/ca/);
+  assert.match(
+    await pod.refusal('auth/approle/role/shop/secret-id'),
+    /only writes: add an argument/,
+  );
+  assert.match(await pod.refusal('pki/cert/ca', CERTIFICATE), /only reads: remove the arguments/);
+  using denied = await realReader(vault, { allowed: ['pki/cert/ca'] });
+  assert.match(await denied.refusal('pki/issue/web'), /probably takes only writes/);
+});
+
+test('a quota or a failing engine is named instead of the network', async () => {
+  await using proxy = await faultyProxy(vault.addr);
+  using pod = await realReader(vault, { address: proxy.url });
+  for (const [status, error, advice] of [
+    [
+      429,
+      'request path "database/creds/web": lease count quota exceeded',
+      /sys\/quotas\/lease-count/,
+    ],
+    [
+      429,
+      'request path "database/creds/web": rate limit quota exceeded',
+      /sys\/quotas\/rate-limit/,
+    ],
+    [500, 'dial tcp: connection refused', /check the engine and the system behind it/],
+  ] as const) {
+    const body = JSON.stringify({ errors: [error] });
+    proxy.insteadOf(({ url }) => (url === '/v1/database/creds/web' ? { status, body } : undefined));
+    assert.match(await pod.refusal('database/creds/web'), advice);
+  }
+});

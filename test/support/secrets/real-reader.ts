@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { systemClock } from '../../../src/base/clock.ts';
+import { createLog } from '../../../src/base/logger.ts';
+import { Secret } from '../../../src/base/secret.ts';
+import { fieldsOf } from '../../../src/secrets/answer.ts';
+import { SecretReader } from '../../../src/secrets/reader.ts';
+import { keyOf, type Wanted } from '../../../src/secrets/request.ts';
+import { createVaultClient, type VaultClient } from '../../../src/vault/client/vault-client.ts';
+import { EndError } from '../../../src/wire/termination.ts';
+import type { OpenBao } from '../real/openbao.ts';
+
+interface ReaderOptions {
+  /** The paths of the token's policy. */
+  readonly allowed?: readonly string[];
+  readonly uses?: number;
+  /** Where the token is from. */
+  readonly namespace?: string;
+  /** Of a proxy. */
+  readonly address?: string;
+}
+
+type More = Partial<Omit<Wanted, 'request'>> & { readonly args?: Record<string, string> };
+
+export function wanted(path: string, { args, ...more }: More = {}): Wanted {
+  return { request: { path, query: '', args }, optional: false, ...more };
+}
+
+let policies = 0;
+
+/** A SecretReader with a new token of a real Vault. */
+export async function realReader(server: OpenBao, options: ReaderOptions = {}) {
+  const { allowed = ['*'], uses = 0, namespace, address = server.addr } = options;
+  const headers = namespace === undefined ? {} : { 'x-vault-namespace': namespace };
+  const name = `reader-${++policies}`;
+  const rules = allowed.map(
+    (path) => `path "${path}" { capabilities = ["create", "read", "update"] }`,
+  );
+  await server.request('POST', `sys/policies/acl/${name}`, { policy: rules.join('\n') }, headers);
+  type Created = { auth: { client_token: string } };
+  const parameters = { policies: [name], num_uses: uses };
+  const { auth } = await server.request<Created>('POST', 'auth/token/create', parameters, headers);
+  const token = new Secret(auth.client_token);
+  const login = { token, accessor: 'a', leaseDurationSeconds: 600, renewable: true, uses };
+  const client = createVaultClient({ address, namespace }, systemClock);
+  const sent: string[] = [];
+  const vault: VaultClient = {
+    ...client,
+    send(request, how) {
+      sent.push(request.path);
+      return client.send(request, how);
+    },
+  };
+  const lines: string[] = [];
+  const log = createLog('warn', systemClock, (line) => void lines.push(line));
+  const parts = { clock: systemClock, random: () => 0.5, log };
+  const reader = new SecretReader(parts, { vault, login, role: 'shop' });
+  /** Like a pod's start, without retries. */
+  const answer = async (path: string, more?: More) => {
+    const one = wanted(path, more);
+    await reader.gather([one]);
+    return reader.answers.get(keyOf(one.request));
+  };
+  return {
+    reader,
+    /** The paths of all requests. */
+    sent,
+    logged: () => lines.join(''),
+    answer,
+    async fields(path: string, more?: More) {
+      const found = await answer(path, more);
+      return found && fieldsOf(found);
+    },
+    /** The reason and the message with which the pod would end. */
+    async refusal(path: string, more?: More): Promise<string> {
+      const error = await answer(path, more).catch((thrown: unknown) => thrown);
+      assert.ok(error instanceof EndError, `${path} was not refused`);
+      return `${error.reason}: ${error.message}`;
+    },
+    [Symbol.dispose]: () => client.close(),
+  };
+}
