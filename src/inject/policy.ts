@@ -2,80 +2,95 @@ import { elements, type Fields, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { evaluate } from './cel.ts';
 
-/** Our MutatingAdmissionPolicy (deploy/helm/kubernetes-vault/files/injection/policy.yaml): its expressions by name. */
-interface Policy {
-  readonly conditions: Readonly<Record<string, string>>;
+/** One of our admission policies (deploy/policies), as expressions. */
+export interface Policy {
+  /** Whether a controller watches `request.namespace`. */
+  readonly watched: string;
   readonly variables: Readonly<Record<string, string>>;
 }
 
-export type Policies = readonly [Policy, ...Policy[]];
+/** Our policies by their job. Each list has one policy for each installation that has such a policy. */
+export interface Policies {
+  readonly own: readonly Policy[];
+  readonly agent: readonly Policy[];
+  readonly warning: readonly Policy[];
+}
 
-/** Our policies among these objects. There is one for each installation. */
-export function policiesIn(objects: readonly unknown[]): Policy[] {
+/**
+ * Finds our policies among these objects. Their names are up to the installation, so each is known by a variable.
+ * An older release has one mutating policy for all three jobs, which is then in all three lists.
+ */
+export function policiesIn(objects: readonly unknown[]): Policies {
+  const specs = objects.map((object) => fields(fields(object)['spec']));
+  const mutating = specs.filter((spec) => 'mutations' in spec).flatMap(asPolicy);
+  const validating = specs.filter((spec) => 'validations' in spec).flatMap(asPolicy);
+  const own = mutating.filter(({ variables }) => 'asksUs' in variables);
+  const agent = mutating.filter(({ variables }) => 'unsupported' in variables);
+  return { own, agent, warning: [...own.filter((one) => agent.includes(one)), ...validating] };
+}
+
+/** None, if the policy is someone else's. */
+function asPolicy(spec: Fields): Policy[] {
   const byName = (list: unknown): Record<string, string> =>
     Object.fromEntries(
       elements(list).map((one) => [fields(one)['name'], fields(one)['expression']]),
     );
-  return objects
-    .map((object) => fields(fields(object)['spec']))
-    .filter((spec) => 'mutations' in spec)
-    .map((spec) => ({
-      conditions: byName(spec['matchConditions']),
-      variables: byName(spec['variables']),
-    }))
-    .filter(({ conditions, variables }) => 'watched' in conditions && 'roleIds' in variables);
+  const [conditions, variables] = [byName(spec['matchConditions']), byName(spec['variables'])];
+  const watched = conditions['watched'] ?? conditions['watched-namespace'];
+  return watched !== undefined && 'roleIds' in variables ? [{ watched, variables }] : [];
+}
+
+/** The first of these policies that applies in the namespace. */
+export function watching(policies: readonly Policy[], namespace: string): Policy | undefined {
+  return policies.find(({ watched }) => evaluate(watched, { request: { namespace } }) === true);
 }
 
 /** The label that switches on the annotations of the Vault Agent Injector in a namespace. */
 export const AGENT_LABEL = 'pod.boostport.com/vault-agent-annotations';
 
-/** The variables of the policy that this program reads. The policy explains them. */
-interface Review {
-  readonly env: Readonly<Record<string, string>>;
-  readonly asksUs: boolean;
-  readonly asksAgent: boolean;
-  readonly role: string;
-  readonly agent: Readonly<Record<string, string>>;
-  readonly pod: Fields;
-  readonly problems: readonly string[];
-  readonly unsupported: readonly string[];
-  readonly warnings: readonly string[];
-  readonly patch: readonly Fields[];
-}
-
-/** A pod or workload, and what the policy makes of it. */
+/** A pod or workload. */
 export interface App {
   /** Such as `Deployment shop/web`. */
   readonly title: string;
   readonly namespace: string;
-  /** Whether a controller watches the namespace. */
-  readonly isWatched: boolean;
-  readonly review: Review;
+  /** Whether the namespace has AGENT_LABEL. */
+  readonly hasLabel: boolean;
+  readonly object: Fields;
 }
 
-/** @param hasLabel whether the namespace has AGENT_LABEL */
-export function appOf(
-  object: Fields,
-  policies: Policies,
-  defaultNamespace: string,
-  hasLabel: boolean,
-): App {
+export function appOf(object: Fields, defaultNamespace: string, hasLabel: boolean): App {
   const metadata = fields(object['metadata']);
   const namespace = text(metadata['namespace']) ?? defaultNamespace;
   const name = text(metadata['name'] ?? metadata['generateName']) ?? '';
-  const covers = ({ conditions }: Policy) =>
-    evaluate(conditions['watched'] ?? 'false', { request: { namespace } }) === true;
-  const watching = policies.find(covers);
-  return {
-    title: sanitize(`${text(object['kind'])} ${namespace}/${name}`),
-    namespace,
-    isWatched: watching !== undefined,
-    review: review(watching ?? policies[0], object, namespace, hasLabel),
-  };
+  const title = sanitize(`${text(object['kind'])} ${namespace}/${name}`);
+  return { title, namespace, hasLabel, object };
 }
 
-/** As in the API server, a variable is evaluated when it is first read. */
-function review(policy: Policy, object: Fields, namespace: string, hasLabel: boolean): Review {
+/** The variables that this program reads from the policy of each job. The policies explain them. */
+export interface Reviews {
+  readonly own: {
+    readonly asksUs: boolean;
+    readonly problems: readonly string[];
+    readonly patch: readonly Fields[];
+  };
+  readonly agent: {
+    readonly env: Readonly<Record<string, string>>;
+    readonly pod: Fields;
+    readonly agent: Readonly<Record<string, string>>;
+    readonly asksAgent: boolean;
+    readonly role: string;
+    readonly problems: readonly string[];
+    readonly unsupported: readonly string[];
+    readonly patch: readonly Fields[];
+  };
+  readonly warning: { readonly warnings: readonly string[] };
+}
+
+/** What a policy makes of an app. As in the API server, a variable is evaluated when it is first read. */
+export function review<Job extends keyof Reviews>(
+  policy: Policy,
+  { object, namespace, hasLabel }: App,
+): Reviews[Job] {
   const variables = {};
   const activation = {
     variables,
@@ -88,7 +103,7 @@ function review(policy: Policy, object: Fields, namespace: string, hasLabel: boo
     const get = () => (value ??= evaluate(expression, activation));
     Object.defineProperty(variables, name, { get, enumerable: true });
   }
-  return variables as Review;
+  return variables as Reviews[Job];
 }
 
 /** The API server drops fields that are null, and CEL's integers are not floating-point numbers. */

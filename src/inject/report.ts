@@ -1,13 +1,18 @@
 import { fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { parseRoleName } from '../wire/role-name.ts';
-import { AGENT_LABEL, type App } from './policy.ts';
+import { AGENT_LABEL, type App, type Reviews } from './policy.ts';
+
+/** An app, and what the policy for the injector's annotations makes of it. */
+interface ReviewedApp extends App {
+  readonly review: Reviews['agent'];
+}
 
 /**
  * Says which apps of the Vault Agent Injector can move. The report is a shell script: it creates their AppRoles, and
  * prints the rules for the chart's values.
  */
-export function migrationReport(all: readonly App[]): string {
+export function migrationReport(all: readonly ReviewedApp[]): string {
   const apps = all.filter(({ review }) => review.asksAgent);
   if (apps.length === 0) return `# None of the ${all.length} apps uses the Vault Agent Injector.\n`;
   const movable = apps.filter((app) => obstaclesOf(app).length === 0);
@@ -19,7 +24,7 @@ export function migrationReport(all: readonly App[]): string {
   return `${lines.join('\n')}\n`;
 }
 
-function obstaclesOf({ review }: App): string[] {
+function obstaclesOf({ review }: ReviewedApp): string[] {
   return [
     ...(parseRoleName(review.role) === undefined ? ['vault.hashicorp.com/role names no role'] : []),
     ...review.unsupported.map((what) => `${what} is not supported`),
@@ -28,7 +33,7 @@ function obstaclesOf({ review }: App): string[] {
 }
 
 /** All of it becomes comments, so no line break from a manifest may get through. */
-function describe(app: App): string[] {
+function describe(app: ReviewedApp): string[] {
   const obstacles = obstaclesOf(app);
   const used = Object.keys(app.review.agent).filter((key) => !/^(agent-inject|role)$/.test(key));
   return [
@@ -71,8 +76,8 @@ move() {
 
 printf 'authorization:\n  rules:\n'`;
 
-function commands(apps: readonly App[]): string[] {
-  const label = ({ namespace }: App) =>
+function commands(apps: readonly ReviewedApp[]): string[] {
+  const label = ({ namespace }: ReviewedApp) =>
     `#   kubectl label namespace ${shell(namespace)} ${AGENT_LABEL}=enabled`;
   return [
     SCRIPT,
@@ -83,7 +88,7 @@ function commands(apps: readonly App[]): string[] {
   ];
 }
 
-function move({ namespace, review: { agent, env, role, pod } }: App): string {
+function move({ namespace, review: { agent, env, role, pod } }: ReviewedApp): string {
   const mount = (agent['auth-path'] ?? 'kubernetes').replace(/^\/?auth\/|\/$/g, '');
   const spec = fields(pod['spec']);
   return shell(

@@ -4,13 +4,22 @@ import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
 import { InputError, type Manifest, POD_PATHS, parseManifests, workloadsOf } from './manifests.ts';
-import { applyPatch, appOf, type Policies, policiesIn } from './policy.ts';
+import {
+  type App,
+  applyPatch,
+  appOf,
+  type Policies,
+  type Policy,
+  policiesIn,
+  review,
+  watching,
+} from './policy.ts';
 import { migrationReport } from './report.ts';
 
 export interface InjectCommand {
   /** `-` is the standard input. */
   readonly filename?: readonly string[];
-  /** A file with the policy, instead of the cluster's. */
+  /** A file with the policies, instead of the cluster's. */
   readonly policy?: string;
   /** For objects that name none, or the namespace to report on. */
   readonly namespace: string;
@@ -28,7 +37,16 @@ interface InjectParts {
 
 const EXIT = { done: 0, noCluster: 1, badInput: 2 } as const;
 
-/** `kubernetes-vault inject`: runs the admission policy on manifests. Prints all of them or none. */
+const ADVICE =
+  'Save the output of `helm template` with your values and injection.enabled=true, and name that file with --policy';
+const UNWATCHED =
+  'no controller watches its namespace: name the right one with --namespace, or add it to watchNamespace';
+const NO_AGENT_POLICY =
+  "the policy for the Vault Agent Injector's annotations is switched off: set injection.agentAnnotations=true in the chart, or remove the component without-agent-annotations";
+const NO_WARNING_POLICY =
+  'the ValidatingAdmissionPolicy of kubernetes-vault was not found, so some mistakes in the annotations go unreported: get the right to list validatingadmissionpolicies, or name the whole output of `helm template` with --policy';
+
+/** `kubernetes-vault inject`: runs the admission policies on manifests. Prints all of them or none. */
 export async function runInject(command: InjectCommand, parts: InjectParts): Promise<number> {
   try {
     const policies = await findPolicies(command.policy, parts);
@@ -43,55 +61,87 @@ export async function runInject(command: InjectCommand, parts: InjectParts): Pro
 
 async function inject(command: InjectCommand, parts: InjectParts, policies: Policies) {
   const { filename = ['-'], namespace, agentAnnotations = false } = command;
+  if (agentAnnotations && policies.agent.length === 0) throw new InputError(NO_AGENT_POLICY);
+  if (policies.warning.length === 0) parts.complain(`warning: ${NO_WARNING_POLICY}\n`);
   const manifests = await readManifests(filename, parts);
   const mistakes: string[] = [];
   for (const object of manifests.flatMap(({ objects }) => objects)) {
     const path = POD_PATHS.get(object['kind']);
     if (path === undefined) continue;
-    const { title, isWatched, review } = appOf(object, policies, namespace, agentAnnotations);
-    const warnings = review.warnings.map((warning) => `${title}: ${warning}`);
-    if (!isWatched) {
-      const advice = 'name the right one with --namespace, or add it to watchNamespace';
-      if (review.asksUs) mistakes.push(`${title}: no controller watches its namespace: ${advice}`);
-    } else if (review.asksUs && warnings.length > 0) {
-      mistakes.push(...warnings);
-    } else {
-      for (const warning of warnings) parts.complain(`warning: ${warning}\n`);
-      applyPatch(object, path, review.patch);
-    }
+    const app = appOf(object, namespace, agentAnnotations);
+    const admission = admit(app, policies);
+    mistakes.push(...admission.mistakes.map((mistake) => `${app.title}: ${mistake}`));
+    for (const warning of admission.warnings) parts.complain(`warning: ${app.title}: ${warning}\n`);
+    applyPatch(object, path, admission.patch);
   }
   if (mistakes.length > 0) throw new InputError(mistakes.join('\n'));
   return manifests.map((manifest) => manifest.print()).join('');
 }
 
-async function report(command: InjectCommand, parts: InjectParts, [policy]: Policies) {
+interface Admission {
+  /** Reasons to print no manifest at all. */
+  readonly mistakes: readonly string[];
+  readonly warnings: readonly string[];
+  readonly patch: readonly Fields[];
+}
+
+const UNCHANGED: Admission = { mistakes: [], warnings: [], patch: [] };
+
+/** What the API server would do with the app's pods, except that a warning about our own annotations is a mistake. */
+function admit(app: App, policies: Policies): Admission {
+  const own = watching(policies.own, app.namespace);
+  if (own === undefined) {
+    const isAnnotated = policies.own.some((policy) => review<'own'>(policy, app).asksUs);
+    return isAnnotated ? { ...UNCHANGED, mistakes: [UNWATCHED] } : UNCHANGED;
+  }
+  const ours = review<'own'>(own, app);
+  const warning = watching(policies.warning, app.namespace);
+  const warnings = warning && review<'warning'>(warning, app).warnings;
+  if (ours.asksUs) {
+    const mistakes = warnings ?? ours.problems;
+    return { ...UNCHANGED, mistakes, patch: mistakes.length > 0 ? [] : ours.patch };
+  }
+  const agent = watching(policies.agent, app.namespace);
+  const patch = agent === undefined ? [] : review<'agent'>(agent, app).patch;
+  return { ...UNCHANGED, warnings: warnings ?? [], patch };
+}
+
+async function report(command: InjectCommand, parts: InjectParts, { agent: [policy] }: Policies) {
+  if (policy === undefined) throw new InputError(NO_AGENT_POLICY);
   const { filename, namespace } = command;
   const objects = filename
     ? await readObjects(filename, parts)
     : await workloadsOf(parts.connect(), namespace);
   // The report is about the time after its own commands, when the AppRoles exist.
-  const prepared = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
+  const prepared: Policy = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
   const apps = objects
     .filter((object) => POD_PATHS.has(object['kind']))
-    .map((object) => appOf(object, [prepared], namespace, true));
+    .map((object) => appOf(object, namespace, true))
+    .map((app) => ({ ...app, review: review<'agent'>(prepared, app) }));
   return migrationReport(apps);
 }
 
-const POLICIES = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies';
-const ADVICE =
-  'Save the output of `helm template` with your values and injection.enabled=true, and name that file with --policy';
-
 async function findPolicies(file: string | undefined, parts: InjectParts): Promise<Policies> {
   const objects = file === undefined ? await readCluster(parts) : await readObjects([file], parts);
-  const [first, ...others] = policiesIn(objects);
-  if (first !== undefined) return [first, ...others];
+  const policies = policiesIn(objects);
+  if (policies.own.length > 0) return policies;
   throw new InputError(`${file ?? 'the cluster'} has no kubernetes-vault policy. ${ADVICE}`);
 }
 
-/** The cluster's admission policies. Kubernetes has none before 1.36. */
+/** The cluster's admission policies. Kubernetes has no mutating ones before 1.36. */
 async function readCluster({ connect }: InjectParts): Promise<readonly Fields[]> {
   try {
-    return await listAll(collectionAt(connect(), POLICIES, fields));
+    const client = connect();
+    const list = (kind: string) => {
+      const path = `/apis/admissionregistration.k8s.io/v1/${kind}admissionpolicies`;
+      return listAll(collectionAt(client, path, fields));
+    };
+    // The right to list the mutating policies is enough to add the init container.
+    const unlessForbidden = (error: unknown) => {
+      if (isKubeError(error) && error.kind === 'forbidden') return [];
+      throw error;
+    };
+    return [...(await list('mutating')), ...(await list('validating').catch(unlessForbidden))];
   } catch (error) {
     const problem = `cannot read the policy from the cluster (${messageOf(error)})`;
     throw new InputError(`${problem}. ${ADVICE}`);

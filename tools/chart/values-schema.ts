@@ -9,7 +9,12 @@ const TYPE_OF_DEFAULT: Readonly<Record<string, string>> = {
 };
 
 /** `helm upgrade --reuse-values` keeps the defaults of the old chart, which lack these. */
-const ADDED_LATER: readonly string[] = ['injection', 'status', 'tokens'];
+const ADDED_LATER: readonly string[] = [
+  'injection',
+  'injection.agentAnnotations',
+  'status',
+  'tokens',
+];
 
 /**
  * The schema of the chart's values, from the text of its values.yaml. It allows only these values, each with

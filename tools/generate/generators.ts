@@ -8,6 +8,7 @@ import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
 import { withSteps } from '../docs/quick-start-steps.ts';
 import { withTests } from '../docs/scenario-table.ts';
+import { policyFrom } from '../policies/assemble.ts';
 import { withChartVersion, withImageTags, withLockVersion } from './version.ts';
 
 export interface Generator {
@@ -17,12 +18,20 @@ export interface Generator {
 }
 
 const CHART = 'deploy/helm/kubernetes-vault';
+const POLICIES = `${CHART}/files/injection`;
 const read = (path: string) => readFileSync(path, 'utf8');
 
 /** Every file that follows from others, in whole or in part. A new one needs a new row. */
 export const GENERATORS: readonly Generator[] = [
   { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
   { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
+  // Before the image tags, which their sources get only in the same run.
+  { files: `${POLICIES}/policy.yaml`, rewrite: () => policyFrom('own-annotations.yaml') },
+  {
+    files: `${POLICIES}/agent-annotations/policy.yaml`,
+    rewrite: () => policyFrom('agent-annotations.yaml'),
+  },
+  { files: `${POLICIES}/warnings.yaml`, rewrite: () => policyFrom('warnings.yaml') },
   {
     files: '{README.md,docs/guide/*.md,deploy/**/*.{yaml,md}}',
     rewrite: (text) => withImageTags(text, version()),

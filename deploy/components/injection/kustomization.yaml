@@ -5,6 +5,7 @@ kind: Component
 resources:
   - ../../helm/kubernetes-vault/files/injection
   - rbac.yaml
+# Each setting goes into all three policies.
 replacements:
   - source: { name: kubernetes-vault-injection, fieldPath: data.watched }
     targets:
@@ -13,21 +14,20 @@ replacements:
   - source: { name: kubernetes-vault-injection, fieldPath: data.image }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^image$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^image$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.env }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^env$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^env$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.roleIds }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^roleIds$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^roleIds$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.caConfigMap }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^caConfigMap$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^caConfigMap$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.renew }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^renew$].expression'] }
-  - source: { kind: MutatingAdmissionPolicy, name: kubernetes-vault, fieldPath: spec.variables }
-    targets:
-      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: [spec.variables] }
-  - source: { kind: MutatingAdmissionPolicy, name: kubernetes-vault, fieldPath: spec.matchConstraints.namespaceSelector }
-    targets:
-      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: [spec.matchConstraints.namespaceSelector] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^renew$].expression'] }

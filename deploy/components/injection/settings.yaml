@@ -1,5 +1,5 @@
 # The settings of the component. Each is a CEL expression, so text needs its quotes. kustomize copies them into the
-# policy, and does not create this ConfigMap.
+# policies, and does not create this ConfigMap.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -124,8 +124,11 @@ tokens:
 
 # Adds the init container to annotated pods, by an admission policy: docs/guide/annotations.md.
 injection:
-  # Create the policy. Needs Kubernetes 1.36.
+  # Create the policies. Needs Kubernetes 1.36.
   enabled: false
+  # Also create the policy that serves the annotations of the Vault Agent Injector, in the namespaces that have the label
+  # pod.boostport.com/vault-agent-annotations=enabled: docs/guide/agent-injector.md.
+  agentAnnotations: true
   # Pods that ask for secrets get a sidecar that renews them, unless their annotation vault-renew says otherwise.
   renew: true
   # The CA certificates with which the pods verify Vault.
@@ -153,7 +156,7 @@ injection:
       memory: 128Mi
   # Security context of the init container, as Pod Security `restricted` requires. It runs as the pod's user, or as 65532.
   securityContext:
-    # It never runs as root.
+    # It does not run as root, unless a pod with the injector's annotations asks for user 0, as by agent-run-as-user: "0".
     runAsNonRoot: true
     # No process can get more rights than its parent.
     allowPrivilegeEscalation: false

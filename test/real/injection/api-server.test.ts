@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -15,7 +13,8 @@ import {
   renderedObjects,
   renderedText,
 } from '../../support/chart/rendered-chart.ts';
-import { envOf, injected } from '../../support/inject/inject.ts';
+import { execute } from '../../support/execute.ts';
+import { envOf, inject, injected } from '../../support/inject/inject.ts';
 import {
   agentPod,
   ENV,
@@ -31,13 +30,12 @@ import {
 import { builtProgram } from '../../support/installation/programs.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { until } from '../../support/until.ts';
-import { DEPLOY, kubectl } from '../manifests/kubectl.ts';
+import { kubectl } from '../manifests/kubectl.ts';
+import { admissionOn, overlay } from './admission.ts';
 
 const plane = await shared(startControlPlane());
-const folder = new ScratchFolder('injection');
-const admin = plane.laptop();
+const { admin, admitted, warningsOf, inEffect } = admissionOn(plane);
 
 const NAMESPACES = {
   shop: { [AGENT_LABEL]: 'enabled' },
@@ -52,8 +50,8 @@ await helmOn(plane).install('injection');
 await inEffect('shop');
 
 test('the API server and `inject` make the same pod', async () => {
-  const path = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies';
-  const policies: KubeObject = await plane.request('GET', path);
+  const kinds = 'mutatingadmissionpolicies,validatingadmissionpolicies';
+  const policies = parse((await kubectl(['get', kinds, '--output=json'], admin)).stdout);
   for (const pod of Object.values(SERVED)) {
     const byServer = await admitted(pod);
     assert.equal(byServer.spec.initContainers[0].name, 'kubernetes-vault');
@@ -82,7 +80,9 @@ test('the init container has the settings of the chart', async () => {
 
 test('with the CA in the policy, a pod needs no ConfigMap', async () => {
   const items = await renderedObjects('injection-pem');
-  const { initContainers, volumes } = (await injected({ kind: 'List', items }, SERVED.files)).spec;
+  const { stdout, stderr } = await inject({ kind: 'List', items }, SERVED.files);
+  assert.equal(stderr, '');
+  const { initContainers, volumes } = parse(stdout).spec;
   const { VAULT_CACERT, VAULT_CACERT_BYTES, KEEP_RENEWING } = envOf(initContainers[0]);
   assert.equal(VAULT_CACERT_BYTES, 'first line\nsecond line\n');
   assert.deepEqual([VAULT_CACERT, KEEP_RENEWING, volumes.length], [undefined, undefined, 2]);
@@ -163,6 +163,25 @@ test('the program takes the policy from the cluster, and reports on a namespace'
   ]);
 });
 
+test('with the right to list only the mutating policies, the program says what it cannot check', async () => {
+  for (const command of [
+    'serviceaccount ci',
+    'clusterrole ci --verb=list --resource=mutatingadmissionpolicies',
+    'clusterrolebinding ci --clusterrole=ci --serviceaccount=default:ci',
+  ]) {
+    await kubectl(['create', ...command.split(' ')], admin);
+  }
+  const env = plane.laptop({ token: await plane.serviceAccountToken('default', 'ci') });
+  const { stdout, stderr } = await until('the right is in effect', () =>
+    execute(process.execPath, [builtProgram('kubernetes-vault'), 'inject'], {
+      env,
+      input: JSON.stringify(SERVED.token),
+    }),
+  );
+  assert.equal(envOf(parse(stdout).spec.initContainers[0]).VAULT_ROLE_ID, 'id-of-web');
+  assert.match(stderr, /^warning: .* get the right to list validatingadmissionpolicies/);
+});
+
 test("with the chart's rights, the doctor names the nodes whose kubelet is too old", async () => {
   for (const [name, kubeletVersion] of Object.entries({ new: 'v1.35.0', old: 'v1.34.2-eks-1' })) {
     await plane.request('POST', '/api/v1/nodes', {
@@ -182,43 +201,10 @@ test('a release from before the policy can be upgraded with its old values', asy
 });
 
 test('the component of the manifests installs the same policy with its settings', async () => {
-  const component = join(DEPLOY, 'components/injection');
-  copyFileSync(join(component, 'settings.yaml'), folder.file('settings.yaml'));
-  const overlay = { resources: ['settings.yaml'], components: [relative(folder.path, component)] };
-  folder.write('kustomization.yaml', JSON.stringify(overlay));
-  await kubectl(['apply', '--kustomize', folder.path], admin);
+  await kubectl(['apply', '--kustomize', overlay()], admin);
   await inEffect('default');
   const { initContainers, volumes } = (await admitted(SERVED.token, 'default')).spec;
   assert.match(envOf(initContainers[0]).VAULT_ROLE_ID ?? '', /^313b0821/);
   assert.equal(volumes[1].configMap.name, 'vault-ca');
   assert.equal((await admitted(SERVED.token, 'unwatched')).spec.initContainers, undefined);
 });
-
-function within(namespace: string, object: KubeObject): KubeObject {
-  return { ...object, metadata: { ...object.metadata, namespace } };
-}
-
-async function admitted(pod: KubeObject, namespace = 'shop'): Promise<KubeObject> {
-  const path = `/api/v1/namespaces/${namespace}/pods?dryRun=All`;
-  const { metadata, spec }: KubeObject = await plane.request('POST', path, within(namespace, pod));
-  return { annotations: metadata.annotations, spec };
-}
-
-async function warningsOf(...items: KubeObject[]): Promise<string> {
-  const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-  return (
-    await kubectl(['create', '--dry-run=server', '--validate=false', '--filename=-'], admin, list)
-  ).stderr;
-}
-
-/** The API server loads new policies within a second or so. */
-async function inEffect(namespace: string): Promise<void> {
-  await until(
-    'pods are changed',
-    async () => (await admitted(SERVED.token, namespace)).spec.initContainers,
-  );
-  await until(
-    'mistakes are reported',
-    async () => (await warningsOf(within(namespace, ourPod({ env: 'A' })))) !== '',
-  );
-}

@@ -11,21 +11,32 @@ const ROOT = join(import.meta.dirname, '..', '..', '..');
 export const FORMER_VERSION = former.version;
 export const FORMER_COMMIT = former.commit;
 
+/** A version in the history. */
+export interface Release {
+  readonly version: string;
+  readonly commit: string;
+}
+
 /**
- * The folder with the programs of the previous version. If they are missing, builds them from git with the
- * libraries of its own lock file.
+ * The folder with the programs of a release, by default the previous one. If they are missing, builds them from git
+ * with the libraries of its own lock file.
  * @throws Error in one line, if the history is too short, or they cannot be built
  */
-export async function formerDist(): Promise<string> {
-  const name = `former-${former.version}-${former.commit.slice(0, 12)}`;
+export async function formerDist(release: Release = former): Promise<string> {
+  const name = `former-${release.version}-${release.commit.slice(0, 12)}`;
   const target = join(cacheFolder(process.env), name);
-  if (!isExecutable(join(target, 'kubernetes-vault.mjs'))) await placeAtOnce(target, buildFormer);
+  if (!isExecutable(join(target, 'kubernetes-vault.mjs'))) {
+    await placeAtOnce(target, (content, scratch) => buildFormer(release, content, scratch));
+  }
   return target;
 }
 
-async function buildFormer(content: string, scratch: string): Promise<void> {
+/**
+ * Puts the files of a release into a new folder in `scratch`, and returns its path.
+ * @throws Error in one line, if the history is too short
+ */
+export async function formerCheckout({ commit, version }: Release, scratch: string) {
   const [archive, checkout] = [join(scratch, 'former.tar'), join(scratch, 'checkout')];
-  const { commit, version } = former;
   const exported = await run('git', ['archive', `--output=${archive}`, commit], { cwd: ROOT });
   if (!exported.ok) {
     const advice = `get it, as by 'git fetch --unshallow'`;
@@ -33,6 +44,12 @@ async function buildFormer(content: string, scratch: string): Promise<void> {
   }
   mkdirSync(checkout);
   await untar(archive, checkout);
+  return checkout;
+}
+
+async function buildFormer(release: Release, content: string, scratch: string): Promise<void> {
+  const { version } = release;
+  const checkout = await formerCheckout(release, scratch);
   const installed = await run('npm', ['ci', '--ignore-scripts', '--no-audit'], { cwd: checkout });
   if (!installed.ok) throw new Error(`npm ci failed for ${version}: ${installed.tail}`);
   const built = await run(process.execPath, ['tools/build.ts', content], { cwd: checkout });

@@ -5,15 +5,17 @@ import { type InjectCommand, runInject } from '../../../src/inject/run-inject.ts
 import { CHART } from '../chart/helm.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 
-const POLICY = parse(readFileSync(join(CHART, 'files/injection/policy.yaml'), 'utf8'));
+const POLICIES = ['policy', 'agent-annotations/policy', 'warnings'].map((name) =>
+  parse(readFileSync(join(CHART, `files/injection/${name}.yaml`), 'utf8')),
+);
 
-/** The chart's policy with these settings, each a value whose JSON is valid CEL. */
+/** A List of the chart's policies with these settings, each a value whose JSON is valid CEL. */
 export function policyWith(settings: Readonly<Record<string, unknown>>): KubeObject {
-  const policy = structuredClone(POLICY);
-  for (const one of [...policy.spec.variables, ...policy.spec.matchConditions]) {
+  const items = structuredClone(POLICIES);
+  for (const one of items.flatMap(({ spec }) => [...spec.variables, ...spec.matchConditions])) {
     if (one.name in settings) one.expression = JSON.stringify(settings[one.name]);
   }
-  return policy;
+  return { kind: 'List', items };
 }
 
 /** Runs `kubernetes-vault inject --policy` in this process, with the manifest on its standard input. */

@@ -3,8 +3,11 @@ import { parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import type { Plane } from './plane.ts';
 
+/** The objects of all documents, and the items of a List in its place. */
 export function objectsIn(yaml: string): KubeObject[] {
-  return parseAllDocuments(yaml, { merge: true }).flatMap((document) => document.toJS() ?? []);
+  return parseAllDocuments(yaml, { merge: true })
+    .flatMap((document) => document.toJS() ?? [])
+    .flatMap((object) => (object.kind === 'List' ? object.items : object));
 }
 
 export function named(objects: readonly KubeObject[], kind: string, name: string): KubeObject {

@@ -2,12 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { evaluate } from '../../../src/inject/cel.ts';
-import { policiesIn } from '../../../src/inject/policy.ts';
+import { appOf, policiesIn, review } from '../../../src/inject/policy.ts';
 import { functions, SPECIAL_FUNCTIONS } from '../../../src/secrets/template/functions.ts';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { envOf, inject, injected, policyWith } from '../../support/inject/inject.ts';
 import {
+  agentPod,
   LEFT_TO_THE_INJECTOR,
   MISTAKES,
+  ourPod,
   SERVED,
   UNTOUCHED,
   workload,
@@ -146,8 +149,55 @@ test('a pod stays with the injector without the label, or if it uses what is not
   }
 });
 
+test("the injector's annotations can ask for root, and ours cannot", async () => {
+  const root = { securityContext: { runAsUser: 0 } };
+  const agent = await initOf(agentPod({ 'agent-run-as-user': '0' }));
+  assert.partialDeepStrictEqual(agent.securityContext, { runAsUser: 0, runAsNonRoot: false });
+  const both = ourPod({}, root);
+  both.metadata.annotations['vault.hashicorp.com/agent-run-as-user'] = '0';
+  assert.partialDeepStrictEqual((await initOf(both)).securityContext, {
+    runAsUser: 65_532,
+    runAsNonRoot: true,
+  });
+});
+
+test('exactly one policy changes a pod, and neither changes it again', async () => {
+  const { own, agent } = policiesIn(policy.items);
+  const changing = (pod: KubeObject) =>
+    [...own, ...agent].filter((one) => review<'own'>(one, appOf(pod, '', true)).patch.length > 0);
+  const both = ourPod();
+  Object.assign(both.metadata.annotations, agentPod().metadata.annotations);
+  assert.deepEqual(changing(both), own);
+  for (const pod of [...Object.values(SERVED), both]) {
+    assert.equal(changing(pod).length, 1);
+    assert.deepEqual(changing(await injected(policy, pod)), []);
+  }
+});
+
+test("without the injector's policy, `inject` refuses to serve or report on its apps", async () => {
+  const [own, , warnings] = policyWith({ roleIds, agentAnnotations: false }).items;
+  const off = { kind: 'List', items: [own, warnings] };
+  assert.equal((await inject(off, SERVED.token)).code, 0);
+  for (const options of [{ agentAnnotations: true }, { report: true }]) {
+    const { code, stdout, stderr } = await inject(off, SERVED.agent, options);
+    assert.deepEqual([code, stdout], [2, '']);
+    assert.match(stderr, /is switched off: set injection.agentAnnotations=true/);
+  }
+});
+
+test('without the policy that warns, `inject` says so, and still refuses a pod that cannot start', async () => {
+  const [own] = policy.items;
+  const served = await inject(own, SERVED.token);
+  assert.deepEqual(parse(served.stdout), await injected(policy, SERVED.token));
+  assert.match(served.stderr, /^warning: the ValidatingAdmissionPolicy .* was not found/);
+  const refused = await inject(own, ourPod({ approle: 'wbe' }));
+  assert.deepEqual([refused.code, refused.stdout], [2, '']);
+  assert.match(refused.stderr, /"wbe" has no role_id/);
+});
+
 test('the policy knows the same template functions as the init container', () => {
-  const words = evaluate(policiesIn([policy])[0]?.variables['templateWords'] ?? '', {}) as string[];
+  const [agent] = policiesIn(policy.items).agent;
+  const words = evaluate(agent?.variables['templateWords'] ?? '', {}) as string[];
   const keywords = 'if else with range end break continue nil true false'.split(' ');
   assert.deepEqual(
     new Set(words),

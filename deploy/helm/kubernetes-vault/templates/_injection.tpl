@@ -1,4 +1,4 @@
-{{- /* The settings of files/injection/policy.yaml: a CEL expression for each name. */ -}}
+{{- /* The settings of the policies in files/injection: a CEL expression for each name. */ -}}
 {{- define "kubernetes-vault.injection.settings" -}}
 {{- $injection := .Values.injection -}}
 {{- $vault := .Values.config.vault | default dict -}}
@@ -18,11 +18,13 @@
 {{- end -}}
 {{- end -}}
 {{- $watched := include "kubernetes-vault.injection.regex" (list .Values.watchNamespace (ternary "(?i:%s)" "(?:%s)" (toString .Values.watchNamespace | regexMatch "[A-Z]"))) -}}
+{{- /* agentAnnotations is missing after `helm upgrade --reuse-values` of a release that had no such value. */ -}}
 {{- dict
   "watched" (printf "request.namespace.matches(%s)" (toRawJson $watched))
   "image" (include "kubernetes-vault.image" (list . .Values.initImage) | toRawJson)
   "env" (toRawJson $env)
   "roleIds" (toRawJson $roleIds)
+  "agentAnnotations" (ne (toString $injection.agentAnnotations) "false" | toRawJson)
   "renew" (toRawJson $injection.renew)
   "caConfigMap" (ternary (default .Values.vault.ca.existingConfigMap $injection.ca.configMap) "" (empty $injection.ca.pem) | toRawJson)
   "caKey" (toRawJson .Values.vault.ca.key)
@@ -30,6 +32,25 @@
   "resources" (include "kubernetes-vault.injection.cel" (list $injection.resources))
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}
+{{- end -}}
+
+{{- /* A policy or a binding from files/injection, with its name and the settings: (list $ text name labels). */ -}}
+{{- define "kubernetes-vault.injection.object" -}}
+{{- $root := index . 0 -}}
+{{- $object := index . 1 | fromYaml -}}
+{{- $name := index . 2 -}}
+{{- $labels := include "kubernetes-vault.labelsWith" (list $root (index . 3)) | fromYaml -}}
+{{- if $object.spec.policyName -}}
+{{- $_ := set $object.spec "policyName" $name -}}
+{{- else -}}
+{{- $settings := include "kubernetes-vault.injection.settings" $root | fromJson -}}
+{{- range concat $object.spec.variables $object.spec.matchConditions -}}
+{{- $_ := set . "expression" (get $settings .name | default .expression) -}}
+{{- end -}}
+{{- $skipped := first $object.spec.matchConstraints.namespaceSelector.matchExpressions -}}
+{{- $_ := set $skipped "values" (list "kube-system" $root.Release.Namespace | uniq) -}}
+{{- end -}}
+{{- set $object "metadata" (dict "name" $name "labels" $labels) | toYaml -}}
 {{- end -}}
 
 {{- /* One regular expression for names, globs and ~REGEX, as the controllers read them: (list patterns regexFormat). */ -}}

@@ -1,24 +1,32 @@
 {{- /* `helm upgrade --reuse-values` of an older release has no `injection`. */ -}}
 {{- if (.Values.injection).enabled -}}
-{{- $policy := .Files.Get "files/injection/policy.yaml" | fromYaml -}}
-{{- $warnings := .Files.Get "files/injection/warnings.yaml" | fromYaml -}}
-{{- $settings := include "kubernetes-vault.injection.settings" . | fromJson -}}
-{{- range concat $policy.spec.variables $policy.spec.matchConditions $warnings.spec.matchConditions -}}
-{{- $_ := set . "expression" (get $settings .name | default .expression) -}}
-{{- end -}}
-{{- $selector := $policy.spec.matchConstraints.namespaceSelector -}}
-{{- $_ := set (first $selector.matchExpressions) "values" (list "kube-system" .Release.Namespace | uniq) -}}
-{{- $_ := set $warnings.spec.matchConstraints "namespaceSelector" $selector -}}
-{{- $_ := set $warnings.spec "variables" $policy.spec.variables -}}
-
 {{- /* The objects are cluster-wide, and their name is in every warning: as short as it can be unique. */ -}}
 {{- $name := list (include "kubernetes-vault.fullname" .) .Release.Namespace | uniq | join "." -}}
-{{- $objects := list $policy $warnings -}}
-{{- range .Files.Get "files/injection/bindings.yaml" | splitList "\n---" -}}
-{{- $objects = append $objects (mergeOverwrite (fromYaml .) (dict "spec" (dict "policyName" $name))) -}}
-{{- end -}}
-{{- range $objects }}
+{{- range $file := list "policy" "warnings" "bindings" }}
+{{- range $.Files.Get (printf "files/injection/%s.yaml" $file) | splitList "\n---" }}
 ---
-{{ set . "metadata" (dict "name" $name "labels" (include "kubernetes-vault.labels" $ | fromYaml)) | toYaml }}
+{{ include "kubernetes-vault.injection.object" (list $ . $name dict) }}
+{{- end }}
+{{- end }}
+
+{{- if eq (include "kubernetes-vault.injection.settings" . | fromJson).agentAnnotations "true" }}
+{{- $name = printf "%s-agent-annotations" $name }}
+{{- $labels := dict "app.kubernetes.io/component" "agent-annotations" }}
+{{- $items := list }}
+{{- range list "policy" "binding" }}
+{{- $text := $.Files.Get (printf "files/injection/agent-annotations/%s.yaml" .) }}
+{{- $items = append $items (include "kubernetes-vault.injection.object" (list $ $text $name $labels) | fromYaml) }}
+{{- end }}
+{{- /* An older `kubernetes-vault inject --policy` takes the file's first policy with a condition `watched` for ours. */}}
+{{- $_ := set (first (first $items).spec.matchConditions) "name" "watched-namespace" }}
+---
+# Helm applies objects in the order of their kinds, so a List comes before the other policies. In an upgrade from a
+# release in which one policy served both kinds of annotations, these two must exist before that policy changes.
+apiVersion: v1
+kind: List
+metadata:
+  name: {{ $name }}
+items:
+  {{- toYaml $items | nindent 2 }}
 {{- end }}
 {{- end }}

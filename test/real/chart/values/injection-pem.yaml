@@ -8,5 +8,6 @@ authorization:
     - { approles: [web], namespaces: [shop], roleIds: { web: id-of-web } }
 injection:
   enabled: true
+  agentAnnotations: false
   renew: false
   ca: { pem: "first line\nsecond line\n" }

@@ -1,5 +1,7 @@
-# Makes `kubectl apply` print what is wrong with the annotations. It never refuses anything. The chart and the component
-# copy the variables, the namespace selector and the condition `watched` from policy.yaml.
+# Written by `make generate` from deploy/policies/warnings.yaml and its pieces. Change those.
+#
+# Makes `kubectl apply` print what is wrong with the annotations, ours and those of the Vault Agent Injector. It never
+# changes or refuses anything, not even if one of its expressions fails.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -9,7 +11,9 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    namespaceSelector: {}
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
     resourceRules:
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
@@ -21,7 +25,255 @@ spec:
     - name: applied-by-a-user
       expression: |-
         !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations))
-  variables: []
+  variables:
+    # SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
+    # the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+    - name: image
+      expression: "'kubernetes-vault-init:1.0.0-alpha.5'"
+    - name: env
+      expression: "{'VAULT_ADDR': 'https://vault.vault:8200'}"
+    # [{'approle': 'web', 'namespaces': '^shop$', 'roleId': '…'}]
+    - name: roleIds
+      expression: '[]'
+    - name: renew
+      expression: 'true'
+    - name: caConfigMap
+      expression: "''"
+    - name: caKey
+      expression: "'ca.crt'"
+    - name: clientCertificateSecret
+      expression: "''"
+    - name: resources
+      expression: "{'requests': {'cpu': '10m', 'memory': '64Mi'}, 'limits': {'memory': '128Mi'}}"
+    - name: securityContext
+      expression: |-
+        {'runAsNonRoot': dyn(true), 'allowPrivilegeEscalation': dyn(false), 'readOnlyRootFilesystem': dyn(true),
+          'capabilities': dyn({'drop': ['ALL']}), 'seccompProfile': dyn({'type': 'RuntimeDefault'})}
+    # Whether the policy for the injector's annotations is installed.
+    - name: agentAnnotations
+      expression: 'true'
+
+    # THE POD. For the warnings and for `kubernetes-vault inject`, it can also be the template of a workload.
+    - name: pod
+      expression: |-
+        request.kind.kind == 'Pod' ? dyn(object)
+        : request.kind.kind == 'CronJob' ? dyn(object).spec.jobTemplate.spec.template
+        : dyn(object).spec.template
+    - name: annotations
+      expression: variables.pod.?metadata.?annotations.orValue({})
+    # The annotations pod.boostport.com/vault-*, without that prefix.
+    - name: ours
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
+          .transformMapEntry(i, key, {key.substring(24): string(variables.annotations[key]).trim()})
+    - name: containers
+      expression: |-
+        ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
+          'name': dyn(c.?name.orValue('')),
+          'path': dyn('/spec/' + kind + '/' + string(i)),
+          'isInit': dyn(kind == 'initContainers'),
+          'env': dyn(c.?env.orValue([]).map(one, one.?name.orValue(''))),
+          'spec': dyn(c)
+        })).flatten()
+    # A pod that names an init container already has one, its own or another policy's. So no pod gets two, in whichever
+    # order the policies run. A mirror pod only shows what a kubelet runs from a file.
+    - name: isUntouched
+      expression: "!('init-container' in variables.ours || 'kubernetes.io/config.mirror' in variables.annotations)"
+
+    # WHAT THE POD ASKS FOR with the annotations pod.boostport.com/vault-*.
+    - name: asksUs
+      expression: variables.isUntouched && 'approle' in variables.ours
+    - name: role
+      expression: variables.ours[?'approle'].orValue('').lowerAscii()
+    # The lines of vault-env and vault-secrets, without comments. The init container refuses more than 100.
+    - name: lines
+      expression: |-
+        ['env', 'secrets'].transformMapEntry(i, key, {key:
+          ('\n' + variables.ours[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+    # The names of the variables in vault-env.
+    - name: names
+      expression: variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*', 1)).flatten().distinct()
+    - name: hasSecrets
+      expression: size(variables.lines.env) + size(variables.lines.secrets) > 0
+    - name: restarts
+      expression: variables.ours[?'on-change'].orValue('') == 'restart'
+    - name: isSidecar
+      expression: |-
+        'renew' in variables.ours ? variables.ours.renew == 'true'
+        : variables.restarts || (variables.hasSecrets && variables.renew)
+    # Where the apps find their files.
+    - name: folder
+      expression: "'/var/run/secrets/boostport.com'"
+    - name: chosen
+      expression: variables.ours[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The containers that get the secrets.
+    - name: apps
+      expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen)
+    # The containers that restart after a change, by a liveness probe that asks the sidecar. Its failures must span 15
+    # seconds, so that a restart of the sidecar does not restart the app.
+    - name: restarted
+      expression: |-
+        variables.apps.filter(c, variables.restarts && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
+          .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5})].map(probe, {
+            'app': dyn(c),
+            'probe': dyn(probe),
+            'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
+            'threshold': dyn([3, int(probe.?failureThreshold.orValue(3)),
+              2 + 14 / [1, int(probe.?periodSeconds.orValue(10))].max()].max())
+          })[0])
+    # The port on which the init container waits for the controller.
+    - name: port
+      expression: |-
+        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
+    # The role_id is an identifier, not a secret: it stands in the spec of every pod that is served.
+    - name: roleId
+      expression: |-
+        variables.ours[?'role-id'].orValue(
+          variables.roleIds.filter(one, one.approle == variables.role && request.namespace.matches(one.namespaces))
+            .map(one, string(one.roleId))[?0].orValue(''))
+
+    # WHAT IS WRONG with that.
+    - name: problems
+      expression: |-
+        (variables.roleId != '' ? [] : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' +
+          request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
+          ('approle' in variables.ours ? ', or set the annotation pod.boostport.com/vault-role-id' : '')]) +
+        variables.chosen.filter(name, !variables.containers.exists(c, c.name == name))
+          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath == variables.folder))
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount') +
+        variables.containers
+          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.port))
+          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
+            ': choose another one with pod.boostport.com/vault-init-port')
+        + (size(variables.apps) * size(variables.names) <= 2000 ? []
+          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
+        (variables.ours[?'renew'].orValue('true') in ['true', 'false'] ? [] : ['vault-renew must be "true" or "false"']) +
+        (variables.restarts || !('on-change' in variables.ours) ? [] : ['vault-on-change must be "restart"']) +
+        (!variables.restarts ? []
+          : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
+          : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
+          : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
+            ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
+          : variables.restarted
+            .filter(one, has(one.probe.exec) || has(one.probe.grpc) || has(one.action.host) ||
+              one.action.?protocol.orValue('HTTP1') != 'HTTP1')
+            .map(one, 'vault-on-change cannot forward the liveness probe of the container ' + one.app.name +
+              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2'))
+
+    # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
+    - name: injector_agent
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
+          .transformMapEntry(i, key, {key.substring(20): string(variables.annotations[key])})
+    - name: injector_agentFlags
+      expression: variables.injector_agent.filter(key, variables.injector_agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
+    # The label is checked here, too: the warnings cover all namespaces, and an overlay may replace the selector.
+    - name: injector_asksAgent
+      expression: |-
+        variables.isUntouched && variables.ours.all(key, key == 'keep-alive') && 'agent-inject' in variables.injector_agentFlags &&
+        variables.injector_agent[?'agent-inject-status'].orValue('') != 'injected' &&
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
+    - name: injector_role
+      expression: variables.injector_agent[?'role'].orValue('').lowerAscii()
+    - name: injector_isSidecar
+      expression: "!('agent-pre-populate-only' in variables.injector_agentFlags)"
+    # Where the apps find their files.
+    - name: injector_folder
+      expression: variables.injector_agent[?'secret-volume-path'].orValue('/vault/secrets')
+    - name: injector_chosen
+      expression: variables.injector_agent[?'agent-inject-containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The containers that get the secrets. As with the injector, the init containers always do.
+    - name: injector_apps
+      expression: variables.containers.filter(c, size(variables.injector_chosen) == 0 || c.name in variables.injector_chosen || c.isInit)
+    # The port on which the init container waits for the controller.
+    - name: injector_port
+      expression: |-
+        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
+    # The role_id is an identifier, not a secret: it stands in the spec of every pod that is served.
+    - name: injector_roleId
+      expression: |-
+        variables.ours[?'role-id'].orValue(
+          variables.roleIds.filter(one, one.approle == variables.injector_role && request.namespace.matches(one.namespaces))
+            .map(one, string(one.roleId))[?0].orValue(''))
+
+    # WHY THE POD STAYS WITH THE INJECTOR: it has a problem, or asks for something unsupported.
+    - name: injector_problems
+      expression: |-
+        (variables.injector_roleId != '' ? [] : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' +
+          request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
+          ('approle' in variables.ours ? ', or set the annotation pod.boostport.com/vault-role-id' : '')]) +
+        variables.injector_chosen.filter(name, !variables.containers.exists(c, c.name == name))
+          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+        variables.injector_apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath == variables.injector_folder))
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount') +
+        variables.containers
+          .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.injector_port))
+          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.injector_port) +
+            ': choose another one with pod.boostport.com/vault-init-port')
+    # The functions and keywords of src/secrets/template.
+    - name: injector_templateWords
+      expression: |-
+        '''if else with range end break continue nil true false and or secret pkiCert env mustEnv envOrDefault not eq
+        ne lt le gt ge len index slice loop sprig_default sprig_quote in contains print println printf urlquery html
+        toJSON toJSONPretty toUnescapedJSON toUnescapedJSONPretty toYAML sha256Hex parseJSON parseBool parseInt
+        base64Encode base64Decode toUpper toLower trimSpace trim trimPrefix trimSuffix replaceAll split join indent
+        add subtract multiply divide modulo'''.findAll(r'\w+', 200)
+    - name: injector_templates
+      expression: variables.injector_agent.filter(key, key.startsWith('agent-inject-template-')).sort().map(key, variables.injector_agent[key])
+    - name: injector_unsupported
+      expression: |-
+        variables.injector_agent.filter(key, !(
+          key.matches(r'^agent-inject(-status|-token|-containers|-default-template|-secret-.+)?$') ||
+          key.matches(r'^(role|secret-volume-path|agent-pre-populate-only|preserve-secret-case.*|agent-run-as-same-user)$') ||
+          (key.startsWith('agent-inject-template-') && !key.startsWith('agent-inject-template-file-')) ||
+          (key.startsWith('agent-inject-file-') && !variables.injector_agent[key].contains('..')) ||
+          (key.startsWith('agent-inject-perms-') && variables.injector_agent[key].matches(r'^0?[4-7][0-7]{2}$')) ||
+          (key.matches(r'^agent-run-as-(user|group)$') && variables.injector_agent[key].matches(r'^\d{1,9}$')) ||
+          (key == 'template-static-secret-render-interval' && variables.injector_agent[key].matches(r'^(\d+[hms])+$')) ||
+          (key == 'agent-pre-populate' && key in variables.injector_agentFlags) ||
+          (key == 'auth-type' && variables.injector_agent[key] == 'kubernetes') ||
+          (key == 'service' && variables.injector_agent[key] == variables.env.VAULT_ADDR) ||
+          (key == 'namespace' && variables.injector_agent[key] == variables.env[?'VAULT_NAMESPACE'].orValue('')) ||
+          // These configure the agent itself, and are ignored.
+          key.matches(r'^(agent-(image|init-first|limits-.+|requests-.+|revoke-.+)|log-.+|tls-.+|ca-cert|auth-path)$')
+        )).sort().map(key, 'the annotation vault.hashicorp.com/' + key) +
+        (size(variables.injector_templates.join('')) > 16384 ? ['more than 16 KiB of templates']
+          : variables.injector_templates.join('').findAll(r'\{\{[\s\S]*?\}\}', 16384).join('')
+            .findAll(r'"(?:\\.|[^"\\])*"|`[^`]*`|/\*[\s\S]*?\*/|[.$]?\w+', 16384)
+            .filter(word, word.matches('^[A-Za-z]') && !(word in variables.injector_templateWords)).join(' ').findAll(r'\w+', 20)
+            .distinct().map(word, word + ' in a template')) +
+        ('agent-inject-token' in variables.injector_agentFlags || size(variables.injector_templates) > 0 ||
+          variables.injector_agent.exists(key, key.startsWith('agent-inject-secret-')) ? [] : ['an agent that writes no file'])
+
+    # THE WARNINGS. A pod arrives here after its mutation, with its problems in the init container.
+    - name: warnings
+      expression: |-
+        (request.kind.kind != 'Pod' && !('approle' in variables.ours) &&
+          dyn(object).metadata.?annotations[?'pod.boostport.com/vault-approle'].hasValue()
+          ? ['the annotations have no effect on the ' + request.kind.kind + ' itself: move them to its pod template'] : []) +
+        (variables.agentAnnotations && variables.injector_asksAgent
+          ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
+            .map(why, 'left to the Vault Agent Injector, because ' + why)
+          : variables.asksUs ? variables.problems
+          : size(variables.ours) == 0 ? []
+          : !('approle' in variables.ours) ? ['the pod names no AppRole: add pod.boostport.com/vault-approle']
+          : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
+            ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
+          : variables.containers[0].spec.?env.orValue([]).filter(one, one.name == 'INJECTION_PROBLEMS')
+            .map(one, string(one.value))) +
+        variables.ours
+          .filter(key, !key.matches('^(approle|env|secrets|renew|keep-alive|role-id|containers|on-change|init-port|init-container)$'))
+          .sort().map(key, 'pod.boostport.com/vault-' + key +
+            ' is unknown: use vault-approle, -env, -secrets, -renew, -on-change, -role-id or -containers') +
+        variables.lines.env.filter(line, !line.matches(r'^[A-Za-z_][\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'))
+          .map(line, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) +
+            ': write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password') +
+        variables.lines.secrets.filter(line, !line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)'))
+          .map(line, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) +
+            ': write FILE = PATH, such as db.json = database/creds/shop')
   validations:
     - expression: size(variables.warnings) == 0
       # The API server drops a message of more than 5 KiB.

@@ -1,0 +1,282 @@
+# Written by `make generate` from deploy/policies/agent-annotations.yaml and its pieces. Change those.
+#
+# Adds the init container to pods with the annotations of the Vault Agent Injector, in the namespaces that have the
+# label below: docs/guide/agent-injector.md. A pod that asks for something unsupported is left to the injector.
+#
+# It adds the same container and volumes as the policy for our own annotations, but as the injector does: the pod
+# chooses the folder and the user, who may be root, and the apps can write to the folder. No expression may fail.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  # The chart, and agent-annotations/kustomization.yaml, replace the name and remove the namespace.
+  name: kubernetes-vault
+  namespace: agent-annotations
+  labels:
+    app: kubernetes-vault
+spec:
+  # An app must not start without its secrets.
+  failurePolicy: Fail
+  reinvocationPolicy: Never
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
+      matchLabels:
+        pod.boostport.com/vault-agent-annotations: enabled
+    resourceRules:
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+  matchConditions:
+    - name: watched
+      expression: 'true'
+    - name: annotated
+      expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations
+  variables:
+    # SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
+    # the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+    - name: image
+      expression: "'kubernetes-vault-init:1.0.0-alpha.5'"
+    - name: env
+      expression: "{'VAULT_ADDR': 'https://vault.vault:8200'}"
+    # [{'approle': 'web', 'namespaces': '^shop$', 'roleId': '…'}]
+    - name: roleIds
+      expression: '[]'
+    - name: renew
+      expression: 'true'
+    - name: caConfigMap
+      expression: "''"
+    - name: caKey
+      expression: "'ca.crt'"
+    - name: clientCertificateSecret
+      expression: "''"
+    - name: resources
+      expression: "{'requests': {'cpu': '10m', 'memory': '64Mi'}, 'limits': {'memory': '128Mi'}}"
+    - name: securityContext
+      expression: |-
+        {'runAsNonRoot': dyn(true), 'allowPrivilegeEscalation': dyn(false), 'readOnlyRootFilesystem': dyn(true),
+          'capabilities': dyn({'drop': ['ALL']}), 'seccompProfile': dyn({'type': 'RuntimeDefault'})}
+
+    # THE POD. For the warnings and for `kubernetes-vault inject`, it can also be the template of a workload.
+    - name: pod
+      expression: |-
+        request.kind.kind == 'Pod' ? dyn(object)
+        : request.kind.kind == 'CronJob' ? dyn(object).spec.jobTemplate.spec.template
+        : dyn(object).spec.template
+    - name: annotations
+      expression: variables.pod.?metadata.?annotations.orValue({})
+    # The annotations pod.boostport.com/vault-*, without that prefix.
+    - name: ours
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
+          .transformMapEntry(i, key, {key.substring(24): string(variables.annotations[key]).trim()})
+    - name: containers
+      expression: |-
+        ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
+          'name': dyn(c.?name.orValue('')),
+          'path': dyn('/spec/' + kind + '/' + string(i)),
+          'isInit': dyn(kind == 'initContainers'),
+          'env': dyn(c.?env.orValue([]).map(one, one.?name.orValue(''))),
+          'spec': dyn(c)
+        })).flatten()
+    # A pod that names an init container already has one, its own or another policy's. So no pod gets two, in whichever
+    # order the policies run. A mirror pod only shows what a kubelet runs from a file.
+    - name: isUntouched
+      expression: "!('init-container' in variables.ours || 'kubernetes.io/config.mirror' in variables.annotations)"
+
+    # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
+    - name: agent
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
+          .transformMapEntry(i, key, {key.substring(20): string(variables.annotations[key])})
+    - name: agentFlags
+      expression: variables.agent.filter(key, variables.agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
+    # The label is checked here, too: the warnings cover all namespaces, and an overlay may replace the selector.
+    - name: asksAgent
+      expression: |-
+        variables.isUntouched && variables.ours.all(key, key == 'keep-alive') && 'agent-inject' in variables.agentFlags &&
+        variables.agent[?'agent-inject-status'].orValue('') != 'injected' &&
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
+    - name: role
+      expression: variables.agent[?'role'].orValue('').lowerAscii()
+    - name: isSidecar
+      expression: "!('agent-pre-populate-only' in variables.agentFlags)"
+    # Where the apps find their files.
+    - name: folder
+      expression: variables.agent[?'secret-volume-path'].orValue('/vault/secrets')
+    - name: chosen
+      expression: variables.agent[?'agent-inject-containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The containers that get the secrets. As with the injector, the init containers always do.
+    - name: apps
+      expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen || c.isInit)
+    # The port on which the init container waits for the controller.
+    - name: port
+      expression: |-
+        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
+    # The role_id is an identifier, not a secret: it stands in the spec of every pod that is served.
+    - name: roleId
+      expression: |-
+        variables.ours[?'role-id'].orValue(
+          variables.roleIds.filter(one, one.approle == variables.role && request.namespace.matches(one.namespaces))
+            .map(one, string(one.roleId))[?0].orValue(''))
+
+    # WHY THE POD STAYS WITH THE INJECTOR: it has a problem, or asks for something unsupported.
+    - name: problems
+      expression: |-
+        (variables.roleId != '' ? [] : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' +
+          request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
+          ('approle' in variables.ours ? ', or set the annotation pod.boostport.com/vault-role-id' : '')]) +
+        variables.chosen.filter(name, !variables.containers.exists(c, c.name == name))
+          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath == variables.folder))
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount') +
+        variables.containers
+          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.port))
+          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
+            ': choose another one with pod.boostport.com/vault-init-port')
+    # The functions and keywords of src/secrets/template.
+    - name: templateWords
+      expression: |-
+        '''if else with range end break continue nil true false and or secret pkiCert env mustEnv envOrDefault not eq
+        ne lt le gt ge len index slice loop sprig_default sprig_quote in contains print println printf urlquery html
+        toJSON toJSONPretty toUnescapedJSON toUnescapedJSONPretty toYAML sha256Hex parseJSON parseBool parseInt
+        base64Encode base64Decode toUpper toLower trimSpace trim trimPrefix trimSuffix replaceAll split join indent
+        add subtract multiply divide modulo'''.findAll(r'\w+', 200)
+    - name: templates
+      expression: variables.agent.filter(key, key.startsWith('agent-inject-template-')).sort().map(key, variables.agent[key])
+    - name: unsupported
+      expression: |-
+        variables.agent.filter(key, !(
+          key.matches(r'^agent-inject(-status|-token|-containers|-default-template|-secret-.+)?$') ||
+          key.matches(r'^(role|secret-volume-path|agent-pre-populate-only|preserve-secret-case.*|agent-run-as-same-user)$') ||
+          (key.startsWith('agent-inject-template-') && !key.startsWith('agent-inject-template-file-')) ||
+          (key.startsWith('agent-inject-file-') && !variables.agent[key].contains('..')) ||
+          (key.startsWith('agent-inject-perms-') && variables.agent[key].matches(r'^0?[4-7][0-7]{2}$')) ||
+          (key.matches(r'^agent-run-as-(user|group)$') && variables.agent[key].matches(r'^\d{1,9}$')) ||
+          (key == 'template-static-secret-render-interval' && variables.agent[key].matches(r'^(\d+[hms])+$')) ||
+          (key == 'agent-pre-populate' && key in variables.agentFlags) ||
+          (key == 'auth-type' && variables.agent[key] == 'kubernetes') ||
+          (key == 'service' && variables.agent[key] == variables.env.VAULT_ADDR) ||
+          (key == 'namespace' && variables.agent[key] == variables.env[?'VAULT_NAMESPACE'].orValue('')) ||
+          // These configure the agent itself, and are ignored.
+          key.matches(r'^(agent-(image|init-first|limits-.+|requests-.+|revoke-.+)|log-.+|tls-.+|ca-cert|auth-path)$')
+        )).sort().map(key, 'the annotation vault.hashicorp.com/' + key) +
+        (size(variables.templates.join('')) > 16384 ? ['more than 16 KiB of templates']
+          : variables.templates.join('').findAll(r'\{\{[\s\S]*?\}\}', 16384).join('')
+            .findAll(r'"(?:\\.|[^"\\])*"|`[^`]*`|/\*[\s\S]*?\*/|[.$]?\w+', 16384)
+            .filter(word, word.matches('^[A-Za-z]') && !(word in variables.templateWords)).join(' ').findAll(r'\w+', 20)
+            .distinct().map(word, word + ' in a template')) +
+        ('agent-inject-token' in variables.agentFlags || size(variables.templates) > 0 ||
+          variables.agent.exists(key, key.startsWith('agent-inject-secret-')) ? [] : ['an agent that writes no file'])
+
+    # WHAT THE INIT CONTAINER IS TOLD. It reads these annotations, each from a file of its name.
+    - name: projected
+      expression: |-
+        variables.agent.filter(key, key.matches('^(agent-inject-|preserve-secret-case)')).sort()
+          .map(key, 'vault.hashicorp.com/' + key)
+    # The fields of the pod that templates can read with `env`.
+    - name: podEnv
+      expression: |-
+        {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
+          'NAMESPACE': 'metadata.namespace', 'HOST_IP': 'status.hostIP'}
+    - name: timeout
+      expression: '300'
+    # Its variables. Those that are empty are left out.
+    - name: ownEnv
+      expression: |-
+        {
+          'VAULT_APPROLE': string(variables.role),
+          'VAULT_ROLE_ID': string(variables.roleId),
+          'VAULT_CACERT': variables.caConfigMap == '' ? '' : '/var/run/kubernetes-vault/ca/' + variables.caKey,
+          'VAULT_CLIENT_CERT': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.crt',
+          'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
+          'ANNOTATIONS_PATH': size(variables.projected) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
+          'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
+          'LISTEN_PORT': variables.port == 50000 ? '' : string(variables.port),
+          'INJECTION_PROBLEMS': variables.problems.join('; '),
+          'TOKEN_FILE': 'agent-inject-token' in variables.agentFlags ? '/var/run/secrets/boostport.com/token' : '',
+          'CREDENTIALS_MODE': '0640',
+          'SECRETS_REFRESH': string(variables.agent[?'template-static-secret-render-interval'].orValue(''))
+        }
+    # The files belong to the user as whom the agent would run.
+    - name: user
+      expression: |-
+        {
+          'runAsUser': int('agent-run-as-same-user' in variables.agentFlags
+            ? variables.pod.spec.containers[?0].?securityContext.?runAsUser.orValue(100)
+            : dyn(variables.agent[?'agent-run-as-user'].orValue('100'))),
+          'runAsGroup': int(variables.agent[?'agent-run-as-group'].orValue('1000'))
+        }
+
+    # THE INIT CONTAINER, and first the volumes that it reads, below /var/run/kubernetes-vault.
+    - name: inputs
+      expression: |-
+        (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
+          variables.projected.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
+        })}]) +
+        (variables.caConfigMap == '' ? []
+          : [{'name': dyn('kubernetes-vault-ca'), 'configMap': dyn({'name': variables.caConfigMap})}]) +
+        (variables.clientCertificateSecret == '' ? []
+          : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}])
+    - name: initContainer
+      expression: |-
+        {
+          'name': dyn('kubernetes-vault'),
+          'image': dyn(variables.image),
+          'env': dyn(
+            variables.podEnv.filter(name, size(variables.projected) > 0).sort()
+              .map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podEnv[name]}})})) +
+            variables.env.filter(name, variables.ownEnv[?name].orValue('') == '').sort()
+              .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
+            // The kubelet would expand $(NAME) in text from the pod.
+            variables.ownEnv.filter(name, variables.ownEnv[name] != '').sort()
+              .map(name, dyn({'name': dyn(name), 'value': dyn(variables.ownEnv[name].split('$').join('$$'))}))),
+          'ports': dyn([{'containerPort': variables.port}]),
+          'resources': dyn(variables.resources),
+          'securityContext': dyn(variables.securityContext),
+          'volumeMounts': dyn([{'name': 'kubernetes-vault', 'mountPath': '/var/run/secrets/boostport.com'}] + variables.inputs
+            .map(one, {'name': string(one.name), 'mountPath': '/var/run/kubernetes-vault/' + one.name.substring(17)}))
+        }
+    - name: readyz
+      expression: "{'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}"
+
+    # THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths, and null removes one.
+    - name: toPod
+      expression: |-
+        ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
+        [{
+          '/metadata/annotations/pod.boostport.com~1vault-init-container': dyn('kubernetes-vault'),
+          '/spec/initContainers/0': dyn(variables.initContainer),
+          '/spec/volumes/-': dyn({'name': dyn('kubernetes-vault'), 'emptyDir': dyn({'medium': 'Memory'})})
+        }] +
+        variables.inputs.map(volume, {'/spec/volumes/-': dyn(volume)}) +
+        variables.user.map(key, {'/spec/initContainers/0/securityContext/' + key: dyn(variables.user[key])}) +
+        (!variables.isSidecar ? [] : [{
+          '/spec/initContainers/0/restartPolicy': dyn('Always'),
+          '/spec/initContainers/0/readinessProbe': dyn({'httpGet': variables.readyz}),
+          // Longer than TIMEOUT, so that the sidecar says why it gives up before the kubelet kills it.
+          '/spec/initContainers/0/startupProbe': dyn({
+            'httpGet': dyn(variables.readyz), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeout + 30)})
+        }])
+    - name: toApps
+      expression: |-
+        variables.apps.map(c,
+          (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
+          [{c.path + '/volumeMounts/-': dyn({
+            'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder), 'readOnly': dyn(false)})}]
+        ).flatten()
+    # toPod comes after toApps, because it shifts the app's init containers.
+    - name: patch
+      expression: |-
+        !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
+        : variables.toApps + variables.toPod +
+          (variables.user.runAsUser != 0 ? [] : [{'/spec/initContainers/0/securityContext/runAsNonRoot': dyn(false)}]) +
+          [{
+            '/metadata/annotations/pod.boostport.com~1vault-approle': dyn(variables.role),
+            // The injector leaves a pod with this status alone.
+            '/metadata/annotations/vault.hashicorp.com~1agent-inject-status': dyn('injected')
+          }]
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: |-
+          variables.patch.map(step, step.transformList(path, value, JSONPatch{op: 'add', path: path, value: value})).flatten()

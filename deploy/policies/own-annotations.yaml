@@ -1,0 +1,117 @@
+# Adds the init container to pods with the annotation pod.boostport.com/vault-approle: docs/guide/annotations.md.
+#
+# What it sees: new pods in the watched namespaces. It calls no server.
+# What it adds to an annotated pod:
+#   - one init container or sidecar, with the image, resources and security context of the settings;
+#   - a volume in memory, which the apps mount read-only, and the volumes with the init container's annotations, CA and
+#     client certificate;
+#   - the annotation vault-init-container, and to the apps a variable for each line of vault-env;
+#   - with vault-on-change, liveness probes that ask the sidecar, in place of the apps' own.
+# What it refuses: nothing. A pod with a mistake is admitted, and its init container fails with the explanation.
+#
+# It reads from top to bottom: the settings, the pod, what the pod asks for, what is wrong with that, and what is added.
+# No expression may fail, because the API server would refuse the pod with the expression's source. Lists and maps must
+# have values of one type, which is what dyn() is for.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: kubernetes-vault
+  labels:
+    app: kubernetes-vault
+spec:
+  # An app must not start without its secrets.
+  failurePolicy: Fail
+  reinvocationPolicy: Never
+  matchConstraints:
+    # include pieces/scope.yaml
+    resourceRules:
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+  matchConditions:
+    - name: watched
+      expression: 'true'
+    - name: annotated
+      expression: has(object.metadata.annotations) && 'pod.boostport.com/vault-approle' in object.metadata.annotations
+  variables:
+    # include pieces/settings.yaml
+
+    # include pieces/pod.yaml
+
+    # include pieces/own-request.yaml
+
+    # WHAT THE INIT CONTAINER IS TOLD. It reads these annotations, each from a file of its name.
+    - name: projected
+      expression: "['env', 'secrets'].filter(key, size(variables.lines[key]) > 0).map(key, 'pod.boostport.com/vault-' + key)"
+    # The fields of the pod that their lines can use, as $(POD_NAME).
+    - name: podEnv
+      expression: |-
+        {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
+          'POD_SERVICE_ACCOUNT': 'spec.serviceAccountName', 'HOST_IP': 'status.hostIP'}
+    # While a sidecar waits for the kubelet to restart it, the probes of restarted apps fail. So it keeps waiting instead.
+    - name: timeout
+      expression: 'variables.restarts ? 86400 : 300'
+    # Its variables. Those that are empty are left out.
+    - name: ownEnv
+      expression: |-
+        {
+          # include pieces/env.cel
+          'TIMEOUT': variables.restarts ? string(variables.timeout) + 's' : '',
+          'RESTART_CONTAINERS': variables.restarted.map(one,
+            string(one.app.name) + ' ' + string(one.threshold) + (!has(one.action.port) ? '' : ' ' +
+              (has(one.probe.httpGet) ? one.action.?scheme.orValue('HTTP') : 'TCP') + ' ' +
+              string(one.app.spec.?ports.orValue([]).filter(port, port.?name.orValue('') == string(one.action.port))
+                .map(port, port.containerPort)[?0].orValue(one.action.port)) +
+              (has(one.probe.httpGet) ? ' ' + one.action.?path.orValue('/') : ''))).join('\n')
+        }
+    # The init container runs as the pod's user, unless that is root.
+    - name: user
+      expression: |-
+        variables.pod.spec.?securityContext.?runAsUser.orValue(1) == 0 && !('runAsUser' in variables.securityContext)
+          ? {'runAsUser': 65532} : {}
+
+    # include pieces/init-container.yaml
+    # Our variables come first, so that the app's own can refer to them. They are optional, because the kubelet takes an
+    # empty value for a missing one.
+    - name: toApps
+      expression: |-
+        variables.apps.map(c,
+          (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
+          [{c.path + '/volumeMounts/-': dyn({
+            'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder), 'readOnly': dyn(true)})}] +
+          (has(c.spec.env) || size(variables.names) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
+          variables.names.filter(name, !(name in c.env)).transformList(i, name, {c.path + '/env/' + string(i): dyn({
+            'name': dyn(name),
+            'valueFrom': dyn({'fileKeyRef': {
+              'volumeName': dyn('kubernetes-vault'), 'path': dyn('.vault-env'), 'key': dyn(name), 'optional': dyn(true)}})
+          })})
+        ).flatten()
+    - name: toProbes
+      expression: |-
+        variables.restarted.map(one,
+          (has(one.app.spec.livenessProbe) ? []
+            : [{one.app.path + '/livenessProbe': dyn({'periodSeconds': 5, 'timeoutSeconds': 3})}]) +
+          [{
+            one.app.path + '/livenessProbe/failureThreshold': dyn(one.threshold),
+            one.app.path + '/livenessProbe/tcpSocket': dyn(null),
+            one.app.path + '/livenessProbe/httpGet': dyn({
+              'path': dyn('/livez/' + one.app.name), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
+              'httpHeaders': dyn(one.action.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.value}))})
+          }]
+        ).flatten()
+    # toPod comes last, because it shifts the app's init containers. With a problem, the apps stay as they are, and the
+    # init container fails with the problem's text, which becomes an Event of the pod.
+    - name: patch
+      expression: |-
+        !variables.asksUs ? []
+        : size(variables.problems) > 0 ? variables.toPod
+        : variables.toApps + variables.toProbes + variables.toPod
+
+    # FOR AN OLDER `kubernetes-vault inject`, which reads only this policy. The API server never evaluates these two.
+    # Rather than skip an app of the injector without a word, that program fails with the name of the missing key.
+    - name: asksAgent
+      expression: |-
+        'vault.hashicorp.com/agent-inject' in variables.annotations && variables.isUntouched && !variables.asksUs &&
+        'pod.boostport.com/vault-agent-annotations' in dyn(namespaceObject).metadata.labels &&
+        {'': false}['upgrade this program, which is too old to serve the annotations of the injector with this policy']
+    - name: warnings
+      expression: 'variables.asksUs || variables.asksAgent ? variables.problems : []'
+  # include pieces/mutation.yaml

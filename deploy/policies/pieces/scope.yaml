@@ -1,0 +1,3 @@
+namespaceSelector:
+  matchExpressions:
+    - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }

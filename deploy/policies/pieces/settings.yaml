@@ -1,0 +1,23 @@
+# SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
+# the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+- name: image
+  expression: "'kubernetes-vault-init:1.0.0-alpha.5'"
+- name: env
+  expression: "{'VAULT_ADDR': 'https://vault.vault:8200'}"
+# [{'approle': 'web', 'namespaces': '^shop$', 'roleId': '…'}]
+- name: roleIds
+  expression: '[]'
+- name: renew
+  expression: 'true'
+- name: caConfigMap
+  expression: "''"
+- name: caKey
+  expression: "'ca.crt'"
+- name: clientCertificateSecret
+  expression: "''"
+- name: resources
+  expression: "{'requests': {'cpu': '10m', 'memory': '64Mi'}, 'limits': {'memory': '128Mi'}}"
+- name: securityContext
+  expression: |-
+    {'runAsNonRoot': dyn(true), 'allowPrivilegeEscalation': dyn(false), 'readOnlyRootFilesystem': dyn(true),
+      'capabilities': dyn({'drop': ['ALL']}), 'seccompProfile': dyn({'type': 'RuntimeDefault'})}

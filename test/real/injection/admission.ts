@@ -1,0 +1,62 @@
+import { copyFileSync, realpathSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { ourPod, SERVED } from '../../support/inject/pods.ts';
+import type { Plane } from '../../support/real/plane.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { until } from '../../support/until.ts';
+import { DEPLOY, kubectl } from '../manifests/kubectl.ts';
+
+export function inNamespace(namespace: string, object: KubeObject): KubeObject {
+  return { ...object, metadata: { ...object.metadata, namespace } };
+}
+
+/** Asks the API server what it makes of pods, without storing them. */
+export function admissionOn(plane: Plane) {
+  const admin = plane.laptop();
+
+  async function admitted(pod: KubeObject, namespace = 'shop'): Promise<KubeObject> {
+    const path = `/api/v1/namespaces/${namespace}/pods?dryRun=All`;
+    const answer: KubeObject = await plane.request('POST', path, inNamespace(namespace, pod));
+    return { annotations: answer.metadata.annotations, spec: answer.spec };
+  }
+
+  async function warningsOf(...items: KubeObject[]): Promise<string> {
+    const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+    const create = ['create', '--dry-run=server', '--validate=false', '--filename=-'];
+    return (await kubectl(create, admin, list)).stderr;
+  }
+
+  /** The API server loads new policies within a second or so. */
+  async function inEffect(namespace: string): Promise<void> {
+    await until(
+      'pods are changed',
+      async () => (await admitted(SERVED.token, namespace)).spec.initContainers,
+    );
+    await until(
+      'mistakes are reported',
+      async () => (await warningsOf(inNamespace(namespace, ourPod({ env: 'A' })))) !== '',
+    );
+  }
+
+  return { admin, admitted, warningsOf, inEffect };
+}
+
+/**
+ * The folder of a user's overlay with the component injection and a copy of its settings.
+ * @param more other fields of its kustomization.yaml
+ * @param components the names of the components that come after it
+ */
+export function overlay(more: object = {}, components: readonly string[] = [], deploy = DEPLOY) {
+  const folder = new ScratchFolder('overlay');
+  copyFileSync(join(deploy, 'components/injection/settings.yaml'), folder.file('settings.yaml'));
+  const kustomization = {
+    resources: ['settings.yaml'],
+    components: ['injection', ...components].map((name) =>
+      relative(realpathSync(folder.path), join(deploy, 'components', name)),
+    ),
+    ...more,
+  };
+  folder.write('kustomization.yaml', JSON.stringify(kustomization));
+  return folder.path;
+}

@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { envOf, inject, injected } from '../../support/inject/inject.ts';
+import { SERVED } from '../../support/inject/pods.ts';
+import { named, objectsIn } from '../../support/real/kube-objects.ts';
+import { kubectl } from '../manifests/kubectl.ts';
+import { inNamespace, overlay } from './admission.ts';
+
+const KIND = 'MutatingAdmissionPolicy';
+const TARGET = { kind: KIND, name: 'kubernetes-vault' };
+const AGENT = 'kubernetes-vault-agent-annotations';
+
+async function rendered(folder: string): Promise<KubeObject[]> {
+  return objectsIn((await kubectl(['kustomize', folder], {})).stdout);
+}
+
+/** The init containers of a pod with our annotations, and of one with the injector's. */
+function initContainers(items: KubeObject[]): Promise<KubeObject[]> {
+  return Promise.all(
+    [SERVED.token, SERVED.agent].map(async (pod) => {
+      const { spec } = await injected({ kind: 'List', items }, inNamespace('default', pod));
+      return spec.initContainers[0];
+    }),
+  );
+}
+
+test('the settings of the component reach both kinds of pods', async () => {
+  for (const init of await initContainers(await rendered(overlay()))) {
+    assert.match(envOf(init).VAULT_ROLE_ID ?? '', /^313b0821/);
+    assert.equal(envOf(init).VAULT_CACERT, '/var/run/kubernetes-vault/ca/ca.crt');
+  }
+});
+
+test('a patch of a setting by its position reaches both kinds of pods', async () => {
+  const names =
+    'image env roleIds renew caConfigMap caKey clientCertificateSecret resources securityContext';
+  const operations = [
+    ...names.split(' ').map((value, at) => ({
+      op: 'test',
+      path: `/spec/variables/${at}/name`,
+      value,
+    })),
+    { op: 'test', path: '/spec/matchConditions/0/name', value: 'watched' },
+    { op: 'replace', path: '/spec/variables/7/expression', value: "{'limits': {'cpu': '2'}}" },
+  ];
+  const patches = [{ target: TARGET, patch: JSON.stringify(operations) }];
+  for (const init of await initContainers(await rendered(overlay({ patches })))) {
+    assert.deepEqual(init.resources, { limits: { cpu: '2' } });
+  }
+});
+
+test('a replacement of a setting by its name reaches both kinds of pods', async () => {
+  const configMapGenerator = [{ name: 'more', literals: [`caKey="'root.pem'"`] }];
+  const replacements = [
+    {
+      source: { name: 'more', fieldPath: 'data.caKey' },
+      targets: [{ select: TARGET, fieldPaths: ['spec.variables.[name=caKey].expression'] }],
+    },
+  ];
+  const objects = await rendered(overlay({ configMapGenerator, replacements }));
+  for (const init of await initContainers(objects)) {
+    assert.equal(envOf(init).VAULT_CACERT, '/var/run/kubernetes-vault/ca/root.pem');
+  }
+});
+
+test('a patch without a target changes the policy that it names', async () => {
+  const patch = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: KIND,
+    metadata: { name: TARGET.name },
+    spec: { failurePolicy: 'Ignore' },
+  };
+  const objects = await rendered(overlay({ patches: [{ patch: JSON.stringify(patch) }] }));
+  assert.equal(named(objects, KIND, TARGET.name).spec.failurePolicy, 'Ignore');
+  assert.equal(named(objects, KIND, AGENT).spec.failurePolicy, 'Fail');
+});
+
+test("the component without-agent-annotations leaves out the injector's policy, and only that", async () => {
+  const titles = (objects: KubeObject[]) =>
+    objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  const items = await rendered(overlay({}, ['without-agent-annotations']));
+  const all = titles(await rendered(overlay()));
+  assert.deepEqual(
+    titles(items),
+    all.filter((title) => !title.endsWith(AGENT)),
+  );
+  assert.equal(all.length - items.length, 2);
+  const { variables } = named(items, 'ValidatingAdmissionPolicy', TARGET.name).spec;
+  assert.partialDeepStrictEqual(variables, [{ name: 'agentAnnotations', expression: 'false' }]);
+  const ours = await inject({ kind: 'List', items }, inNamespace('default', SERVED.token));
+  assert.match(ours.stdout, /313b0821/);
+});
