@@ -8,7 +8,9 @@ import type { LogIn, Login } from './login.ts';
 import { BadSettingsError, listen, type Machine, type OwnPod, readOwnPod } from './pod.ts';
 import type { WrittenSecrets } from './pod-secrets.ts';
 import { serveProbes } from './probes.ts';
+import { currentProblems } from './problems.ts';
 import { logInByPush } from './push/log-in-by-push.ts';
+import { resumeOr } from './resume.ts';
 import { revoke } from './retry.ts';
 import { startSidecar } from './sidecar.ts';
 import { EXIT } from './usage.ts';
@@ -31,8 +33,8 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   using port = await listen(pod);
   const probes = serveProbes(pod, port);
 
-  // 2. Get a token. From then on, a stop signal must leave time to revoke it.
-  using login = await logIn(pod, port);
+  // 2. Get a token, unless the last run has left one. From then on, a stop signal must leave time to revoke it.
+  using login = await resumeOr(logIn)(pod, port);
   const token = tokenOf(login);
   const stopSignal = pod.catchStopSignal();
 
@@ -50,14 +52,14 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const sidecar = startSidecar(pod, login, token, written.secrets);
   probes.follow(sidecar);
   const cause = await Promise.race([sidecar.spent, stopSignal, probes.oldKubelet]);
-  sidecar.stop();
+  sidecar.stop(cause === 'spent' ? 'expires' : 'revoked');
   if (cause === 'spent') {
     pod.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
     return EXIT.spent;
   }
 
   // 5. The pod ends: revoke the token, and with it the leases of its secrets.
-  const isRevoked = await revoke(pod, login.vault, token.token);
+  const isRevoked = await revoke(pod, login.vault, token);
   if (cause instanceof EndError) throw cause;
   return isRevoked ? EXIT.written : EXIT.failed;
 }
@@ -80,14 +82,14 @@ async function writeFiles(
       const writing = pod.secrets.write({ vault, login: token, role }, pod.until);
       const first = await Promise.race([writing, stopSignal]);
       if (typeof first === 'number') {
-        await revoke(pod, vault, token.token);
+        await revoke(pod, vault, token);
         return { stoppedWith: first };
       }
       secrets = first;
     }
     writeCredential(pod.files, pod.settings, login.credential, login);
   } catch (error) {
-    if (token) await revoke(pod, vault, token.token, accessors, REVOKE_AFTER_FAILURE_MS);
+    if (token) await revoke(pod, vault, token, accessors, REVOKE_AFTER_FAILURE_MS);
     await login.reportFailure(messageOf(error));
     throw error;
   }
@@ -101,9 +103,13 @@ function tokenOf({ credential }: Login): ClientToken | undefined {
 }
 
 /** Tells the controllers which token to keep alive, and what expires when. */
-function tokenMessage({ settings }: OwnPod, login: ClientToken, secrets?: WrittenSecrets): string {
+function tokenMessage(
+  { clock, settings }: OwnPod,
+  login: ClientToken,
+  secrets?: WrittenSecrets,
+): string {
   const { token, accessor, leaseDurationSeconds: ttlSeconds } = login;
-  const { shortestMs = Infinity, hasLeases = false } = secrets ?? {};
+  const { shortestMs = Infinity, hasLeases = false, problems = [] } = secrets ?? {};
   const isWritten = settings.writeToken || settings.tokenFile !== undefined;
   return encodeToken({
     accessor: sanitize(accessor, [token]),
@@ -111,6 +117,7 @@ function tokenMessage({ settings }: OwnPod, login: ClientToken, secrets?: Writte
     secretTtlSeconds:
       shortestMs === Infinity ? undefined : Math.max(0, Math.round(shortestMs / 1_000)),
     use: isWritten ? undefined : hasLeases ? 'leases' : 'none',
+    problems: currentProblems(problems, clock),
   });
 }
 

@@ -1,8 +1,8 @@
 import type { LogFields } from '../base/logger.ts';
-import type { VaultClient } from '../vault/client/vault-client.ts';
-import type { Credential, IssuingVault } from './credential-files.ts';
+import type { Credential } from './credential-files.ts';
 import type { OwnPod } from './pod.ts';
 import type { Port } from './port.ts';
+import type { VaultConnection } from './vault-connection.ts';
 
 /**
  * One way for the pod to get its token, such as the controller's push (`push/`). The steps that follow do not know
@@ -12,10 +12,9 @@ import type { Port } from './port.ts';
 export type LogIn = (pod: OwnPod, port: Port) => Promise<Login>;
 
 /** Disposing of a login closes its connections to Vault. The token stays valid. */
-export interface Login extends IssuingVault, Disposable {
+export interface Login extends VaultConnection, Disposable {
   /** A token, unless the app wants to log in by itself (RETRIEVE_TOKEN=false). */
   readonly credential: Credential;
-  readonly vault: VaultClient;
   /** For messages; sanitised. */
   readonly role: string;
   /** For the log: finds the credential in Vault's audit log. */

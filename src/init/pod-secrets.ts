@@ -3,9 +3,11 @@ import type { Environment } from '../base/user-text.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { EndError } from '../wire/termination.ts';
+import type { NoticedProblem } from './problems.ts';
 import type { Renewal } from './renewal.ts';
 import type { RetryParts } from './retry.ts';
 import type { Settings } from './settings.ts';
+import type { StateFileParts } from './state-file.ts';
 import type { Problem } from './variables.ts';
 
 /**
@@ -14,7 +16,7 @@ import type { Problem } from './variables.ts';
  */
 export type PlanPodSecrets = (parts: PodSecretsParts) => PodSecrets | readonly Problem[];
 
-export interface PodSecretsParts extends RetryParts {
+export interface PodSecretsParts extends RetryParts, StateFileParts {
   readonly environment: Environment;
   readonly settings: Settings;
 }
@@ -27,7 +29,10 @@ export interface PodSecrets {
    */
   write(access: VaultAccess, deadlineAt: number): Promise<WrittenSecrets>;
   /** Why the liveness probe of a container with `vault-on-change: restart` fails; undefined if it succeeds. */
-  readonly probeApp: (container: string, request: IncomingMessage) => Promise<string | undefined>;
+  readonly answerLiveness: (
+    container: string,
+    request: IncomingMessage,
+  ) => Promise<string | undefined>;
   /** Why the kubelet that has sent a probe cannot start the app; undefined if it can. */
   kubeletProblem(userAgent: string | undefined): EndError | undefined;
 }
@@ -44,6 +49,8 @@ export interface WrittenSecrets {
   /** The lifetime of the secret that expires first; Infinity if none expires. */
   readonly shortestMs: number;
   readonly hasLeases: boolean;
+  /** What is wrong with them from the start. */
+  readonly problems: readonly NoticedProblem[];
   /** Renews the secrets, and replaces the files when one of them changes, until the signal aborts. */
   keepFresh(renewal: TokenState, signal: AbortSignal): SecretRotation;
 }
@@ -52,8 +59,10 @@ export interface WrittenSecrets {
 export type TokenState = Pick<Renewal, 'endsAt' | 'recheck'>;
 
 export interface SecretRotation {
-  /** Why the app cannot work with its files; undefined if it can. */
-  unready(): string | undefined;
+  /** What keeps files and variables from being current, or will when its time has come. */
+  problems(): NoticedProblem[];
+  /** Saves the secrets for the next run of the sidecar. */
+  save(tokenEndsAt: number): void;
   /** The time left of the first secret to expire, among those whose successor is overdue. */
   expiringInMs(): number | undefined;
 }

@@ -1,6 +1,7 @@
-import type { Timing } from '../base/clock.ts';
+import type { Clock, Timing } from '../base/clock.ts';
 import { createLog, type Logger } from '../base/logger.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
+import type { VaultClient, VaultClientOptions } from '../vault/client/vault-client.ts';
 import { requireDirectories } from './credential-files.ts';
 import type { Files } from './files.ts';
 import type { PlanPodSecrets, PodSecrets } from './pod-secrets.ts';
@@ -17,6 +18,7 @@ export interface Machine extends Timing {
   /** The addresses at which the controller may reach this pod. */
   readonly ownAddresses: () => readonly string[];
   readonly openPort: (options: PortOptions) => Promise<Port>;
+  readonly connect: (options: VaultClientOptions, clock: Clock) => VaultClient;
   readonly writeLine: (line: string) => void;
   /** From this call on, SIGTERM and SIGINT no longer end the process, but resolve the promise with their exit code. */
   readonly catchStopSignal: () => Promise<number>;

@@ -1,19 +1,23 @@
 import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
+import type { Secret } from '../base/secret.ts';
 import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
-import { FinalVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
+import { FinalVaultError, RetryableVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { type ClientToken, lookupSelf, renewSelf } from '../vault/token.ts';
 import { expiresSoon } from '../wire/expiry.ts';
+import { type NoticedProblem, OUTAGE_GRACE_MS } from './problems.ts';
 import type { RetryParts } from './retry.ts';
+import type { Settings } from './settings.ts';
 
 interface RenewalParts extends RetryParts {
   readonly vault: VaultClient;
   readonly token: ClientToken;
   /** On the clock. */
   readonly loggedInAt: number;
-  /** Updates the app's file with the token's new TTL. */
-  readonly write: (token: ClientToken) => void;
+  readonly settings: Pick<Settings, 'refreshMs'>;
+  /** @param hasChanged whether the token has another TTL than before, or is no longer renewable */
+  readonly onRenewal: (token: ClientToken, hasChanged: boolean) => void;
   readonly signal: AbortSignal;
 }
 
@@ -29,6 +33,8 @@ export class Renewal {
   readonly #parts: RenewalParts;
   readonly #lost = Promise.withResolvers<void>();
   #renewedAt: number;
+  /** Set while a renewal is under way. */
+  #renewingSince: number | undefined;
   #isChecking = false;
 
   constructor(parts: RenewalParts) {
@@ -36,6 +42,7 @@ export class Renewal {
     this.#renewedAt = parts.loggedInAt;
     this.endsAt = parts.loggedInAt + parts.token.leaseDurationSeconds * 1_000;
     this.spent = Promise.race([this.#renewUntilSpent(), this.#lost.promise]);
+    this.#watchForRevocation().catch(this.#lost.reject);
   }
 
   /** The token's time left, if its renewal is overdue. */
@@ -44,20 +51,33 @@ export class Renewal {
     return expiresSoon(leftMs, this.endsAt - this.#renewedAt) ? leftMs : undefined;
   }
 
+  /**
+   * The problems of a file that holds the token. An expired token leaves the pod ready: it expires only while Vault is
+   * away, and then no other token would be of more use to the app.
+   */
+  problems(name: string): NoticedProblem[] {
+    const time = this.#renewingSince;
+    const expired = { reason: 'expired', name, since: this.endsAt } as const;
+    if (time === undefined) return [expired];
+    return [expired, { reason: 'vault-unavailable', name, since: time + OUTAGE_GRACE_MS, time }];
+  }
+
   /** Finds out whether the token is revoked, after Vault has refused a request. */
   recheck(): void {
     if (!this.#isChecking) this.#check().catch(this.#lost.reject);
   }
 
   async #renewUntilSpent(): Promise<void> {
-    const { vault, clock, log, write, signal } = this.#parts;
+    const { vault, clock, log, onRenewal, signal } = this.#parts;
     let { token } = this.#parts;
     let isNearMaxTtl = false;
     for (;;) {
       const before = token.leaseDurationSeconds;
       await pause(clock, this.endsAt - (before * 1_000) / 2 - clock.now(), signal);
       if (isNearMaxTtl || !token.renewable) break;
+      this.#renewingSince = clock.now();
       const renewed = await this.#ask((options) => renewSelf(vault, token.token, options));
+      this.#renewingSince = undefined;
       if (renewed instanceof FinalVaultError) {
         log.warn({ reason: renewed.detail }, 'could not renew the token');
         break;
@@ -70,21 +90,41 @@ export class Renewal {
       if (isNearMaxTtl) log.info({ ttl }, 'renewed the token, which is close to its max TTL');
       else log.debug({ ttl }, 'renewed the token');
       token = { ...token, leaseDurationSeconds: ttlSeconds, renewable };
-      if (ttlSeconds !== before || !renewable) write(token);
+      onRenewal(token, ttlSeconds !== before || !renewable);
     }
     // Until Vault answers, a restart would only take the pod out of service.
     await this.#check();
   }
 
+  /** A batch token cannot be revoked, and a limited token needs its uses for the secrets. */
+  async #watchForRevocation(): Promise<void> {
+    const { vault, token, clock, signal } = this.#parts;
+    let askedAt = clock.now();
+    while (limitOf(token) === undefined) {
+      await pause(clock, askedAt + refreshInMs(this.#parts) - clock.now(), signal);
+      // A renewal tells as much as a check.
+      const wasRenewed = this.#renewedAt > askedAt;
+      askedAt = wasRenewed ? this.#renewedAt : clock.now();
+      if (wasRenewed) continue;
+      const refusal = await refusalOfToken(vault, token.token, { signal }).catch(vaultFailure);
+      if (refusal instanceof FinalVaultError) return this.#lose(refusal);
+    }
+  }
+
   async #check(): Promise<void> {
-    const { vault, token, clock, log } = this.#parts;
+    const { vault, token } = this.#parts;
     this.#isChecking = true;
-    const found = await this.#ask((options) => lookupSelf(vault, token.token, options));
+    const refusal = await this.#ask((options) => refusalOfToken(vault, token.token, options));
     this.#isChecking = false;
-    if (!(found instanceof FinalVaultError && found.kind === 'denied')) return;
+    if (refusal !== undefined) this.#lose(refusal);
+  }
+
+  #lose({ detail }: FinalVaultError): void {
+    const { token, clock, log } = this.#parts;
     const revoked = 'it was revoked, or may neither renew nor look itself up';
     const why = clock.now() >= this.endsAt ? 'it has expired' : (limitOf(token) ?? revoked);
-    log.error({ reason: found.detail }, `Vault no longer accepts the token: ${why}`);
+    log.error({ reason: detail }, `Vault no longer accepts the token: ${why}`);
+    this.endsAt = Math.min(this.endsAt, clock.now());
     this.#lost.resolve();
   }
 
@@ -106,9 +146,43 @@ export class Renewal {
         } else if (!hasExpired) log.error({ reason }, 'the token has expired');
         hasExpired = leftMs <= 0;
       }
-      await pause(clock, backoffDelay(backoff, failures, random()), signal);
+      // The last tries before the token's end come more often.
+      const lastChanceMs = hasExpired ? Infinity : Math.max(500, (this.endsAt - clock.now()) / 2);
+      await pause(clock, Math.min(lastChanceMs, backoffDelay(backoff, failures, random())), signal);
     }
   }
+}
+
+/**
+ * Vault's refusal of a token that is revoked or has expired; undefined for a valid token.
+ * @throws RetryableVaultError
+ */
+export async function refusalOfToken(
+  vault: VaultClient,
+  token: Secret,
+  options: CallOptions,
+): Promise<FinalVaultError | undefined> {
+  const refusalOf = (request: Promise<unknown>) =>
+    request.then(
+      () => undefined,
+      (error: unknown) => {
+        if (!(error instanceof FinalVaultError)) throw error;
+        return error.kind === 'denied' ? error : undefined;
+      },
+    );
+  // Without the default policy, a valid token may be allowed only one of the two.
+  return (
+    (await refusalOf(lookupSelf(vault, token, options))) &&
+    refusalOf(renewSelf(vault, token, options))
+  );
+}
+
+/** Up to SECRETS_REFRESH, and never more: pods that started together should not ask together. */
+export function refreshInMs({
+  settings,
+  random,
+}: Pick<RenewalParts, 'settings' | 'random'>): number {
+  return settings.refreshMs * (0.8 + random() * 0.2);
 }
 
 /** The setting of the AppRole that cuts its tokens short, and how to change it; undefined if there is none. */

@@ -5,7 +5,7 @@ import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
-import { revokeSelf } from '../vault/token.ts';
+import { type ClientToken, revokeSelf } from '../vault/token.ts';
 
 export interface RetryParts extends Timing {
   readonly log: Logger;
@@ -53,16 +53,23 @@ export async function retryUntilDeadline<T>(
 /**
  * Revokes a token that is no longer used. Retries within the time limit while Vault is unavailable.
  * @param about for the log: finds the token in Vault's audit log
- * @returns whether it is revoked; the log says why not
+ * @returns false if that has failed; the log says why
  */
 export async function revoke(
   parts: RetryParts,
   vault: VaultClient,
-  token: Secret,
+  { token, accessor }: ClientToken,
   about: LogFields = {},
   withinMs = REVOKE_MS,
 ): Promise<boolean> {
   const { clock, log } = parts;
+  if (accessor === '') {
+    log.info(
+      about,
+      'the token is a batch token, which cannot be revoked: it stays valid until its TTL ends',
+    );
+    return true;
+  }
   const bounds = { deadlineAt: clock.now() + withinMs, secrets: [token] };
   try {
     await retryUntilDeadline(parts, bounds, (options) => revokeSelf(vault, token, options));

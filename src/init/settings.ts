@@ -25,6 +25,10 @@ export interface Settings {
   readonly writeCa: boolean;
   /** Whether to keep running as a native sidecar and renew the token. */
   readonly keepRenewing: boolean;
+  /** How often the sidecar reads secrets again, and checks that its token and leases are not revoked. */
+  readonly refreshMs: number;
+  /** A folder that only the sidecar mounts, so that it can go on with its token and leases after a restart. */
+  readonly statePath: string | undefined;
   readonly timeoutMs: number;
   readonly logLevel: LogLevel;
   /** All addresses where undefined. */
@@ -46,6 +50,7 @@ interface ReadSettings {
 const DEFAULT_CREDENTIALS_PATH = '/var/run/secrets/boostport.com';
 const DEFAULT_CREDENTIALS_MODE = 0o444;
 const DEFAULT_TIMEOUT_MS = 5 * 60_000;
+const DEFAULT_REFRESH_MS = 5 * 60_000;
 const NO_TOKEN = 'no token is retrieved (RETRIEVE_TOKEN is false)';
 const UNPINNED =
   'VAULT_ADDR is not set: anyone who can reach this port can choose the Vault that gets the role_id and gives the app its secrets';
@@ -74,6 +79,8 @@ export function readSettings(
     writeToken: readWriteToken(reader, hasSecrets || tokenFile !== undefined) ?? !hasSecrets,
     writeCa: reader.text('ANNOTATIONS_PATH') === undefined,
     keepRenewing: readKeepRenewing(reader, mode),
+    refreshMs: readRefresh(environment),
+    statePath: reader.text('STATE_PATH'),
     timeoutMs: reader.parsed('TIMEOUT', timeout) ?? DEFAULT_TIMEOUT_MS,
     logLevel: reader.parsed('LOG_LEVEL', logLevel) ?? 'debug',
     listenAddress: reader.parsed('LISTEN_ADDRESS', ipAddress),
@@ -81,6 +88,7 @@ export function readSettings(
     pins: readPins(reader, readFile),
     clientCertificate: readClientCertificate(reader, readFile),
   };
+  checkStatePath(reader, settings, folders);
   reader.warnOfUnknown(['VAULT_SECRETS', 'TEMPLATES_PATH', 'VAULT_PROXY_ADDR']);
   const { problems, warnings } = reader;
   if (problems.length === 0) warnings.push(...warningsOf(settings));
@@ -181,6 +189,27 @@ function readKeepRenewing(reader: EnvironmentReader, mode: Mode): boolean {
     reader.complain('KEEP_RENEWING', `is true, but ${NO_TOKEN}`);
   }
   return keep;
+}
+
+/** A wrong value counts as none here. `src/secrets` refuses it, for the pods that ask for secrets. */
+function readRefresh(environment: Environment): number {
+  const ms = new EnvironmentReader(environment).parsed('SECRETS_REFRESH', timeout);
+  return Math.max(1_000, ms ?? DEFAULT_REFRESH_MS);
+}
+
+function checkStatePath(reader: EnvironmentReader, settings: Settings, folders: Folders): void {
+  const { statePath, keepRenewing, pins, credentialsPath } = settings;
+  if (statePath === undefined) return;
+  const complain = (problem: string) => reader.complain('STATE_PATH', problem);
+  if (!keepRenewing) complain('is set, but only a sidecar has a state: KEEP_RENEWING is not true');
+  if (pins === undefined)
+    complain('needs VAULT_ADDR, since a restarted sidecar gets no push that names Vault');
+  const isShared = `${join(statePath)}/`.startsWith(join(credentialsPath, '/'));
+  if (isShared || folders.isSameDirectory(statePath, credentialsPath)) {
+    complain(
+      'is in CREDENTIALS_PATH, where the app could read the token: mount a volume of its own',
+    );
+  }
 }
 
 function warningsOf({ pins }: Settings): string[] {

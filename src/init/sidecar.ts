@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { ClientToken } from '../vault/token.ts';
 import { rewriteOrWarn, writeCredential } from './credential-files.ts';
 import type { Login } from './login.ts';
@@ -5,12 +6,14 @@ import type { OwnPod } from './pod.ts';
 import type { WrittenSecrets } from './pod-secrets.ts';
 import type { SidecarHealth } from './probes.ts';
 import { limitOf, Renewal } from './renewal.ts';
+import { forgetToken, saveToken } from './resume.ts';
 
 /** The init container after it has written its files, if it stays as a native sidecar. */
 export interface Sidecar extends SidecarHealth {
   /** Resolves when only a new login can help: the token is revoked, or close to its max TTL. */
   readonly spent: Promise<'spent'>;
-  stop(): void;
+  /** Stops renewing, and leaves word for the next run that the token will expire, or is revoked now. */
+  stop(token: 'expires' | 'revoked'): void;
 }
 
 /** Renews the token and the secrets in the background, and replaces the app's files when they change. */
@@ -20,24 +23,36 @@ export function startSidecar(
   token: ClientToken,
   secrets: WrittenSecrets | undefined,
 ): Sidecar {
-  const { files, settings, log } = pod;
-  const { vault, loggedInAt } = login;
+  const { clock, files, settings, log } = pod;
+  const { vault, role, loggedInAt } = login;
   const limit = limitOf(token);
   if (limit !== undefined) log.warn({}, `the sidecar will keep restarting, because ${limit}`);
   const running = new AbortController();
   const { signal } = running;
-  const write = (token: ClientToken) =>
+  const onRenewal = (renewed: ClientToken, hasChanged: boolean) => {
+    saveToken(pod, renewed, role, clock.now());
+    if (!hasChanged) return;
     rewriteOrWarn(log, 'could not write the new TTL of the token to its file', () =>
-      writeCredential(files, settings, { kind: 'token', token }, login),
+      writeCredential(files, settings, { kind: 'token', token: renewed }, login),
     );
-  const renewal = new Renewal({ ...pod, vault, token, loggedInAt, write, signal });
+  };
+  const renewal = new Renewal({ ...pod, vault, token, loggedInAt, onRenewal, signal });
   const rotation = secrets?.keepFresh(renewal, signal);
+  const tokenFiles = [
+    ...(settings.writeToken ? ['vault-token'] : []),
+    ...(settings.tokenFile === undefined ? [] : [basename(settings.tokenFile)]),
+  ];
   return {
     spent: renewal.spent.then(() => 'spent'),
-    // A token that expires while Vault is away does not count, unless leases end with it: no other token would be of
-    // more use to the app.
-    unready: () => rotation?.unready(),
+    problems: () => [
+      ...tokenFiles.flatMap((name) => renewal.problems(name)),
+      ...(rotation?.problems() ?? []),
+    ],
     expiry: () => ({ tokenMs: renewal.expiringInMs(), secretMs: rotation?.expiringInMs() }),
-    stop: () => running.abort(),
+    stop(end) {
+      running.abort();
+      forgetToken(pod);
+      rotation?.save(end === 'revoked' ? clock.now() : renewal.endsAt);
+    },
   };
 }

@@ -15,6 +15,7 @@ Environment:
   CREDENTIALS_MODE     their octal mode, at most 0664 and readable by the owner (0444)
   TOKEN_FILE           also write the bare token to this file (mount its directory, not the file)
   KEEP_RENEWING        true: run as a native sidecar that renews the token, and revokes it at the end (false)
+  STATE_PATH           KEEP_RENEWING: private directory that keeps the token and leases across restarts (none)
   RETRIEVE_TOKEN       false: write vault-secret-id instead of logging in (true)
   UNWRAP_SECRET        false: write vault-wrapped-secret-id instead; needs RETRIEVE_TOKEN=false (true)
   TIMEOUT              how long to wait for a credential, such as 1m30s (5m)
@@ -30,11 +31,13 @@ Secrets as files:
   TEMPLATES_PATH       directory of templates, each rendered to a file of the same name
   TEMPLATE_DELIMITERS  left and right delimiters of template actions ({{ }})
   WRITE_TOKEN          whether to write vault-token (true without secrets, false with them)
-  SECRETS_REFRESH      KEEP_RENEWING: how often secrets without a lease are read again (5m)
+  SECRETS_REFRESH      KEEP_RENEWING: how often secrets are read again, or checked for revocation (5m)
   NOTIFY_URL           KEEP_RENEWING: address in this pod that gets a POST when a file has changed
 Set by the admission policy:
   ANNOTATIONS_PATH     directory with a file for each annotation that asks for secrets
   RESTART_CONTAINERS   the containers to restart after a change, with their own liveness probes
+  RESTART_PROBES       the period, timeout, grace period and headers of those probes
+  KEEPS_EMPTY_VALUES   true: the app's variables have an empty default, so an empty secret needs no warning
   INJECTION_PROBLEMS   mistakes in the annotations, to report with exit code 2
 Pins, which override what a push says (recommended):
   VAULT_ADDR           Vault's address; the ones below need it

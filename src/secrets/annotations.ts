@@ -45,6 +45,10 @@ export function readAnnotations(
   return { files: [...lines('vault-secrets'), ...agentFiles(agent, complain)], variables };
 }
 
+export function hasAgentAnnotations(folder: string): boolean {
+  return existsSync(join(folder, 'vault.hashicorp.com'));
+}
+
 function annotationsIn(folder: string): Annotations {
   const names = existsSync(folder) ? readdirSync(folder) : [];
   return new Map(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]));

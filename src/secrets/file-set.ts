@@ -33,6 +33,22 @@ export function replaceFiles(
 ): { readonly previous: string | undefined } | undefined {
   const previous = currentSet(root);
   if (previous !== undefined && isSame(join(root, previous), files)) return undefined;
+  const folder = writeSet(root, files, defaultMode);
+  try {
+    link(root, DATA, folder);
+  } catch (error) {
+    rmSync(join(root, folder), { recursive: true, force: true });
+    throw error;
+  }
+  linkNames(root, folder);
+  return { previous };
+}
+
+/**
+ * Writes the files to a new folder, and returns its name.
+ * @throws EndError, and leaves nothing behind
+ */
+function writeSet(root: string, files: readonly RenderedFile[], defaultMode: number): string {
   const folder = newName();
   // The app may run as another user, whatever the umask.
   const umask = process.umask(0o022);
@@ -45,15 +61,13 @@ export function replaceFiles(
         createFile(file, content, mode ?? defaultMode);
       });
     }
-    link(root, DATA, folder);
+    return folder;
   } catch (error) {
     rmSync(join(root, folder), { recursive: true, force: true });
     throw error;
   } finally {
     process.umask(umask);
   }
-  linkNames(root, folder);
-  return { previous };
 }
 
 /** Gives each file and folder of the set a name in the volume, and removes the names of those that are gone. */
@@ -68,6 +82,28 @@ function linkNames(root: string, folder: string): void {
       change(join(root, name), rmSync);
     }
   }
+}
+
+/**
+ * Writes the files without links, as the Vault Agent does: an app that deletes its file after reading it must leave
+ * no copy behind. Such files cannot be replaced as one set, so this is only for a pod without a sidecar.
+ * @throws EndError
+ */
+export function writePlainFiles(
+  root: string,
+  files: readonly RenderedFile[],
+  defaultMode: number,
+): void {
+  const remove = (path: string) => rmSync(path, { recursive: true, force: true });
+  const names = new Set(files.map(({ path }) => path.split('/', 1)[0] ?? ''));
+  const folder = writeSet(root, files, defaultMode);
+  for (const name of names) {
+    change(join(root, name), (path) => {
+      remove(path);
+      renameSync(join(root, folder, name), path);
+    });
+  }
+  change(join(root, folder), remove);
 }
 
 /** Removes what a process that was killed has left: every set but the current one. */

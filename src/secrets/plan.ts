@@ -5,7 +5,13 @@ import { sanitize } from '../base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../base/user-text.ts';
 import type { Settings } from '../init/settings.ts';
 import { EnvironmentReader, type Problem, timeout } from '../init/variables.ts';
-import { type Complain, KUBELET_ENV_FILE, readAnnotations } from './annotations.ts';
+import {
+  type Complain,
+  hasAgentAnnotations,
+  KUBELET_ENV_FILE,
+  readAnnotations,
+} from './annotations.ts';
+import { parseRestartables, type Restartable } from './app-probe.ts';
 import {
   fileProblem,
   overlap,
@@ -14,7 +20,6 @@ import {
   type SecretSource,
 } from './grammar.ts';
 import { keyOf, type Wanted } from './request.ts';
-import { parseRestartables, type Restartable } from './restarts.ts';
 import type { Delimiters } from './template/scan.ts';
 import { parseTemplate, type Template } from './template/template.ts';
 
@@ -28,8 +33,8 @@ export interface PlannedFile extends Omit<SecretFile, 'source'> {
 /** What the variables about secrets ask for. */
 export interface SecretPlan {
   readonly files: readonly PlannedFile[];
-  /** How often secrets without a lease are read again. */
-  readonly refreshMs: number;
+  /** Whether the annotations are those of the Vault Agent Injector. */
+  readonly isForAgent: boolean;
   /** Notified of each change of the files. */
   readonly notifyUrl: URL | undefined;
   /** Restarted after each change. */
@@ -37,8 +42,6 @@ export interface SecretPlan {
   /** If there are any, the plan must not be used. */
   readonly problems: readonly Problem[];
 }
-
-const DEFAULT_REFRESH_MS = 5 * 60_000;
 
 type Refuse = (problem: string) => void;
 type PlanSettings = Pick<Settings, 'mode' | 'keepRenewing' | 'credentialsPath' | 'tokenFile'>;
@@ -61,12 +64,11 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
     ({ path }) => join(settings.credentialsPath, path) === settings.tokenFile,
   );
   if (clash !== undefined) complain('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
-  const refreshMs = Math.max(
-    1_000,
-    reader.parsed('SECRETS_REFRESH', timeout) ?? DEFAULT_REFRESH_MS,
-  );
+  // The settings have its value. Only a pod with secrets has ever been refused for a wrong one.
+  reader.parsed('SECRETS_REFRESH', timeout);
+  const isForAgent = annotations !== undefined && hasAgentAnnotations(annotations);
   const notifyUrl = reader.parsed('NOTIFY_URL', ownUrl);
-  const restartables = parseRestartables(environment['RESTART_CONTAINERS'] ?? '', complain);
+  const restartables = parseRestartables(environment, complain);
   const refuse = (variables: readonly string[], but: string) => {
     for (const one of variables) if (reader.content(one)) complain(one, `is set, but ${but}`);
   };
@@ -77,7 +79,13 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
     const but = 'secrets are read only once: KEEP_RENEWING is not true';
     refuse(['SECRETS_REFRESH', 'NOTIFY_URL'], but);
   }
-  return { files, refreshMs, notifyUrl, restartables, problems: [...problems, ...reader.problems] };
+  return {
+    files,
+    isForAgent,
+    notifyUrl,
+    restartables,
+    problems: [...problems, ...reader.problems],
+  };
 }
 
 /** The pod's own ports alone, so that the sidecar sends nothing to anything else. */
@@ -164,7 +172,7 @@ export function wantedBy({ source }: PlannedFile): Wanted[] {
 }
 
 /** Every request once. A secret that one file needs is not optional for the others. */
-export function requestsOf({ files }: SecretPlan): Wanted[] {
+export function requestsOf({ files }: Pick<SecretPlan, 'files'>): Wanted[] {
   const requests = new Map<string, Wanted>();
   for (const { request, optional } of files.flatMap(wantedBy)) {
     const known = requests.get(keyOf(request));

@@ -222,26 +222,9 @@ export class SecretReader {
       : next;
   }
 
-  /**
-   * Renews a lease for as long as it was granted.
-   * Vault API: `sys/leases/renew`.
-   * @returns its new TTL, which is shorter near the max TTL; undefined if it cannot be renewed
-   * @throws RetryableVaultError
-   */
-  async renew({ json, lifetime }: SecretAnswer): Promise<number | undefined> {
-    if (!json['renewable'] || !json['lease_id']) return undefined;
-    const { vault, login } = this.access;
-    const name = 'renew a lease';
-    const body = { lease_id: json['lease_id'], increment: lifetime.ms / 1_000 };
-    const path = 'sys/leases/renew';
-    try {
-      const request = { name, method: 'POST', path, token: login.token, body } as const;
-      const deadlineMs = Math.max(QUICK_MS, Math.min(SLOW_MS, lifetime.ms / 4));
-      return (await ask(vault, request, { deadlineMs })).number('lease_duration') * 1_000;
-    } catch (error) {
-      if (error instanceof FinalVaultError) return undefined;
-      throw error;
-    }
+  /** What an operator can do about a request that has failed. */
+  explain(error: VaultError, request: SecretRequest): EndError {
+    return this.#endOf(error, this.#completed(request));
   }
 
   async #send(

@@ -1,77 +1,15 @@
 import { isUtf8 } from 'node:buffer';
 import type { Fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Environment } from '../base/user-text.ts';
 import { EndError } from '../wire/termination.ts';
-import { fieldsOf, type SecretAnswer } from './answer.ts';
 import { isFileName, type SecretSource } from './grammar.ts';
-import type { PlannedFile, SecretPlan } from './plan.ts';
-import type { SecretReader } from './reader.ts';
-import { keyOf, type SecretRequest, type Wanted } from './request.ts';
 import { unicodeEscape } from './template/format.ts';
-import { renderTemplate, TemplateError } from './template/template.ts';
 
 /** A file to write, below the credentials' folder. */
 export interface RenderedFile {
   readonly path: string;
   readonly mode: number | undefined;
   readonly content: string | Buffer;
-}
-
-/** The secrets that went into the files, by the `keyOf` their request. */
-export type Sources = Map<string, Wanted & { readonly answer: SecretAnswer | undefined }>;
-
-/**
- * The content of all files.
- * @throws EndError
- */
-export async function renderFiles(
-  plan: SecretPlan,
-  reader: SecretReader,
-  environment: Environment,
-  deadlineAt?: number,
-): Promise<{ files: RenderedFile[]; sources: Sources }> {
-  const sources: Sources = new Map();
-  const read = async (request: SecretRequest, optional = false) => {
-    const key = keyOf(request);
-    // A template can ask for more, by what is in another secret.
-    if (reader.answers.get(key) === undefined && !optional) {
-      await reader.gather([{ request, optional }], deadlineAt);
-    }
-    // All files get the same answer, even if its successor arrives in between.
-    const known = sources.get(key);
-    const answer = known?.answer ?? reader.answers.get(key);
-    sources.set(key, { request, optional: optional && (known?.optional ?? true), answer });
-    return answer;
-  };
-  return { files: await renderEach(plan.files, read, environment), sources };
-}
-
-async function renderEach(
-  planned: readonly PlannedFile[],
-  read: (request: SecretRequest, optional?: boolean) => Promise<SecretAnswer | undefined>,
-  environment: Environment,
-): Promise<RenderedFile[]> {
-  const readJson = async (request: SecretRequest) => (await read(request))?.json ?? {};
-  const files: RenderedFile[] = [];
-  for (const { path, mode, source } of planned) {
-    try {
-      if (source.kind === 'secret') {
-        const answer = await read(source.request, source.optional);
-        if (answer !== undefined) files.push(...renderSecret(path, mode, source, fieldsOf(answer)));
-      } else if (source.kind === 'template') {
-        const content = await renderTemplate(source.template, readJson, environment);
-        files.push({ path, mode, content });
-      } else {
-        const variables = await renderEach(source.variables, read, environment);
-        files.push({ path, mode, content: variables.map(kubeletLine).join('') });
-      }
-    } catch (error) {
-      if (!(error instanceof UnusableSecretError || error instanceof TemplateError)) throw error;
-      throw new EndError('secret-unusable', `cannot write ${path}: ${error.message}`);
-    }
-  }
-  return files;
 }
 
 /** A secret lacks a field, or has one that the file cannot hold. The message contains no value. */

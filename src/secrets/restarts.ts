@@ -1,116 +1,114 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { get as getHttp, type IncomingMessage } from 'node:http';
-import { get as getHttps } from 'node:https';
-import { connect } from 'node:net';
+import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
-import { hostPort } from '../base/ip.ts';
-import { sanitize } from '../base/sanitize.ts';
+import type { NoticedProblem } from '../init/problems.ts';
 import type { RetryParts } from '../init/retry.ts';
-import type { Complain } from './annotations.ts';
-
-/** A container whose liveness probe the admission policy has sent to the sidecar. */
-export interface Restartable {
-  readonly name: string;
-  /** After this many failed probes in a row, the kubelet restarts it. */
-  readonly threshold: number;
-  /** The probe in its manifest, if there is one. */
-  readonly probe: OwnProbe | undefined;
-}
-
-interface OwnProbe {
-  readonly scheme: string;
-  readonly port: number;
-  readonly path: string;
-}
-
-/** Reads RESTART_CONTAINERS: lines such as `app 3` and `app 3 HTTP 8080 /healthz`. */
-export function parseRestartables(text: string, complain: Complain): Restartable[] {
-  const containers: Restartable[] = [];
-  for (const line of text.split('\n').filter((one) => one !== '')) {
-    const [, name, threshold, scheme, port, path = ''] =
-      /^([a-z0-9-]+) (\d+)(?: (HTTPS?|TCP) (\d+)(?: \/?(.*))?)?$/.exec(line) ?? [];
-    if (name === undefined || Number(port) > 65_535) {
-      const advice = 'check that the container has the port that its liveness probe names';
-      complain('RESTART_CONTAINERS', `has the line ${sanitize(line)}: ${advice}`);
-      continue;
-    }
-    const escaped = `/${path.replace(/[^\x21-\x7e]+/g, encodeURI)}`;
-    const probe = scheme === undefined ? undefined : { scheme, port: Number(port), path: escaped };
-    containers.push({ name, threshold: Number(threshold), probe });
-  }
-  return containers;
-}
+import { type AppProbe, appProbe, type ProbeParts, type Restartable } from './app-probe.ts';
 
 /** The replicas of an app should not restart together. */
 const SPREAD_MS = 60_000;
 /** The kubelet delays more frequent restarts, by up to 5 minutes. */
 const BETWEEN_RESTARTS_MS = 10 * 60_000;
-/** The probes and the app's grace period, for which the old secrets should still work. */
-const RESTART_TAKES_MS = 60_000;
+/** An ordinary restart is no problem: the spread, and three probes at the default period. */
+const ORDINARY_MS = SPREAD_MS + 30_000;
 
-/** Restarts containers after a change of their secrets, by failing their liveness probes. */
+interface AppContainer extends Restartable {
+  readonly probeApp: AppProbe;
+  /** Set while it runs with old secrets, and its probes have not begun to fail. */
+  stale?: { dueAt: number; readonly since: number; readonly names: Set<string> } | undefined;
+  /** Its probes fail until then. */
+  failsUntil: number;
+}
+
+/** Restarts containers after a change of their secrets, by failing their liveness probes for a span of time. */
 export class Restarts {
   readonly #parts: RetryParts;
-  readonly #containers: readonly Restartable[];
+  readonly #containers: readonly AppContainer[];
   readonly #folder: string;
-  /** The containers that still run with old secrets. */
-  readonly #stale = new Map<string, { dueAt: number; failures: number }>();
-  #lastAt = Number.NEGATIVE_INFINITY;
+  /** The problems of the containers whose probes are failing now. */
+  readonly #underWay = new Map<AppContainer, NoticedProblem[]>();
 
   /** @param folder gets a marker for each stale container, so that a restart of the sidecar forgets none */
-  constructor(parts: RetryParts, containers: readonly Restartable[], folder: string) {
+  constructor(parts: RetryParts & ProbeParts, containers: readonly Restartable[], folder: string) {
     this.#parts = parts;
-    this.#containers = containers;
+    this.#containers = containers.map((one) => {
+      return { ...one, probeApp: appProbe(parts, one), failsUntil: Number.NEGATIVE_INFINITY };
+    });
     this.#folder = folder;
   }
 
   /**
-   * After the first files of a restarted sidecar. The leases of its last run end with that run's token, so nothing waits.
+   * After the first files of a restarted sidecar. The app has waited long enough, so these restarts begin at once.
    * @param changed whether these files have replaced others
+   * @param names of all files and variables, since it is not known which of them have changed
    */
-  resume(changed: boolean): void {
+  resume(changed: boolean, names: readonly string[]): void {
     const left = this.#containers.filter(({ name }) => changed || existsSync(this.#marker(name)));
-    this.schedule(Number.NEGATIVE_INFINITY, left);
+    this.schedule(Number.NEGATIVE_INFINITY, names, left);
   }
 
-  /** @param oldEndAt when the first of the replaced secrets stops working, on the clock */
-  schedule(oldEndAt: number, containers = this.#containers): void {
+  /**
+   * @param oldEndAt when the first of the replaced secrets stops working, on the clock
+   * @param names of the files and variables that have changed
+   */
+  schedule(oldEndAt: number, names: readonly string[], containers = this.#containers): void {
     const { clock, random, log } = this.#parts;
-    const now = clock.now();
-    const latest = Math.max(now, oldEndAt - RESTART_TAKES_MS);
-    const from = Math.max(now, Math.min(this.#lastAt + BETWEEN_RESTARTS_MS, latest - SPREAD_MS));
-    const dueAt = from + random() * Math.min(SPREAD_MS, latest - from);
-    for (const { name: container } of containers) {
-      const stale = this.#stale.get(container) ?? { dueAt, failures: 0 };
-      stale.dueAt = Math.min(stale.dueAt, dueAt);
-      this.#stale.set(container, stale);
+    const [now, chance] = [clock.now(), random()];
+    for (const container of containers) {
+      // The old secret should work until the kubelet has seen enough failures, and the app has shut down.
+      const latest = Math.max(now, oldEndAt - failingMs(container) - container.graceMs);
+      const rested = container.failsUntil + BETWEEN_RESTARTS_MS;
+      const from = Math.max(now, Math.min(rested, latest - SPREAD_MS));
+      const dueAt = from + chance * Math.min(SPREAD_MS, latest - from);
+      container.stale ??= { dueAt, since: now, names: new Set() };
+      const { name, stale } = container;
+      stale.dueAt = Math.max(container.failsUntil, Math.min(stale.dueAt, dueAt));
+      for (const one of names) stale.names.add(one);
       const delay = formatDuration(Math.max(0, Math.round(stale.dueAt - now)));
-      log.info({ container, in: delay }, 'a secret has changed: the container will be restarted');
-      this.#note(() => writeFileSync(this.#marker(container), ''));
+      log.info(
+        { container: name, in: delay },
+        'a secret has changed: the container will be restarted',
+      );
+      this.#note(() => writeFileSync(this.#marker(name), ''));
     }
+  }
+
+  /** The restarts that take longer than usual. */
+  problems(): NoticedProblem[] {
+    return this.#containers.flatMap((one) => [
+      ...lateRestart(one),
+      ...(this.#underWay.get(one) ?? []),
+    ]);
   }
 
   /** Answers a liveness probe: why it fails, or undefined if it succeeds. */
-  async probe(container: string, request: IncomingMessage): Promise<string | undefined> {
+  async answerProbe(name: string, request: IncomingMessage): Promise<string | undefined> {
+    const now = this.#parts.clock.now();
+    const container = this.#containers.find((one) => one.name === name);
+    if (container === undefined) return 'RESTART_CONTAINERS has no such container';
+    // The kubelet sends no probes while the app starts, so the span waits for one. A neighbor's request can only
+    // let it begin when it is due anyway.
+    if (container.stale !== undefined && now >= container.stale.dueAt)
+      this.#beginFailing(container);
+    return now < container.failsUntil ? 'a secret has changed' : await container.probeApp(request);
+  }
+
+  #beginFailing(container: AppContainer): void {
     const { clock, log } = this.#parts;
-    const known = this.#containers.find(({ name }) => name === container);
-    if (known === undefined) return 'RESTART_CONTAINERS has no such container';
-    const stale = this.#stale.get(container);
-    if (stale === undefined || clock.now() < stale.dueAt) {
-      const reason = known.probe && (await forward(known.probe, request));
-      if (reason) log.warn({ container, reason }, "the app's own liveness probe has failed");
-      return reason;
-    }
-    stale.failures += 1;
-    if (stale.failures >= known.threshold) {
-      log.info({ container }, 'the kubelet will now restart the container with its new secrets');
-      this.#stale.delete(container);
-      this.#lastAt = clock.now();
-      this.#note(() => rmSync(this.#marker(container), { force: true }));
-    }
-    return 'a secret has changed';
+    const { name } = container;
+    log.info(
+      { container: name },
+      'the kubelet will now restart the container with its new secrets',
+    );
+    this.#underWay.set(container, lateRestart(container));
+    container.stale = undefined;
+    container.failsUntil = clock.now() + failingMs(container);
+    clock.callAt(container.failsUntil, () => {
+      this.#underWay.delete(container);
+      if (!container.stale) this.#note(() => rmSync(this.#marker(name), { force: true }));
+    });
   }
 
   #marker(container: string): string {
@@ -127,28 +125,15 @@ export class Restarts {
   }
 }
 
-/**
- * Probes the app as the kubelet would: at the pod's address, with the kubelet's headers, and for as long as the kubelet
- * waits. Resolves with why it has failed.
- */
-function forward(
-  { scheme, port, path }: OwnProbe,
-  { socket, headers }: IncomingMessage,
-): Promise<string | undefined> {
-  const { promise, resolve } = Promise.withResolvers<string | undefined>();
-  const host = socket.localAddress?.replace(/^::ffff:/, '') ?? '';
-  const isOurs = headers.host?.endsWith(`:${socket.localPort}`) ?? true;
-  const passed = isOurs ? { ...headers, host: hostPort(host, port) } : headers;
-  // The kubelet verifies no certificate either.
-  const options = { host, port, path, headers: passed, agent: false, rejectUnauthorized: false };
-  const attempt =
-    scheme === 'TCP'
-      ? connect({ host, port }, () => resolve(undefined))
-      : (scheme === 'HTTP' ? getHttp : getHttps)(options, (response) => {
-          const status = response.statusCode ?? 0;
-          response.resume().on('close', () => resolve(status < 400 ? undefined : `HTTP ${status}`));
-        });
-  attempt.on('error', (error: Error) => resolve(error.message));
-  socket.once('close', () => resolve('no answer within the timeout of the probe'));
-  return promise.finally(() => attempt.destroy());
+/** Long enough for `threshold` probes whenever they begin, and too short to restart the new container again. */
+function failingMs({ threshold, periodMs }: Restartable): number {
+  return (threshold + 0.5) * periodMs;
+}
+
+function lateRestart({ stale, threshold, periodMs }: AppContainer): NoticedProblem[] {
+  if (stale === undefined) return [];
+  const { since, names, dueAt } = stale;
+  const time = dueAt + threshold * periodMs;
+  if (time - since <= ORDINARY_MS) return [];
+  return [...names].map((name) => ({ reason: 'restart-postponed', name, since, time }));
 }

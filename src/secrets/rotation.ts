@@ -1,180 +1,124 @@
 import { setMaxListeners } from 'node:events';
-import { backoffDelay } from '../base/backoff.ts';
-import { pause } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
+import { type Cancel, pause } from '../base/clock.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodSecretsParts, SecretRotation, TokenState } from '../init/pod-secrets.ts';
-import { FULL_TTL } from '../init/renewal.ts';
-import { roundTrip } from '../vault/client/http-round-trip.ts';
-import { vaultAgents } from '../vault/client/vault-agents.ts';
-import { isVaultError } from '../vault/client/vault-error.ts';
+import type { NoticedProblem } from '../init/problems.ts';
 import { expiresSoon } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
-import { type SecretAnswer, valuesOf } from './answer.ts';
+import type { SecretAnswer } from './answer.ts';
+import { ROTATION_GRACE_MS } from './due-time.ts';
 import { removeLater, replaceFiles } from './file-set.ts';
-import type { SecretPlan } from './plan.ts';
-import type { SecretReader } from './reader.ts';
-import { renderFiles, type Sources } from './render.ts';
-import type { Wanted } from './request.ts';
+import { emptyVariables, type FormerValue, HeldVariables } from './held-variables.ts';
+import { KeptSecret, problemReasonOf } from './keep-secret.ts';
+import { Notifier } from './notifier.ts';
+import {
+  answersIn,
+  filesOf,
+  findOutput,
+  hasSameContent,
+  keepLastValues,
+  type Output,
+  type OutputParts,
+  renderOutputs,
+} from './outputs.ts';
+import { keyOf, type Wanted } from './request.ts';
 import type { Restarts } from './restarts.ts';
+import type { SecretsFile, SecretsState } from './saved-secrets.ts';
 
-interface RotationParts extends PodSecretsParts {
-  readonly plan: SecretPlan;
-  readonly reader: SecretReader;
+interface RotationParts extends PodSecretsParts, OutputParts {
   readonly restarts: Restarts;
   readonly renewal: TokenState;
+  readonly file: SecretsFile;
   /** Aborts when the sidecar stops. */
   readonly signal: AbortSignal;
 }
 
 /** The files as this run of the sidecar has written them first. */
 interface FirstFiles {
-  readonly sources: Sources;
+  /** What the last run has left. */
+  readonly restored: SecretsState;
+  /** What the latest answers gave, and what was written: these differ where an output has kept its last value. */
+  readonly rendered: readonly Output[];
+  readonly outputs: readonly Output[];
   /** Whether the files have replaced others, so that the app must be told. */
   readonly changed: boolean;
 }
 
-const RETRY = { baseMs: 1_000, capMs: 30_000 };
-const NOTIFY_MS = 10_000;
-/** After files that could not be written, and after a secret that had expired when it arrived. */
+/** After a file or variable that could not be updated. */
 const TRY_LATER_MS = 30_000;
-/** For how long the password of a static role counts as valid after its `ttl`: Vault rotates it seconds late. */
-const ROTATION_GRACE_MS = 30_000;
 
-/** Renews leases, reads secrets again, and replaces the files when a secret has changed. */
+/** Keeps every secret fresh, replaces the files when one has changed, and knows what is not current. */
 export class Rotation implements SecretRotation {
   readonly #parts: RotationParts;
-  /** The keys of the secrets for which `#keep` runs. */
-  readonly #kept = new Set<string>();
+  readonly #inherited: WeakSet<SecretAnswer>;
+  readonly #revoked = new WeakSet<SecretAnswer>();
   readonly #reportedExpired = new WeakSet<SecretAnswer>();
-  /** What the files were made from. */
-  #sources: Sources;
+  readonly #variables: HeldVariables;
+  readonly #notifier: Notifier | undefined;
+  /** By the `keyOf` their request. */
+  readonly #kept = new Map<string, { secret: KeptSecret; stop: AbortController }>();
+  /** What is in the volume. */
+  #outputs: readonly Output[];
+  /** Why outputs do not have their latest values. */
+  #unwritten: readonly (NoticedProblem & { readonly message?: string })[] = [];
   #writing: Promise<unknown> = Promise.resolve();
-  #changes = 0;
+  #cancelExpiry: Cancel | undefined;
 
-  constructor(parts: RotationParts, { sources, changed }: FirstFiles) {
+  constructor(parts: RotationParts, { restored, rendered, outputs, changed }: FirstFiles) {
+    const { plan, reader, signal } = parts;
     this.#parts = parts;
-    this.#sources = sources;
+    this.#inherited = restored.inherited;
+    this.#variables = new HeldVariables(parts, restored.formerValues);
+    this.#notifier = plan.notifyUrl && new Notifier(parts, plan.notifyUrl);
+    this.#outputs = restored.outputs;
     // Each secret waits on the signal, and Node warns of a leak from 11 on.
-    setMaxListeners(0, parts.signal);
-    this.#keepAll();
-    if (changed) this.#start(this.#notify());
+    setMaxListeners(0, signal);
+    this.#adopt(rendered, outputs, restored.outputs.length > 0);
+    if (changed) this.#start(this.#notifier?.notify(outputs.map(({ name }) => name)));
+    if (rendered.some(({ error }) => error)) this.#start(this.#writeUntilDone());
+    if (plan.restartables.length === 0)
+      this.#start(this.#variables.foresee(reader.access, outputs));
   }
 
-  unready(): string | undefined {
-    return this.#reportExpired() ? 'a credential in the files has expired' : undefined;
+  problems(): NoticedProblem[] {
+    const ofOutputs = this.#outputs.flatMap(({ name, sources }) =>
+      sources.flatMap(({ request, answer }) => [
+        ...(this.#kept.get(keyOf(request))?.secret.problems(name) ?? []),
+        ...(answer === undefined ? [] : [this.#endAsProblem(name, answer)]),
+      ]),
+    );
+    const others = [this.#variables, this.#parts.restarts, this.#notifier];
+    return [...ofOutputs, ...this.#unwritten, ...others.flatMap((one) => one?.problems() ?? [])];
   }
 
   expiringInMs(): number | undefined {
     const now = this.#parts.clock.now();
-    const overdue = answersIn(this.#sources).filter(({ lifetime: { kind, ms }, endsAt }) =>
+    const overdue = answersIn(this.#outputs).filter(({ lifetime: { kind, ms }, endsAt }) =>
       kind === 'rotated' ? endsAt + ROTATION_GRACE_MS <= now : expiresSoon(endsAt - now, ms),
     );
     if (overdue.length === 0) return undefined;
     return Math.min(...overdue.map(({ endsAt }) => endsAt)) - now;
   }
 
-  /** Logs each expired secret in the files once, and returns whether there is any. */
-  #reportExpired(): boolean {
-    const { clock, log, renewal } = this.#parts;
-    const expired = answersIn(this.#sources).filter(({ lifetime: { kind }, endsAt }) => {
-      if (kind === 'leased') return Math.min(endsAt, renewal.endsAt) <= clock.now();
-      return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0) <= clock.now();
-    });
-    for (const answer of expired.filter((one) => !this.#reportedExpired.has(one))) {
-      this.#reportedExpired.add(answer);
-      const path = sanitize(answer.request.path);
-      log.error({ path }, 'a secret has expired: the pod is not ready until it is replaced');
-    }
-    return expired.length > 0;
+  save(tokenEndsAt: number): void {
+    const { file, reader } = this.#parts;
+    const [outputs, inherited, formerValues] = [
+      this.#outputs,
+      this.#inherited,
+      this.#variables.former,
+    ];
+    file.save({ latest: reader.answers, outputs, inherited, formerValues }, tokenEndsAt);
   }
 
-  #keepAll(): void {
-    for (const [key, wanted] of this.#sources) {
-      if (!this.#kept.has(key)) this.#start(this.#keep(key, wanted));
-    }
+  /** The end of a secret is a problem only once it has come. */
+  #endAsProblem(name: string, answer: SecretAnswer): NoticedProblem {
+    const reason = this.#revoked.has(answer) ? 'revoked' : 'expired';
+    return { reason, name, since: this.#endOf(answer), isFatal: true };
   }
 
-  /** Keeps one secret fresh for as long as a file uses it. */
-  async #keep(key: string, wanted: Wanted): Promise<void> {
-    const { clock, reader, signal } = this.#parts;
-    const about = { path: sanitize(wanted.request.path) };
-    const warning = 'could not renew a secret: keeping its files';
-    let changedAt = clock.now();
-    this.#kept.add(key);
-    while (this.#sources.has(key)) {
-      const held = reader.answers.get(key);
-      await pause(clock, this.#dueInMs(wanted, held, changedAt), signal);
-      const refresh = async () => (this.#sources.has(key) ? this.#refresh(wanted, held) : held);
-      const next = await this.#persist(about, warning, refresh);
-      if (next === held) continue;
-      changedAt = clock.now();
-      reader.answers.set(key, next);
-      this.#start(this.#writeUntilDone());
-    }
-    this.#kept.delete(key);
-    reader.answers.delete(key);
-  }
-
-  #dueInMs({ request }: Wanted, held: SecretAnswer | undefined, changedAt: number): number {
-    const { clock, random, log, plan } = this.#parts;
-    // Requests that create something are repeated only when it ends. Pods that started together should not ask together.
-    const creates = request.args !== undefined || held?.lifetime.kind === 'leased';
-    const refreshMs = creates ? Number.POSITIVE_INFINITY : plan.refreshMs * (0.9 + random() * 0.2);
-    if (held === undefined) return refreshMs;
-    const leftMs = held.endsAt - clock.now();
-    if (held.lifetime.kind === 'rotated') {
-      // The longer Vault fails to rotate, the less often it is asked.
-      const lateMs = clock.now() - changedAt - held.lifetime.ms;
-      const backoffMs = Math.min(lateMs / 10, ROTATION_GRACE_MS / 2);
-      return Math.min(refreshMs, Math.max(500, leftMs, backoffMs));
-    }
-    if (held.lifetime.ms > 0 && (creates || leftMs > 0)) {
-      return Math.min(refreshMs, Math.max(1_000, leftMs / 2));
-    }
-    const advice = 'check the clocks of this node and of Vault';
-    log.warn({ path: sanitize(request.path) }, `a secret had expired when it arrived: ${advice}`);
-    return TRY_LATER_MS;
-  }
-
-  /**
-   * Renews a lease for as long as Vault grants its full TTL, and otherwise reads the secret again.
-   * @returns `held` itself if no value has changed
-   */
-  async #refresh(
-    wanted: Wanted,
-    held: SecretAnswer | undefined,
-  ): Promise<SecretAnswer | undefined> {
-    const { reader, clock } = this.#parts;
-    if (held === undefined) return await reader.read(wanted);
-    const ttlMs = await reader.renew(held);
-    if (ttlMs !== undefined) {
-      held.endsAt = clock.now() + ttlMs;
-      if (ttlMs >= held.lifetime.ms * FULL_TTL) return held;
-    }
-    const next = await reader.read(wanted);
-    if (next === undefined || valuesOf(next) !== valuesOf(held)) return next;
-    held.endsAt = next.endsAt;
-    return held;
-  }
-
-  /** Repeats an attempt until it succeeds, and logs each new reason for its failure. */
-  async #persist<T>(about: object, warning: string, attempt: () => Promise<T>): Promise<T> {
-    const { clock, random, log, reader, renewal, signal } = this.#parts;
-    let reported = '';
-    for (let failures = 1; ; failures += 1) {
-      try {
-        return await attempt();
-      } catch (error) {
-        signal.throwIfAborted();
-        const reason = sanitize(messageOf(error), [reader.access.login.token]);
-        if (reason !== reported) log.warn({ ...about, reason }, warning);
-        reported = reason;
-        if (isVaultError(error) && error.kind === 'denied') renewal.recheck();
-        this.#reportExpired();
-      }
-      await pause(clock, backoffDelay(RETRY, failures, random()), signal);
-    }
+  #endOf({ lifetime: { kind }, endsAt }: SecretAnswer): number {
+    if (kind === 'leased') return Math.min(endsAt, this.#parts.renewal.endsAt);
+    return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
   }
 
   /** Writes the files after the write that is under way, and retries until a later change takes over. */
@@ -189,59 +133,154 @@ export class Rotation implements SecretRotation {
     }
   }
 
+  /** Resolves with whether every output has its latest value. */
   async #write(): Promise<boolean> {
-    const { log, plan, reader, restarts, environment, settings, signal } = this.#parts;
+    const { log, restarts, settings, signal } = this.#parts;
     const { credentialsPath: root, credentialsMode } = settings;
+    const rendered = await renderOutputs(this.#parts);
+    signal.throwIfAborted();
+    const outputs = keepLastValues(rendered, this.#outputs);
+    const replaced = this.#valuesReplacedBy(outputs);
     try {
-      const { files, sources } = await renderFiles(plan, reader, environment);
-      signal.throwIfAborted();
-      const replaced = replaceFiles(root, files, credentialsMode);
-      const oldEnds = [...this.#sources]
-        .filter(([key, { answer }]) => answer !== sources.get(key)?.answer)
-        .flatMap(([, { answer }]) => answer ?? [])
-        // Vault can rotate a password before its time, and the old one has ended then.
-        .map(({ lifetime, endsAt }) => (lifetime.kind === 'rotated' ? 0 : endsAt));
-      this.#sources = sources;
-      this.#keepAll();
-      if (replaced === undefined) return true;
-      log.info({}, 'replaced the files: a secret has changed');
-      if (replaced.previous !== undefined) removeLater(this.#parts, root, replaced.previous);
-      restarts.schedule(Math.min(...oldEnds));
-      this.#start(this.#notify());
-      return true;
+      const previous = replaceFiles(root, filesOf(outputs), credentialsMode)?.previous;
+      if (previous !== undefined) removeLater(this.#parts, root, previous);
     } catch (error) {
       if (!(error instanceof EndError)) throw error;
-      log.error({ reason: error.message }, 'could not replace the files: keeping the old ones');
-      this.#reportExpired();
+      const isNew = (output: Output) => replaced.some(({ name }) => name === output.name);
+      this.#adopt(
+        rendered.map((one) => (isNew(one) ? { ...one, error } : one)),
+        this.#outputs,
+        false,
+      );
       return false;
+    }
+    this.#adopt(rendered, outputs, false);
+    if (replaced.length > 0) {
+      const names = replaced.map(({ name }) => name);
+      log.info({ names }, 'replaced the files: a secret has changed');
+      restarts.schedule(Math.min(...replaced.map(({ endsAt }) => endsAt)), names);
+      this.#start(this.#notifier?.notify(names));
+    }
+    return rendered.every(({ error }) => error === undefined);
+  }
+
+  /** The values in the volume that differ from these outputs, and when they stop working. */
+  #valuesReplacedBy(outputs: readonly Output[]): (FormerValue & Pick<Output, 'isVariable'>)[] {
+    const replacedAt = this.#parts.clock.now();
+    return outputs.flatMap((output) => {
+      const old = findOutput(this.#outputs, output);
+      if (old === undefined || hasSameContent(old, output)) return [];
+      const gone = answersIn([old]).filter((one) => !answersIn([output]).includes(one));
+      // Vault can rotate a password before its time, and the old one has ended then.
+      const ends = gone.map(({ lifetime, endsAt }) =>
+        lifetime.kind === 'rotated' ? replacedAt : endsAt,
+      );
+      const isLeased = gone.some(({ lifetime }) => lifetime.kind === 'leased');
+      return {
+        name: old.name,
+        isVariable: old.isVariable,
+        replacedAt,
+        endsAt: Math.min(...ends),
+        isLeased,
+      };
+    });
+  }
+
+  /** Takes `outputs` as what the volume holds now. */
+  #adopt(rendered: readonly Output[], outputs: readonly Output[], isRestored: boolean): void {
+    const { plan, renewal } = this.#parts;
+    const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
+    if (plan.restartables.length === 0) this.#variables.noteReplaced(variables);
+    this.#outputs = outputs;
+    this.#noteUnwritten(rendered);
+    this.#keepExactly(
+      [...rendered, ...outputs].flatMap(({ sources }) => sources),
+      isRestored,
+    );
+    this.#logExpired();
+    this.save(renewal.endsAt);
+  }
+
+  #noteUnwritten(rendered: readonly Output[]): void {
+    const { clock, log, environment } = this.#parts;
+    const failed = rendered.flatMap(({ name, error }) =>
+      error ? { name, reason: problemReasonOf(error), message: error.message } : [],
+    );
+    const empty = emptyVariables(this.#outputs, environment).map((name) => ({
+      name,
+      reason: 'variable-empty' as const,
+      message: '',
+    }));
+    this.#unwritten = [...failed, ...empty].map(({ name, reason, message }) => {
+      const known = this.#unwritten.find((one) => one.name === name && one.reason === reason);
+      if (message !== '' && message !== known?.message) {
+        log.error(
+          { name, reason: message },
+          'could not update a file or variable: it keeps its last value',
+        );
+      }
+      return { name, reason, message, since: known?.since ?? clock.now() };
+    });
+  }
+
+  /** Keeps these secrets fresh, and no others. A secret that one output needs is not optional for the others. */
+  #keepExactly(sources: readonly Wanted[], isRestored: boolean): void {
+    const { reader } = this.#parts;
+    const byKey = Map.groupBy(sources, ({ request }) => keyOf(request));
+    for (const [key, { stop }] of this.#kept) {
+      if (byKey.has(key)) continue;
+      stop.abort();
+      this.#kept.delete(key);
+      reader.answers.delete(key);
+    }
+    for (const [key, [first, ...rest]] of byKey) {
+      if (first === undefined) continue;
+      const wanted = {
+        request: first.request,
+        optional: [first, ...rest].every((one) => one.optional),
+      };
+      const kept = this.#kept.get(key);
+      if (kept === undefined) this.#keep(key, wanted, isRestored);
+      else kept.secret.wanted = wanted;
     }
   }
 
-  /** Notifies the app, until it answers with 2xx or the files change again. */
-  async #notify(): Promise<void> {
-    const { plan, clock, log, signal } = this.#parts;
-    const url = plan.notifyUrl;
-    if (url === undefined) return;
-    const change = ++this.#changes;
-    const agents = vaultAgents({});
-    const call = { method: 'POST', url, headers: {}, signal } as const;
-    await this.#persist({}, 'could not notify the app (NOTIFY_URL)', async () => {
-      if (change !== this.#changes) return;
-      const deadlineAt = clock.now() + NOTIFY_MS;
-      const { status } = await roundTrip(clock, agents, { ...call, deadlineAt });
-      if (status < 200 || status > 299) throw new Error(`HTTP ${status}`);
-      log.info({}, 'notified the app of its new files');
-    }).finally(() => agents.destroy());
+  #keep(key: string, wanted: Wanted, isRestored: boolean): void {
+    const stop = new AbortController();
+    const signal = AbortSignal.any([stop.signal, this.#parts.signal]);
+    const onAnswer = (hasChanged: boolean) => {
+      if (hasChanged) this.#start(this.#writeUntilDone());
+      else this.save(this.#parts.renewal.endsAt);
+    };
+    const parts = { ...this.#parts, revoked: this.#revoked, inherited: this.#inherited, onAnswer };
+    const secret = new KeptSecret(parts, wanted, signal);
+    this.#kept.set(key, { secret, stop });
+    this.#start(secret.run(isRestored), signal);
   }
 
-  /** Lets work run until the sidecar stops. Any other error is a bug, and ends the process. */
-  #start(work: Promise<void>): void {
-    work.catch((error: unknown) => {
-      if (!this.#parts.signal.aborted) throw error;
+  /** Logs each secret in the files once when it has expired. */
+  #logExpired(): void {
+    const { clock, log, signal } = this.#parts;
+    const ends = [Infinity];
+    for (const answer of new Set(answersIn(this.#outputs))) {
+      if (this.#reportedExpired.has(answer) || this.#revoked.has(answer)) continue;
+      if (this.#endOf(answer) > clock.now()) ends.push(this.#endOf(answer));
+      else {
+        this.#reportedExpired.add(answer);
+        const path = sanitize(answer.request.path);
+        log.error({ path }, 'a secret has expired: the pod is not ready until it is replaced');
+      }
+    }
+    this.#cancelExpiry?.();
+    const next = Math.min(...ends);
+    if (next < Infinity)
+      this.#cancelExpiry = clock.callAt(next, () => signal.aborted || this.#logExpired());
+  }
+
+  /** Lets work run until its signal aborts. Any other error is a bug, and ends the process. */
+  #start(work: Promise<void> | undefined, signal = this.#parts.signal): void {
+    work?.catch((error: unknown) => {
+      if (!signal.aborted) throw error;
     });
   }
-}
-
-export function answersIn(sources: Sources): SecretAnswer[] {
-  return [...sources.values()].flatMap(({ answer }) => answer ?? []);
 }

@@ -7,12 +7,23 @@ import type {
 } from '../init/pod-secrets.ts';
 import type { Problem } from '../init/variables.ts';
 import { KUBELET_ENV_FILE, oldKubelet } from './annotations.ts';
-import { removeLater, removeLeftovers, replaceFiles } from './file-set.ts';
+import { removeLater, removeLeftovers, replaceFiles, writePlainFiles } from './file-set.ts';
+import { emptyVariables } from './held-variables.ts';
+import {
+  answersIn,
+  filesOf,
+  findOutput,
+  keepLastValues,
+  type Output,
+  plannedOutputs,
+  renderOutputs,
+} from './outputs.ts';
 import { planSecrets, requestsOf, type SecretPlan } from './plan.ts';
 import { SecretReader } from './reader.ts';
-import { renderFiles } from './render.ts';
+import { keyOf } from './request.ts';
 import { Restarts } from './restarts.ts';
-import { answersIn, Rotation } from './rotation.ts';
+import { Rotation } from './rotation.ts';
+import { secretsFile } from './saved-secrets.ts';
 
 /** Reads which files the pod asks for in its variables and annotations, and reports all problems at once. */
 export function planPodSecrets(parts: PodSecretsParts): PodSecrets | readonly Problem[] {
@@ -22,42 +33,83 @@ export function planPodSecrets(parts: PodSecretsParts): PodSecrets | readonly Pr
   const hasVariables = plan.files.some(({ path }) => path === KUBELET_ENV_FILE);
   return {
     write: (access, deadlineAt) => writeSecrets({ ...parts, plan, restarts }, access, deadlineAt),
-    probeApp: (container, request) => restarts.probe(container, request),
+    answerLiveness: (container, request) => restarts.answerProbe(container, request),
     kubeletProblem: (userAgent) => (hasVariables ? oldKubelet(userAgent) : undefined),
   };
 }
 
+/** Writes the first files. A restarted sidecar has them already, and asks Vault only for those that are new. */
 async function writeSecrets(
   parts: PodSecretsParts & { readonly plan: SecretPlan; readonly restarts: Restarts },
   access: VaultAccess,
   deadlineAt: number,
 ): Promise<WrittenSecrets> {
-  const { log, plan, restarts, environment } = parts;
-  const { credentialsPath: root, credentialsMode, keepRenewing } = parts.settings;
+  const { clock, plan, restarts, environment, settings } = parts;
   const reader = new SecretReader(parts, access);
-  await reader.gather(requestsOf(plan), deadlineAt);
-  const { files, sources } = await renderFiles(plan, reader, environment, deadlineAt);
-  removeLeftovers(root, log);
-  const previous = replaceFiles(root, files, credentialsMode)?.previous;
-  const changed = previous !== undefined;
-  restarts.resume(changed);
-  // Only beside a sidecar can an app be reading the previous files.
-  if (!keepRenewing) removeLeftovers(root, log);
-  else if (changed) removeLater(parts, root, previous);
-  log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
-  const paths = [...sources.values()]
-    .filter(({ answer }) => answer !== undefined && answer.lifetime.kind !== 'lasting')
-    .map(({ request }) => sanitize(request.path));
-  if (paths.length > 0 && !keepRenewing) {
-    const isAnnotated = Boolean(environment['ANNOTATIONS_PATH']);
-    const setting = isAnnotated ? 'the annotation vault-renew to "true"' : 'KEEP_RENEWING=true';
-    log.warn({ paths }, `these secrets expire, and nothing renews them: set ${setting}`);
-  }
-  const lifetimes = answersIn(sources).map(({ lifetime }) => lifetime);
+  const file = secretsFile(parts, access.login.token);
+  const restored = file.restore();
+  for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
+
+  const files = plannedOutputs(plan).filter((one) => !findOutput(restored.outputs, one));
+  const unread = requestsOf({ files }).filter(({ request }) => !reader.answers.has(keyOf(request)));
+  await reader.gather(unread, deadlineAt);
+  const rendered = await renderOutputs(
+    { ...parts, reader },
+    files.length > 0 ? deadlineAt : undefined,
+  );
+  const outputs = keepLastValues(rendered, restored.outputs);
+
+  const changed = writeFirstFiles(parts, outputs);
+  restarts.resume(
+    changed,
+    outputs.map(({ name }) => name),
+  );
+  if (!settings.keepRenewing) warnOfExpiry(parts, outputs);
+
+  const lifetimes = answersIn(outputs).map(({ lifetime }) => lifetime);
+  const since = clock.now();
   return {
     shortestMs: Math.min(...lifetimes.map(({ ms }) => ms)),
     hasLeases: lifetimes.some(({ kind }) => kind === 'leased'),
+    problems: emptyVariables(outputs, environment).map((name) => ({
+      reason: 'variable-empty',
+      name,
+      since,
+    })),
     keepFresh: (renewal, signal) =>
-      new Rotation({ ...parts, reader, renewal, signal }, { sources, changed }),
+      new Rotation(
+        { ...parts, reader, renewal, file, signal },
+        { restored, rendered, outputs, changed },
+      ),
   };
+}
+
+/** Returns whether the files have replaced others. */
+function writeFirstFiles(
+  parts: PodSecretsParts & { readonly plan: SecretPlan },
+  outputs: readonly Output[],
+): boolean {
+  const { log, plan } = parts;
+  const { credentialsPath: root, credentialsMode: mode, keepRenewing } = parts.settings;
+  const files = filesOf(outputs);
+  let previous: string | undefined;
+  removeLeftovers(root, log);
+  if (plan.isForAgent && !keepRenewing) writePlainFiles(root, files, mode);
+  else previous = replaceFiles(root, files, mode)?.previous;
+  // Only beside a sidecar can an app be reading the previous files.
+  if (!keepRenewing) removeLeftovers(root, log);
+  else if (previous !== undefined) removeLater(parts, root, previous);
+  log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
+  return previous !== undefined;
+}
+
+function warnOfExpiry({ log, environment }: PodSecretsParts, outputs: readonly Output[]): void {
+  const expiring = outputs.flatMap(({ sources }) =>
+    sources.filter(({ answer }) => answer && answer.lifetime.kind !== 'lasting'),
+  );
+  const paths = [...new Set(expiring.map(({ request }) => sanitize(request.path)))];
+  if (paths.length === 0) return;
+  const isAnnotated = Boolean(environment['ANNOTATIONS_PATH']);
+  const setting = isAnnotated ? 'the annotation vault-renew to "true"' : 'KEEP_RENEWING=true';
+  log.warn({ paths }, `these secrets expire, and nothing renews them: set ${setting}`);
 }

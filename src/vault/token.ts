@@ -157,10 +157,11 @@ export interface RenewedToken {
 export async function renewSelf(
   client: VaultClient,
   token: Secret,
-  options?: CallOptions,
+  { incrementSeconds, ...options }: CallOptions & { readonly incrementSeconds?: number } = {},
 ): Promise<RenewedToken> {
   const name = 'renew the token';
-  const request = { name, method: 'POST', path: 'auth/token/renew-self', token, body: {} } as const;
+  const body = incrementSeconds === undefined ? {} : { increment: incrementSeconds };
+  const request = { name, method: 'POST', path: 'auth/token/renew-self', token, body } as const;
   const auth = (await ask(client, request, options)).object('auth');
   return {
     ttlSeconds: auth.number('lease_duration'),

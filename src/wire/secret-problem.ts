@@ -19,6 +19,7 @@ export const PROBLEM_REASONS = [
   'write-failed',
   'engine-changed',
   'renewal-denied',
+  'notify-failed',
   'restart-postponed',
   'variable-outdated',
   'variable-expires',
@@ -88,9 +89,13 @@ const TEXTS: Readonly<Record<ProblemReason, (time: string) => readonly [string, 
     'the token may not renew the lease, so the secret is replaced at every half TTL',
     `allow "update" on sys/leases/renew in the policy of the role; ${READ_THE_LOG} has the exact rule`,
   ],
+  'notify-failed': () => [
+    'the file has changed, but the app has not confirmed that at NOTIFY_URL, so it may still use the old value',
+    `check that the app answers a POST there with 2xx; ${READ_THE_LOG} says what fails`,
+  ],
   'restart-postponed': (time) => [
-    `the secret has changed again, and the app keeps the old value until its next restart at ${time}`,
-    'wait, or recreate the pod; restarts are 10 minutes apart because the kubelet delays more frequent ones',
+    `the secret has changed, and the app keeps the old value until its restart at about ${time}`,
+    "wait, or recreate the pod; restarts are 10 minutes apart, and each takes the liveness probe's periodSeconds times its failureThreshold",
   ],
   'variable-outdated': (time) => [
     `the secret has changed, and containers that started before ${time} still hold the old value`,

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseExpiry } from '../../src/wire/expiry.ts';
 import { appRoleOn } from '../support/init/app-role.ts';
 import { InitContainer } from '../support/init/init-container.ts';
+import { post } from '../support/init/post.ts';
 import { shared } from '../support/installation/shared.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
 import { type Login, type Postgres, startPostgres } from '../support/real/postgres.ts';
+import { ScratchFolder } from '../support/real/scratch-folder.ts';
 import { until } from '../support/until.ts';
 
 const ROTATIONS = 3;
@@ -42,11 +45,12 @@ await makeUsers(vault, database);
 const approle = await appRoleOn(vault, { roles: ['shop'] });
 await vault.request('POST', 'auth/approle/role/shop', { token_policies: ['default', 'shop'] });
 
-async function sidecarWith(VAULT_SECRETS: string): Promise<InitContainer> {
+async function sidecarWith(VAULT_SECRETS: string, more = {}): Promise<InitContainer> {
   const environment = {
     VAULT_ROLE_ID: approle.roleId('shop'),
     VAULT_SECRETS,
     KEEP_RENEWING: 'true',
+    ...more,
   };
   const container = await InitContainer.listening({ environment });
   await container.push(await approle.push('shop'));
@@ -96,4 +100,83 @@ test('the password of a static role follows its rotation, long before SECRETS_RE
   const login: Login = JSON.parse(container.file('db.json'));
   assert.ok(!first.includes(login.password));
   await database.query(login, 'SELECT 1;', 1);
+});
+
+/** A role of its own for each test, whose users live for an hour, and for a day at most. */
+async function lastingRole(name: string, ttl = '1h'): Promise<string> {
+  const settings = {
+    db_name: 'shop',
+    creation_statements: [CREATE],
+    default_ttl: ttl,
+    max_ttl: '24h',
+  };
+  await vault.request('POST', `database/roles/${name}`, settings);
+  return `database/creds/${name}`;
+}
+
+async function problemsOf({ host, port }: InitContainer) {
+  return (
+    parseExpiry((await post({ host, port, path: '/expiry', method: 'GET' })).body).problems ?? []
+  );
+}
+
+for (const sync of [true, false]) {
+  test(`a lease that an operator revokes (sync=${sync}) is replaced long before its renewal`, async () => {
+    const path = await lastingRole(`revoked-${sync}`);
+    await using container = await sidecarWith(`db.json = ${path}`, { SECRETS_REFRESH: '1s' });
+    const first = container.file('db.json');
+    await vault.request('POST', `sys/leases/revoke-prefix/${path}`, { sync });
+    await until('the file changes', () => container.file('db.json') !== first);
+    assert.ok(container.says(/^a lease was revoked/));
+    await database.query(JSON.parse(container.file('db.json')), 'SELECT 1;', 1);
+  });
+}
+
+test('a sidecar that is killed goes on with its user, which still ends with the pod', async () => {
+  const path = await lastingRole('killed');
+  const more = { VAULT_ADDR: vault.addr, STATE_PATH: new ScratchFolder('state').path };
+  await using first = await sidecarWith(`db.json = ${path}`, more);
+  const login = first.file('db.json');
+  await until('it keeps the secret fresh', async () => {
+    const { host, port } = first;
+    return (await post({ host, port, path: '/readyz', method: 'GET' })).status === 200;
+  });
+  first.signal('SIGKILL');
+  const environment = { ...more, VAULT_ROLE_ID: approle.roleId('shop'), KEEP_RENEWING: 'true' };
+  await using second = new InitContainer({
+    environment: {
+      ...environment,
+      VAULT_SECRETS: `db.json = ${path}`,
+      CREDENTIALS_PATH: first.credentials,
+    },
+  });
+  await until('it has its files', () => second.says(/^the credential is written/));
+  const leases = () =>
+    vault.request<{ data: { keys: string[] } }>('LIST', `sys/leases/lookup/${path}`);
+  assert.deepEqual([first.file('db.json'), (await leases()).data.keys.length], [login, 1]);
+  second.signal('SIGTERM');
+  assert.equal(await second.ended(), 0);
+  await until('the user has gone', () =>
+    leases().then(
+      () => false,
+      () => true,
+    ),
+  );
+});
+
+test('a variable is announced with the max TTL of its lease, and the lease keeps its TTL', async () => {
+  const path = await lastingRole('variable');
+  const annotations = new ScratchFolder('annotations');
+  annotations.write('pod.boostport.com/vault-env', `DB_USER = ${path}#username`);
+  await using container = await sidecarWith('', { ANNOTATIONS_PATH: annotations.path });
+  await until('it says so', async () => (await problemsOf(container)).length > 0);
+  const [problem] = await problemsOf(container);
+  const hours = Math.round(((problem?.time ?? 0) - Date.now()) / 3_600_000);
+  assert.deepEqual([problem?.reason, problem?.names, hours], ['variable-expires', ['DB_USER'], 24]);
+  type Answer = { data: { keys: string[]; ttl: number } };
+  const [id] = (await vault.request<Answer>('LIST', `sys/leases/lookup/${path}`)).data.keys;
+  const { data } = await vault.request<Answer>('POST', 'sys/leases/lookup', {
+    lease_id: `${path}/${id}`,
+  });
+  assert.ok(data.ttl <= 3_600, `${data.ttl}`);
 });

@@ -7,6 +7,7 @@ import { nodeFiles } from '../../init/files.ts';
 import { run } from '../../init/init-container.ts';
 import type { PlanPodSecrets } from '../../init/pod-secrets.ts';
 import { openPort } from '../../init/port.ts';
+import { createVaultClient } from '../../vault/client/vault-client.ts';
 
 /** The exit codes that shells report for these signals. */
 const ENDED_BY = { SIGTERM: 143, SIGINT: 130 } as const;
@@ -29,6 +30,7 @@ export async function runInit(planPodSecrets: PlanPodSecrets | undefined): Promi
       ownAddresses: () => ownAddresses(networkInterfaces()),
       writeLine,
       openPort,
+      connect: createVaultClient,
       catchStopSignal() {
         stop = noteStop;
         return stopped;

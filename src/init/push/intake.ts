@@ -24,7 +24,7 @@ const ASK_AGAIN_AFTER_MS: readonly number[] = [100, 300, 600];
 const FAILED: Backoff = { baseMs: 200, capMs: 2_000 };
 
 const BUSY = refusal('busy', 'another push is being exchanged');
-const DONE = refusal('done', 'the credential is written');
+export const DONE = refusal('done', 'the credential is written');
 const TOO_MANY_PUSHES = refusal('busy', 'too many pushes at once');
 export const TOKEN_GONE = refusal(
   'token-gone',

@@ -3,11 +3,10 @@ import { formatDuration } from '../../base/duration.ts';
 import { hostPort } from '../../base/ip.ts';
 import type { LogFields } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { routesOf } from '../../vault/client/vault-agents.ts';
 import type { Push } from '../../wire/push.ts';
 import type { Answer } from '../../wire/push-answer.ts';
 import { EndError } from '../../wire/termination.ts';
-import { type Credential, rewriteOrWarn, writeCa } from '../credential-files.ts';
+import type { Credential } from '../credential-files.ts';
 import type { Login } from '../login.ts';
 import type { OwnPod } from '../pod.ts';
 import type { Port } from '../port.ts';
@@ -35,7 +34,11 @@ const STILL_READING: Answer = {
  */
 export async function logInByPush(pod: OwnPod, port: Port): Promise<Login> {
   const { log, settings } = pod;
-  const intake = intakeOf(pod);
+  const intake = new Intake({
+    ...pod,
+    targetOf: targets(pod),
+    lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
+  });
   let pushes = 0;
   let last: Answer | undefined;
   const submit = async (push: Push) => {
@@ -63,18 +66,6 @@ export async function logInByPush(pod: OwnPod, port: Port): Promise<Login> {
   }
   await flushAnswers(pod, port);
   throw new EndError('no-credential', timeoutMessage(settings, pushes, last));
-}
-
-function intakeOf(pod: OwnPod): Intake {
-  const { environment, files, log, settings } = pod;
-  const warning = 'could not write the new CAs for the app';
-  const passOn = (ca: string) => rewriteOrWarn(log, warning, () => writeCa(files, settings, ca));
-  const onNewCa = settings.keepRenewing ? passOn : undefined;
-  return new Intake({
-    ...pod,
-    targetOf: targets({ ...pod, routes: routesOf(environment), onNewCa }),
-    lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
-  });
 }
 
 function loginOf(pod: OwnPod, port: Port, accepted: AcceptedPush, credential: Credential): Login {

@@ -2,8 +2,8 @@ import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { BadPushError, type Push, parsePush } from '../../wire/push.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../../wire/push-answer.ts';
-import { type Endpoint, type HttpReply, methodNotAllowed, textReply } from '../port.ts';
-import { refusal } from './intake.ts';
+import { type Endpoint, type HttpReply, methodNotAllowed, type Port, textReply } from '../port.ts';
+import { DONE, refusal } from './intake.ts';
 
 export const PUSH_PATH = '/';
 
@@ -33,6 +33,14 @@ export function pushEndpoint(submit: (push: Push) => Promise<Answer>, log: Logge
       return textReply(500, 'The push could not be processed');
     }
   };
+}
+
+/** Tells the controller that this container has its credential, and needs no push. */
+export function declinePushes(port: Port, log: Logger): void {
+  port.serve(
+    PUSH_PATH,
+    pushEndpoint(async () => DONE, log),
+  );
 }
 
 function replyWith(answer: Answer): HttpReply {

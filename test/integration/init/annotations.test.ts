@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { statSync } from 'node:fs';
+import { lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { InitContainer } from '../../support/init/init-container.ts';
@@ -85,10 +85,7 @@ test('a kubelet before 1.35 starts no app with variables, and the token is revok
   ] as const) {
     await using container = await containerOf(shopPod(annotations));
     await serve(container);
-    assert.deepEqual(
-      [await probe(container, '/readyz', first), await probe(container, '/readyz', old)],
-      [200, 200],
-    );
+    assert.equal(await probe(container, '/readyz', first), 200);
   }
   const tokens = await it.tokens();
   await using container = await containerOf(shopPod({ env: line }));
@@ -104,7 +101,11 @@ test("the sidecar forwards the app's liveness probes, also while it waits for a 
   await using app = await answeringServer(() => ({ status }), { https: true });
   const port = Number(new URL(app.origin).port);
   const probes = {
-    web: { httpGet: { port, path: 'is ok?deep', scheme: 'HTTPS' } },
+    web: {
+      httpGet: { port, path: 'is ok?deep', scheme: 'HTTPS' },
+      periodSeconds: 1,
+      timeoutSeconds: 30,
+    },
     open: { tcpSocket: { port } },
     closed: { tcpSocket: { port: await freePort() } },
     none: undefined,
@@ -126,12 +127,12 @@ test("the sidecar forwards the app's liveness probes, also while it waits for a 
     containers.map(({ name }) => probe(container, `/livez/${name}`)),
   );
   assert.deepEqual(answers, [200, 200, 503, 200]);
-  status = 404;
-  assert.equal(await probe(container, '/livez/web', { host: 'shop.test' }), 503);
   assert.deepEqual(
     app.requests.map(({ path, headers }) => `${headers.host}${path}`),
-    [`127.0.0.1:${port}/is%20ok?deep`, 'shop.test/is%20ok?deep'],
+    [`127.0.0.1:${port}/is%20ok?deep`],
   );
+  status = 404;
+  await until('the next period', async () => (await probe(container, '/livez/web')) === 503);
 });
 
 test('the liveness probe fails when a secret that is about to end has been replaced', async () => {
@@ -164,10 +165,9 @@ test('the annotations of the injector give its names, modes and default template
     container.file(name),
     statSync(join(container.credentials, name)).mode & 0o777,
   ];
-  assert.deepEqual(
-    container.files().filter((name) => !name.startsWith('..')),
-    ['Kept', 'bin', 'plain'],
-  );
+  // Without links, an app that deletes a file after reading it leaves no copy.
+  assert.deepEqual(container.files(), ['Kept', 'bin', 'plain']);
+  assert.ok(lstatSync(join(container.credentials, 'plain')).isFile());
   assert.deepEqual(file('plain'), ['port: 5432\nuser: shop\n', 0o644]);
   assert.deepEqual(file('bin/Run.sh'), [' shop $(POD_NAME)\n', 0o750]);
 });

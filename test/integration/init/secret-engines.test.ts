@@ -126,6 +126,8 @@ test('a token that is used up, or a batch token, is named instead of the policy'
   assert.doesNotMatch(usedUp + refused, /policy of the AppRole/);
   await using sidecar = await served('b = old/db', SIDECAR, batch);
   await until('the sidecar warns', () => sidecar.says(/keep restarting, .* batch tokens/));
+  sidecar.signal('SIGTERM');
+  assert.equal(await sidecar.ended(), 0);
 });
 
 test('templates from Windows are decoded, keep their line ends, and read variables', async () => {

@@ -1,9 +1,8 @@
-import assert from 'node:assert/strict';
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import type { Clock } from '../../../src/base/clock.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import type { Environment } from '../../../src/base/user-text.ts';
+import { type Environment, readTextSync } from '../../../src/base/user-text.ts';
 import { type Files, nodeFiles } from '../../../src/init/files.ts';
 import { run } from '../../../src/init/init-container.ts';
 import type { LogIn } from '../../../src/init/login.ts';
@@ -21,11 +20,16 @@ interface VirtualPodOptions {
   readonly vault: VaultClient;
   readonly environment: Environment;
   readonly files?: Files;
+  readonly onExit?: () => void;
+  /** Gets the token, in place of the test's call of `logIn`. */
+  readonly newToken?: () => Promise<ClientToken>;
 }
 
 /** One run of the whole init container on virtual time. The test hands it a token, in place of a push. */
-export function virtualPod({ clock, vault, environment, files = nodeFiles }: VirtualPodOptions) {
+export function virtualPod(options: VirtualPodOptions) {
+  const { clock, vault, environment, files = nodeFiles, newToken } = options;
   const lines: { level: string; msg: string }[] = [];
+  const terminations: string[] = [];
   const endpoints = new Map<string, Endpoint>();
   const sigterm = Promise.withResolvers<number>();
   const token = Promise.withResolvers<ClientToken>();
@@ -34,7 +38,7 @@ export function virtualPod({ clock, vault, environment, files = nodeFiles }: Vir
     random: seededRandom(3),
     environment: { VAULT_ROLE_ID: 'role-id', VAULT_ADDR: 'https://vault:8200', ...environment },
     files,
-    readFile: () => assert.fail('no file is read'),
+    readFile: readTextSync,
     ownAddresses: () => ['127.0.0.1'],
     openPort: async ({ port }) => ({
       address: { address: '127.0.0.1', port },
@@ -44,11 +48,12 @@ export function virtualPod({ clock, vault, environment, files = nodeFiles }: Vir
     }),
     writeLine: (line) => void lines.push(JSON.parse(line)),
     catchStopSignal: () => sigterm.promise,
+    connect: () => vault,
     planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
-    writeTermination() {},
+    writeTermination: (message) => void terminations.push(message),
   };
   const logIn: LogIn = async () => ({
-    credential: { kind: 'token', token: await token.promise },
+    credential: { kind: 'token', token: await (newToken?.() ?? token.promise) },
     vault,
     address: 'https://vault:8200',
     ca: () => undefined,
@@ -62,14 +67,23 @@ export function virtualPod({ clock, vault, environment, files = nodeFiles }: Vir
   let exitCode: number | undefined;
   void run(machine, logIn).then((code) => {
     exitCode = code;
+    options.onExit?.();
   });
-  const get = async (url: string): Promise<HttpReply> => {
-    const request = Object.assign(new IncomingMessage(new Socket()), { method: 'GET', url });
-    const endpoint = endpoints.get(url) ?? assert.fail(`nothing serves ${url}`);
+  const get = async (url: string, headers = {}): Promise<HttpReply> => {
+    const request = Object.assign(new IncomingMessage(new Socket()), {
+      method: 'GET',
+      url,
+      headers,
+    });
+    const endpoint = endpoints.get(url.replace(/^\/livez\/.*/, '/livez/*'));
+    if (endpoint === undefined) return { status: 502, type: '', body: 'connection refused' };
     return await endpoint(request, Buffer.alloc(0));
   };
   return {
     logIn: token.resolve,
+    get,
+    lines,
+    termination: () => terminations.at(-1),
     /** SIGTERM. */
     stop: () => sigterm.resolve(143),
     /** Its exit code, once it has ended. */

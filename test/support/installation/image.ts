@@ -5,6 +5,7 @@ import { run } from '../../../src/init/init-container.ts';
 import { openPort } from '../../../src/init/port.ts';
 import { asksForSecrets } from '../../../src/init/settings.ts';
 import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
+import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
 import type { Container } from '../kubelet/pod-on-node.ts';
 import { Program } from '../program.ts';
 import type { Printed } from './printed.ts';
@@ -58,6 +59,7 @@ export const initWithin: Image = ({ name, environment }, printed) => {
     ownAddresses: () => ['127.0.0.1'],
     writeLine: (line) => void lines.push(line),
     openPort,
+    connect: createVaultClient,
     catchStopSignal: () => new Promise(() => {}),
     planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
     writeTermination(message) {

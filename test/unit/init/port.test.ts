@@ -6,6 +6,7 @@ import { createLog } from '../../../src/base/logger.ts';
 import { type Connection, IdleConnectionLimit } from '../../../src/init/idle-connection-limit.ts';
 import { openPort } from '../../../src/init/port.ts';
 import { serveProbes } from '../../../src/init/probes.ts';
+import type { NoticedProblem } from '../../../src/init/problems.ts';
 import { PUSH_PATH, pushEndpoint } from '../../../src/init/push/push-endpoint.ts';
 import { type Answer, encodeAnswer } from '../../../src/wire/push-answer.ts';
 import { initSettings } from '../../support/init/parts.ts';
@@ -18,17 +19,17 @@ const HOST = '127.0.0.1';
 const PUSH = '{"token":"hvs.x","ttl":60,"vaultAddr":"https://vault"}';
 const REFUSED: Answer = { result: 'login-refused', reason: 'invalid role', tokenUsed: true };
 
-/** @param unready makes it the port of a running sidecar */
-async function aPort(take: () => Promise<Answer>, unready?: () => string | undefined) {
+/** @param problems makes it the port of a running sidecar */
+async function aPort(take: () => Promise<Answer>, problems?: () => NoticedProblem[]) {
   const clock = virtualClock();
   const lines: string[] = [];
   const log = createLog('warn', clock, (line) => lines.push(line));
   const identity = IDENTITY;
   const server = await openPort({ host: HOST, port: 0, identity, log });
   server.serve(PUSH_PATH, pushEndpoint(take, log));
-  const settings = initSettings({ KEEP_RENEWING: String(unready !== undefined) });
+  const settings = initSettings({ KEEP_RENEWING: String(problems !== undefined) });
   const probes = serveProbes({ clock, log, settings, secrets: undefined }, server);
-  if (unready) probes.follow({ unready, expiry: () => ({}) });
+  if (problems) probes.follow({ problems, expiry: () => ({}) });
   const { port } = server.address;
   return { server, port, identity, clock, lines, [Symbol.dispose]: server[Symbol.dispose] };
 }
@@ -75,15 +76,21 @@ test('S21 requests under way are waited for, but not those of clients that have 
   await within('the port has drained', done);
 });
 
-test('probes are answered with whether there is a valid token, and why not', async () => {
-  let why: string | undefined = 'waiting for a push';
+test('probes are answered with a warning that passes them, and then with why the pod is unready', async () => {
+  let problems: NoticedProblem[] = [];
   using it = await aPort(
     async () => REFUSED,
-    () => why,
+    () => problems,
   );
   const probe = { host: HOST, port: it.port, path: '/readyz?verbose', method: 'GET' };
-  assert.deepEqual(await post(probe), { status: 503, body: 'waiting for a push' });
-  why = undefined;
+  assert.deepEqual(await post(probe), { status: 200, body: 'ok' });
+  problems = [{ reason: 'expired', name: 'db.json', since: it.clock.now(), isFatal: true }];
+  const warning = await post(probe);
+  assert.equal(warning.status, 300);
+  assert.match(warning.body, /^kubernetes-vault: db.json: the secret has expired/);
+  it.clock.advance(12_000);
+  assert.deepEqual(await post(probe), { ...warning, status: 503 });
+  problems = [];
   assert.deepEqual(await post(probe), { status: 200, body: 'ok' });
   assert.equal((await post({ ...probe, method: 'POST', body: PUSH })).status, 405);
 });
@@ -97,27 +104,27 @@ test('S20 an init container that renews nothing has only the path /', async () =
 test('only a sidecar that gets no probe warns that it needs restartPolicy: Always', async () => {
   const take = async () => REFUSED;
   using plain = await aPort(take);
-  using probed = await aPort(take, () => undefined);
-  using unprobed = await aPort(take, () => undefined);
+  using probed = await aPort(take, () => []);
+  using unprobed = await aPort(take, () => []);
   await post({ host: HOST, port: probed.port, path: '/readyz', method: 'GET' });
   for (const { clock } of [plain, probed, unprobed]) clock.advance(20_000);
   assert.deepEqual([...plain.lines, ...probed.lines], []);
   assert.match(unprobed.lines.join(), /needs restartPolicy: Always/);
 });
 
-/** A server's connections, at most `most`, identified by their clients' ports. */
-function connections(most: number) {
+/** A server's connections, at most `most`, identified by their clients' ports. Those from 100 on are of another client. */
+function connections(most: number, closesAtOnce = true) {
   const closed: number[] = [];
   const limit = new IdleConnectionLimit(most);
   const closers = new Map<number, () => void>();
   const connection = (port: number): Connection => ({
     localAddress: '10.0.0.1',
-    remoteAddress: '10.0.0.2',
+    remoteAddress: port < 100 ? '10.0.0.2' : '10.0.0.3',
     remotePort: port,
     once: (_event, listener) => closers.set(port, listener),
     destroy() {
       closed.push(port);
-      closers.get(port)?.();
+      if (closesAtOnce) closers.get(port)?.();
     },
   });
   return {
@@ -154,6 +161,24 @@ test('S20 if every connection has a complete request, the new one is closed', ()
   server.request(2);
   server.open(3);
   assert.deepEqual(server.closed, [3]);
+});
+
+test('S20 when several connections arrive at once, each closes another one', () => {
+  const server = connections(2, false);
+  server.open(1, 2, 3, 4, 5);
+  assert.deepEqual(server.closed, [1, 2, 3]);
+});
+
+test('S20 a client with many connections loses its own, whether they are idle or not', () => {
+  const server = connections(3);
+  server.open(100, 1, 2, 3);
+  server.request(2);
+  server.request(3);
+  server.close(100);
+  server.open(4);
+  server.request(4);
+  server.open(101);
+  assert.deepEqual(server.closed, [1, 4]);
 });
 
 test('S20 closed connections make room', () => {

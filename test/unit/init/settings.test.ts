@@ -50,6 +50,8 @@ test('with only a role_id, everything else is as in the original', () => {
     tokenFile: undefined,
     writeToken: true,
     writeCa: true,
+    refreshMs: 300_000,
+    statePath: undefined,
     keepRenewing: false,
     timeoutMs: 300_000,
     logLevel: 'debug',
@@ -339,4 +341,14 @@ test('a client certificate without its key, or with another one, is refused', ()
   assert.deepEqual(problems({ ...CLIENT, VAULT_CLIENT_CERT: '/empty.pem' }), [
     'VAULT_CLIENT_CERT names a file that holds no PEM certificate',
   ]);
+});
+
+test('STATE_PATH needs a sidecar, a pinned Vault, and a folder that the app does not get', () => {
+  const sidecar = { ...PINNED, KEEP_RENEWING: 'true', STATE_PATH: '/state' };
+  assert.equal(good(sidecar).settings.statePath, '/state');
+  assert.match(problems({ ...sidecar, KEEP_RENEWING: '' }).join(), /only a sidecar has a state/);
+  assert.match(problems({ ...sidecar, VAULT_ADDR: '' }).join(), /STATE_PATH needs VAULT_ADDR/);
+  for (const STATE_PATH of ['/run/secrets/boostport.com', '/var/run/secrets/boostport.com/a']) {
+    assert.match(problems({ ...sidecar, STATE_PATH }).join(), /the app could read the token/);
+  }
 });

@@ -3,16 +3,20 @@ import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { targets } from '../../../src/init/push/target.ts';
+import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
 import { unwrapSecretId } from '../../../src/vault/secret-id.ts';
 import { loginAppRole } from '../../../src/vault/token.ts';
+import { filesInMemory, initSettings } from '../../support/init/parts.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 /** The target of a push with this address, without pins. */
 function targetOf(vaultAddr: string, clock = virtualClock()) {
   const find = targets({
-    settings: { pins: undefined, clientCertificate: undefined },
-    routes: () => undefined,
+    settings: initSettings({}),
+    environment: {},
+    connect: createVaultClient,
+    files: filesInMemory().files,
     readFile: () => assert.fail('no file is read'),
     clock,
     log: createLog('error', clock, () => {}),

@@ -3,70 +3,159 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
+import { parseRestartables } from '../../../src/secrets/app-probe.ts';
 import { Restarts } from '../../../src/secrets/restarts.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { answeringServer } from '../../support/servers/answering-server.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-function rig(chance = 0.5) {
+function rig({ chance = 0.5, period = 10, containers = 'app 3', headers = '' } = {}) {
   const folder = new ScratchFolder('restarts');
   const clock = virtualClock();
-  const parts = { clock, random: () => chance, log: createLog('error', clock, () => {}) };
-  const app = { name: 'app', threshold: 3, probe: undefined };
+  const probes = period === 0 ? '' : `app ${period} 1 25\n${headers}`;
+  const environment = {
+    RESTART_CONTAINERS: containers,
+    RESTART_PROBES: probes,
+    POD_IP: '127.0.0.1',
+  };
+  const log = createLog('error', clock, () => {});
+  const parts = { clock, random: () => chance, log, environment };
+  const probe = (restarts: Restarts, headers = {}) =>
+    restarts.answerProbe('app', Object.assign(new IncomingMessage(new Socket()), { headers }));
+  let failures = 0;
   return {
-    sidecar: () => new Restarts(parts, [app], folder.path),
-    /** Probes every 10 s up to that second, and returns the seconds of the failures. */
-    async failuresUntil(restarts: Restarts, second: number) {
-      const failures = [];
-      for (; clock.now() < second * 1_000; clock.advance(10_000)) {
-        if (await restarts.probe('app', new IncomingMessage(new Socket())))
-          failures.push(Math.round(clock.now() / 1_000));
+    clock,
+    probe,
+    sidecar: () => new Restarts(parts, parseRestartables(environment, assert.fail), folder.path),
+    /** Probes like the kubelet up to that second, and returns the seconds at which it has restarted the app. */
+    async restartsUntil(restarts: Restarts, second: number, neighbor?: () => Promise<unknown>) {
+      const seconds = [];
+      for (; clock.now() < second * 1_000; clock.advance(1_000)) {
+        await neighbor?.();
+        if (clock.now() % (period * 1_000) !== 0) continue;
+        failures = (await probe(restarts)) ? failures + 1 : 0;
+        if (failures < 3) continue;
+        failures = 0;
+        seconds.push(clock.now() / 1_000);
       }
-      return failures;
+      return seconds;
     },
   };
 }
 
-test('a change fails as many probes as a restart takes, at a random time within a minute', async () => {
-  for (const [chance, failures] of [
-    [0, [0, 10, 20]],
-    [0.99, [60, 70, 80]],
+test('a change restarts the app once, at a random time within a minute', async () => {
+  for (const [chance, second] of [
+    [0, 20],
+    [0.99, 80],
   ] as const) {
-    const { sidecar, failuresUntil } = rig(chance);
+    const { sidecar, restartsUntil } = rig({ chance });
     const restarts = sidecar();
-    restarts.schedule(NEVER);
-    restarts.schedule(NEVER);
-    assert.deepEqual(await failuresUntil(restarts, 2_000), failures);
+    restarts.schedule(NEVER, ['A']);
+    restarts.schedule(NEVER, ['A']);
+    assert.deepEqual(restarts.problems(), []);
+    assert.deepEqual(await restartsUntil(restarts, 2_000), [second]);
   }
 });
 
 test('the next restart waits for 10 minutes, unless the old secret ends before', async () => {
-  for (const [oldEndAt, first] of [
-    [NEVER, 680],
-    [400_000, 310],
-    [90_000, 100],
+  for (const [oldEndAt, second] of [
+    [NEVER, 720],
+    [400_000, 330],
+    [90_000, 120],
   ] as const) {
-    const { sidecar, failuresUntil } = rig();
+    const { sidecar, restartsUntil } = rig();
     const restarts = sidecar();
-    restarts.schedule(NEVER);
-    assert.deepEqual(await failuresUntil(restarts, 100), [30, 40, 50]);
-    restarts.schedule(oldEndAt);
-    restarts.schedule(NEVER);
-    assert.deepEqual(await failuresUntil(restarts, 2_000), [first, first + 10, first + 20]);
+    restarts.schedule(NEVER, ['A']);
+    assert.deepEqual(await restartsUntil(restarts, 100), [50]);
+    restarts.schedule(oldEndAt, ['A']);
+    restarts.schedule(NEVER, ['A']);
+    const told = restarts.problems().map(({ reason, name }) => `${name} ${reason}`);
+    assert.deepEqual(told, second > 200 ? ['A restart-postponed'] : []);
+    assert.deepEqual(await restartsUntil(restarts, 2_000), [second]);
+    assert.deepEqual(restarts.problems(), []);
   }
 });
 
+test('with a slow probe, the restart begins early enough to end before the old secret does', async () => {
+  const { sidecar, restartsUntil } = rig({ chance: 0.99, period: 100 });
+  const restarts = sidecar();
+  restarts.schedule(NEVER, ['A']);
+  assert.deepEqual(await restartsUntil(restarts, 500), [300]);
+  restarts.schedule(1_000_000, ['A']);
+  const [second = NEVER] = await restartsUntil(restarts, 2_000);
+  assert.ok(second + 25 <= 1_000, `${second}`);
+});
+
+test('a change while the probes are failing restarts the new container, too', async () => {
+  const { sidecar, restartsUntil } = rig({ chance: 0 });
+  const restarts = sidecar();
+  restarts.schedule(0, ['A']);
+  assert.deepEqual(await restartsUntil(restarts, 25), [20]);
+  restarts.schedule(0, ['A']);
+  assert.ok((await restartsUntil(restarts, 2_000)).length > 0);
+});
+
+test('a restart waits for an app whose liveness probe has not begun yet', async () => {
+  const { sidecar, restartsUntil, clock } = rig({ chance: 0 });
+  const restarts = sidecar();
+  restarts.schedule(NEVER, ['A']);
+  clock.advance(300_000);
+  assert.deepEqual(await restartsUntil(restarts, 2_000), [320]);
+});
+
+test("a neighbor's requests neither use up a restart nor repeat it", async () => {
+  for (const chance of [0, 0.02, 0.1, 0.15, 0.99]) {
+    const { sidecar, restartsUntil, probe } = rig({ chance });
+    const restarts = sidecar();
+    restarts.schedule(NEVER, ['A']);
+    const neighbor = () => Promise.all([1, 2, 3].map(() => probe(restarts)));
+    assert.equal((await restartsUntil(restarts, 300, neighbor)).length, 1);
+  }
+});
+
+test("the app is probed once in a period, with its own headers and none of a request's", async () => {
+  await using app = await answeringServer(() => ({ status: 200 }));
+  const containers = `app 3 HTTP ${new URL(app.origin).port} /healthz`;
+  const { sidecar, probe, clock } = rig({
+    containers,
+    headers: 'app Host: shop.test\napp X-Key: a b',
+  });
+  const restarts = sidecar();
+  for (let second = 0; second < 30; second += 1, clock.advance(1_000)) {
+    const requests = [1, 2, 3].map(() => probe(restarts, { host: 'other', 'x-other': '1' }));
+    assert.deepEqual(await Promise.all(requests), [undefined, undefined, undefined]);
+  }
+  const seen = app.requests.map(({ headers }) => [
+    headers.host,
+    headers['x-key'],
+    headers['x-other'],
+  ]);
+  assert.deepEqual(seen, Array(3).fill(['shop.test', 'a b', undefined]));
+  assert.match(app.requests[0]?.headers['user-agent'] ?? '', /^kube-probe\//);
+});
+
+test("without RESTART_PROBES, the app gets the headers of the kubelet's request", async () => {
+  await using app = await answeringServer(() => ({ status: 200 }));
+  const { sidecar, probe } = rig({
+    containers: `app 3 HTTP ${new URL(app.origin).port} /`,
+    period: 0,
+  });
+  await probe(sidecar(), { host: 'shop.test' });
+  assert.equal(app.requests[0]?.headers.host, 'shop.test');
+});
+
 test('a restarted sidecar restarts the app only if that was due, or if the secrets differ now', async () => {
-  const { sidecar, failuresUntil } = rig();
-  sidecar().schedule(NEVER);
-  for (const [changed, second, failures] of [
-    [false, 100, 3],
+  const { sidecar, restartsUntil } = rig();
+  sidecar().schedule(NEVER, ['A']);
+  for (const [changed, second, count] of [
+    [false, 100, 1],
     [false, 200, 0],
-    [true, 300, 3],
+    [true, 300, 1],
   ] as const) {
     const restarts = sidecar();
-    restarts.resume(changed);
-    assert.equal((await failuresUntil(restarts, second)).length, failures);
+    restarts.resume(changed, ['A']);
+    assert.equal((await restartsUntil(restarts, second)).length, count);
   }
 });

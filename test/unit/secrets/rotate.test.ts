@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
+import { readTextSync } from '../../../src/base/user-text.ts';
+import { nodeFiles } from '../../../src/init/files.ts';
 import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
 import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
@@ -20,6 +22,7 @@ async function aRig(
   secrets: string,
   answer: (request: VaultRequest, nth: number, wallClock: number) => Answer,
   environment: Readonly<Record<string, string>> = {},
+  tokenMs = Number.POSITIVE_INFINITY,
 ) {
   const root = new ScratchFolder('rotate').path;
   const clock = virtualClock(1_000_000);
@@ -33,6 +36,7 @@ async function aRig(
     async send(request, options) {
       const { name, path } = request;
       if (path.startsWith('sys/internal/ui/mounts/')) return '{"data":{"type":"pki"}}';
+      if (path === 'sys/leases/lookup') return '{"data":{"ttl":1}}';
       deadlines.set(path, options?.deadlineMs);
       requests.push({ path, at: clock.now() - 1_000_000 });
       const given = answer(request, asked(path).length, clock.wallClock());
@@ -53,7 +57,10 @@ async function aRig(
     environment: all,
     settings: initSettings(all),
     clock,
-    random: () => 0.5,
+    // The longest wait: all of SECRETS_REFRESH.
+    random: () => 1,
+    files: nodeFiles,
+    readFile: readTextSync,
     log: createLog('info', clock, (line) => void lines.push(line)),
   });
   assert.ok('write' in files, JSON.stringify(files));
@@ -61,14 +68,16 @@ async function aRig(
   const login = { token, accessor: 'a', leaseDurationSeconds: 60, renewable: true, uses: 0 };
   const written = await files.write({ vault, login, role: 'shop' }, clock.now() + 300_000);
   let doubts = 0;
-  const renewal = { endsAt: Number.POSITIVE_INFINITY, recheck: () => void doubts++ };
+  const renewal = { endsAt: clock.now() + tokenMs, recheck: () => void doubts++ };
   const stop = new AbortController();
   const rotation = written.keepFresh(renewal, stop.signal);
   await clock.advanceAsync(0);
   return {
     clock,
     rotation,
-    renewal,
+    /** The reason of a problem that makes the pod unready. */
+    fatal: () =>
+      rotation.problems().find(({ isFatal, since }) => isFatal && since <= clock.now())?.reason,
     deadlines,
     said: (text: string) => lines.filter((line) => line.includes(text)).length,
     doubts: () => doubts,
@@ -112,13 +121,13 @@ test('while Vault is unavailable, the files stay, and the pod is ready until a c
   });
   isAway = true;
   await rig.passes(3_599);
-  assert.equal(rig.rotation.unready(), undefined);
+  assert.equal(rig.fatal(), undefined);
   await rig.passes(1);
-  assert.equal(rig.rotation.unready(), 'a credential in the files has expired');
+  assert.equal(rig.fatal(), 'expired');
   assert.deepEqual([rig.file('db/username'), rig.file('key')], ['u1', 'v']);
   isAway = false;
   await rig.passes(30);
-  assert.equal(rig.rotation.unready(), undefined);
+  assert.equal(rig.fatal(), undefined);
   assert.notEqual(rig.file('db/username'), 'u1');
   assert.equal(rig.said('could not renew a secret'), 2);
 });
@@ -147,7 +156,7 @@ test('after a refusal the file stays, and the token is checked', async () => {
   await rig.passes(299);
   assert.equal(rig.doubts(), 0);
   await rig.passes(1);
-  assert.deepEqual([rig.doubts(), rig.file('a'), rig.rotation.unready()], [1, '1', undefined]);
+  assert.deepEqual([rig.doubts(), rig.file('a'), rig.fatal()], [1, '1', undefined]);
 });
 
 test('the file of an optional secret appears and disappears with it', async () => {
@@ -189,12 +198,11 @@ test('a lease that cannot be renewed counts as expiring in the last third of its
 });
 
 test('a lease ends with its token, and the log names it once', async () => {
-  using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => lease(nth, 3_600));
-  rig.renewal.endsAt = rig.clock.now() + 6_000;
+  using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => lease(nth, 3_600), {}, 6_000);
   await rig.passes(5);
-  assert.equal(rig.rotation.unready(), undefined);
+  assert.equal(rig.fatal(), undefined);
   await rig.passes(1);
-  assert.ok(rig.rotation.unready() && rig.rotation.unready());
+  assert.ok(rig.fatal() && rig.fatal());
   assert.equal(rig.said(`"path":"${CREDS}","msg":"a secret has expired`), 1);
 });
 
@@ -211,7 +219,7 @@ test('a static role is read when its ttl ends, and its file changes only with th
   // From now on, Vault fails to rotate it.
   await rig.passes(3_600);
   assert.ok(rig.asked(path).length < 3_600 / 5);
-  assert.deepEqual([rig.rotation.unready(), rig.said('replaced the files')], [undefined, 1]);
+  assert.deepEqual([rig.fatal(), rig.said('replaced the files')], [undefined, 1]);
 });
 
 test('whatever names its end is replaced at half of its life', async () => {
@@ -240,7 +248,7 @@ test('with a clock that is 90 minutes off, certificates are replaced by the time
       data: { expiration: (now + off) / 1_000 + 3_600 },
     }));
     await rig.passes(3_000);
-    assert.deepEqual([rig.asked('pki/issue/web'), rig.rotation.unready()], [[0, 1_800], undefined]);
+    assert.deepEqual([rig.asked('pki/issue/web'), rig.fatal()], [[0, 1_800], undefined]);
     assert.equal(rig.said(`${word} Vault's`), 1);
   }
 });
@@ -249,7 +257,7 @@ test('a secret that has expired when it arrives is requested twice a minute', as
   using rig = await aRig('a = pki/issue/web b=c', (_, nth) => ({ data: { expiration: nth } }));
   await rig.passes(60);
   assert.deepEqual(rig.asked('pki/issue/web'), [0, 30, 60]);
-  assert.ok(rig.rotation.unready() && rig.said('check the clocks'));
+  assert.ok(rig.fatal() && rig.said('check the clocks'));
 });
 
 test('an engine that creates something gets 90 s, at the start and later', async () => {

@@ -1,0 +1,154 @@
+import type { Environment } from '../base/user-text.ts';
+import { EndError } from '../wire/termination.ts';
+import { KUBELET_ENV_FILE } from './annotations.ts';
+import { fieldsOf, type SecretAnswer } from './answer.ts';
+import type { PlannedFile, SecretPlan } from './plan.ts';
+import type { SecretReader } from './reader.ts';
+import { kubeletLine, type RenderedFile, renderSecret, UnusableSecretError } from './render.ts';
+import { keyOf, type SecretRequest, type Wanted } from './request.ts';
+import { renderTemplate, TemplateError } from './template/template.ts';
+
+/** A secret that went into an output. */
+export interface OutputSource extends Wanted {
+  /** Undefined for an optional secret that does not exist. */
+  readonly answer: SecretAnswer | undefined;
+}
+
+/** What one line or template has become: a file, a folder or a variable. Each can fail without the others. */
+export interface Output {
+  readonly name: string;
+  readonly isVariable: boolean;
+  /** A variable is like a file of its name. There is none for an optional secret that does not exist. */
+  readonly files: readonly RenderedFile[];
+  readonly sources: readonly OutputSource[];
+  /** Why it could not be rendered. Its files are then missing, and some of its sources may be. */
+  readonly error?: EndError;
+}
+
+export interface OutputParts {
+  readonly plan: SecretPlan;
+  readonly reader: SecretReader;
+  readonly environment: Environment;
+}
+
+/** The files and variables of a plan, in one list. */
+export function plannedOutputs(
+  plan: SecretPlan,
+): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
+  const named = (file: PlannedFile, isVariable: boolean) => ({
+    ...file,
+    name: file.path,
+    isVariable,
+  });
+  return plan.files.flatMap((file) =>
+    file.source.kind === 'variables'
+      ? file.source.variables.map((one) => named(one, true))
+      : named(file, false),
+  );
+}
+
+/** Finds an output by its name. A file and a variable can have the same one. */
+export function findOutput(
+  outputs: readonly Output[],
+  { name, isVariable }: Pick<Output, 'name' | 'isVariable'>,
+): Output | undefined {
+  return outputs.find((one) => one.name === name && one.isVariable === isVariable);
+}
+
+/**
+ * Renders all outputs from the reader's latest answers.
+ * @param deadlineAt until then, a request that only a template's result calls for is repeated; without it, never
+ */
+export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Promise<Output[]> {
+  const { plan, reader, environment } = parts;
+  // All outputs get the same answer, even if its successor arrives in between.
+  const answers = new Map<string, SecretAnswer | undefined>();
+  const outputs: Output[] = [];
+  for (const planned of plannedOutputs(plan)) {
+    const { name, isVariable } = planned;
+    const sources = new Map<string, OutputSource>();
+    const read = async (request: SecretRequest, optional: boolean) => {
+      const key = keyOf(request);
+      // A template can ask for more, by what is in another secret.
+      if (reader.answers.get(key) === undefined && !optional) {
+        await reader.gather([{ request, optional }], deadlineAt);
+      }
+      const answer = answers.get(key) ?? reader.answers.get(key);
+      answers.set(key, answer);
+      sources.set(key, { request, optional, answer });
+      return answer;
+    };
+    try {
+      const files = await renderOne(planned, read, environment);
+      // This throws for a value that the kubelet cannot read.
+      if (isVariable) files.map(kubeletLine);
+      outputs.push({ name, isVariable, files, sources: [...sources.values()] });
+    } catch (cause) {
+      const error = explain(name, cause);
+      outputs.push({ name, isVariable, files: [], sources: [...sources.values()], error });
+    }
+  }
+  return outputs;
+}
+
+async function renderOne(
+  { path, mode, source }: PlannedFile,
+  read: (request: SecretRequest, optional: boolean) => Promise<SecretAnswer | undefined>,
+  environment: Environment,
+): Promise<RenderedFile[]> {
+  if (source.kind === 'template') {
+    const readJson = async (request: SecretRequest) => (await read(request, false))?.json ?? {};
+    return [{ path, mode, content: await renderTemplate(source.template, readJson, environment) }];
+  }
+  const answer = source.kind === 'secret' && (await read(source.request, source.optional));
+  return answer ? renderSecret(path, mode, source, fieldsOf(answer)) : [];
+}
+
+/** @throws an error that is a bug */
+function explain(name: string, error: unknown): EndError {
+  if (error instanceof EndError) return error;
+  if (!(error instanceof UnusableSecretError || error instanceof TemplateError)) throw error;
+  return new EndError('secret-unusable', `cannot write ${name}: ${error.message}`);
+}
+
+/**
+ * Gives each output that has failed its last value. So do the outputs that share a new credential with it: a user
+ * without its password, or a certificate without its key, would break an app that still works.
+ * @throws EndError of an output that has no last value
+ */
+export function keepLastValues(rendered: readonly Output[], last: readonly Output[]): Output[] {
+  const inUse = new Set(answersIn(last));
+  const isNewCredential = (answer: SecretAnswer) =>
+    !inUse.has(answer) &&
+    (answer.lifetime.kind === 'leased' || answer.lifetime.kind === 'expiring');
+  const withheld = new Set(
+    answersIn(rendered.filter(({ error }) => error)).filter(isNewCredential),
+  );
+  return rendered.map((output) => {
+    const isKept =
+      output.error !== undefined || answersIn([output]).some((one) => withheld.has(one));
+    const kept = isKept ? findOutput(last, output) : undefined;
+    if (kept === undefined && output.error !== undefined) throw output.error;
+    return kept ?? output;
+  });
+}
+
+export function answersIn(outputs: readonly Output[]): SecretAnswer[] {
+  return outputs.flatMap(({ sources }) => sources.flatMap(({ answer }) => answer ?? []));
+}
+
+/** The files to write. All variables together make the kubelet's file. */
+export function filesOf(outputs: readonly Output[]): RenderedFile[] {
+  const files = outputs.flatMap((output) => (output.isVariable ? [] : output.files));
+  const variables = outputs.filter(({ isVariable }) => isVariable);
+  if (variables.length === 0) return files;
+  const content = variables.flatMap((variable) => variable.files.map(kubeletLine)).join('');
+  return [...files, { path: KUBELET_ENV_FILE, mode: 0o400, content }];
+}
+
+export function hasSameContent(one: Output, other: Output): boolean {
+  const isSame = ({ path, content }: RenderedFile, at: number) =>
+    other.files[at]?.path === path &&
+    Buffer.from(content).equals(Buffer.from(other.files[at].content));
+  return one.files.length === other.files.length && one.files.every(isSame);
+}

@@ -1,0 +1,148 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Clock, every, pause, stoppable } from '../../../src/base/clock.ts';
+import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
+import { parseExpiry } from '../../../src/wire/expiry.ts';
+import type { SecretProblem } from '../../../src/wire/secret-problem.ts';
+import { virtualPod } from '../init/virtual-pod.ts';
+import { ScratchFolder } from '../real/scratch-folder.ts';
+import type { ModelVault } from './model-vault.ts';
+
+export interface ModelPodSpec {
+  /** The annotations vault-env and vault-secrets. */
+  readonly env?: string;
+  readonly secrets?: string;
+  /** Whether it has vault-on-change: restart. */
+  readonly restarts?: boolean;
+  readonly environment?: Readonly<Record<string, string>>;
+}
+
+const PROBE_MS = 10_000;
+const RESTART_MS = 10_000;
+
+/** A pod on virtual time: the real sidecar, a kubelet that probes and restarts it, and an app that holds variables. */
+export class ModelPod implements Disposable {
+  /** The kubelet's ProbeWarning Events. */
+  readonly warnings: { readonly at: number; readonly text: string }[] = [];
+  /** What the app has read at its last start; undefined before its first. */
+  variables: Readonly<Record<string, string>> | undefined;
+  appStarts = 0;
+  isReady = false;
+  /** Every run of the sidecar. */
+  readonly runs: ReturnType<typeof virtualPod>[] = [];
+  readonly #folder = new ScratchFolder('model-pod');
+  readonly #clock: Clock;
+  readonly #vault: ModelVault;
+  readonly #spec: ModelPodSpec;
+  readonly #kubelet: Disposable;
+  /** Ends the sidecar's process; undefined while it waits for its restart. */
+  #end: (() => void) | undefined;
+  #livenessFailures = 0;
+
+  constructor(clock: Clock, vault: ModelVault, spec: ModelPodSpec) {
+    [this.#clock, this.#vault, this.#spec] = [clock, vault, spec];
+    const annotations = this.path('annotations/pod.boostport.com');
+    for (const folder of [annotations, this.path('volume'), this.path('state')])
+      mkdirSync(folder, { recursive: true });
+    if (spec.env) writeFileSync(join(annotations, 'vault-env'), spec.env);
+    if (spec.secrets) writeFileSync(join(annotations, 'vault-secrets'), spec.secrets);
+    this.#startSidecar();
+    this.#kubelet = every(clock, PROBE_MS, () => void this.#probe());
+  }
+
+  get sidecar(): ReturnType<typeof virtualPod> {
+    return this.runs.at(-1) as ReturnType<typeof virtualPod>;
+  }
+
+  path(name: string): string {
+    return this.#folder.file(name);
+  }
+
+  file(name: string): string | undefined {
+    const path = this.path(`volume/${name}`);
+    return existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+  }
+
+  /** What a container would get if it started now. */
+  latestVariables(): Record<string, string> {
+    const lines = this.file('.vault-env')?.matchAll(/^(\w+)='([^']*)'$/gm) ?? [];
+    return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
+  }
+
+  /** What the controller hears when it asks. */
+  async problems(): Promise<readonly SecretProblem[]> {
+    return (this.#end && parseExpiry((await this.sidecar.get('/expiry')).body).problems) ?? [];
+  }
+
+  /** SIGKILL. The kubelet starts the sidecar again. */
+  killSidecar(): void {
+    if (this.#end === undefined) return;
+    this.#end();
+    this.#end = undefined;
+    this.isReady = false;
+    this.#clock.callAt(this.#clock.now() + RESTART_MS, () => this.#startSidecar());
+  }
+
+  [Symbol.dispose](): void {
+    this.#kubelet[Symbol.dispose]();
+    this.#end?.();
+    this.#folder.remove();
+  }
+
+  #startSidecar(): void {
+    const clock = processClock(this.#clock);
+    let isAlive = true;
+    const vault: VaultClient = {
+      send: (request) => (isAlive ? this.#vault.client.send(request) : new Promise(() => {})),
+      close() {},
+    };
+    const newToken = async () => {
+      while (this.#vault.isAway) await pause(clock, 1_000);
+      return this.#vault.logIn();
+    };
+    const environment = {
+      KEEP_RENEWING: 'true',
+      CREDENTIALS_PATH: this.path('volume'),
+      ANNOTATIONS_PATH: this.path('annotations'),
+      STATE_PATH: this.path('state'),
+      ...(this.#spec.restarts && { RESTART_CONTAINERS: 'app 3', RESTART_PROBES: 'app 10 1 30' }),
+      ...this.#spec.environment,
+    };
+    this.runs.push(
+      virtualPod({ clock, vault, environment, newToken, onExit: () => this.killSidecar() }),
+    );
+    this.#end = () => {
+      isAlive = false;
+      clock.stop();
+    };
+  }
+
+  async #probe(): Promise<void> {
+    const get = (path: string) => (this.#end ? this.sidecar.get(path) : { status: 502, body: '' });
+    if (this.#spec.restarts && this.variables !== undefined) {
+      this.#livenessFailures =
+        (await get('/livez/app')).status < 400 ? 0 : this.#livenessFailures + 1;
+      if (this.#livenessFailures >= 3) this.#startApp();
+    }
+    const { status, body: text } = await get('/readyz');
+    this.isReady = status < 400;
+    if (status === 300) this.warnings.push({ at: this.#clock.now(), text });
+    if (this.isReady && this.variables === undefined) this.#startApp();
+  }
+
+  #startApp(): void {
+    this.#livenessFailures = 0;
+    this.variables = this.latestVariables();
+    this.appStarts += 1;
+  }
+}
+
+/** The clock of a new process, which begins at 0. */
+function processClock(clock: Clock): ReturnType<typeof stoppable> {
+  const startedAt = clock.now();
+  return stoppable({
+    now: () => clock.now() - startedAt,
+    wallClock: () => clock.wallClock(),
+    callAt: (at, wake) => clock.callAt(at + startedAt, wake),
+  });
+}

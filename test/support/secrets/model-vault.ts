@@ -1,0 +1,130 @@
+import type { Clock } from '../../../src/base/clock.ts';
+import { Secret } from '../../../src/base/secret.ts';
+import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
+import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+import type { ClientToken } from '../../../src/vault/token.ts';
+
+/** In seconds. */
+export interface Lifetimes {
+  readonly lease: number;
+  readonly maxLease: number;
+  readonly token: number;
+  readonly maxToken: number;
+}
+
+interface Life {
+  endsAt: number;
+  readonly lastAt: number;
+}
+
+/** Tokens, KV secrets below `secret/data/`, and database users below `database/creds/`, on virtual time. */
+export class ModelVault {
+  isAway = false;
+  /** The paths that the policy denies. */
+  readonly denied = new Set<string>();
+  readonly kv = new Map<string, Readonly<Record<string, string>>>();
+  readonly tokens = new Map<string, Life>();
+  /** By the name of their user. */
+  readonly leases = new Map<string, Life & { readonly token: Life }>();
+  readonly requests: string[] = [];
+  /** Gives each new user its password. */
+  passwordOf = (user: string) => `password-of-${user}`;
+  readonly #clock: Clock;
+  readonly #lifetimes: Lifetimes;
+
+  constructor(clock: Clock, lifetimes: Partial<Lifetimes> = {}) {
+    this.#clock = clock;
+    this.#lifetimes = {
+      lease: 3_600,
+      maxLease: 86_400,
+      token: 3_600,
+      maxToken: Infinity,
+      ...lifetimes,
+    };
+  }
+
+  readonly client: VaultClient = {
+    send: async (request) => JSON.stringify(this.#answer(request)),
+    close() {},
+  };
+
+  logIn(): ClientToken {
+    const { token: leaseDurationSeconds, maxToken } = this.#lifetimes;
+    const name = `hvs.token-${this.tokens.size + 1}`;
+    this.tokens.set(name, this.#life(leaseDurationSeconds, maxToken));
+    const accessor = `accessor-${this.tokens.size}`;
+    return { token: new Secret(name), accessor, leaseDurationSeconds, renewable: true, uses: 0 };
+  }
+
+  /** Whether the database knows this user. */
+  hasUser(user: string): boolean {
+    const lease = this.leases.get(user);
+    return this.#isAlive(lease) && this.#isAlive(lease?.token);
+  }
+
+  revokeAll(what: 'leases' | 'tokens'): void {
+    for (const life of this[what].values()) life.endsAt = Math.min(life.endsAt, this.#clock.now());
+  }
+
+  #answer({ name, path, token: sent, body = {} }: VaultRequest): object {
+    const { lease: leaseTtl, maxLease, token: tokenTtl, maxToken } = this.#lifetimes;
+    this.requests.push(path);
+    if (this.isAway) throw new RetryableVaultError('unreachable', name, 'no answer');
+    const token = this.tokens.get(sent instanceof Secret ? sent.reveal() : '');
+    if (!token || !this.#isAlive(token) || this.denied.has(path)) {
+      throw new FinalVaultError('denied', name, 'HTTP 403: permission denied');
+    }
+    const period = maxToken === Infinity ? tokenTtl : 0;
+    if (path === 'auth/token/lookup-self') {
+      return { data: { policies: [], ttl: this.#ttl(token), creation_ttl: tokenTtl, period } };
+    }
+    if (path === 'auth/token/renew-self') {
+      const ttl = this.#renew(token, period || Number(body['increment'] ?? tokenTtl));
+      return { auth: { lease_duration: ttl, renewable: true } };
+    }
+    if (path === 'auth/token/revoke-self') return { ttl: this.#renew(token, 0) };
+    if (path.startsWith('sys/leases/')) return this.#answerForLease(name, path, body);
+    if (path.startsWith('sys/internal/ui/mounts/database/'))
+      return { data: { type: 'database', path: 'database/' } };
+    if (path.startsWith('sys/internal/ui/mounts/')) {
+      return { data: { type: 'kv', path: 'secret/', options: { version: '2' } } };
+    }
+    if (path.startsWith('database/creds/')) {
+      const username = `user-${this.leases.size + 1}`;
+      this.leases.set(username, { ...this.#life(leaseTtl, maxLease), token });
+      const data = { username, password: this.passwordOf(username) };
+      return { lease_id: `${path}/${username}`, lease_duration: leaseTtl, renewable: true, data };
+    }
+    const data = this.kv.get(path.replace('secret/data/', ''));
+    if (data === undefined) throw new FinalVaultError('missing', name, 'HTTP 404');
+    return { data: { data, metadata: { version: 1 } } };
+  }
+
+  #answerForLease(name: string, path: string, body: Readonly<Record<string, unknown>>): object {
+    const user = String(body['lease_id']).split('/').at(-1) ?? '';
+    const lease = this.hasUser(user) ? this.leases.get(user) : undefined;
+    const isLookup = path.endsWith('/lookup');
+    if (!lease)
+      throw new FinalVaultError('rejected', name, isLookup ? 'invalid lease' : 'lease not found');
+    if (isLookup) return { data: { ttl: this.#ttl(lease) } };
+    return { lease_duration: this.#renew(lease, Number(body['increment'])) };
+  }
+
+  #life(ttl: number, maxTtl: number): Life {
+    const now = this.#clock.now();
+    return { endsAt: now + ttl * 1_000, lastAt: now + maxTtl * 1_000 };
+  }
+
+  #renew(life: Life, seconds: number): number {
+    life.endsAt = Math.min(life.lastAt, this.#clock.now() + seconds * 1_000);
+    return this.#ttl(life);
+  }
+
+  #ttl({ endsAt }: Life): number {
+    return Math.floor((endsAt - this.#clock.now()) / 1_000);
+  }
+
+  #isAlive(life: Life | undefined): boolean {
+    return life !== undefined && life.endsAt > this.#clock.now();
+  }
+}
