@@ -2,14 +2,14 @@ import { print } from './format.ts';
 import { functions, LONGEST, loop, requireShort } from './functions.ts';
 import type { Block, Command, Node, Operand, Pipe } from './parse.ts';
 import {
-  Fields,
   inCall,
   isList,
   isMap,
   isTrue,
   kindOf,
   Missing,
-  Problem,
+  StrictMap,
+  TemplateProblem,
   toText,
   type Value,
 } from './values.ts';
@@ -26,7 +26,7 @@ const OUTSIDE = new Missing(
 );
 
 /** @throws Problem, and what `ask` throws */
-export function evaluate(nodes: readonly Node[], ask: Ask): string {
+export function evaluateTemplate(nodes: readonly Node[], ask: Ask): string {
   const evaluation = new Evaluation(ask);
   evaluation.run(nodes, OUTSIDE);
   return evaluation.output;
@@ -60,7 +60,8 @@ class Evaluation {
 
   #write(text: string, at?: number): void {
     this.output += text;
-    if (this.output.length > LONGEST) throw new Problem('the file would be larger than 1 MiB', at);
+    if (this.output.length > LONGEST)
+      throw new TemplateProblem('the file would be larger than 1 MiB', at);
   }
 
   #print(pipe: Pipe, dot: Value): void {
@@ -92,7 +93,8 @@ class Evaluation {
   }
 
   #step(at: number): void {
-    if (++this.#steps > MOST_STEPS) throw new Problem('this template takes too many steps', at);
+    if (++this.#steps > MOST_STEPS)
+      throw new TemplateProblem('this template takes too many steps', at);
   }
 
   #set({ assigns }: Pipe, name: string, value: Value): void {
@@ -112,7 +114,7 @@ class Evaluation {
   #command([first, ...rest]: Command, dot: Value, piped?: Value): Value {
     if (first.kind === 'function') return this.#call(first, rest, dot, piped);
     if (rest.length === 0) return this.#operand(first, dot);
-    throw new Problem('only a function can be followed by values', rest[0]?.at);
+    throw new TemplateProblem('only a function can be followed by values', rest[0]?.at);
   }
 
   #call({ name, at, fields }: Named, operands: readonly Operand[], dot: Value, piped?: Value) {
@@ -162,11 +164,11 @@ class Evaluation {
 function takeFields(value: Value, names: readonly string[], at: number): Value {
   return names.reduce((whole, name) => {
     const map = present(whole, at);
-    if (!isMap(map)) throw new Problem(`${kindOf(map)} has no field ${toText(name)}`, at);
+    if (!isMap(map)) throw new TemplateProblem(`${kindOf(map)} has no field ${toText(name)}`, at);
     const field = map.get(name);
     if (field !== undefined) return field;
     const missing = new Missing(`there is no field ${toText(name)} here${insteadOf(name, map)}`);
-    return map instanceof Fields ? requireField(missing, at) : missing;
+    return map instanceof StrictMap ? requireField(missing, at) : missing;
   }, value);
 }
 
@@ -179,14 +181,14 @@ function insteadOf(name: string, map: ReadonlyMap<string, Value>): string {
 }
 
 function requireField(value: Value, at: number): Value {
-  if (value instanceof Missing) throw new Problem(value.reason, at);
+  if (value instanceof Missing) throw new TemplateProblem(value.reason, at);
   return value;
 }
 
 /** Go would write `<no value>`. */
 function present(value: Value, at: number): Value {
   if (requireField(value, at) !== null) return value;
-  throw new Problem('this is null in the secret: use {{if …}}, or {{or … "default"}}', at);
+  throw new TemplateProblem('this is null in the secret: use {{if …}}, or {{or … "default"}}', at);
 }
 
 function entriesOf(value: Value, at: number): readonly (readonly [Value, Value])[] {
@@ -194,5 +196,5 @@ function entriesOf(value: Value, at: number): readonly (readonly [Value, Value])
   const list = typeof value === 'bigint' ? inCall('range', at, () => loop(value)) : value;
   if (isList(list)) return list.map((item, index) => [BigInt(index), item]);
   if (value === null || value instanceof Missing) return [];
-  throw new Problem(`range takes a map or a list, not ${kindOf(value)}`, at);
+  throw new TemplateProblem(`range takes a map or a list, not ${kindOf(value)}`, at);
 }

@@ -3,7 +3,7 @@ import {
   isMap,
   isTrue,
   kindOf,
-  Problem,
+  TemplateProblem,
   textOf,
   toBytes,
   toText,
@@ -40,23 +40,25 @@ const VERBS = '%v for any value, %s %q %x for strings, %d for whole numbers, %t 
 
 /** Go's Printf with the verbs that files need. Where Go would print `%!d(string=a)`, this fails. */
 export function printf(format: Value = null, ...values: readonly Value[]): string {
-  if (typeof format !== 'string') throw new Problem('takes a string such as "%s" first');
+  if (typeof format !== 'string') throw new TemplateProblem('takes a string such as "%s" first');
   let next = 0;
   const text = format.replace(/%(%|(-?)(0?)(\d*)(\.\d+)?(.?))/gs, (_, rest, ...parts) => {
     if (rest === '%') return '%';
     const value = values[next++];
-    if (value === undefined) throw new Problem(`has no value ${next} to print`);
+    if (value === undefined) throw new TemplateProblem(`has no value ${next} to print`);
     const [left, zero, width, precision = '', verb]: (string | undefined)[] = parts;
     const printed = printAs(`${precision}${verb}`, value);
     if (printed === undefined || Number(width) > WIDEST) {
-      throw new Problem(`cannot print value ${next}, ${kindOf(value)}, like this: write ${VERBS}`);
+      throw new TemplateProblem(
+        `cannot print value ${next}, ${kindOf(value)}, like this: write ${VERBS}`,
+      );
     }
     const missing = Math.max(0, Number(width) - Array.from(toText(printed)).length);
     if (left) return printed + ' '.repeat(missing);
     const sign = zero && verb === 'd' && printed.startsWith('-') ? '-' : '';
     return sign + (zero || ' ').repeat(missing) + printed.slice(sign.length);
   });
-  if (next < values.length) throw new Problem('has more values than verbs such as %s');
+  if (next < values.length) throw new TemplateProblem('has more values than verbs such as %s');
   return text;
 }
 
@@ -128,7 +130,10 @@ export function unquote(quoted: string, at: number): string {
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
     const code = Number.parseInt(short ?? long ?? 'none', 16);
     if (code <= 0x10ffff) return toBytes(String.fromCodePoint(code));
-    throw new Problem(`write \\\\ for a backslash in a string, or put the string into \`…\``, at);
+    throw new TemplateProblem(
+      `write \\\\ for a backslash in a string, or put the string into \`…\``,
+      at,
+    );
   });
 }
 

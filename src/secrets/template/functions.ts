@@ -7,7 +7,7 @@ import {
   isTrue,
   kindOf,
   Missing,
-  Problem,
+  TemplateProblem,
   textOf,
   toBytes,
   toText,
@@ -88,7 +88,9 @@ export const functions: ReadonlyMap<string, Call> = new Map(Object.entries(CALLS
 function ofValues(call: Call, count = call.length): Call {
   return (...values) => {
     if (values.length === count) return call(...values);
-    throw new Problem(`takes ${count} ${count === 1 ? 'value' : 'values'}, not ${values.length}`);
+    throw new TemplateProblem(
+      `takes ${count} ${count === 1 ? 'value' : 'values'}, not ${values.length}`,
+    );
   };
 }
 
@@ -102,7 +104,7 @@ function ofIntegers(compute: (a: bigint, b: bigint) => bigint): Call {
     try {
       return BigInt.asIntN(64, compute(integerOf(first), integerOf(second)));
     } catch (error) {
-      throw error instanceof RangeError ? new Problem('cannot divide by 0') : error;
+      throw error instanceof RangeError ? new TemplateProblem('cannot divide by 0') : error;
     }
   });
 }
@@ -110,12 +112,12 @@ function ofIntegers(compute: (a: bigint, b: bigint) => bigint): Call {
 function stringOf(value: Value): string {
   const text = textOf(value);
   if (text !== undefined) return text;
-  throw new Problem(`takes a string, not ${kindOf(value)}`);
+  throw new TemplateProblem(`takes a string, not ${kindOf(value)}`);
 }
 
 function stringsOf(value: Value): string[] {
   if (isList(value)) return value.map(stringOf);
-  throw new Problem(`takes a list of strings, not ${kindOf(value)}`);
+  throw new TemplateProblem(`takes a list of strings, not ${kindOf(value)}`);
 }
 
 function itemsOf(value: Value): readonly Value[] | string {
@@ -126,13 +128,13 @@ function integerOf(value: Value): bigint {
   if (typeof value === 'bigint') return value;
   const text = typeof value === 'number' ? '' : stringOf(value);
   if (/^[+-]?\d{1,18}$/.test(text)) return BigInt(text.replace('+', ''));
-  throw new Problem('takes whole numbers');
+  throw new TemplateProblem('takes whole numbers');
 }
 
 function positionOf(value: Value): number {
   const position = Number(integerOf(value));
   if (position >= 0 && position <= LONGEST) return position;
-  throw new Problem('takes a non-negative number');
+  throw new TemplateProblem('takes a non-negative number');
 }
 
 function isEqual(one: Value, other: Value): boolean {
@@ -143,21 +145,21 @@ function isEqual(one: Value, other: Value): boolean {
 
 function isLess(one: Value, other: Value): boolean {
   const [a, b] = [comparable(one), comparable(other)];
-  if (a === null || b === null) throw new Problem('cannot order null');
+  if (a === null || b === null) throw new TemplateProblem('cannot order null');
   requireSameKind(a, b);
   return a < b;
 }
 
 /** A missing field is compared as null. */
 function comparable(value: Value): string | boolean | bigint | number | null {
-  if (isList(value) || isMap(value)) throw new Problem(`cannot compare ${kindOf(value)}`);
+  if (isList(value) || isMap(value)) throw new TemplateProblem(`cannot compare ${kindOf(value)}`);
   return typeof value === 'object' ? (textOf(value) ?? null) : value;
 }
 
 function requireSameKind(a: Value, b: Value): void {
   if (typeof a === typeof b) return;
   const advice = 'write "5432", not 5432, because numbers in a secret are strings here';
-  throw new Problem(`cannot compare ${kindOf(a)} with ${kindOf(b)}: ${advice}`);
+  throw new TemplateProblem(`cannot compare ${kindOf(a)} with ${kindOf(b)}: ${advice}`);
 }
 
 function isIn(whole: Value, part: Value): boolean {
@@ -171,11 +173,12 @@ function itemOf(whole: Value, key: Value): Value {
     // The key may come from a secret, so no error names it.
     return field === undefined ? new Missing('there is no field of this name') : field;
   }
-  if (whole instanceof Missing) throw new Problem('was given a key that does not exist');
+  if (whole instanceof Missing) throw new TemplateProblem('was given a key that does not exist');
   const items = itemsOf(whole);
   const position = positionOf(key);
   const item = items[position];
-  if (item === undefined) throw new Problem(`has only ${items.length} items to choose from`);
+  if (item === undefined)
+    throw new TemplateProblem(`has only ${items.length} items to choose from`);
   return typeof items === 'string' ? BigInt(items.charCodeAt(position)) : item;
 }
 
@@ -183,13 +186,13 @@ function slice(whole: Value = null, ...bounds: Value[]): Value {
   const items = itemsOf(whole);
   const [from = 0, to = items.length] = bounds.map(positionOf);
   if (from <= to && to <= items.length) return items.slice(from, to);
-  throw new Problem('takes a start and an end within the value');
+  throw new TemplateProblem('takes a start and an end within the value');
 }
 
 /** The numbers from the first, or from 0, up to the last, which is left out. */
 export function loop(...bounds: Value[]): Value[] {
   const [to = 0n, from = 0n] = bounds.map(integerOf).reverse();
-  if (to - from > LONGEST_LOOP) throw new Problem(`counts at most ${LONGEST_LOOP} numbers`);
+  if (to - from > LONGEST_LOOP) throw new TemplateProblem(`counts at most ${LONGEST_LOOP} numbers`);
   return Array.from({ length: Number(to - from) }, (_, index) => from + BigInt(index));
 }
 
@@ -212,14 +215,14 @@ function parseJson(text: string): Value {
     return fromJson(JSON.parse(toText(text) || '{}'), Number);
   } catch (error) {
     // The parser's own words quote the text.
-    throw error instanceof Problem ? error : new Problem('was given invalid JSON');
+    throw error instanceof TemplateProblem ? error : new TemplateProblem('was given invalid JSON');
   }
 }
 
 function parseBool(text: string): boolean {
   if (/^(1|t|T|true|TRUE|True)$/.test(text)) return true;
   if (/^(|0|f|F|false|FALSE|False)$/.test(text)) return false;
-  throw new Problem('takes "true" or "false"');
+  throw new TemplateProblem('takes "true" or "false"');
 }
 
 function decodeBase64(text: string): string {
@@ -227,7 +230,7 @@ function decodeBase64(text: string): string {
   if (digits.length % 4 === 0 && /^[a-zA-Z0-9+/]*={0,2}$/.test(digits)) {
     return Buffer.from(digits, 'base64').toString('latin1');
   }
-  throw new Problem('was given invalid base64');
+  throw new TemplateProblem('was given invalid base64');
 }
 
 /** Go changes each character by itself: `ß` has no capital, and the small `İ` is `i`. */
@@ -241,7 +244,7 @@ function eachCharacter(text: string, change: (character: string) => string): str
 
 function replaceAll(from: string, to: string, text: string): string {
   if (from !== '') return join(text.split(from), to);
-  throw new Problem('cannot replace an empty string');
+  throw new TemplateProblem('cannot replace an empty string');
 }
 
 function split(separator: string, text: string): string[] {
@@ -265,5 +268,5 @@ export function requireShort(values: readonly Value[], between = 0): void {
     (sum, value) => sum + between + (typeof value === 'string' ? value.length : 0),
     -between,
   );
-  if (length > LONGEST) throw new Problem('handles at most 1 MiB');
+  if (length > LONGEST) throw new TemplateProblem('handles at most 1 MiB');
 }

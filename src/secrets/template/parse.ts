@@ -1,7 +1,7 @@
 import { unquote } from './format.ts';
 import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
 import { type Action, notExpected, type Token } from './scan.ts';
-import { Problem, toBytes, type Value } from './values.ts';
+import { TemplateProblem, toBytes, type Value } from './values.ts';
 
 export type Node =
   | { readonly kind: 'text'; readonly text: string }
@@ -58,7 +58,10 @@ export class Parser {
   template(): Node[] {
     const nodes = this.#nodes();
     if (this.#token === undefined) return nodes;
-    throw new Problem(`there is no if, with or range for this ${this.#token.text}`, this.#at);
+    throw new TemplateProblem(
+      `there is no if, with or range for this ${this.#token.text}`,
+      this.#at,
+    );
   }
 
   get #token(): Token | undefined {
@@ -87,7 +90,8 @@ export class Parser {
     if (block !== undefined) return this.#block(block);
     const jump = (['break', 'continue'] as const).find((keyword) => this.#take(keyword));
     if (jump === undefined) return { kind: 'print', pipe: this.#wholePipe(false) };
-    if (this.#ranges === 0) throw new Problem(`${jump} is only allowed inside range`, this.#at);
+    if (this.#ranges === 0)
+      throw new TemplateProblem(`${jump} is only allowed inside range`, this.#at);
     this.#requireEnd();
     return { kind: jump };
   }
@@ -117,14 +121,16 @@ export class Parser {
       this.#requireEnd();
       nodes = this.#nodes();
     }
-    if (this.#peek('else')) throw new Problem('this else comes after another else', this.#at);
-    if (!this.#take('end')) throw new Problem(`this ${kind} has no end`, opened);
+    if (this.#peek('else'))
+      throw new TemplateProblem('this else comes after another else', this.#at);
+    if (!this.#take('end')) throw new TemplateProblem(`this ${kind} has no end`, opened);
     this.#requireEnd();
     return nodes;
   }
 
   #deeper(at: number): void {
-    if (++this.#depth > DEEPEST) throw new Problem(`more than ${DEEPEST} levels are nested`, at);
+    if (++this.#depth > DEEPEST)
+      throw new TemplateProblem(`more than ${DEEPEST} levels are nested`, at);
   }
 
   #wholePipe(ranges: boolean): Pipe {
@@ -140,7 +146,8 @@ export class Parser {
     while (this.#take('|')) {
       const command = this.#command();
       const [first] = command;
-      if (first.kind !== 'function') throw new Problem('only a function can follow "|"', first.at);
+      if (first.kind !== 'function')
+        throw new TemplateProblem('only a function can follow "|"', first.at);
       commands.push(command);
     }
     if (!assigns) this.#variables.push(...variables);
@@ -149,11 +156,11 @@ export class Parser {
 
   #command(): Command {
     const first = this.#operand();
-    if (!first) throw new Problem('a value is missing here', this.#token?.at ?? this.#at);
+    if (!first) throw new TemplateProblem('a value is missing here', this.#token?.at ?? this.#at);
     const command: [Operand, ...Operand[]] = [first];
     for (let next = this.#operand(); next !== undefined; next = this.#operand()) {
       command.push(next);
-      if (command.length > MOST_VALUES) throw new Problem('too many values', next.at);
+      if (command.length > MOST_VALUES) throw new TemplateProblem('too many values', next.at);
     }
     return command;
   }
@@ -200,13 +207,13 @@ export class Parser {
     this.#deeper(at);
     const pipe = this.#pipe(false);
     this.#depth--;
-    if (!this.#take(')')) throw new Problem('this parenthesis is not closed', at);
+    if (!this.#take(')')) throw new TemplateProblem('this parenthesis is not closed', at);
     return { kind: 'pipe', pipe };
   }
 
   #requireDeclared(name: string, at: number): void {
     if (this.#variables.includes(name)) return;
-    throw new Problem(`${name} does not exist here: declare it with ${name} := …`, at);
+    throw new TemplateProblem(`${name} does not exist here: declare it with ${name} := …`, at);
   }
 
   /** A string has its quotes, so it is never taken for a keyword or a sign. */
@@ -235,7 +242,7 @@ function literalNumber(text: string, at: number): Value {
     if (Number.isNaN(value)) throw new SyntaxError();
     return sign === '-' ? -value : value;
   } catch {
-    throw new Problem(`${text} is not a number: write a string as "…"`, at);
+    throw new TemplateProblem(`${text} is not a number: write a string as "…"`, at);
   }
 }
 
@@ -244,7 +251,7 @@ function wordOf(name: string, at: number): Term {
   if (name === 'nil') return { kind: 'value', value: null };
   if (functions.has(name) || SPECIAL_FUNCTIONS.includes(name)) return { kind: 'function', name };
   const reason = Object.hasOwn(REFUSALS, name) ? `: ${REFUSALS[name]}` : '';
-  throw new Problem(`there is no function ${name} here${reason}`, at);
+  throw new TemplateProblem(`there is no function ${name} here${reason}`, at);
 }
 
 const DEFINITIONS = 'a template cannot define another: write the text where it is needed';

@@ -1,5 +1,5 @@
 import { sanitize } from '../../base/sanitize.ts';
-import { Problem, trim } from './values.ts';
+import { TemplateProblem, trim } from './values.ts';
 
 /** What opens and closes an action, such as `{{` and `}}`. */
 export interface Delimiters {
@@ -65,7 +65,7 @@ function scanAction(source: string, opened: number, start: number, right: string
     const trims = space !== '' && source.startsWith(`-${right}`, at);
     if (trims || source.startsWith(right, at)) {
       if (tokens.length === 0 && !source.slice(start, at).includes('/*')) {
-        throw new Problem('this action is empty', opened);
+        throw new TemplateProblem('this action is empty', opened);
       }
       return { tokens, trims, end: at + right.length + (trims ? 1 : 0) };
     }
@@ -88,7 +88,7 @@ function tokenAt(source: string, at: number, spaced: boolean): Token | undefined
     const text = textAt(pattern, source, at);
     if (text === undefined) continue;
     if (kind === 'text' || text.length <= LONGEST_NAME) return { kind, text, at, spaced };
-    throw new Problem('this name is too long', at);
+    throw new TemplateProblem('this name is too long', at);
   }
   return undefined;
 }
@@ -120,19 +120,24 @@ const INSTEAD: Readonly<Record<string, string>> = {
   '+': 'add A B',
 };
 
-export function notExpected(text: string, at: number): Problem {
+export function notExpected(text: string, at: number): TemplateProblem {
   const instead = Object.hasOwn(INSTEAD, text) ? `: write ${INSTEAD[text]}` : '';
-  return new Problem(`${sanitize(text)} is not expected here${instead}`, at);
+  return new TemplateProblem(`${sanitize(text)} is not expected here${instead}`, at);
 }
 
-function unexpected(source: string, opened: number, at: number, right: string): Problem {
+function unexpected(source: string, opened: number, at: number, right: string): TemplateProblem {
   const character = String.fromCodePoint(source.codePointAt(at) ?? 0);
-  if (at >= source.length) return new Problem(`this action is not closed: write ${right}`, opened);
-  if (source.startsWith('/*', at)) return new Problem('this comment is not closed: write */', at);
-  if ('"`'.includes(character)) return new Problem('this string has no closing quote', at);
+  if (at >= source.length)
+    return new TemplateProblem(`this action is not closed: write ${right}`, opened);
+  if (source.startsWith('/*', at))
+    return new TemplateProblem('this comment is not closed: write */', at);
+  if ('"`'.includes(character)) return new TemplateProblem('this string has no closing quote', at);
   const before = source.slice(Math.max(0, at - 100), at);
   const [, map, start] = /([$.\p{L}\p{Nd}_]*)\.([\p{L}\p{Nd}_]+)$/u.exec(before) ?? [];
   if (character !== '-' || start === undefined) return notExpected(character, at);
   const name = `${start}${/^[\w-]+/.exec(source.slice(at, at + 100))?.[0]}`;
-  return new Problem(`a name with "-" needs index: write (index ${map || '.'} "${name}")`, at);
+  return new TemplateProblem(
+    `a name with "-" needs index: write (index ${map || '.'} "${name}")`,
+    at,
+  );
 }

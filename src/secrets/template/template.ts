@@ -1,16 +1,16 @@
 import type { Fields as Json } from '../../base/json.ts';
 import type { Environment } from '../../base/user-text.ts';
 import { keyOf, requestProblem, type SecretRequest } from '../request.ts';
-import { evaluate } from './evaluate.ts';
+import { evaluateTemplate } from './evaluate.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
 import {
-  Fields,
   fromJson,
   inCall,
   isList,
   isMap,
-  Problem,
+  StrictMap,
+  TemplateProblem,
   toBytes,
   toText,
   trim,
@@ -38,7 +38,7 @@ export class TemplateError extends Error {
   readonly line: number;
   readonly column: number;
 
-  constructor(source: string, { message, at = 0 }: Problem) {
+  constructor(source: string, { message, at = 0 }: TemplateProblem) {
     const before = source.slice(0, at).split('\n');
     const column = Array.from(before.at(-1) ?? '').length + 1;
     super(`line ${before.length}, column ${column}: ${message}`);
@@ -59,9 +59,10 @@ const BRACES: Delimiters = { left: '{{', right: '}}' };
  */
 export function parseTemplate(source: string, delimiters: Delimiters = BRACES): Template {
   return withPlace(source, () => {
-    if (source.length > LONGEST_SOURCE) throw new Problem('a template cannot exceed 1 MiB');
+    if (source.length > LONGEST_SOURCE) throw new TemplateProblem('a template cannot exceed 1 MiB');
     const damaged = source.search(/[\0\uFFFD]/);
-    if (damaged >= 0) throw new Problem('this is not UTF-8: save the template as UTF-8', damaged);
+    if (damaged >= 0)
+      throw new TemplateProblem('this is not UTF-8: save the template as UTF-8', damaged);
     const nodes = new Parser(scan(source, delimiters)).template();
     return { source, nodes, requests: certainRequests(nodes) };
   });
@@ -76,19 +77,19 @@ export async function renderTemplate(
   read: ReadSecret,
   environment: Environment = {},
 ): Promise<Buffer> {
-  const answers = new Map<string, Fields>();
+  const answers = new Map<string, StrictMap>();
   const ask = (name: string, args: readonly Value[]): Value => {
     if (name !== 'secret' && name !== 'pkiCert') return variableOf(name, args, environment);
     const request = requestOf(args);
     const answer = answers.get(keyOf(request));
     if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
     if (answers.size < MOST_SECRETS) throw new Unanswered(request);
-    throw new Problem(`is used for more than ${MOST_SECRETS} secrets`);
+    throw new TemplateProblem(`is used for more than ${MOST_SECRETS} secrets`);
   };
   // Starts again with each answer, so that everything but `read` is synchronous.
   for (;;) {
     try {
-      return withPlace(source, () => Buffer.from(evaluate(nodes, ask), 'latin1'));
+      return withPlace(source, () => Buffer.from(evaluateTemplate(nodes, ask), 'latin1'));
     } catch (error) {
       if (!(error instanceof Unanswered)) throw error;
       const json = await read(error.request);
@@ -102,7 +103,7 @@ function withPlace<T>(source: string, act: () => T): T {
   try {
     return act();
   } catch (error) {
-    throw error instanceof Problem ? new TemplateError(source, error) : error;
+    throw error instanceof TemplateProblem ? new TemplateError(source, error) : error;
   }
 }
 
@@ -118,36 +119,37 @@ class Unanswered extends Error {
 /** `env`, `mustEnv` and `envOrDefault`. */
 function variableOf(how: string, args: readonly Value[], from: Environment): Value {
   const [name, fallback = ''] = args;
-  if (typeof name !== 'string') throw new Problem('takes the name of a variable');
+  if (typeof name !== 'string') throw new TemplateProblem('takes the name of a variable');
   const value = Object.hasOwn(from, name) ? from[name] : undefined;
-  if (how === 'mustEnv' && !value) throw new Problem('needs this variable in the init container');
+  if (how === 'mustEnv' && !value)
+    throw new TemplateProblem('needs this variable in the init container');
   return value === undefined ? fallback : toBytes(value);
 }
 
 function requestOf(values: readonly Value[]): SecretRequest {
   const [target = '', ...pairs] = values.map((value) => {
     if (typeof value === 'string') return toText(value).trim();
-    throw new Problem('takes strings: "PATH", and "NAME=VALUE" for a write');
+    throw new TemplateProblem('takes strings: "PATH", and "NAME=VALUE" for a write');
   });
   // Such as `secret/data/shop?version=3`.
   const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(trim('/', target)) ?? [];
-  if (path === '') throw new Problem('needs the path of a secret');
+  if (path === '') throw new TemplateProblem('needs the path of a secret');
   const args = pairs.filter(Boolean).map((pair): [string, string] => {
     const at = pair.indexOf('=');
     if (at > 0) return [pair.slice(0, at).trim(), pair.slice(at + 1).trim()];
-    throw new Problem('takes "NAME=VALUE" after the path');
+    throw new TemplateProblem('takes "NAME=VALUE" after the path');
   });
   const request = { path, query, args: pairs.length === 0 ? undefined : Object.fromEntries(args) };
   const problem = requestProblem(request);
-  if (problem !== undefined) throw new Problem(`is refused, because ${problem}`);
+  if (problem !== undefined) throw new TemplateProblem(`is refused, because ${problem}`);
   return request;
 }
 
 /** Vault Agent gives what is around `data` the names of Go's fields: `lease_id` is `.LeaseID`. */
-function answerOf({ data, auth, ...others }: Json): Fields {
-  return new Fields([
+function answerOf({ data, auth, ...others }: Json): StrictMap {
+  return new StrictMap([
     ...goFields({ ...others, warnings: others['warnings'] ?? [] }),
-    ['Auth', auth ? new Fields(goFields(auth)) : null],
+    ['Auth', auth ? new StrictMap(goFields(auth)) : null],
     ['Data', fromJson(data ?? null)],
   ]);
 }
@@ -161,7 +163,7 @@ function goFields(json: object): [string, Value][] {
 }
 
 /** `pkiCert` gives each part as PEM that ends with a line break. */
-function certificateOf(answer: Fields): Value {
+function certificateOf(answer: StrictMap): Value {
   const data = answer.get('Data') ?? null;
   const pemsIn = (name: string) => {
     const found = isMap(data) ? (data.get(name) ?? null) : null;
@@ -172,7 +174,7 @@ function certificateOf(answer: Fields): Value {
     (name) => pemsIn(name)[0],
   );
   const fields = Object.entries({ Cert, Key, CA, CAChain: pemsIn('ca_chain') });
-  return new Fields([...fields, ['Data', new Fields(fields)]]);
+  return new StrictMap([...fields, ['Data', new StrictMap(fields)]]);
 }
 
 /** In the order in which they are made. */

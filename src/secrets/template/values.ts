@@ -29,10 +29,10 @@ export class Missing {
 }
 
 /** Fields that Vault Agent knows by name: asking for another is an error even in `if`. */
-export class Fields extends Map<string, Value> {}
+export class StrictMap extends Map<string, Value> {}
 
 /** A mistake in a template, or what it does with a secret. `at` is the place in its source. */
-export class Problem extends Error {
+export class TemplateProblem extends Error {
   readonly at: number | undefined;
 
   constructor(message: string, at?: number) {
@@ -46,8 +46,8 @@ export function inCall<T>(name: string, at: number, call: () => T): T {
   try {
     return call();
   } catch (error) {
-    if (!(error instanceof Problem) || error.at !== undefined) throw error;
-    throw new Problem(`${name} ${error.message}`, at);
+    if (!(error instanceof TemplateProblem) || error.at !== undefined) throw error;
+    throw new TemplateProblem(`${name} ${error.message}`, at);
   }
 }
 
@@ -83,7 +83,7 @@ export function fromJson(
   numberOf: (text: string) => Value = (text) => new DataNumber(text),
   depth = 0,
 ): Value {
-  if (depth > DEEPEST) throw new Problem(`JSON is nested more than ${DEEPEST} levels deep`);
+  if (depth > DEEPEST) throw new TemplateProblem(`JSON is nested more than ${DEEPEST} levels deep`);
   if (json === null || typeof json === 'boolean') return json;
   if (typeof json === 'string') return toBytes(json);
   if (typeof json === 'number') return numberOf(String(json));
