@@ -45,6 +45,9 @@ spec:
               value: http://vault.vault:8200
             - name: VAULT_APPROLE
               value: sample-app
+            # Only this container mounts the volume in which it keeps its token and leases across a restart.
+            - name: STATE_PATH
+              value: /var/run/kubernetes-vault/state
             # 2. A line for each file: docs/guide/secrets.md.
             - name: VAULT_SECRETS
               value: |
@@ -79,6 +82,8 @@ spec:
           volumeMounts:
             - name: credentials
               mountPath: /var/run/secrets/boostport.com
+            - name: sidecar-state
+              mountPath: /var/run/kubernetes-vault/state
       containers:
         - name: app-with-files
           image: kubernetes-vault-sample-app:1.0.0-alpha.5
@@ -99,3 +104,6 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 4Mi
+        - name: sidecar-state
+          emptyDir:
+            medium: Memory

@@ -24,7 +24,8 @@ async function aPod(spec: ModelPodSpec, lifetimes: Partial<Lifetimes> = {}) {
     vault,
     pod,
     passes,
-    problems: async () => (await pod.problems()).map(({ reason, names }) => `${reason} ${names}`),
+    problems: async () =>
+      (await pod.problems()).map(({ reason, names }) => `${reason} ${names.join()}`),
     warned: (text: RegExp) => pod.warnings.some((one) => text.test(one.text)),
     log: () => JSON.stringify(pod.runs.map(({ lines }) => lines)),
     [Symbol.dispose]: () => pod[Symbol.dispose](),
