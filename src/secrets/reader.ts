@@ -106,7 +106,7 @@ export class SecretReader {
         const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
         if (isOver || clock.now() + delay >= refusedUntil) {
           log.error({ reason }, 'could not read a secret');
-          throw this.#endOf(error, wanted.request);
+          throw this.explain(error, wanted.request);
         }
         log.debug({ reason }, 'could not read a secret: retrying');
         await pause(clock, delay);
@@ -115,7 +115,7 @@ export class SecretReader {
   }
 
   /** What an operator can do. */
-  #endOf(error: VaultError, request: SecretRequest): EndError {
+  explain(error: VaultError, request: SecretRequest): EndError {
     const { role, login } = this.access;
     const isUsedUp = login.uses > 0 && this.#sent >= login.uses;
     const limit = isUsedUp || error.detail.includes('batch token') ? limitOf(login) : undefined;
@@ -220,11 +220,6 @@ export class SecretReader {
     return held !== undefined && isRotationPending(held, next, now)
       ? { ...next, endsAt: now }
       : next;
-  }
-
-  /** What an operator can do about a request that has failed. */
-  explain(error: VaultError, request: SecretRequest): EndError {
-    return this.#endOf(error, this.#completed(request));
   }
 
   async #send(
