@@ -25,6 +25,8 @@ export interface KeptSecretParts extends PodSecretsParts {
   readonly revoked: WeakSet<SecretAnswer>;
   /** The leases that end with the token of an earlier run, and that this run cannot renew. */
   readonly inherited: WeakSet<SecretAnswer>;
+  /** Whether a file or variable holds this answer. One that did not fit is not worth renewing: the next one may. */
+  readonly isInUse: (answer: SecretAnswer) => boolean;
   /** Called when the reader has another answer, or when the end of its answer has moved. */
   readonly onAnswer: (hasChanged: boolean) => void;
 }
@@ -102,8 +104,8 @@ export class KeptSecret {
   }
 
   async #renewInFull(held: SecretAnswer): Promise<boolean> {
-    const { clock, log, reader, renewal, revoked, inherited } = this.#parts;
-    if (revoked.has(held) || inherited.has(held)) return false;
+    const { clock, log, reader, renewal, revoked, inherited, isInUse } = this.#parts;
+    if (revoked.has(held) || inherited.has(held) || !isInUse(held)) return false;
     const result = await renewLease(reader.access, held);
     if (result.kind === 'gone') this.#noteGone(held);
     if (result.kind === 'denied') {

@@ -252,7 +252,9 @@ export class Rotation implements SecretRotation {
       if (hasChanged) this.#start(this.#writeUntilDone());
       else this.save(this.#parts.renewal.endsAt);
     };
-    const parts = { ...this.#parts, revoked: this.#revoked, inherited: this.#inherited, onAnswer };
+    const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
+    const [revoked, inherited] = [this.#revoked, this.#inherited];
+    const parts = { ...this.#parts, revoked, inherited, isInUse, onAnswer };
     const secret = new KeptSecret(parts, wanted, signal);
     this.#kept.set(key, { secret, stop });
     this.#start(secret.run(isRestored), signal);

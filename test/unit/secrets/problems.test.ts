@@ -257,3 +257,44 @@ test("a neighbor that claims to be an old kubelet does not end the sidecar, even
   await clock.advanceAsync(120_000);
   assert.deepEqual([pod.runs.length, pod.isReady], [1, true]);
 });
+
+test('a new user whose password does not fit is followed by another, instead of being renewed', async () => {
+  using it = await aPod({ env: DATABASE, restarts: true }, { lease: 200 });
+  it.vault.passwordOf = (user) => (user === 'user-2' ? "it's" : 'fits');
+  it.vault.revokeAll('leases');
+  await it.passes(240);
+  assert.deepEqual([it.pod.variables?.['DB_USER'], it.pod.isReady], ['user-3', true]);
+});
+
+test('a template that keeps failing neither restarts the app nor makes new users', async () => {
+  const both = `{{(secret "${CREDS}").Data.username}} {{(secret "secret/data/app").Data.data.a}}`;
+  using it = await aPod({ secrets: `both = ${both}`, restarts: true });
+  it.vault.kv.set('app', {});
+  await it.passes(1_800);
+  it.vault.denied.add('secret/data/app');
+  await it.passes(1_800);
+  assert.deepEqual(
+    [it.vault.leases.size, it.pod.appStarts, it.pod.file('both')],
+    [1, 1, 'user-1 one'],
+  );
+  assert.deepEqual(await it.problems(), ['denied both', 'unusable both']);
+});
+
+test("at the token's max TTL, the app gets its next user before the last one ends", async () => {
+  using it = await aPod({ env: DATABASE, restarts: true }, { token: 1_200, maxToken: 3_600 });
+  for (let seconds = 0; seconds < 3 * 3_600; seconds += 10) {
+    await it.passes(10);
+    assert.ok(it.vault.hasUser(it.pod.variables?.['DB_USER'] ?? ''), `after ${seconds} s`);
+  }
+  assert.ok(it.vault.tokens.size >= 4);
+});
+
+test('a sidecar that cannot start leaves no token and no user behind', async () => {
+  using it = await aPod({ secrets: `user = ${CREDS}#no-such-field` });
+  await it.passes(95);
+  assert.ok(it.pod.runs.length > 5);
+  assert.deepEqual(
+    [...it.vault.leases.keys()].filter((user) => it.vault.hasUser(user)),
+    [],
+  );
+});

@@ -120,7 +120,7 @@ test("the app is probed once in a period, with its own headers and none of a req
   const containers = `app 3 HTTP ${new URL(app.origin).port} /healthz`;
   const { sidecar, probe, clock } = rig({
     containers,
-    headers: 'app Host: shop.test\napp X-Key: a b',
+    headers: 'app Host: shop.test\napp host: second.test\napp X-Key: a b',
   });
   const restarts = sidecar();
   for (let second = 0; second < 30; second += 1, clock.advance(1_000)) {
