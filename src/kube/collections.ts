@@ -42,8 +42,8 @@ export function collectionAt<T>(
 
 interface FollowParts<T> extends Timing {
   readonly collection: Collection<T>;
-  /** A watch without data for this time counts as dead. */
-  readonly silenceMs: number;
+  /** A watch without data for this time counts as dead. By default, a little more than the server's timeout. */
+  readonly silenceMs?: number;
   readonly retries: Retries;
   /** Called with all objects and their resource version, at first and after each change. */
   readonly onChange: (objects: readonly T[], version: string) => void;
@@ -90,7 +90,7 @@ async function listAndWatch<T>(parts: FollowParts<T>, signal: AbortSignal): Prom
     clock,
     random,
     version,
-    silenceMs: () => parts.silenceMs,
+    silenceMs: parts.silenceMs,
     provenAfterMs: SHORT_WATCH_MS,
     onProven() {
       hasLasted = true;

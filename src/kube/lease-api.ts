@@ -5,6 +5,7 @@ import { MalformedJsonError } from './api/json-stream.ts';
 import type { KubeClient, KubeRequest } from './api/kube-client.ts';
 import { asKubeError, type KubeError, withRbacHint } from './api/kube-error.ts';
 import { decimalVersion, followObjects } from './collections.ts';
+import { LEASE_DEADLINE_MS, withLeaseDeadlines } from './lease-deadlines.ts';
 import { Retries, type RetryPolicy } from './retries.ts';
 
 /** Reads and writes one Lease. Promises reject with KubeErrors, or the signal's reason. */
@@ -64,24 +65,23 @@ export interface LeaseContent {
   readonly spec: object;
 }
 
-/** Kubernetes answers 99 % of such requests within a second. */
-const DEADLINE_MS = 1_250;
 /** A Lease must not go unseen for longer than a second. */
 const RETRY: RetryPolicy = { backoff: { baseMs: 100, capMs: 1_000 }, longestMs: 1_000 };
 
 export function createLeaseApi<Lease extends LeaseId, Change>(
   { decode, content, silenceMs }: LeaseKind<Lease, Change>,
-  client: KubeClient,
+  kube: KubeClient,
   place: LeasePlace,
   { clock, random }: Timing,
 ): LeaseApi<Lease, Change> {
+  const client = withLeaseDeadlines(kube, clock);
   const path = `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(place.namespace)}/leases`;
   const one = `${path}/${encodeURIComponent(place.name)}`;
   const rbacRule = `a Role in namespace ${place.namespace} with {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, patch]}`;
 
   const ask = async (request: Omit<KubeRequest, 'deadlineMs'>): Promise<Lease> => {
     try {
-      return decode(await client.json({ ...request, deadlineMs: DEADLINE_MS }));
+      return decode(await client.json(request));
     } catch (error) {
       throw withRbacHint(error, request.name, rbacRule);
     }
@@ -109,7 +109,7 @@ export function createLeaseApi<Lease extends LeaseId, Change>(
       const selectors = { fieldSelector: `metadata.name=${place.name}` };
       const leases = { client, name: 'the Lease', path, selectors, decode, rbacRule };
       const following = {
-        collection: { ...leases, listDeadlineMs: DEADLINE_MS },
+        collection: { ...leases, listDeadlineMs: LEASE_DEADLINE_MS },
         silenceMs,
         retries: new Retries(RETRY, { clock, random }, (report) =>
           onError(report.kind === 'failing' ? report.error : undefined),

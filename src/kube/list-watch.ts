@@ -77,8 +77,8 @@ export interface WatchEvent<T> {
 interface Watch<T> extends Timing {
   /** The watch reports the changes after this resource version. */
   readonly version: string;
-  /** A watch without data for this time counts as dead. Undefined: until the server's timeout. */
-  readonly silenceMs: () => number | undefined;
+  /** A watch without data for this time counts as dead. By default, a little more than the server's timeout. */
+  readonly silenceMs?: number | undefined;
   /** A watch that stays accepted for this time works, even without events. */
   readonly provenAfterMs: number;
   readonly onProven: () => void;
@@ -92,11 +92,12 @@ interface WatchEnd {
   readonly wasSilent: boolean;
 }
 
-/** The server ends a watch after this time, plus up to 50% jitter. */
-const TIMEOUT_MS = 240_000;
+/**
+ * The server ends a watch after this time, plus up to a third of jitter. That end is the only sure sign of life:
+ * bookmarks are due each minute, but kube-apiserver skips them until its cache has moved past the watch's version.
+ */
+const TIMEOUT_MS = 90_000;
 const TIMEOUT_MARGIN_MS = 30_000;
-/** Bookmarks arrive each minute, so a working watch is never silent for this long. */
-export const BOOKMARK_SILENCE_MS = 150_000;
 
 /**
  * Runs one watch, until it ends, fails or is silent for too long.
@@ -108,7 +109,7 @@ export async function watchOnce<T>(
   stop: AbortSignal,
 ): Promise<WatchEnd> {
   const { clock, random } = watch;
-  const timeoutMs = TIMEOUT_MS * (1 + random() / 2);
+  const timeoutMs = TIMEOUT_MS * (1 + random() / 3);
   const query = {
     ...collection.selectors,
     watch: 'true',
@@ -120,7 +121,7 @@ export async function watchOnce<T>(
   let cancelSilence: Cancel = () => {};
   let cancelProof: Cancel = () => {};
   const expectData = () => {
-    const ms = watch.silenceMs() ?? timeoutMs + TIMEOUT_MARGIN_MS;
+    const ms = watch.silenceMs ?? timeoutMs + TIMEOUT_MARGIN_MS;
     cancelSilence();
     cancelSilence = clock.callAt(clock.now() + ms, () =>
       silence.abort(brokenWatch(collection, `nothing heard for ${Math.round(ms / 1_000)} s`)),

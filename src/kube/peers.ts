@@ -6,7 +6,7 @@ import type { Logger } from '../base/logger.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, isKubeError, withRbacHint } from './api/kube-error.ts';
 import { followObjects } from './collections.ts';
-import { BOOKMARK_SILENCE_MS, type Collection } from './list-watch.ts';
+import type { Collection } from './list-watch.ts';
 import { Retries, type RetryPolicy, type RetryReport } from './retries.ts';
 
 /** A controller behind the headless Service. */
@@ -56,8 +56,7 @@ export function followPeers(
     const retries = new Retries(RETRY, timing, (one) => logRetry(logger, source, one));
     if (source !== 'endpoints by get') {
       const collection = (source === 'endpoints' ? endpoints : endpointSlices)(client, place);
-      const silenceMs = BOOKMARK_SILENCE_MS;
-      return followObjects({ ...timing, collection, silenceMs, retries, onChange }, signal);
+      return followObjects({ ...timing, collection, retries, onChange }, signal);
     }
     for (;;) {
       try {

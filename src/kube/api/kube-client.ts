@@ -18,6 +18,7 @@ import {
   refusalError,
 } from './kube-error.ts';
 import type { KubeAccess } from './kubeconfig.ts';
+import { BUSY_MS, OpenRequests } from './open-requests.ts';
 
 export interface KubeRequest {
   /** Names the request in errors, such as `list pods`. */
@@ -52,8 +53,6 @@ export interface KubeClient {
 /** etcd limits an object to 1.5 MB. In JSON, escaping can make it several times larger. */
 export const LARGEST_OBJECT_BYTES = 16 * 1024 * 1024;
 const LARGEST_REFUSAL_BYTES = 64 * 1024;
-/** How long a busy server may take to accept a watch, or to send the next part of an answer. */
-const BUSY_MS = 5_000;
 /** Time limit for the TCP and TLS handshakes. */
 const CONNECT_DEADLINE_MS = 10_000;
 /**
@@ -91,15 +90,21 @@ class Connections {
   readonly #credentials: KubeCredentials;
   readonly #clock: Clock;
   readonly #agents = new Map<string, http.Agent>();
-  /** What ends each open request, and until when its silence is normal (ms, monotonic). */
-  readonly #open = new Map<AbortController, number>();
+  readonly #open: OpenRequests;
 
   constructor(credentials: KubeCredentials, clock: Clock) {
     this.#credentials = credentials;
     this.#clock = clock;
+    this.#open = new OpenRequests(clock);
   }
 
   async *stream(request: KubeRequest): AsyncGenerator<Buffer, void> {
+    // Before the deadline starts, because a login plugin may wait for its user.
+    const access = await this.#credentials.access().catch((cause: unknown) => {
+      request.signal?.throwIfAborted();
+      const detail = `no credentials: ${failedConnection(cause).detail}`;
+      throw new FinalKubeError('unauthorized', request.name, detail, { cause });
+    });
     const { deadlineMs } = request;
     const isWatch = deadlineMs === undefined;
     const clock = this.#clock;
@@ -109,13 +114,9 @@ class Connections {
     const late = () =>
       end.abort(new Error(`no complete answer within ${Number(deadlineMs) / 1_000} s`));
     const cancelDeadline = isWatch ? undefined : clock.callAt(sentAt + deadlineMs, late);
-    const heard = () => this.#open.set(end, clock.now() + (isWatch ? 0 : BUSY_MS));
-    this.#open.set(end, sentAt + BUSY_MS);
+    using open = this.#open.add(request.name, (reason) => end.abort(reason));
+    const heard = () => open.heard(isWatch ? 0 : BUSY_MS);
     try {
-      const access = await this.#credentials.access().catch((cause: unknown) => {
-        const detail = `no credentials: ${failedConnection(cause).detail}`;
-        throw new FinalKubeError('unauthorized', request.name, detail, { cause });
-      });
       const answer = await this.#send(request, access, signal);
       if (answer.statusCode === 401) this.#credentials.refused();
       if (Number(answer.statusCode) >= 300) throw await refusal(request, access, answer);
@@ -128,11 +129,10 @@ class Connections {
     } catch (error) {
       request.signal?.throwIfAborted();
       const failure = kubeError(request, signal.aborted ? signal.reason : error);
-      if (failure.kind === 'unreachable' && !isWatch) this.#endSilentSince(sentAt);
+      if (failure.kind === 'unreachable' && !isWatch) this.#open.suspectSilentSince(sentAt);
       throw failure;
     } finally {
       cancelDeadline?.();
-      this.#open.delete(end);
     }
   }
 
@@ -166,16 +166,6 @@ class Connections {
       outgoing.once('close', () => waiting[Symbol.dispose]());
       outgoing.end(payload);
     });
-  }
-
-  /**
-   * A connection can go silent without breaking, such as behind a proxy, and a watch may be silent for minutes
-   * anyway. A failed request to the same server is a sign of that: requests without data since it was sent are
-   * ended, and their owners repeat them at once.
-   */
-  #endSilentSince(sentAt: number): void {
-    const why = new Error('nothing heard since before another request to the API server failed');
-    for (const [end, busyUntil] of this.#open) if (busyUntil < sentAt) end.abort(why);
   }
 }
 

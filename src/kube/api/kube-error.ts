@@ -1,5 +1,5 @@
 import { RequestError } from '../../base/errors.ts';
-import { count, fields, text } from '../../base/json.ts';
+import { count, elements, fields, text } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
 import { MalformedJsonError } from './json-stream.ts';
@@ -9,7 +9,8 @@ import { MalformedJsonError } from './json-stream.ts';
  * - `throttled` 429 · `server` 5xx · `unreachable` connection, TLS or deadline
  * - `malformed` a response that does not follow the API
  * - `unauthorized` 401 · `forbidden` 403 · `notFound` 404 · `conflict` 409
- * - `gone` 410: the resource version or continue token is too old · `rejected` any other 4xx
+ * - `gone` the server does not have the resource version: 410 if it is too old, 504 if it is from the future
+ * - `rejected` any other 4xx
  */
 export type KubeErrorKind = RetryableKind | FinalKind;
 type RetryableKind = 'throttled' | 'server' | 'unreachable' | 'malformed';
@@ -83,6 +84,11 @@ export function refusalError(
   const status = fields(refusal.status);
   const words = text(status['message']) ?? text(status['reason']) ?? 'no reason given';
   const detail = `${refusal.code} ${sanitize(words, secrets)}`;
+  // After etcd was restored from a backup, the server may not reach that version for days.
+  const causes = elements(fields(status['details'])['causes']).map(fields);
+  if (causes.some(({ reason }) => reason === 'ResourceVersionTooLarge')) {
+    return new FinalKubeError('gone', request, detail);
+  }
   if (refusal.code === 429 || refusal.code >= 500) {
     const kind = refusal.code === 429 ? 'throttled' : 'server';
     return new RetryableKubeError(kind, request, detail, { retryAfterMs: retryAfterMs(refusal) });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { followPods } from '../../../src/kube/follow-pods.ts';
+import { versionTooLarge } from '../../embedded/api-server/api-error.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
 import type { Fault, FaultPlan } from '../../embedded/faults.ts';
 import {
@@ -60,7 +61,8 @@ test('S1 S3 pods that have not ended are listed in pages, pending ones first, an
     putPod(pod(`new-${count}`));
     assert.equal(await seen(200), `new-${count}`);
   }
-  assert.deepEqual([requests.length, reports], [4 + 1, ['6 pods']]);
+  // Four pages, and two watches of 105 s.
+  assert.deepEqual([requests.length, reports], [4 + 2, ['6 pods']]);
 });
 
 test('a list never replaces a pod’s state from the watch', async () => {
@@ -109,7 +111,7 @@ const PAUSES: readonly (readonly ['list' | 'watch', string, Fault, number[]])[] 
   ['watch', 'ends after a bookmark', answer(BOOKMARK), GROWING],
   ['watch', 'ends after a pod', answer(ADDED), [150, 150, 150]],
   ['watch', 'has expired', refusal(410), [0, ...GROWING]],
-  ['watch', 'is silent, on a server without bookmarks', HANG, [330_150]],
+  ['watch', 'is silent', HANG, [135_150]],
 ];
 
 for (const [verb, title, fault, expected] of PAUSES) {
@@ -166,13 +168,53 @@ test('S2 an expired continue token restarts only its list, after growing pauses'
   assert.deepEqual(pauses('list pods').filter(Boolean), [150, 300, 450]);
 });
 
-test('S2 a silent watch is resumed, and after a second one all pods are listed again', async () => {
-  const { seen, server, pauses } = await following({ url: WATCH, fault: HANG, after: 1, times: 2 });
+test('S2 a silent watch is resumed, and after a third one all pods are listed again', async () => {
+  const { seen, server, pauses } = await following({ url: WATCH, fault: HANG, after: 1, times: 3 });
   await seen(60_000);
   server.endWatches('closed');
-  assert.equal(await seen(300_150), SYNC);
-  assert.deepEqual(pauses('watch pods'), [60_000, 150_150, 150_000]);
+  assert.equal(await seen(405_450), SYNC);
+  assert.deepEqual(pauses('watch pods'), [60_000, 135_150, 135_150, 135_000]);
 });
+
+test('S2 bookmarks may be missing for two whole watches; after a third, all pods are listed again', async () => {
+  const { seen, server, reports, requests } = await following();
+  await seen(60_000);
+  // From now on, the server ends each watch as usual, but has sent nothing on it.
+  const watch = server.watch.bind(server);
+  server.watch = (kind, query, watcher) =>
+    watch(kind, { ...query, allowWatchBookmarks: false }, watcher);
+  server.endWatches('closed');
+  assert.equal(await seen(3 * 105_000 - 1), '');
+  assert.deepEqual(reports, ['6 pods']);
+  assert.equal(await seen(1), SYNC);
+  assert.equal(requests.filter(({ name }) => name === 'watch pods').length, 5);
+});
+
+test('S7 a watch that a load balancer cuts after 50 s is a failure only if the next one fails', async () => {
+  const { seen, server, reports, faults } = await following();
+  for (let cuts = 0; cuts < 3; cuts += 1) {
+    await seen(50_000);
+    server.endWatches('broken');
+  }
+  await seen(50_000);
+  assert.deepEqual(reports, ['6 pods']);
+  faults.order({ url: WATCH, fault: DROP });
+  server.endWatches('broken');
+  await seen(150);
+  assert.deepEqual(reports, ['6 pods', 'watch unreachable']);
+});
+
+for (const [what, url] of [
+  ['list', /resourceVersionMatch=Exact/],
+  ['watch', WATCH],
+] as const) {
+  test(`S2 a ${what} at a version from the server's future is not repeated: all pods are listed again`, async () => {
+    const fault = refusal(504, versionTooLarge(99, 9).status);
+    const { seen, reports } = await following({ url, fault, times: 1 });
+    assert.ok((await seen(5_000)).endsWith(SYNC));
+    assert.deepEqual(reports.slice(-2), ['relisting', '6 pods']);
+  });
+}
 
 test('after its disposal nothing is reported, and no watch or timer is left', async () => {
   for (const fault of [SLOW, DROP]) {

@@ -155,6 +155,17 @@ test('a server whose certificate is of another CA gets no request', async () => 
   assert.equal(server.requests.length, 0);
 });
 
+test('the time that a login plugin takes does not count towards the deadline', async () => {
+  await using server = await answeringServer(() => json({ ok: true }));
+  const clock = virtualClock();
+  const slowLogin = async () => {
+    clock.advance(60_000);
+    return access(server.origin);
+  };
+  const kube = createKubeClient({ access: slowLogin, refused: () => {} }, clock);
+  assert.deepEqual(await kube.json(REQUEST), { ok: true });
+});
+
 test('a port without a listener is unreachable', async () => {
   const server = await answeringServer(() => json({}));
   await server[Symbol.asyncDispose]();
@@ -284,6 +295,7 @@ test('a request without an answer ends a list that got none within 5 s, and not 
   void list.then(() => {
     isOver = true;
   });
+  await until('the list has come', () => sockets.length === 1);
   for (const sentAt of [5_000, 6_250]) {
     clock.advance(sentAt - clock.now());
     assert.equal(isOver, false);

@@ -84,6 +84,33 @@ test('S43 a request takes 1.25 s at most, ends with its signal, and names missin
   }
 });
 
+test('S7 after two slow writes, the next ones get 2.5 s, until one is fast again', async () => {
+  const { api, faults, passes, requests } = start();
+  let lease = await api.create(HELD, signal);
+  const outcomes: string[] = [];
+  for (const ms of [1_500, 1_500, 1_500, 1_900, 5, 1_500]) {
+    faults.order({ method: 'PATCH', fault: { kind: 'delay', ms }, times: 1 });
+    const write = api.update(lease, {}, signal).then(
+      () => 'written',
+      ({ kind }) => kind,
+    );
+    await passes(2_500);
+    outcomes.push(`${await write} ${requests.at(-1)?.deadlineMs}`);
+    // Reads are fast all the time.
+    lease = (await api.read(signal)) ?? assert.fail();
+  }
+  const [late, written] = ['unreachable 1250', 'written 2500'];
+  assert.deepEqual(outcomes, [late, late, written, written, written, late]);
+});
+
+test('S7 a Lease is seen although each list takes 1.5 s', async () => {
+  const { faults, passes, follow, holders } = start();
+  faults.order({ fault: { kind: 'delay', ms: 1_500 } });
+  follow();
+  await passes(4_500);
+  assert.deepEqual(holders, ['none']);
+});
+
 test('an answer without a UID or a comparable version is malformed', async () => {
   const { api, faults } = start();
   const versions = [undefined, 'abc', '07', 1].map((resourceVersion) => ({

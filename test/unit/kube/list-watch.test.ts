@@ -38,7 +38,7 @@ async function watch(pods: Collection<PodFacts>, jitter = 0) {
   const events: string[] = [];
   const onEvent = ({ type, version, object }: WatchEvent<PodFacts>) =>
     events.push(`${type} ${version} ${object?.name ?? '-'}`);
-  const timing = { clock: virtualClock(), random: () => jitter, silenceMs: () => undefined };
+  const timing = { clock: virtualClock(), random: () => jitter };
   const parts = { ...timing, version: '4', provenAfterMs: 1, onProven() {}, onEvent };
   return { events, ...(await watchOnce(pods, parts, signal)) };
 }
@@ -140,7 +140,7 @@ for (const [scope, path, rule] of [
         one.query?.['labelSelector'],
         one.query?.['timeoutSeconds'],
       ]),
-      [undefined, '240', '360'].map((timeout) => [path, 'vault=yes', timeout]),
+      [undefined, '90', '120'].map((timeout) => [path, 'vault=yes', timeout]),
     );
   });
 }
