@@ -9,6 +9,7 @@ import { type FailedConnection, failedConnection, LateError } from '../base/conn
 import { formatDuration } from '../base/duration.ts';
 import { readHead } from '../base/read-head.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { TRUST_INTERMEDIATES } from '../base/trust.ts';
 import type { PushTarget } from '../delivery/pusher.ts';
 import { about, type Finding, hasFailed } from './finding.ts';
 
@@ -42,7 +43,13 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
   const askedAt = clock.wallClock();
   const isSecure = url.protocol === 'https:';
   const headers = { accept: 'application/json', ...given.headers };
-  const options = { agent: false, ...given, headers, rejectUnauthorized: false };
+  const options = {
+    agent: false,
+    ...given,
+    ...TRUST_INTERMEDIATES,
+    headers,
+    rejectUnauthorized: false,
+  };
   let certificate: SeenCertificate | undefined;
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -152,12 +152,8 @@ export function keepClientCas(
   let isTrusted = false;
   const { stop } = followText({ load, ...pace }, timing, {
     changed(text) {
-      const certificates = parseCertificates(text);
-      trust(certificates.join('\n'));
+      trust(parseCertificates(text).join('\n'));
       isTrusted = true;
-      if (certificates.some(isRoot)) return;
-      const message = `${subject} is an intermediate without its root: all clients are refused until you add the root`;
-      logger.warn({ authorities }, message);
     },
     failed(error) {
       const result = isTrusted ? 'the old one stays in use' : 'the metrics cannot be read yet';
@@ -165,10 +161,4 @@ export function keepClientCas(
     },
   });
   return stop;
-}
-
-/** Node only accepts a chain that ends in a root. */
-function isRoot(certificate: string): boolean {
-  const x509 = new X509Certificate(certificate);
-  return x509.checkIssued(x509);
 }

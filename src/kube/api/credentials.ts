@@ -95,7 +95,10 @@ export function impersonating(credentials: KubeCredentials, user: string): KubeC
   };
 }
 
-/** Reads once a minute, however many callers there are. If that fails, the last result serves until it is refused. */
+/**
+ * Reads once a minute and when the credentials expire, however many callers there are. If that fails, the last
+ * result serves until it is refused.
+ */
 function cached(
   clock: Clock,
   read: () => Promise<KubeAccess>,
@@ -118,7 +121,8 @@ function cached(
   };
   return {
     access() {
-      if (known !== undefined && clock.now() < rereadAt) return Promise.resolve(known);
+      const isFresh = clock.now() < rereadAt && clock.wallClock() < (known?.expiresAt ?? Infinity);
+      if (known !== undefined && isFresh) return Promise.resolve(known);
       reading ??= reread();
       return reading;
     },

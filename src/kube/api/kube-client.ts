@@ -8,6 +8,7 @@ import { failedConnection } from '../../base/connection-problem.ts';
 import { fieldsIn } from '../../base/json.ts';
 import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
 import { readHead } from '../../base/read-head.ts';
+import { TRUST_INTERMEDIATES } from '../../base/trust.ts';
 import type { KubeCredentials } from './credentials.ts';
 import { byteCollector, MalformedJsonError, parseJson } from './json-stream.ts';
 import {
@@ -154,10 +155,11 @@ class Connections {
       this.#agents.get(route) ?? new protocol.Agent({ ...POOL, ...throughProxy(proxy) });
     this.#agents.set(route, agent);
     const timeout = proxy && PROXY_DEADLINE_MS;
+    const options = { method, headers, signal, agent, timeout, ...tls, ...TRUST_INTERMEDIATES };
     // If one connection failed, the idle ones may be dead too, and a request on them would hang.
     const dropIdle = () => this.#agents.forEach(closeIdle);
     return new Promise((resolve, reject) => {
-      const outgoing = protocol.request(url, { method, headers, signal, agent, timeout, ...tls });
+      const outgoing = protocol.request(url, options);
       outgoing.on('response', (answer) => resolve(answer.once('error', dropIdle)));
       outgoing.on('error', dropIdle).on('error', reject);
       outgoing.once('socket', (socket) => watchOver(outgoing, socket, this.#clock));

@@ -19,6 +19,7 @@ interface Login {
   readonly token?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
+  readonly expiresAt?: number | undefined;
 }
 
 export class KubeconfigError extends Error {
@@ -55,11 +56,14 @@ export async function loginOf(
   const token = tokenFile ? readTextSync(resolve(directory, tokenFile)) : text(values['token']);
   if (token !== undefined) return { ...certificate, token };
   if (!exec) return { ...certificate, token: await plugins.providerToken(provider) };
+  // As in client-go, a plugin runs only for a user without other credentials.
+  if (certificate.cert && certificate.key) return certificate;
   const status = await plugins.exec({ values: fields(exec), directory }, cluster);
   return {
     token: text(status['token']),
     cert: text(status['clientCertificateData']) ?? certificate.cert,
     key: text(status['clientKeyData']) ?? certificate.key,
+    expiresAt: time(status['expirationTimestamp']),
   };
 }
 

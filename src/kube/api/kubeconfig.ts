@@ -7,6 +7,7 @@ import { messageOf } from '../../base/errors.ts';
 import { elements, type Fields, fields, text } from '../../base/json.ts';
 import { parseProxy, proxyVariable, type WebProxy } from '../../base/proxy.ts';
 import { Secret } from '../../base/secret.ts';
+import { rootsOf } from '../../base/trust.ts';
 import { parseBoolean, readTextSync } from '../../base/user-text.ts';
 import {
   type KubeconfigEntry,
@@ -24,6 +25,8 @@ export interface KubeAccess {
   readonly tls: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
   /** Undefined with other credentials, such as a client certificate. */
   readonly token: Secret | undefined;
+  /** When the credentials of a login plugin expire, in milliseconds since the Unix epoch. */
+  readonly expiresAt?: number | undefined;
   /** The `Impersonate-…` headers for each request. */
   readonly headers: Readonly<Record<string, string | string[]>>;
 }
@@ -57,17 +60,21 @@ export async function readKubeconfig(
   const insecure = parseBoolean(String(cluster.values['insecure-skip-tls-verify'])) === true;
   // Credentials travel unencrypted only on request. `kubectl proxy` needs none.
   const mayLogIn = server.protocol === 'https:' || insecure;
-  const { token, ...certificate } = mayLogIn ? await loginOf(user, cluster, plugins) : {};
+  const { token, expiresAt, ...certificate } = mayLogIn
+    ? await loginOf(user, cluster, plugins)
+    : {};
   return {
     server,
     proxy,
     tls: {
       ...certificate,
-      ca: pemOf(cluster, 'certificate-authority'),
+      // Node's default roots lack those of the system, where a company's CA usually is.
+      ca: pemOf(cluster, 'certificate-authority') ?? rootsOf('system', 'bundled', 'extra'),
       servername: text(cluster.values['tls-server-name']),
       ...(insecure && { rejectUnauthorized: false }),
     },
     token: token === undefined ? undefined : new Secret(token.trim()),
+    expiresAt,
     headers: impersonationOf(user.values),
   };
 }

@@ -4,6 +4,7 @@ import { Server as HttpsServer } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from '../../base/logger.ts';
 import type { KeyPair } from '../../base/pem.ts';
+import { trustIntermediatesOfClients } from '../../base/trust.ts';
 import { SERVER_LIMITS, textHandler } from '../http-server.ts';
 import { CONTENT_TYPE } from './metric-kit.ts';
 import type { Metrics } from './metrics.ts';
@@ -65,6 +66,7 @@ export class TlsMetricsServer extends HttpsServer {
       // A resumed session would skip the check of the client's certificate, which may have expired.
       secureOptions: constants.SSL_OP_NO_TICKET,
     });
+    if (ca !== undefined) trustIntermediatesOfClients(this);
   }
 }
 

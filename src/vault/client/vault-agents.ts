@@ -18,6 +18,7 @@ import {
   throughProxy,
   type WebProxy,
 } from '../../base/proxy.ts';
+import { rootsOf, TRUST_INTERMEDIATES } from '../../base/trust.ts';
 import { cleanText } from '../../base/user-text.ts';
 
 /** A firewall or load balancer in between may have dropped a connection that was idle for longer. */
@@ -113,9 +114,8 @@ function agentFactory(options: AgentOptions) {
 /** @throws NoCertificatesError if `ca` holds no certificate */
 function secureContextOf({ ca, clientCertificate: pair }: VaultTls) {
   const own = pair && { cert: pair.chain, key: pair.key.reveal() };
-  if (ca === undefined) return createSecureContext({ ...own, ca: systemRoots() });
-  // An intermediate CA may be all that is configured: OpenSSL would not trust it alone.
-  return createSecureContext({ ...own, ca: parseCertificates(ca), allowPartialTrustChain: true });
+  const trusted = ca === undefined ? systemRoots() : parseCertificates(ca);
+  return createSecureContext({ ...own, ca: trusted, ...TRUST_INTERMEDIATES });
 }
 
 /** The system's, or Node's own where an image has none, with those of NODE_EXTRA_CA_CERTS. */
@@ -129,10 +129,6 @@ export function systemRoots(): string[] {
  */
 function loadRootsForProxy(): void {
   setDefaultCACertificates(rootsOf('system', 'bundled', 'extra'));
-}
-
-function rootsOf(...stores: readonly ('system' | 'bundled' | 'extra')[]): string[] {
-  return [...new Set(stores.flatMap((store) => getCACertificates(store)))];
 }
 
 /**

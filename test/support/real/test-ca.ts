@@ -22,16 +22,30 @@ export interface TestCa {
   readonly caPem: string;
   /** A certificate for servers and clients. `names` are DNS names and IP addresses. */
   issue(commonName: string, names: readonly string[], validity?: Validity): Promise<Certificate>;
+  /** A CA whose own certificate this one has signed. */
+  intermediate(commonName: string, validity?: Validity): Promise<TestCa>;
+}
+
+interface Issuer {
+  readonly subject: string;
+  readonly signingKey: webcrypto.CryptoKey;
 }
 
 /** Creates a CA whose certificates are valid from an hour ago until a day from now. */
-export async function createTestCa(commonName = 'test CA'): Promise<TestCa> {
+export function createTestCa(commonName = 'test CA'): Promise<TestCa> {
+  return createCa(commonName);
+}
+
+async function createCa(commonName: string, parent?: Issuer, valid?: Validity): Promise<TestCa> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    ...validity(),
-    name: [{ CN: [commonName] }],
+  const subject = [{ CN: [commonName] }];
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...validity(valid),
+    subject,
+    issuer: parent?.subject ?? subject,
+    publicKey: keys.publicKey,
+    signingKey: parent?.signingKey ?? keys.privateKey,
     signingAlgorithm: algorithm,
-    keys,
     extensions: [
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(
@@ -40,15 +54,16 @@ export async function createTestCa(commonName = 'test CA'): Promise<TestCa> {
       ),
     ],
   });
+  const issuer = { subject: certificate.subject, signingKey: keys.privateKey };
   return {
     caPem: certificate.toString('pem'),
-    issue: (name, names, valid) =>
-      issue({ subject: certificate.subject, signingKey: keys.privateKey }, name, names, valid),
+    issue: (name, names, when) => issue(issuer, name, names, when),
+    intermediate: (name, when) => createCa(name, issuer, when),
   };
 }
 
 async function issue(
-  issuer: { readonly subject: string; readonly signingKey: webcrypto.CryptoKey },
+  issuer: Issuer,
   commonName: string,
   names: readonly string[],
   valid?: Validity,

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { stringify } from 'yaml';
 import { findCredentials, type KubeCredentials } from '../../../src/kube/api/credentials.ts';
+import { createTestCa } from '../../support/real/test-ca.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 /** HOME, and the directory of the service account. */
@@ -112,6 +114,38 @@ test('a client certificate comes from the kubeconfig, its files, or its plugin',
     const { tls } = await find().access();
     assert.deepEqual(tls, { cert: 'cert', key: 'key', ca: 'ca', servername: 'name' });
   }
+});
+
+test('a plugin does not run for a user with a client certificate', async () => {
+  const certificate = { 'client-certificate-data': btoa('cert'), 'client-key-data': btoa('key') };
+  kubeconfig({ ...certificate, exec: shell('exit 1') });
+  const { tls, token } = await find().access();
+  assert.deepEqual([tls.cert, tls.key, token], ['cert', 'key', undefined]);
+});
+
+test('a token of a plugin is replaced as soon as it expires, not at the next full minute', async () => {
+  const expirationTimestamp = new Date(clock.wallClock() + 10_000);
+  kubeconfig({ exec: { command: 'cat', args: [join(home, 'answer')] } });
+  write('answer', JSON.stringify({ status: { token: 'first', expirationTimestamp } }));
+  const credentials = find();
+  await credentials.access();
+  write('answer', JSON.stringify({ status: { token: 'second' } }));
+  clock.advance(9_999);
+  assert.equal(await tokenOf(credentials), 'first');
+  clock.advance(1);
+  assert.equal(await tokenOf(credentials), 'second');
+});
+
+test('without a CA in the kubeconfig, the roots of the system are trusted', async () => {
+  const { caPem } = await createTestCa();
+  const module = new URL('../../../src/kube/api/credentials.ts', import.meta.url);
+  // Node reads the system's roots once for each process.
+  const script = `const { findCredentials } = await import('${module.href}');
+    const { tls } = await findCredentials(process.env, '', { now: () => 0, wallClock: () => 0 }).access();
+    console.log(tls.ca?.join(''));`;
+  const env = { KUBECONFIG: kubeconfig({}), SSL_CERT_FILE: write('company.crt', caPem) };
+  const trusted = execFileSync(process.execPath, ['--input-type=module', '-e', script], { env });
+  assert.ok(trusted.includes(caPem));
 });
 
 test('a token goes to an http server only with insecure-skip-tls-verify', async () => {

@@ -261,15 +261,9 @@ test('S34 a changed CA file replaces the old CAs, unless it has no certificate',
   assert.deepEqual(trusted, [one, two]);
 });
 
-test('S34 an intermediate CA without its root is logged, because its clients would be refused', async () => {
-  const { certPem: intermediate } = await ca.issue('intermediate', []);
-  for (const [bundle, told] of [
-    [intermediate, 1],
-    [`${intermediate}\n${ca.caPem}`, 0],
-  ] as const) {
-    const { clock, lines } = trusting(inFile(async () => bundle));
-    await clock.advanceAsync(30_000);
-    const warnings = lines.filter((line) => /^warn: .*an intermediate without its root/.test(line));
-    assert.equal(warnings.length, told);
-  }
+test('S34 an intermediate CA without its root is trusted, and nothing is logged', async () => {
+  const { caPem } = await ca.intermediate('intermediate');
+  const { clock, lines, trusted } = trusting(inFile(async () => caPem));
+  await clock.advanceAsync(30_000);
+  assert.deepEqual([trusted, lines], [[caPem], []]);
 });

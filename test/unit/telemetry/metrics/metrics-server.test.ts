@@ -122,7 +122,7 @@ test('S33 before the first certificate handshakes fail, and the server lives', a
 
 const REFUSED: readonly [what: string, client: () => Promise<Scraper>, reason: string][] = [
   ['no certificate', async () => ({ ca: ca.caPem }), 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE'],
-  ['one of an unknown CA', () => withCertificate(strangers), 'UNABLE_TO_VERIFY_LEAF_SIGNATURE'],
+  ['one of an unknown CA', () => withCertificate(strangers), 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY'],
   ['one of the servers’ CA', () => withCertificate(ca), 'SELF_SIGNED_CERT_IN_CHAIN'],
   ['an expired one', () => withCertificate(clients, -1_000), 'CERT_HAS_EXPIRED'],
 ];
