@@ -64,7 +64,7 @@
 {{- range $patterns -}}
 {{- $pattern := toString . | trim -}}
 {{- if hasPrefix "~" $pattern -}}
-{{- $regexes = append $regexes (printf (last $) (trimPrefix "~" $pattern)) -}}
+{{- $regexes = append $regexes (printf (last $) (trimPrefix "~" $pattern | trimPrefix "(?i)")) -}}
 {{- else -}}
 {{- $regexes = append $regexes (lower $pattern | replace "?" "." | replace "*" ".*" | printf "^%s$") -}}
 {{- end -}}
