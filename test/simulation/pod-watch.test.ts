@@ -105,7 +105,7 @@ test('S7 after the server was unavailable for a minute, the watch resumes within
   }
 });
 
-test('S2 S3 without changes there is one watch every 4 to 6 minutes, and no other request', async () => {
+test('S2 S3 without changes there is one watch every 90 to 120 s, and no other request', async () => {
   const here = world(1);
   for (let change = 0; change < 40; change++) here.churn.change();
   here.start();
@@ -113,5 +113,5 @@ test('S2 S3 without changes there is one watch every 4 to 6 minutes, and no othe
   const before = here.api.requestTimes.length;
   await here.clock.advanceAsync(600 * MINUTE);
   const requests = here.api.requestTimes.length - before;
-  assert.ok(requests >= 100 && requests <= 150, `${requests} requests in ten hours`);
+  assert.ok(requests >= 300 && requests <= 400, `${requests} requests in ten hours`);
 });

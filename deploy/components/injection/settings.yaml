@@ -15,7 +15,8 @@ data:
   # Variables of the init container: docs/guide/init-container.md.
   env: |-
     {'VAULT_ADDR': 'https://vault.vault:8200'}
-  # `namespaces` is a regular expression for those that the authorization rules allow the role.
+  # `namespaces` is a regular expression for those that the authorization rules allow the role. Write it in RE2,
+  # which has no lookahead: with an invalid expression, the API server refuses the pods that ask for the role.
   roleIds: |-
     [{'approle': 'web', 'namespaces': '^default$', 'roleId': '313b0821-4ff6-1df8-54dd-c3eea5d3b8b1'}]
   # A ConfigMap in each app's namespace, with Vault's CA under the key ca.crt. '' uses the system's CAs.
