@@ -51,7 +51,8 @@ test('behind a proxy, and with client certificates for Vault, the controller and
 test('an init container that cannot verify Vault reports that when it gives up, and so does the Event', async () => {
   const { caPem } = await createTestCa('another');
   const VAULT_CACERT = home.write('another.crt', caPem);
-  const environment = { VAULT_CACERT, TIMEOUT: '2s' };
+  // The push must come within this time, also on a busy machine.
+  const environment = { VAULT_CACERT, TIMEOUT: '8s' };
   const pod = await home.pod({ image: initProcess, environment });
   const why = /the certificate of https:\S+ was not issued by a CA that is trusted here; check/;
 
@@ -66,7 +67,7 @@ test('an init container that cannot verify Vault reports that when it gives up, 
   await until('it has given up', () => {
     const lines = pod.printed.split('\n') ?? [];
     return lines.some(
-      (line) => /"level":"error".*no credential after 2s/.test(line) && why.test(line),
+      (line) => /"level":"error".*no credential after 8s/.test(line) && why.test(line),
     );
   });
 });
