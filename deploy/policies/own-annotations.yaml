@@ -3,8 +3,8 @@
 # What it sees: new pods in the watched namespaces. It calls no server.
 # What it adds to an annotated pod:
 #   - one init container or sidecar, with the image, resources and security context of the settings;
-#   - a volume in memory, which the apps mount read-only, and the volumes with the init container's annotations, CA and
-#     client certificate;
+#   - a volume in memory, which the apps mount read-only, and the volumes that only the init container mounts: its
+#     annotations, CA and client certificate, and a sidecar's state;
 #   - the annotation vault-init-container, and to the apps a variable for each line of vault-env;
 #   - with vault-on-change, liveness probes that ask the sidecar, in place of the apps' own.
 # What it refuses: nothing. A pod with a mistake is admitted, and its init container fails with the explanation.
@@ -49,12 +49,22 @@ spec:
     # While a sidecar waits for the kubelet to restart it, the probes of restarted apps fail. So it keeps waiting instead.
     - name: timeout
       expression: 'variables.restarts ? 86400 : 300'
+    # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `inject`, whose request has
+    # no operation, must not do that: server-side apply refuses a manifest that has a name twice.
+    - name: keepsEmpty
+      expression: has(request.operation) && size(variables.names) > 0
     # Its variables. Those that are empty are left out.
     - name: ownEnv
       expression: |-
         {
           # include pieces/env.cel
           'TIMEOUT': variables.restarts ? string(variables.timeout) + 's' : '',
+          'KEEPS_EMPTY_VALUES': variables.keepsEmpty ? 'true' : '',
+          'RESTART_PROBES': variables.restarted.map(one,
+            ([[one.probe.?periodSeconds.orValue(10), one.timeout, one.probe.?terminationGracePeriodSeconds
+                .orValue(variables.pod.spec.?terminationGracePeriodSeconds.orValue(30))].map(n, string(n)).join(' ')] +
+              one.headers.map(h, string(h.name) + ': ' + string(h.value)))
+              .map(line, string(one.app.name) + ' ' + line).join('\n')).join('\n'),
           'RESTART_CONTAINERS': variables.restarted.map(one,
             string(one.app.name) + ' ' + string(one.threshold) + (!has(one.action.port) ? '' : ' ' +
               (has(one.probe.httpGet) ? one.action.?scheme.orValue('HTTP') : 'TCP') + ' ' +
@@ -69,8 +79,16 @@ spec:
           ? {'runAsUser': 65532} : {}
 
     # include pieces/init-container.yaml
-    # Our variables come first, so that the app's own can refer to them. They are optional, because the kubelet takes an
-    # empty value for a missing one.
+    # The apps' variables. Each is optional, because the kubelet takes an empty value for a missing one. One that is
+    # [optional] in vault-env is not defined as empty, so that it stays unset, or keeps a default, without its secret.
+    - name: appEnv
+      expression: |-
+        variables.names.map(name,
+          (!variables.keepsEmpty || name in variables.optionalNames ? [] : [{'name': dyn(name)}]) +
+          [{'name': dyn(name), 'valueFrom': dyn({'fileKeyRef': {
+            'volumeName': dyn('kubernetes-vault'), 'path': dyn('.vault-env'), 'key': dyn(name), 'optional': dyn(true)}})}]
+        ).flatten()
+    # They come before the app's own, which can refer to them.
     - name: toApps
       expression: |-
         variables.apps.map(c,
@@ -78,23 +96,20 @@ spec:
           [{c.path + '/volumeMounts/-': dyn({
             'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder), 'readOnly': dyn(true)})}] +
           (has(c.spec.env) || size(variables.names) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
-          variables.names.filter(name, !(name in c.env)).transformList(i, name, {c.path + '/env/' + string(i): dyn({
-            'name': dyn(name),
-            'valueFrom': dyn({'fileKeyRef': {
-              'volumeName': dyn('kubernetes-vault'), 'path': dyn('.vault-env'), 'key': dyn(name), 'optional': dyn(true)}})
-          })})
+          variables.appEnv.filter(one, !(one.name in c.env)).transformList(i, one, {c.path + '/env/' + string(i): dyn(one)})
         ).flatten()
+    # The sidecar gives the app's own probe its whole timeout, and needs a moment itself.
     - name: toProbes
       expression: |-
         variables.restarted.map(one,
-          (has(one.app.spec.livenessProbe) ? []
-            : [{one.app.path + '/livenessProbe': dyn({'periodSeconds': 5, 'timeoutSeconds': 3})}]) +
+          (has(one.app.spec.livenessProbe) ? [] : [{one.app.path + '/livenessProbe': dyn(one.probe)}]) +
           [{
+            one.app.path + '/livenessProbe/timeoutSeconds': dyn(one.timeout + (has(one.action.port) ? 1 : 0)),
             one.app.path + '/livenessProbe/failureThreshold': dyn(one.threshold),
             one.app.path + '/livenessProbe/tcpSocket': dyn(null),
             one.app.path + '/livenessProbe/httpGet': dyn({
               'path': dyn('/livez/' + one.app.name), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
-              'httpHeaders': dyn(one.action.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.value}))})
+              'httpHeaders': dyn(one.headers)})
           }]
         ).flatten()
     # toPod comes last, because it shifts the app's init containers. With a problem, the apps stay as they are, and the

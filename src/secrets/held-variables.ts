@@ -98,12 +98,13 @@ export class HeldVariables {
 
 /**
  * The kubelet skips an empty value in its file. The admission policy gives each variable of a pod an empty default,
- * which a manifest from `inject` cannot have.
+ * unless the variable is optional. A manifest from `inject` cannot have such defaults.
  */
 export function emptyVariables(outputs: readonly Output[], environment: Environment): string[] {
-  if (environment['KEEPS_EMPTY_VALUES'] === 'true') return [];
+  const hasDefault = ({ sources }: Output) =>
+    environment['KEEPS_EMPTY_VALUES'] === 'true' && !sources.some(({ optional }) => optional);
   const isEmpty = ({ isVariable, files }: Output) => isVariable && files[0]?.content.length === 0;
-  return outputs.filter(isEmpty).map(({ name }) => name);
+  return outputs.filter((one) => isEmpty(one) && !hasDefault(one)).map(({ name }) => name);
 }
 
 function warnOf(log: Logger, all: readonly { readonly name: string }[], warning: string): void {

@@ -1,4 +1,4 @@
-# THE INIT CONTAINER, and first the volumes that it reads, below /var/run/kubernetes-vault.
+# THE INIT CONTAINER, and first the volumes that only it mounts, below /var/run/kubernetes-vault.
 - name: inputs
   expression: |-
     (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -7,7 +7,8 @@
     (variables.caConfigMap == '' ? []
       : [{'name': dyn('kubernetes-vault-ca'), 'configMap': dyn({'name': variables.caConfigMap})}]) +
     (variables.clientCertificateSecret == '' ? []
-      : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}])
+      : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}]) +
+    (!variables.isSidecar ? [] : [{'name': dyn('kubernetes-vault-state'), 'emptyDir': dyn({'medium': 'Memory'})}])
 - name: initContainer
   expression: |-
     {

@@ -53,7 +53,10 @@ export function envOf({ env = [] }: KubeObject): Record<string, string> {
   return Object.fromEntries(plain.map(({ name, value }) => [name, value]));
 }
 
-/** Does what a kubelet does for the injected container: projects the annotations into `folder`, and returns its variables. */
+/**
+ * Does what a kubelet does for the injected container, and returns its variables. The annotations are projected into
+ * `folder`, and a sidecar's state gets a folder beside it.
+ */
 export function prepareInitContainer(
   { metadata, spec }: KubeObject,
   folder: string,
@@ -64,6 +67,10 @@ export function prepareInitContainer(
     writeFileSync(join(folder, path), metadata.annotations[path]);
   }
   const env = envOf(spec.initContainers[0]);
+  if ('STATE_PATH' in env) {
+    env['STATE_PATH'] = `${folder}-state`;
+    mkdirSync(env['STATE_PATH'], { recursive: true });
+  }
   const about = { POD_NAME: metadata.name, POD_NAMESPACE: metadata.namespace };
   return 'ANNOTATIONS_PATH' in env ? { ...env, ...about, ANNOTATIONS_PATH: folder } : env;
 }

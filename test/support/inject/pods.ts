@@ -78,6 +78,7 @@ export const SERVED = {
   ),
   root: ourPod({}, { securityContext: { runAsUser: 0 } }),
   restart: ourPod(RESTART, {
+    terminationGracePeriodSeconds: 60,
     initContainers: [
       { ...APP, name: 'migrate' },
       { ...APP, name: 'proxy', restartPolicy: 'Always' },
@@ -94,6 +95,8 @@ export const SERVED = {
             httpHeaders: [{ name: 'Host', value: 'shop.test' }],
           },
           failureThreshold: 1,
+          timeoutSeconds: 4,
+          terminationGracePeriodSeconds: 7,
         },
       },
       { ...APP, name: 'cache', livenessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 2 } },

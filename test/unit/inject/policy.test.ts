@@ -90,8 +90,31 @@ test('vault-on-change sends liveness probes through the sidecar, with failures t
   assert.deepEqual(containers[1].livenessProbe, {
     httpGet: { path: '/livez/cache', port: 50_000, scheme: 'HTTPS', httpHeaders: [] },
     periodSeconds: 2,
+    timeoutSeconds: 2,
     failureThreshold: 9,
   });
+});
+
+test("the sidecar learns each probe's times and headers, and has a second more than the app", async () => {
+  const { initContainers, containers } = (await injected(policy, SERVED.restart)).spec;
+  assert.equal(
+    envOf(initContainers[0]).RESTART_PROBES,
+    'proxy 5 3 60\napp 10 4 7\napp Host: shop.test\ncache 2 1 60',
+  );
+  assert.ok(names(initContainers[0].env).includes('POD_IP'));
+  assert.equal(containers[0].livenessProbe.timeoutSeconds, 5);
+});
+
+test('a sidecar keeps its state in memory, where no app can read it', async () => {
+  const name = 'kubernetes-vault-state';
+  for (const pod of [SERVED.variables, SERVED.renewedToken, SERVED.agent]) {
+    const { initContainers, containers, volumes } = (await injected(policy, pod)).spec;
+    const [sidecar, ...apps] = [...initContainers, ...containers];
+    assert.deepEqual(volumes.at(-1), { name, emptyDir: { medium: 'Memory' } });
+    assert.deepEqual(sidecar.volumeMounts.at(-1), { name, mountPath: envOf(sidecar).STATE_PATH });
+    assert.ok(!JSON.stringify(apps).includes(name));
+  }
+  assert.doesNotMatch(JSON.stringify(await injected(policy, SERVED.once)), /state/i);
 });
 
 test('every kind of workload gets the same pod, and a second run changes nothing', async () => {

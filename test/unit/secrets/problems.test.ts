@@ -194,6 +194,12 @@ test('an empty variable is named unless it has a default, also by a pod without 
   assert.partialDeepStrictEqual(problems, [{ reason: 'variable-empty', names: ['E'] }]);
 });
 
+test('an optional variable has no default, so it is named when it is empty, but not when it is missing', async () => {
+  const env = 'E [optional] = secret/data/app#empty\nM [optional] = secret/data/missing#a';
+  using it = await aPod({ env, environment: { KEEPS_EMPTY_VALUES: 'true' } });
+  assert.deepEqual(await it.problems(), ['variable-empty E']);
+});
+
 test('a sidecar that is killed goes on with its token and lease, and does not restart the app', async () => {
   using it = await aPod({ env: DATABASE, restarts: true }, { lease: 200, token: 200 });
   for (let kills = 0; kills < 4; kills += 1) {

@@ -93,6 +93,10 @@ spec:
     # The names of the variables in vault-env.
     - name: names
       expression: variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*', 1)).flatten().distinct()
+    - name: optionalNames
+      expression: |-
+        variables.lines.env.filter(line, line.matches(r'^[^=]*\[[^\]]*optional'))
+          .map(line, line.findAll(r'^[\w.-]+', 1)).flatten()
     - name: hasSecrets
       expression: size(variables.lines.env) + size(variables.lines.secrets) > 0
     - name: restarts
@@ -114,10 +118,12 @@ spec:
     - name: restarted
       expression: |-
         variables.apps.filter(c, variables.restarts && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
-          .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5})].map(probe, {
+          .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5, 'timeoutSeconds': 3})].map(probe, {
             'app': dyn(c),
             'probe': dyn(probe),
             'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
+            'headers': dyn(probe.?httpGet.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.?value.orValue('')})),
+            'timeout': dyn([1, int(probe.?timeoutSeconds.orValue(1))].max()),
             'threshold': dyn([3, int(probe.?failureThreshold.orValue(3)),
               2 + 14 / [1, int(probe.?periodSeconds.orValue(10))].max()].max())
           })[0])

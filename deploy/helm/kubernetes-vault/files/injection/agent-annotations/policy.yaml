@@ -191,6 +191,7 @@ spec:
           'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
           'ANNOTATIONS_PATH': size(variables.projected) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
+          'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
           'LISTEN_PORT': variables.port == 50000 ? '' : string(variables.port),
           'INJECTION_PROBLEMS': variables.problems.join('; '),
           'TOKEN_FILE': 'agent-inject-token' in variables.agentFlags ? '/var/run/secrets/boostport.com/token' : '',
@@ -207,7 +208,7 @@ spec:
           'runAsGroup': int(variables.agent[?'agent-run-as-group'].orValue('1000'))
         }
 
-    # THE INIT CONTAINER, and first the volumes that it reads, below /var/run/kubernetes-vault.
+    # THE INIT CONTAINER, and first the volumes that only it mounts, below /var/run/kubernetes-vault.
     - name: inputs
       expression: |-
         (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -216,7 +217,8 @@ spec:
         (variables.caConfigMap == '' ? []
           : [{'name': dyn('kubernetes-vault-ca'), 'configMap': dyn({'name': variables.caConfigMap})}]) +
         (variables.clientCertificateSecret == '' ? []
-          : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}])
+          : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}]) +
+        (!variables.isSidecar ? [] : [{'name': dyn('kubernetes-vault-state'), 'emptyDir': dyn({'medium': 'Memory'})}])
     - name: initContainer
       expression: |-
         {
