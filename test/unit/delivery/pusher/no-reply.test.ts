@@ -158,6 +158,9 @@ test('S9 a push that is aborted before it starts opens no connection', async () 
 
 for (const [answer, kind] of [
   [respond('200 OK'), 'ready'],
+  [respond('300 Multiple Choices', 'kubernetes-vault: KEY: denied'), 'ready'],
+  [respond('503 Service Unavailable', 'kubernetes-vault: KEY: expired'), 'ready'],
+  [respond('503 Service Unavailable', 'waiting for a push'), 'listening'],
   [respond('503 Service Unavailable'), 'listening'],
   ['', 'listening'],
 ] as const) {

@@ -50,6 +50,15 @@ test('mints, pushes and their failures are counted for each role', async () => {
   assert.equal(await value(PUSH_FAILURES, { approle }), 1);
 });
 
+test('a push to a restarted sidecar that goes on with its token is no failure', async () => {
+  const { rig, value } = await measured();
+  await rig.sees(web.asSidecar(false));
+  await rig.mints(web);
+  await rig.answers(web, 'done');
+  assert.equal(await value(PUSHES, { approle: 'web' }), 1);
+  assert.equal(await value(PUSH_FAILURES, { approle: 'web' }), 0);
+});
+
 test('S16 all roles that Vault has never accepted share one label value', async () => {
   const { rig, value, series } = await measured();
   for (let n = 0; n < 20; n++) {
