@@ -1,4 +1,4 @@
-# Lets the controllers watch pods and write Events in the namespace kubernetes.watchNamespace. For several
+# Lets the controllers watch pods, and read and write Events, in the namespace kubernetes.watchNamespace. For several
 # namespaces, the component deploy/components/watch-by-regex replaces this.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -15,6 +15,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # Optional: without it, the leader of a large cluster needs longer to notice that a pod's secret is not current.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

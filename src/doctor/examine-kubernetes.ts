@@ -122,6 +122,7 @@ export function rightsOfController(
   const leases = { group: 'coordination.k8s.io', resource: 'leases', namespace: home };
   const slices = { group: 'discovery.k8s.io', resource: 'endpointslices', namespace: home };
   const withoutEvents = 'no Events will explain why a pod is waiting';
+  const withoutWarnings = 'in a large cluster, the leader needs longer to notice a stale secret';
   const withoutSlices = 'the controllers use Endpoints instead, if they are allowed to';
   const ofRaft = (verb: string) => {
     const name = `${service}-cluster`;
@@ -130,6 +131,7 @@ export function rightsOfController(
   return [
     ...each(['list', 'watch'], { ...watched, resource: 'pods' }),
     ...each(['create', 'patch'], { ...watched, resource: 'events', without: withoutEvents }),
+    ...each(['list', 'watch'], { ...watched, resource: 'events', without: withoutWarnings }),
     ...each(LEASE_VERBS, { ...leases, name: service }),
     { ...leases, verb: 'create' },
     ...(election === 'lease' ? [] : LEASE_VERBS.map(ofRaft)),

@@ -19,7 +19,7 @@ interface Good {
 }
 
 interface Bad {
-  /** `failed`: some pods get no credential. `warning`: everything works, but look at it. */
+  /** `failed`: some pods get no credential, or hold one that no longer works. `warning`: everything works, but look at it. */
   readonly result: 'failed' | 'warning';
   readonly reason: string;
   readonly remedy: string;

@@ -18,6 +18,7 @@ import { checkElectionForPod, examineElection } from './examine-election.ts';
 import { examineKubernetes } from './examine-kubernetes.ts';
 import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
+import { examinePodSecrets } from './pod-secrets.ts';
 import {
   checkSteps,
   eligibilityIfRunning,
@@ -45,6 +46,7 @@ export async function examinePod(parts: DoctorParts, name: PodName): Promise<Fin
     ...findings,
     exists,
     ...checkSteps(found, podScope(watch), eligibility, clock.wallClock()),
+    ...(await examinePodSecrets(parts, found)),
     ...(isServed(pod)
       ? await examinePodToken(parts, pod)
       : await examineDelivery(parts, clients.controller, found)),

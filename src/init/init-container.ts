@@ -109,13 +109,14 @@ function tokenMessage(
   secrets?: WrittenSecrets,
 ): string {
   const { token, accessor, leaseDurationSeconds: ttlSeconds } = login;
-  const { shortestMs = Infinity, hasLeases = false, problems = [] } = secrets ?? {};
+  const { shortestMs = Infinity, hasLeases = false, expiring, problems = [] } = secrets ?? {};
   const isWritten = settings.writeToken || settings.tokenFile !== undefined;
   return encodeToken({
     accessor: sanitize(accessor, [token]),
     ttlSeconds,
     secretTtlSeconds:
       shortestMs === Infinity ? undefined : Math.max(0, Math.round(shortestMs / 1_000)),
+    expiring,
     use: isWritten ? undefined : hasLeases ? 'leases' : 'none',
     problems: currentProblems(problems, clock),
   });

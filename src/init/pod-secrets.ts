@@ -48,6 +48,8 @@ export interface VaultAccess {
 export interface WrittenSecrets {
   /** The lifetime of the secret that expires first; Infinity if none expires. */
   readonly shortestMs: number;
+  /** The names of the files and variables that expire. */
+  readonly expiring: readonly string[];
   readonly hasLeases: boolean;
   /** What is wrong with them from the start. */
   readonly problems: readonly NoticedProblem[];

@@ -15,11 +15,14 @@ import {
 import type { Retries } from './retries.ts';
 
 /**
- * All objects of a collection, for commands that look only once.
- * @throws KubeError
+ * All objects of a collection, for those who look only once.
+ * @throws KubeError; the signal's reason
  */
-export async function listAll<T>(collection: Collection<T>, parameters: Query = {}): Promise<T[]> {
-  const { signal } = new AbortController();
+export async function listAll<T>(
+  collection: Collection<T>,
+  parameters: Query = {},
+  signal = new AbortController().signal,
+): Promise<T[]> {
   const objects: T[] = [];
   let next: string | undefined;
   do {

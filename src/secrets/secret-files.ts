@@ -70,6 +70,7 @@ async function writeSecrets(
   const since = clock.now();
   return {
     shortestMs: Math.min(...lifetimes.map(({ ms }) => ms)),
+    expiring: outputs.filter(expires).map(({ name }) => name),
     hasLeases: lifetimes.some(({ kind }) => kind === 'leased'),
     problems: emptyVariables(outputs, environment).map((name) => ({
       reason: 'variable-empty',
@@ -82,6 +83,10 @@ async function writeSecrets(
         { restored, rendered, outputs, changed },
       ),
   };
+}
+
+function expires(output: Output): boolean {
+  return answersIn([output]).some(({ lifetime }) => lifetime.kind !== 'lasting');
 }
 
 /** Returns whether the files have replaced others. */

@@ -5,7 +5,9 @@ import {
   type DeliveredPod,
   FAILURES_FOR_MS,
   MOST_FAILURE_ROWS,
+  type PodGroup,
   type PodGroups,
+  SEVERITY_RANK,
   type Severity,
   type Status,
 } from './status.ts';
@@ -24,7 +26,7 @@ export const MARKS: Readonly<Record<Verdict['severity'], string>> = {
 
 /** The one thing to know first. */
 export function headline(status: Status, isFiltered: boolean): Verdict {
-  const { leader, source, waiting, expiring, controllers } = status;
+  const { leader, source, waiting, controllers } = status;
   const pod = isFiltered ? 'matching pod' : 'pod';
   if (leader === null) {
     return { severity: 'problem', text: 'There is no leader, so new pods get no credentials' };
@@ -44,17 +46,58 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
   }
   const failing = ofLeader?.checks.find(({ problem }) => problem !== null);
   if (failing) return { severity: 'problem', text: `The leader is not ready: ${failing.problem}` };
-  if (expiring.groups[0] !== undefined) {
-    const pods = counted(expiring.count, `${pod} has`, `${pod}s have`);
-    const text = `${pods} a secret or token that has expired or soon will`;
-    return { severity: expiring.groups[0].severity, text };
-  }
+  const ofRunning = runningVerdict(status, pod);
+  if (ofRunning !== undefined) return ofRunning;
   const unwell = controllers.filter((one) => stateOf(one, status).severity !== 'ok');
   if (unwell.length > 0) {
     const which = counted(unwell.length, 'controller needs', 'controllers need');
     return { severity: 'warning', text: `No ${pod} is stuck, but ${which} attention` };
   }
   return { severity: 'ok', text: `No ${pod} is stuck` };
+}
+
+/** What has happened comes before what soon will. */
+function runningVerdict({ stale, expiring }: Status, pod: string): Verdict | undefined {
+  const have = (count: number) => counted(count, `${pod} has`, `${pod}s have`);
+  if (stale?.problems) {
+    return { severity: 'problem', text: `${have(stale.problems)} a secret that no longer works` };
+  }
+  if (expiring.groups[0] !== undefined && (expiring.problems > 0 || !isAtRisk(stale))) {
+    const text = `${have(expiring.count)} a secret or token that has expired or soon will`;
+    return { severity: expiring.groups[0].severity, text };
+  }
+  if (!isAtRisk(stale)) return undefined;
+  return { severity: 'warning', text: `Some ${pod}s have a secret that is not kept current` };
+}
+
+function isAtRisk(stale: PodGroups | undefined): boolean {
+  return stale?.groups[0]?.severity === 'warning';
+}
+
+/** A group of pods, and how to describe the time of each. */
+export interface ShownGroup extends PodGroup {
+  readonly when: (time: string) => string;
+}
+
+export interface ShownGroups {
+  readonly groups: readonly ShownGroup[];
+  readonly omittedGroups: number;
+}
+
+export function waitingGroups({ waiting, time }: Status): ShownGroups {
+  const when = (since: string) => `waiting for ${between(since, time)}`;
+  return { ...waiting, groups: waiting.groups.map((group) => ({ ...group, when })) };
+}
+
+/** All that is known about the secrets of running pods, the most severe first. */
+export function runningGroups({ stale, expiring, time: now }: Status): ShownGroups {
+  const sinceOrIn = (time: string) =>
+    time > now ? `in ${between(now, time)}` : `for ${between(time, now)}`;
+  const groups = [
+    ...(stale?.groups ?? []).map((group) => ({ ...group, when: sinceOrIn })),
+    ...expiring.groups.map((group) => ({ ...group, when: (end: string) => timeLeft(end, now) })),
+  ].sort((a, b) => SEVERITY_RANK[a.severity] - SEVERITY_RANK[b.severity]);
+  return { groups, omittedGroups: expiring.omittedGroups + (stale?.omittedGroups ?? 0) };
 }
 
 export function stateOf(controller: ControllerStatus, { leader }: Status): Verdict {
@@ -80,7 +123,7 @@ export function failuresTitle({ leader, time, failures }: Status): string {
   return `Failures ${isNew ? 'under this leader' : 'in the last hour'}${cut}`;
 }
 
-export function omitted({ omittedGroups }: PodGroups): string | undefined {
+export function omitted({ omittedGroups }: ShownGroups): string | undefined {
   if (omittedGroups === 0) return undefined;
   return `${counted(omittedGroups, 'more cause')}: use the filter to see the rest.`;
 }
@@ -114,16 +157,17 @@ export function sentence(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+/** A message that begins with the names of files or variables keeps their case. The group's id ends with them. */
+export function titleOf({ id, reason, message }: PodGroup): string {
+  return message.startsWith(`${id.slice(reason.length + 1)}:`) ? message : sentence(message);
+}
+
 const DAY_SECONDS = 86_400;
 
 export function between(from: string, to: string): string {
   const seconds = Math.max(1, Math.round((Date.parse(to) - Date.parse(from)) / 1_000));
   if (seconds < 2 * DAY_SECONDS) return formatDuration(seconds * 1_000);
   return counted(Math.floor(seconds / DAY_SECONDS), 'day');
-}
-
-export function waitingFor(since: string, now: string): string {
-  return `waiting for ${between(since, now)}`;
 }
 
 export function timeLeft(expires: string | null, now: string): string {

@@ -1,7 +1,7 @@
 /** What `/status.json` and `status --output json` return. Times are in RFC 3339, and texts are sanitised. */
 export interface Status {
   readonly time: string;
-  /** The pod of the controller that has answered. Only the leader knows what waits and what expires. */
+  /** The pod of the controller that has answered. Only the leader knows about waiting and running pods. */
   readonly source: string;
   readonly leader: Leadership | null;
   readonly controllers: readonly ControllerStatus[];
@@ -9,6 +9,11 @@ export interface Status {
   readonly waiting: PodGroups;
   /** The `time` of a pod is when its secret or token expires. */
   readonly expiring: PodGroups & SurveyState;
+  /**
+   * What else keeps the secrets of running pods from being current. The `time` of a pod is when that began, or when it
+   * will happen. The `SurveyState` of `expiring` holds here, too. Missing before 1.0.0-alpha.5.
+   */
+  readonly stale?: PodGroups;
   /** The latest first, as in `failures`. */
   readonly deliveries: readonly DeliveredPod[];
   readonly failures: readonly Failures[];
@@ -44,8 +49,14 @@ export interface PodName {
   readonly role: string;
 }
 
-/** `notice`: normal while a pod starts. `warning`: the app may take care of it. */
+/** `notice`: normal while a pod starts, or as the pod is set up. `warning`: the app may still be fine. */
 export type Severity = 'notice' | 'warning' | 'problem';
+
+export const SEVERITY_RANK: Readonly<Record<Severity, number>> = {
+  problem: 0,
+  warning: 1,
+  notice: 2,
+};
 
 export interface PodGroups {
   /** The number of pods, including those of groups that are left out. */

@@ -135,19 +135,27 @@ export function encodeProbeWarning(problems: readonly SecretProblem[]): string {
 const NAME_BYTES = 2_000;
 const LONGEST_NAME = 100;
 
-/** Shortens lists of names that would not fit into an answer, and says how many are left out. */
+/** Shortens lists of names that would not fit into an answer. */
 export function fitProblems(problems: readonly SecretProblem[]): SecretProblem[] {
-  return problems.map(({ reason, names, time }) => {
-    let room = NAME_BYTES / problems.length;
-    const shown = names
-      .map((name) => sanitize(name.slice(0, LONGEST_NAME)))
-      .filter((name) => {
-        room -= Buffer.byteLength(JSON.stringify(name)) + 1;
-        return room >= 0;
-      });
-    const more = names.length - shown.length;
-    return { reason, names: more === 0 ? shown : [...shown, `${more} more`], time };
-  });
+  const bytes = NAME_BYTES / problems.length;
+  return problems.map(({ reason, names, time }) => ({
+    reason,
+    names: fitNames(names, bytes),
+    time,
+  }));
+}
+
+/** The names that fit into this many bytes of JSON, and then how many are left out. */
+export function fitNames(names: readonly string[], bytes: number): string[] {
+  let room = bytes;
+  const shown = names
+    .map((name) => sanitize(name.slice(0, LONGEST_NAME)))
+    .filter((name) => {
+      room -= Buffer.byteLength(JSON.stringify(name)) + 1;
+      return room >= 0;
+    });
+  const more = names.length - shown.length;
+  return more === 0 ? shown : [...shown, `${more} more`];
 }
 
 /** The last time that a Date can hold. */
@@ -158,10 +166,14 @@ export function parseProblems(json: unknown): SecretProblem[] {
   const all = elements(json).map(fields);
   return PROBLEM_REASONS.flatMap((reason) => {
     const found = all.find((one) => one['reason'] === reason) ?? {};
-    const names = elements(found['names']).filter((name) => typeof name === 'string');
+    const names = parseNames(found['names']);
     const time = count(found['time']);
     return names.length > 0 && time !== undefined && time <= LATEST_TIME
-      ? [{ reason, names: names.map((name) => sanitize(name)), time }]
+      ? [{ reason, names, time }]
       : [];
   });
+}
+
+export function parseNames(json: unknown): string[] {
+  return elements(json).flatMap((name) => (typeof name === 'string' ? sanitize(name) : []));
 }

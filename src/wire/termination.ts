@@ -1,6 +1,6 @@
 import { fieldsIn } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { parseProblems, type SecretProblem } from './secret-problem.ts';
+import { fitNames, parseNames, parseProblems, type SecretProblem } from './secret-problem.ts';
 
 /** Why an init container ended without its files. The values of a metric's label. */
 export const END_REASONS = [
@@ -52,6 +52,8 @@ export interface DeliveredToken {
   readonly ttlSeconds: number;
   /** Of the secret that expires first, if any does. */
   readonly secretTtlSeconds?: number | undefined;
+  /** The names of the files and variables that expire. */
+  readonly expiring?: readonly string[] | undefined;
   /** What depends on a token that the app does not have. Undefined if the app has it. */
   readonly use?: 'leases' | 'none' | undefined;
   /** What is known to go wrong with the secrets of a pod that has no sidecar to say so later. */
@@ -61,26 +63,35 @@ export interface DeliveredToken {
 /** The termination message after a success, if the app logs in by itself. */
 export const NO_TOKEN = 'delivered: secret_id';
 
+/** Leaves room for the problems in a termination message. */
+const EXPIRING_BYTES = 400;
+
 /** The termination message after a login. With `tokens.keepAlive`, the controllers renew and revoke that token. */
 export function encodeToken(token: DeliveredToken): string {
-  const { accessor, ttlSeconds, secretTtlSeconds, use, problems = [] } = token;
+  const { accessor, ttlSeconds, secretTtlSeconds, use, expiring = [], problems = [] } = token;
   const secret = secretTtlSeconds === undefined ? '' : ` secret-ttl=${secretTtlSeconds}`;
   const line = `delivered: token accessor=${accessor} ttl=${ttlSeconds}${secret}${use ? ` use=${use}` : ''}`;
-  return problems.length === 0 ? line : `${line}\n${JSON.stringify({ problems })}`;
+  const lists = {
+    ...(expiring.length > 0 && { expiring: fitNames(expiring, EXPIRING_BYTES) }),
+    ...(problems.length > 0 && { problems }),
+  };
+  return Object.keys(lists).length === 0 ? line : `${line}\n${JSON.stringify(lists)}`;
 }
 
 /** Later versions may add fields at the end of the first line, and to the JSON in the second. */
 export function parseToken(message: string): DeliveredToken | undefined {
-  const [text = '', json] = message.split('\n', 2);
+  const [text = '', json = '{}'] = message.split('\n', 2);
   const [, accessor, ttl] =
     /^delivered: token accessor=([\w.-]{0,128}) ttl=(\d{1,10})\b/.exec(text) ?? [];
   if (accessor === undefined) return undefined;
   const secretTtl = / secret-ttl=(\d{1,10})\b/.exec(text)?.[1];
+  const { expiring, problems } = fieldsIn(json);
   return {
     accessor,
     ttlSeconds: Number(ttl),
     secretTtlSeconds: secretTtl === undefined ? undefined : Number(secretTtl),
     use: (['leases', 'none'] as const).find((use) => text.includes(` use=${use}`)),
-    ...(json === undefined ? {} : { problems: parseProblems(fieldsIn(json)['problems']) }),
+    ...(expiring !== undefined && { expiring: parseNames(expiring) }),
+    ...(problems !== undefined && { problems: parseProblems(problems) }),
   };
 }

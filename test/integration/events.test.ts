@@ -155,7 +155,7 @@ test('S18 no Event contains a secret', async () => {
   assert.deepEqual(home.leaks(), []);
 });
 
-test('without the RBAC rule for Events, pods are served, and one log line names the missing rule', async () => {
+test('without the RBAC rules for Events, pods are served, and one log line names each missing rule', async () => {
   await controller.stop();
   const rules = [{ apiGroups: [''], resources: ['pods'], verbs: ['list', 'watch'] }];
   const role = '/apis/rbac.authorization.k8s.io/v1/clusterroles/kubernetes-vault-pods';
@@ -167,6 +167,8 @@ test('without the RBAC rule for Events, pods are served, and one log line names 
   const line = await poor.says({ msg: /^the controller may not write Events/ });
   assert.match(String(line['remedy']), /resources: \[events\], verbs: \[create, patch\]/);
   await Promise.all(pods.map((pod) => poor.says({ msg: /^delivered/, uid: pod.uid })));
-  assert.equal(poor.said({ msg: /Events/ }).length, 1);
+  const other = await poor.says({ msg: /^the controller may not watch Events/ });
+  assert.match(String(other['remedy']), /resources: \[events\], verbs: \[list, watch\]/);
+  assert.equal(poor.said({ msg: /Events/ }).length, 2);
   for (const pod of pods) assert.deepEqual(await eventsOf(pod), []);
 });

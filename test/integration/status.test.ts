@@ -48,9 +48,11 @@ test('the command shows what waits, what expires and what was delivered, and no 
     environment: { KEEP_RENEWING: 'true' },
     but: (pod) => pod.nativeSidecar(),
   });
-  await until('it has its token', () => sidecar.token());
+  await until('its token expires', () => sidecar.printed.includes('has expired'));
   await sidecar.report((pod) => pod.sidecarStarted().running());
-  await until('it expires', () => sidecar.printed.includes('has expired'));
+  await until('the leader has asked', async () =>
+    /token-renewal/.test((await get('/status.json')).text),
+  );
 
   const { code, printed } = await run(['--url', url]);
   assert.equal(code, 0);

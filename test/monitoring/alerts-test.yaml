@@ -326,3 +326,36 @@ tests:
             exp_annotations:
               summary: 'Some pod tokens cannot be kept alive: no-period'
               description: The leader's log names each pod, and says what to do.
+
+  - name: secrets are not current, and the leader changes
+    interval: 15s
+    input_series:
+      - { series: 'kubernetesvault_pods_with_stale_secrets{instance="a",reason="expired",impact="broken"}', values: '2x15 stale' }
+      - { series: 'kubernetesvault_pods_with_stale_secrets{instance="b",reason="expired",impact="broken"}', values: '_x18 2x21 stale' }
+      - { series: 'kubernetesvault_pods_with_stale_secrets{instance="b",reason="denied",impact="at-risk"}', values: '7x39 stale' }
+      - { series: 'kubernetesvault_pods_with_stale_secrets{instance="b",reason="variable-outdated",impact="notice"}', values: 9x60 }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: KubernetesVaultSecretsBroken }
+      - eval_time: 270s
+        alertname: KubernetesVaultSecretsBroken
+        exp_alerts:
+          - exp_labels: { severity: critical, reason: expired }
+            exp_annotations:
+              summary: 'Running pods hold a secret that no longer works: 2 (expired)'
+              description: >-
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods
+                and secrets, and what to do.
+      - { eval_time: 4m, alertname: KubernetesVaultSecretsAtRisk }
+      - eval_time: 6m
+        alertname: KubernetesVaultSecretsAtRisk
+        exp_alerts:
+          - exp_labels: { severity: warning, reason: denied }
+            exp_annotations:
+              summary: 'Running pods have a secret that is not kept current: 7 (denied)'
+              description: >-
+                The secret may still work, but it will expire or has been replaced in Vault.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods
+                and secrets, and what to do.
+      # Only the notices are left.
+      - { eval_time: 14m, alertname: KubernetesVaultSecretsBroken }
+      - { eval_time: 14m, alertname: KubernetesVaultSecretsAtRisk }

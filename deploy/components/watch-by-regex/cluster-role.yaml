@@ -1,4 +1,4 @@
-# Lets the controllers watch pods and write Events in all namespaces.
+# Lets the controllers watch pods, and read and write Events, in all namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -13,6 +13,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # Optional: without it, the leader of a large cluster needs longer to notice that a pod's secret is not current.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -1,4 +1,6 @@
 import { formatDuration } from '../../base/duration.ts';
+import { eligibilityOptions } from '../../delivery/eligibility.ts';
+import { decodeWatchedPod } from '../../freshness/running-pod.ts';
 import {
   createPodsApi,
   followPods,
@@ -8,7 +10,6 @@ import {
 } from '../../kube/follow-pods.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
 import { Readiness } from '../../telemetry/health.ts';
-import { decodeClaimingPod } from '../../tokens/claim.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** Ready when all pods have been listed and are being watched. */
@@ -26,7 +27,8 @@ export function watchPods(
 ): Disposable {
   const { settings, kube, clock, random } = context;
   const { watch, podSelector } = settings.kubernetes;
-  const decode = settings.tokens.keepAlive ? decodeClaimingPod : undefined;
+  const options = eligibilityOptions(settings, context.variables);
+  const decode = (json: unknown) => decodeWatchedPod(json, options);
   const pods = createPodsApi(kube, podScope(watch), podSelector, decode);
   const report = (one: PodWatchReport) => reportPodWatch(context, readiness, one);
   return followPods({ pods, clock, random, sink, report });

@@ -1,21 +1,14 @@
 import { messageOf } from '../../base/errors.ts';
+import type { GetTextOptions } from '../../base/get-text.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import type { DeliveryController } from '../../delivery/delivery-controller.ts';
-import { eligibilityOptions } from '../../delivery/eligibility.ts';
-import type { PushTarget } from '../../delivery/pusher.ts';
 import type { Election } from '../../election/election.ts';
-import { createPodsApi, podScope } from '../../kube/follow-pods.ts';
-import {
-  BEING_SERVED,
-  groupPods,
-  type ListedPod,
-  listWaiting,
-} from '../../status/collect/causes.ts';
+import type { FreshnessMonitor } from '../../freshness/monitor.ts';
+import { groupPods, type ListedPod, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
-import { askSidecar, ExpirySurvey } from '../../status/collect/expiring.ts';
 import type { History } from '../../status/collect/history.ts';
-import type { GetTextOptions } from '../../status/get-text.ts';
+import { listRunning } from '../../status/collect/running.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
 import {
   type ControllerStatus,
@@ -26,8 +19,6 @@ import {
 import type { ReadinessCheck } from '../../telemetry/health.ts';
 import { serve } from '../../telemetry/http-server.ts';
 import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
-import { decodeClaimingPod } from '../../tokens/claim.ts';
-import type { KeepAlive } from '../../tokens/keep-alive.ts';
 import type { ControllerContext } from './controller-context.ts';
 import type { ControllerVault } from './open-vault.ts';
 import type { Roster } from './start-election.ts';
@@ -35,16 +26,12 @@ import type { Roster } from './start-election.ts';
 interface StatusParts extends ControllerContext {
   readonly vault: ControllerVault;
   readonly delivery: DeliveryController;
-  readonly tokens: KeepAlive | undefined;
+  readonly freshness: FreshnessMonitor;
   readonly election: Election;
   readonly roster: Roster;
   readonly checks: readonly ReadinessCheck[];
   readonly history: History;
 }
-
-/** While more pods than this are being served, the survey of running pods waits. */
-const BUSY_PODS = 20;
-const NO_SURVEY = { listed: [], checked: null, gap: null };
 
 /** @throws ListenError, unless the port is the default */
 export async function serveStatus(parts: StatusParts): Promise<Disposable> {
@@ -52,10 +39,9 @@ export async function serveStatus(parts: StatusParts): Promise<Disposable> {
   const { port } = settings.status;
   const running = new DisposableStack();
   if (port === 0) return running;
-  // A request to a silent peer or sidecar must not delay the controller's exit.
+  // A request to a silent peer must not delay the controller's exit.
   const { signal } = running.adopt(new AbortController(), (requests) => requests.abort());
-  const asking = { ...parts, signal };
-  const server = statusServer(statusReader(asking, running.use(surveyOf(asking))), (error) =>
+  const server = statusServer(statusReader({ ...parts, signal }), (error) =>
     logger.error({ error }, 'could not serve the status page'),
   );
   try {
@@ -69,8 +55,8 @@ export async function serveStatus(parts: StatusParts): Promise<Disposable> {
   return running;
 }
 
-function statusReader(parts: StatusParts & GetTextOptions, survey: ExpirySurvey): ReadStatus {
-  const { settings, clock, delivery, election, roster, history } = parts;
+function statusReader(parts: StatusParts & GetTextOptions): ReadStatus {
+  const { settings, clock, delivery, freshness, election, roster, history } = parts;
   const healthOf = peerHealth(settings.health.port, parts);
   return async (filterText) => {
     const { pod: source, address } = roster.self;
@@ -80,36 +66,19 @@ function statusReader(parts: StatusParts & GetTextOptions, survey: ExpirySurvey)
     const filter = parseFilter(filterText);
     const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
     delivery.stepDownIfExpired();
-    const waiting = listWaiting(delivery.waitingPods(), clock);
-    const isBusy = waiting.filter(({ cause }) => cause === BEING_SERVED).length > BUSY_PODS;
-    const isLeader = election.leader()?.isUs;
-    if (isLeader) survey.refresh(isBusy);
-    const { listed, ...state } = isLeader ? survey.findings : NO_SURVEY;
+    const running = listRunning(freshness.findings(), election.leader()?.isUs === true);
     return {
       time: timeText(clock.wallClock()),
       source,
       leader: leadership(parts),
       controllers: [ownStatus(parts), ...others],
-      waiting: grouped(waiting),
-      expiring: { ...grouped(listed), ...state },
+      waiting: grouped(listWaiting(delivery.waitingPods(), clock)),
+      expiring: { ...grouped(running.expiring), ...running.survey },
+      stale: grouped(running.stale),
       deliveries: history.deliveries(filter),
       failures: history.failures(filter),
     };
   };
-}
-
-function surveyOf(parts: StatusParts & GetTextOptions): ExpirySurvey {
-  const { settings, kube, clock, tokens } = parts;
-  const { watch, podSelector } = settings.kubernetes;
-  const pods = createPodsApi(kube, podScope(watch), podSelector, decodeClaimingPod);
-  const ask = (sidecar: PushTarget) => askSidecar(sidecar, parts);
-  return new ExpirySurvey({
-    ...eligibilityOptions(settings, parts.variables),
-    tokens,
-    clock,
-    pods,
-    ask,
-  });
 }
 
 function leadership({ election, roster, clock }: StatusParts): Leadership | null {

@@ -4,6 +4,7 @@ import type { ControllerSettings } from '../../config/controller-settings.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
 import { type ReadinessCheck, startHealthServer } from '../../telemetry/health.ts';
 import { type ControllerContext, createControllerContext } from './controller-context.ts';
+import { monitorFreshness } from './monitor-freshness.ts';
 import { openVault } from './open-vault.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
 import { serveMetrics } from './serve-metrics.ts';
@@ -41,21 +42,21 @@ export async function startController(
   const reporting = starting.use(startReporting(context));
   const delivery = createDelivery(context, vault, reporting.report);
   const tokens = starting.use(keepTokensAlive(context, vault));
+  const freshness = starting.use(monitorFreshness(context, tokens, reporting.write));
+  const workers = [delivery, tokens, freshness];
   const onTerm = (term: Term) => {
-    delivery.lead(term);
-    tokens?.lead(term);
+    for (const worker of workers) worker?.lead(term);
   };
   const { election, roster } = starting.use(await startElection({ ...context, onTerm }));
   const pods = podReadiness();
   const podsCheck = { name: 'pods', state: () => pods.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
   starting.use(await serveHealth(settings.health.port, checks, logger));
-  const shown = { vault, delivery, tokens, election, roster, checks, history: reporting.history };
-  starting.use(await serveStatus({ ...context, ...shown }));
+  const shown = { vault, delivery, freshness, election, roster, checks };
+  starting.use(await serveStatus({ ...context, ...shown, history: reporting.history }));
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {
-    delivery.take(event);
-    tokens?.take(event);
+    for (const worker of workers) worker?.take(event);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
   starting.use(watchPods(context, pods, onPodEvent));

@@ -6,6 +6,7 @@ import { httpsPusher } from '../../delivery/pusher.ts';
 import { noticeOf } from '../../delivery/reporters/event-reporter.ts';
 import { logDeliveryReport } from '../../delivery/reporters/log-reporter.ts';
 import { deliveryCounter, measureWaiting } from '../../delivery/reporters/metrics-reporter.ts';
+import type { PodNotice } from '../../kube/events/events-api.ts';
 import { EventRecorder } from '../../kube/events/recorder.ts';
 import { History } from '../../status/collect/history.ts';
 import { vaultAccessors } from '../../tokens/accessors.ts';
@@ -59,6 +60,8 @@ export function keepTokensAlive(
 
 interface Reporting extends Disposable {
   readonly report: (report: DeliveryReport) => void;
+  /** For an Event that is not about a delivery. */
+  readonly write: (notice: PodNotice) => void;
   readonly history: History;
   /** Resolves when all Events are written, or after `withinMs`. */
   finish(withinMs: number): Promise<void>;
@@ -82,6 +85,7 @@ export function startReporting(context: ControllerContext): Reporting {
       events.write(notice);
       history.record(report, notice);
     },
+    write: (notice) => events.write(notice),
     finish: (withinMs) => events.finish(withinMs),
     [Symbol.dispose]: () => events.stop(),
   };

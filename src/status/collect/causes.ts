@@ -14,7 +14,14 @@ import {
   explainInitFailure,
   explainReason,
 } from '../../delivery/reporters/explain.ts';
-import { type PodGroup, type PodGroups, type PodName, type Severity, timeText } from '../status.ts';
+import {
+  type PodGroup,
+  type PodGroups,
+  type PodName,
+  SEVERITY_RANK,
+  type Severity,
+  timeText,
+} from '../status.ts';
 
 export interface Cause extends Explanation {
   readonly reason: string;
@@ -32,7 +39,6 @@ export interface ListedPod {
 
 const MOST_GROUPS = 12;
 const MOST_PODS_IN_GROUP = 50;
-const RANK: Readonly<Record<Severity, number>> = { problem: 0, warning: 1, notice: 2 };
 
 /** The size of the result does not depend on the number of pods. */
 export function groupPods(listed: readonly ListedPod[]): PodGroups {
@@ -40,10 +46,15 @@ export function groupPods(listed: readonly ListedPod[]): PodGroups {
   const byCause = Map.groupBy(byTime, ({ cause }) => `${cause.reason} ${cause.about ?? ''}`.trim());
   const groups = [...byCause]
     .flatMap(([id, members]) => groupOf(id, members) ?? [])
-    .sort((a, b) => RANK[a.severity] - RANK[b.severity] || b.count - a.count);
+    .sort((a, b) => SEVERITY_RANK[a.severity] - SEVERITY_RANK[b.severity] || b.count - a.count);
   const omittedGroups = groups.splice(MOST_GROUPS).length;
-  const problems = listed.filter(({ cause }) => cause.severity === 'problem').length;
-  return { count: listed.length, problems, groups, omittedGroups };
+  const problems = countPods(listed.filter(({ cause }) => cause.severity === 'problem'));
+  return { count: countPods(listed), problems, groups, omittedGroups };
+}
+
+/** A running pod can be listed for several causes. */
+function countPods(listed: readonly ListedPod[]): number {
+  return new Set(listed.map(({ pod }) => pod)).size;
 }
 
 function groupOf(id: string, members: readonly ListedPod[]): PodGroup | undefined {
@@ -60,7 +71,7 @@ export function podNameOf({ namespace, name, approle = '' }: PodRef): PodName {
   return { namespace, name, role: sanitize(approle) };
 }
 
-export const BEING_SERVED: Cause = {
+const BEING_SERVED: Cause = {
   reason: 'in-progress',
   severity: 'notice',
   message: 'the credential is on its way',

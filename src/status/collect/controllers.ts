@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
+import { type GetTextOptions, getText } from '../../base/get-text.ts';
 import { hostPort } from '../../base/ip.ts';
 import { parseCertificates } from '../../base/pem.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Peer } from '../../kube/peers.ts';
-import { type GetTextOptions, getText } from '../get-text.ts';
 import { type ControllerStatus, type OwnCredential, timeText, unreachable } from '../status.ts';
 
 const FRESH_MS = 2_000;

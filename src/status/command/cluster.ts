@@ -1,8 +1,8 @@
 import { type Clock, pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
+import { getText } from '../../base/get-text.ts';
 import { fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { getText } from '../get-text.ts';
 import type { ReadStatus } from '../server.ts';
 import {
   type DeliveredPod,

@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import * as say from '../describe.ts';
-import type { ControllerStatus, PodGroups, Status } from '../status.ts';
+import type { ControllerStatus, Status } from '../status.ts';
 
 const COLOURS = { ok: 'green', notice: 'gray', warning: 'yellow', problem: 'red' } as const;
 const PODS_IN_GROUP = 3;
@@ -13,7 +13,7 @@ export function renderStatus(
   status: Status,
   view: { isFiltered: boolean; colours: boolean },
 ): string {
-  const { waiting, expiring, failures, controllers, time } = status;
+  const { expiring, failures, controllers, time } = status;
   const paint = (style: Parameters<typeof styleText>[0], text: string) =>
     view.colours ? styleText(style, text, { validateStream: false }) : text;
   const render = (line: NonNullable<Line>) =>
@@ -21,8 +21,11 @@ export function renderStatus(
       ? `  ${printable(line)}`
       : `${paint(COLOURS[line.severity], say.MARKS[line.severity])} ${printable(line.text)}`;
   const sections: Record<string, Line[]> = {
-    'Waiting pods': groupLines(waiting, (since) => say.waitingFor(since, time)),
-    'Expiring in pods': [...groupLines(expiring, (end) => say.timeLeft(end, time)), expiring.gap],
+    'Waiting pods': groupLines(say.waitingGroups(status), { advisesOnNotices: false }),
+    'Running pods': [
+      ...groupLines(say.runningGroups(status), { advisesOnNotices: true }),
+      expiring.gap,
+    ],
     Controllers: controllers.flatMap((one) => controllerLines(one, status)),
     Deliveries: [say.deliveryTimes(status.deliveries)],
     [say.failuresTitle(status)]: failures.flatMap((row) => [
@@ -37,10 +40,13 @@ export function renderStatus(
   return `${[render(say.headline(status, view.isFiltered)), ...blocks].join('\n\n')}\n`;
 }
 
-function groupLines(all: PodGroups, when: (time: string) => string): Line[] {
-  const lines = all.groups.flatMap(({ severity, count, message, remedy, pods }): Line[] => [
+function groupLines(
+  all: say.ShownGroups,
+  { advisesOnNotices }: { advisesOnNotices: boolean },
+): Line[] {
+  const lines = all.groups.flatMap(({ severity, count, message, remedy, pods, when }): Line[] => [
     { severity, text: `${say.counted(count, 'pod')}: ${message}` },
-    severity === 'notice' ? undefined : `→ ${remedy}`,
+    severity === 'notice' && !advisesOnNotices ? undefined : `→ ${remedy}`,
     ...pods
       .slice(0, PODS_IN_GROUP)
       .map((pod) => `  ${pod.namespace}/${pod.name}, role ${pod.role}, ${when(pod.time)}`),

@@ -1,15 +1,12 @@
 import type { ComponentChildren, VNode } from 'preact';
 import * as say from '../describe.ts';
-import type { ControllerStatus, PodGroup, PodGroups, Status } from '../status.ts';
+import type { ControllerStatus, Status } from '../status.ts';
 
 const PODS_AT_FIRST = 3;
 
 export interface StatusProps {
   readonly status: Status;
 }
-
-/** Describes the time of a pod in a group. */
-type When = (time: string) => string;
 
 /** `note` stands beside the title, so that a section with nothing to show takes one line. */
 export function Section(props: {
@@ -58,50 +55,51 @@ export function Table({
 }
 
 /** Pods that are just starting come and go. As cards, they would make the page jump. */
-export function Waiting({ status: { waiting, time } }: StatusProps): VNode {
+export function Waiting({ status }: StatusProps): VNode {
+  const waiting = say.waitingGroups(status);
   const starting = waiting.groups.filter(({ severity }) => severity === 'notice');
   const stuck = waiting.groups.filter(({ severity }) => severity !== 'notice');
-  const count = waiting.count - waiting.problems;
-  const when: When = (since) => say.waitingFor(since, time);
+  const count = status.waiting.count - status.waiting.problems;
   return (
     <Section title="Waiting pods">
-      <Groups all={{ ...waiting, groups: stuck }} when={when} />
+      <Groups all={{ ...waiting, groups: stuck }} />
       <details>
         <summary>Starting normally: {say.counted(count, 'pod')}</summary>
         {starting.map((group) => (
-          <Group key={group.id} group={group} when={when} />
+          <Group key={group.id} group={group} advice="If this lasts:" />
         ))}
       </details>
     </Section>
   );
 }
 
-export function Expiring({ status: { expiring, time } }: StatusProps): VNode {
-  const { gap, checked, count } = expiring;
-  const age = checked && `Checked ${say.between(checked, time)} ago.`;
+export function Running({ status }: StatusProps): VNode {
+  const { gap, checked } = status.expiring;
+  const running = say.runningGroups(status);
+  const age = checked && `Checked within the last ${say.between(checked, status.time)}.`;
   return (
     <Section
-      title="Expiring in pods"
-      note={gap ?? (count === 0 ? `No secret or token expires soon. ${age}` : age)}
+      title="Running pods"
+      note={gap ?? (running.groups.length === 0 ? `All secrets are current. ${age}` : age)}
     >
-      <Groups all={expiring} when={(end) => say.timeLeft(end, time)} />
+      <Groups all={running} />
     </Section>
   );
 }
 
-function Groups({ all, when }: { all: PodGroups; when: When }): VNode {
+function Groups({ all }: { all: say.ShownGroups }): VNode {
   return (
     <>
       {all.groups.map((group) => (
-        <Group key={group.id} group={group} when={when} />
+        <Group key={group.id} group={group} advice="What to do:" />
       ))}
       <p class="quiet">{say.omitted(all)}</p>
     </>
   );
 }
 
-function Group({ group, when }: { group: PodGroup; when: When }): VNode {
-  const { severity, message, remedy, count, pods } = group;
+function Group({ group, advice }: { group: say.ShownGroup; advice: string }): VNode {
+  const { severity, remedy, count, pods, when } = group;
   const items = pods.map(({ namespace, name, role, time }) => (
     <li key={`${namespace}/${name}`}>
       <code>{`${namespace}/${name}`}</code>{' '}
@@ -111,10 +109,10 @@ function Group({ group, when }: { group: PodGroup; when: When }): VNode {
   return (
     <article class={`card group ${severity}`}>
       <h3>
-        <span class="badge">{say.counted(count, 'pod')}</span> {say.sentence(message)}
+        <span class="badge">{say.counted(count, 'pod')}</span> {say.titleOf(group)}
       </h3>
       <p>
-        <strong>{severity === 'notice' ? 'If this lasts:' : 'What to do:'}</strong> {remedy}
+        <strong>{advice}</strong> {remedy}
       </p>
       <ul>{items.slice(0, PODS_AT_FIRST)}</ul>
       {count > PODS_AT_FIRST && (

@@ -5,6 +5,7 @@ export interface Metrics {
   readonly delivery: ReturnType<typeof deliveryCounts> & ReturnType<typeof waitMetrics>;
   readonly credentials: ReturnType<typeof credentialMetrics>;
   readonly tokens: ReturnType<typeof tokenMetrics>;
+  readonly secrets: ReturnType<typeof secretMetrics>;
   readonly cluster: ReturnType<typeof clusterMetrics>;
   readonly election: ReturnType<typeof electionMetrics>;
   readonly all: readonly Metric[];
@@ -28,6 +29,7 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
     delivery: { ...deliveryCounts(kit), ...waitMetrics(kit) },
     credentials: credentialMetrics(kit),
     tokens: tokenMetrics(kit),
+    secrets: secretMetrics(kit),
     cluster: clusterMetrics(kit),
     election: electionMetrics(kit),
   };
@@ -163,6 +165,21 @@ function tokenMetrics({ counter, gauge }: MetricKit) {
     atRisk: gauge('pod_tokens_at_risk', 'Pod tokens that the leader cannot keep alive or revoke', [
       'reason',
     ]),
+  };
+}
+
+/** Metrics of the secrets of running pods. Only the leader has samples. */
+function secretMetrics({ gauge, unknownGauge }: MetricKit) {
+  return {
+    troubled: gauge(
+      'pods_with_stale_secrets',
+      'Running pods with a secret that is not kept current. broken: it no longer works; at-risk: it may still work; notice: all works as the pod is set up',
+      ['reason', 'impact'],
+    ),
+    unchecked: unknownGauge(
+      'pods_unchecked',
+      'Running pods whose secrets the leader cannot check, usually because of an older init image or a network policy',
+    ),
   };
 }
 

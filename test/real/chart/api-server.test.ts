@@ -41,6 +41,7 @@ function get(path: string): Promise<KubeObject> {
 const RIGHTS = [
   { verb: 'watch', resource: 'pods', namespace: 'shop', one: true, many: true },
   { verb: 'patch', resource: 'events', namespace: 'shop', one: true, many: true },
+  { verb: 'watch', resource: 'events', namespace: 'shop', one: true, many: true },
   { verb: 'watch', resource: 'pods', namespace: 'default', one: false, many: true },
   { verb: 'get', resource: 'secrets', namespace, one: false, many: false },
   { verb: 'create', resource: 'pods', namespace: 'shop', one: false, many: false },

@@ -73,6 +73,11 @@ for (const [right, answer, says] of [
   [LIST, ALLOWED, /^ok kubernetes\.rights list pods: allowed in namespace shop/],
   [LIST, DENIED, /^failed .* → grant a Role in namespace shop .*\[pods\], verbs: \[list\]\}/],
   [CREATE_EVENTS, DENIED, /^warning .* in all namespaces: no Events .* → grant a ClusterRole/],
+  [
+    rightTo('watch', 'events'),
+    DENIED,
+    /^warning .* needs longer to notice .*\[events\], verbs: \[watch\]/,
+  ],
   [PATCH_LEASES, DENIED, /^failed .* namespace kv with \{apiGroups: \["coordination\.k8s\.io"\]/],
   [WATCH_SLICES, DENIED, /^warning .* the controllers use Endpoints .*\["discovery\.k8s\.io"\]/],
   [LIST, { status: { allowed: false, evaluationError: 'broken' } }, /^warning .* cannot find out/],

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
+import { askSidecar } from '../../../src/freshness/ask-sidecar.ts';
 import { peerHealth } from '../../../src/status/collect/controllers.ts';
-import { askSidecar } from '../../../src/status/collect/expiring.ts';
 import { clusterStatus } from '../../../src/status/command/cluster.ts';
 import { renderStatus } from '../../../src/status/command/terminal.ts';
 import { type Status, unreachable } from '../../../src/status/status.ts';

@@ -30,6 +30,8 @@ test('problems arrive unchanged, from the port and from the termination message'
   assert.deepEqual(parseExpiry(JSON.stringify({ problems })).problems, problems);
   const token = { accessor: 'a', ttlSeconds: 60, secretTtlSeconds: 5, use: 'leases' } as const;
   assert.deepEqual(parseToken(encodeToken({ ...token, problems })), { ...token, problems });
+  const expiring = ['DB_USER', 'tls.key'];
+  assert.deepEqual(parseToken(encodeToken({ ...token, expiring })), { ...token, expiring });
 });
 
 test('every problem of a pod with many long names fits into one answer, which counts the rest', () => {

@@ -153,6 +153,30 @@ groups:
           description: >-
             The leader's log names each pod, and says what to do.
 
+      # A new leader needs a moment to find the pods again, and max_over_time bridges that.
+      - alert: KubernetesVaultSecretsBroken
+        expr: max by (reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[1m])) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Running pods hold a secret that no longer works: {{ $value }} ({{ $labels.reason }})'
+          description: >-
+            `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods and
+            secrets, and what to do.
+
+      - alert: KubernetesVaultSecretsAtRisk
+        expr: max by (reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Running pods have a secret that is not kept current: {{ $value }} ({{ $labels.reason }})'
+          description: >-
+            The secret may still work, but it will expire or has been replaced in Vault.
+            `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods and
+            secrets, and what to do.
+
       - alert: KubernetesVaultCertificateExpiring
         expr: |
           (kubernetesvault_metrics_certificate_not_after_timestamp_seconds - time())

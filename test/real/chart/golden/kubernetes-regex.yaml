@@ -239,6 +239,10 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [create, patch]
+  # Without it, the leader of a large cluster needs longer to notice that a pod's secret is not current.
+  - apiGroups: ['']
+    resources: [events]
+    verbs: [list, watch]
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 apiVersion: rbac.authorization.k8s.io/v1

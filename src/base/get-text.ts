@@ -1,9 +1,9 @@
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import type { ConnectionOptions } from 'node:tls';
-import type { Clock } from '../base/clock.ts';
-import { failedConnection, LateError } from '../base/connection-problem.ts';
-import { readHead } from '../base/read-head.ts';
+import type { Clock } from './clock.ts';
+import { failedConnection, LateError } from './connection-problem.ts';
+import { readHead } from './read-head.ts';
 
 const DEADLINE_MS = 5_000;
 

@@ -1,0 +1,29 @@
+import { askSidecar } from '../../freshness/ask-sidecar.ts';
+import { measureFreshness } from '../../freshness/measure.ts';
+import { FreshnessMonitor } from '../../freshness/monitor.ts';
+import { followProbeWarnings } from '../../freshness/probe-warnings.ts';
+import type { TokenOutlooks } from '../../freshness/troubles.ts';
+import type { PodNotice } from '../../kube/events/events-api.ts';
+import { podScope } from '../../kube/follow-pods.ts';
+import type { ControllerContext } from './controller-context.ts';
+
+/** Tells what keeps the secrets of running pods from being current, while this controller leads. */
+export function monitorFreshness(
+  context: ControllerContext,
+  tokens: TokenOutlooks,
+  write: (notice: PodNotice) => void,
+): FreshnessMonitor {
+  const { settings, clock, logger, metrics } = context;
+  const scope = podScope(settings.kubernetes.watch);
+  const monitor = new FreshnessMonitor({
+    clock,
+    logger,
+    tokens,
+    write,
+    ask: (sidecar, signal) => askSidecar(sidecar, { clock, signal }),
+    followWarnings: (onWarning, signal) =>
+      followProbeWarnings({ ...context, scope }, onWarning, signal),
+  });
+  measureFreshness(metrics, monitor);
+  return monitor;
+}

@@ -1,0 +1,50 @@
+import { askSidecar } from '../freshness/ask-sidecar.ts';
+import { runningPodOf } from '../freshness/running-pod.ts';
+import { type Trouble, troublesOfSidecar, troublesWithoutSidecar } from '../freshness/troubles.ts';
+import type { DoctorParts } from './doctor-parts.ts';
+import { about, type Finding } from './finding.ts';
+import type { FoundPod } from './pod-steps.ts';
+
+export interface SecretsParts extends Pick<DoctorParts, 'eligibility' | 'inPod' | 'clock'> {
+  readonly settings: Pick<DoctorParts['settings'], 'tokens'>;
+}
+
+const CHECK = 'pod.secrets';
+/** The leader's view of the token is not known here. The check `pod.token` asks Vault instead. */
+const KEPT_ALIVE = { outlook: () => undefined };
+
+/** Checks that the secrets of a running pod are current, by the leader's rules. No finding while it has none. */
+export async function examinePodSecrets(
+  { eligibility, settings, inPod, clock }: SecretsParts,
+  { pod: facts, json }: Pick<FoundPod, 'pod' | 'json'>,
+): Promise<Finding[]> {
+  const it = about(CHECK);
+  const pod = runningPodOf(facts, json, eligibility);
+  if (pod === undefined) return [];
+  if (pod === 'unknown') {
+    return [
+      it.skipped('its init image is too old to say, or the controller may not connect to it'),
+    ];
+  }
+  if (pod.kind === 'delivered') {
+    const tokens = settings.tokens.keepAlive ? KEPT_ALIVE : undefined;
+    const troubles = troublesWithoutSidecar(pod, tokens, clock.wallClock());
+    return findingsOf(troubles === 'unknown' ? [] : troubles, 'none of them is known to expire');
+  }
+  if (pod.target === undefined) return [];
+  const answer = await askSidecar(pod.target, { clock });
+  if (answer) return findingsOf(troublesOfSidecar(pod, answer), 'the sidecar keeps them current');
+  if (!inPod)
+    return [it.skipped("its sidecar does not answer here; run this in a controller's pod")];
+  const remedy =
+    'update its init image, and check network policies between the controller and the pod';
+  return [it.warning('its sidecar does not answer, so a stale secret raises no alert', remedy)];
+}
+
+function findingsOf(troubles: readonly Trouble[], ifNone: string): Finding[] {
+  if (troubles.length === 0) return [about(CHECK).ok(ifNone)];
+  return troubles.map(({ reason, impact, message, remedy }) => {
+    const { failed, warning } = about(CHECK, reason);
+    return (impact === 'broken' ? failed : warning)(message, remedy);
+  });
+}

@@ -1,0 +1,113 @@
+/** What a controller keeps of a pod that has its credential. There can be tens of thousands, so it is little. */
+
+import { elements, type Fields, fields, text, time } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import { checkEligibility, type EligibilityOptions } from '../delivery/eligibility.ts';
+import type { PushTarget } from '../delivery/pusher.ts';
+import { findByName, hasEnded, type PodFacts } from '../kube/pod-facts.ts';
+import { type ClaimingPod, decodeClaimingPod } from '../tokens/claim.ts';
+import { type DeliveredToken, NO_TOKEN, parseToken } from '../wire/termination.ts';
+
+export interface ServedPod extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
+  /** Sanitised. */
+  readonly role: string;
+}
+
+/** Only a sidecar knows how its renewals are going, so it has to be asked. */
+export interface PodWithSidecar extends ServedPod {
+  readonly kind: 'sidecar';
+  /** Undefined until the sidecar has started, and again while it restarts. */
+  readonly target: PushTarget | undefined;
+  readonly isReady: boolean;
+  readonly restartCount: number;
+  /** The earliest start of the running containers that take variables from the sidecar. Infinity if none runs. */
+  readonly variablesSince: number;
+}
+
+/** Its init container has exited, and left all that can be known in its termination message. */
+export interface PodWithoutSidecar extends ServedPod {
+  readonly kind: 'delivered';
+  readonly token: Omit<DeliveredToken, 'accessor'>;
+  /** Milliseconds since the Unix epoch, by the node's clock. */
+  readonly deliveredAt: number;
+  readonly appRenewsToken: boolean;
+}
+
+export type RunningPod = PodWithSidecar | PodWithoutSidecar;
+
+export interface WatchedPod extends ClaimingPod {
+  /** `unknown`: there is no way to tell how its secrets are. Undefined: it has none that we know of. */
+  readonly running?: RunningPod | 'unknown' | undefined;
+}
+
+/** Like `decodeClaimingPod`, with what the pod shows about its secrets. */
+export function decodeWatchedPod(
+  json: unknown,
+  options: EligibilityOptions,
+): WatchedPod | undefined {
+  const facts = decodeClaimingPod(json);
+  const running = facts && runningPodOf(facts, fields(json), options);
+  return facts && running ? { ...facts, running } : facts;
+}
+
+/** @param json the `v1` Pod */
+export function runningPodOf(
+  facts: ClaimingPod,
+  json: Fields,
+  options: EligibilityOptions,
+): WatchedPod['running'] {
+  const { approle, initContainer, container, uid, namespace, name } = facts;
+  if (!approle || facts.deleting || hasEnded(facts)) return undefined;
+  const spec = findByName(initContainer, fields(json['spec'])['initContainers']);
+  const status = findByName(initContainer, fields(json['status'])['initContainerStatuses']) ?? {};
+  const role = sanitize(approle);
+  if (spec?.['restartPolicy'] === 'Always') {
+    const target = targetOf(facts, options);
+    if (target === 'unknown') return target;
+    const isReady = status['ready'] === true;
+    const restartCount = 'start' in container ? container.start.restartCount : 0;
+    const variablesSince = variablesStart(json, spec);
+    const kind = 'sidecar';
+    return { kind, uid, namespace, name, role, target, isReady, restartCount, variablesSince };
+  }
+  const { message, finishedAt } = fields(fields(status['state'])['terminated']);
+  if (container.kind !== 'ended' || container.exitCode !== 0 || message === NO_TOKEN) return;
+  const [delivered, deliveredAt] = [parseToken(text(message) ?? ''), time(finishedAt)];
+  if (delivered === undefined || deliveredAt === undefined) return 'unknown';
+  // The accessor is a slice of the message, and would keep all of it in memory.
+  const { accessor: _accessor, ...token } = delivered;
+  const appRenewsToken = facts.claim === 'opted-out';
+  return { kind: 'delivered', uid, namespace, name, role, token, deliveredAt, appRenewsToken };
+}
+
+/** The controller connects only to pods that it would push to if their sidecar were waiting. */
+function targetOf(
+  facts: PodFacts,
+  options: EligibilityOptions,
+): PushTarget | 'unknown' | undefined {
+  const { container } = facts;
+  if (container.kind !== 'running' || !container.sidecarStarted) return undefined;
+  const waiting = { ...facts, container: { ...container, sidecarStarted: false } };
+  const found = checkEligibility(waiting, options);
+  return found.kind === 'eligible' ? { ip: found.pod.ip, port: found.pod.port } : 'unknown';
+}
+
+/** If no container has a `fileKeyRef` to the sidecar's volume, any of the app's may load the variables itself. */
+function variablesStart(json: Fields, sidecar: Fields): number {
+  const [spec, status] = [fields(json['spec']), fields(json['status'])];
+  const volumes = elements(sidecar['volumeMounts']).map((mount) => fields(mount)['name']);
+  const isOurs = (variable: unknown) => {
+    const { volumeName } = fields(fields(fields(variable)['valueFrom'])['fileKeyRef']);
+    return volumeName !== undefined && volumes.includes(volumeName);
+  };
+  const apps = elements(spec['containers']).map(fields);
+  const takers = [...elements(spec['initContainers']).map(fields), ...apps].filter(({ env }) =>
+    elements(env).some(isOurs),
+  );
+  const statuses = [status['initContainerStatuses'], status['containerStatuses']].flatMap(elements);
+  const starts = (takers.length > 0 ? takers : apps).map(({ name }) => {
+    const { running } = fields(findByName(text(name), statuses)?.['state']);
+    return time(fields(running)['startedAt']) ?? Infinity;
+  });
+  return Math.min(...starts);
+}

@@ -1,0 +1,48 @@
+/** The findings about running pods, as the status shows them. */
+import type { Findings } from '../../freshness/checks.ts';
+import type { Impact } from '../../freshness/troubles.ts';
+import { counted } from '../describe.ts';
+import { type Severity, type SurveyState, timeText } from '../status.ts';
+import type { ListedPod } from './causes.ts';
+
+const SEVERITY: Readonly<Record<Impact, Severity>> = {
+  broken: 'problem',
+  'at-risk': 'warning',
+  notice: 'notice',
+};
+
+interface RunningPods {
+  readonly expiring: readonly ListedPod[];
+  readonly stale: readonly ListedPod[];
+  readonly survey: SurveyState;
+}
+
+/** @param findings undefined on a standby, and on a leader that is still listing pods */
+export function listRunning(findings: Findings | undefined, isLeader: boolean): RunningPods {
+  const [expiring, stale]: [ListedPod[], ListedPod[]] = [[], []];
+  if (findings === undefined) {
+    const gap = isLeader ? 'Checking the running pods…' : null;
+    return { expiring, stale, survey: { checked: null, gap } };
+  }
+  for (const { pod, troubles } of findings.troubled) {
+    const { namespace, name, role } = pod;
+    const podName = { namespace, name, role };
+    for (const { reason, impact, names, message, remedy, time, isOverdue } of troubles) {
+      // An overdue renewal counts as a problem before the end, unless the app may take care of it.
+      const isProblem = isOverdue && reason !== 'token-not-renewed';
+      const severity = isProblem ? 'problem' : SEVERITY[impact];
+      const cause = { reason, severity, about: names, message, remedy };
+      (isOverdue ? expiring : stale).push({ pod: podName, cause, time });
+    }
+  }
+  return { expiring, stale, survey: surveyOf(findings) };
+}
+
+function surveyOf({ checkedAt, unasked, unchecked }: Findings): SurveyState {
+  if (checkedAt === undefined) {
+    const gap = `Checking the running pods: ${counted(unasked, 'sidecar')} to go…`;
+    return { checked: null, gap };
+  }
+  const gap = `${counted(unchecked, 'pod')} could not be checked. The usual causes are an older init image and a network policy.`;
+  return { checked: timeText(checkedAt), gap: unchecked > 0 ? gap : null };
+}

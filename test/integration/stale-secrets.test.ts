@@ -1,0 +1,182 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync } from 'node:fs';
+import { test } from 'node:test';
+import type { Status } from '../../src/status/status.ts';
+import { PROBE_WARNING_STATUS } from '../../src/wire/secret-problem.ts';
+import { post } from '../support/init/post.ts';
+import { assertFinds, examined } from '../support/installation/doctor.ts';
+import { type Image, initProcess } from '../support/installation/image.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
+import type { Pod } from '../support/installation/pod.ts';
+import { statusCommand } from '../support/installation/status.ts';
+import { Program } from '../support/program.ts';
+import { freePort } from '../support/real/process/free-port.ts';
+import { readSamples, sampleOf } from '../support/telemetry/read-metrics.ts';
+import { until } from '../support/until.ts';
+
+const home = await sharedInstallation({ roles: ['web', 'restarts'] });
+const { vault, plane } = home.servers;
+const port = await freePort();
+const url = `http://127.0.0.1:${port}`;
+const controller = await home.controller({ status: { port } });
+
+const EVENTS = '/api/v1/namespaces/shop/events';
+const allow = (...paths: string[]) => {
+  const policy = paths.map((path) => `path "${path}" { capabilities = ["read", "update"] }`);
+  return vault.request('PUT', 'sys/policies/acl/shop', { policy: policy.join('\n') });
+};
+await vault.request('POST', 'sys/mounts/shop', { type: 'kv', options: { version: '1' } });
+await vault.request('POST', 'shop/db', { password: 'correct-horse' });
+await vault.request('POST', 'auth/approle/role/web', { token_policies: 'default,shop' });
+
+/** As `TYPE REASON MESSAGE`. */
+async function eventsOf(pod: Pod): Promise<string[]> {
+  type List = { items: { type: string; reason: string; message: string }[] };
+  const path = `${EVENTS}?fieldSelector=involvedObject.uid=${pod.uid}`;
+  const { items } = await plane.request<List>('GET', path);
+  return items.map(({ type, reason, message }) => `${type} ${reason} ${message}`);
+}
+
+function eventOf(pod: Pod, text: RegExp): Promise<string> {
+  const find = async () => (await eventsOf(pod)).find((event) => text.test(event));
+  return until(`${pod.name} has an Event ${text}`, find, 20_000);
+}
+
+const scraped = async () => await (await fetch(home.endpoints.metrics)).text();
+const status = async () => (await (await fetch(`${url}/status.json`)).json()) as Status;
+const probe = ({ ip }: Pod) =>
+  post({ host: ip, port: home.initPort, path: '/readyz', method: 'GET' });
+const answers = (pod: Pod, wanted: number) =>
+  until(`the probe is answered with ${wanted}`, () =>
+    probe(pod).then((reply) => reply.status === wanted && reply),
+  );
+
+async function sidecarPod(
+  role: string,
+  variables: object,
+  image: Image = initProcess,
+): Promise<Pod> {
+  const environment = { KEEP_RENEWING: 'true', ...variables };
+  const pod = await home.pod({ role, image, environment, but: (one) => one.nativeSidecar() });
+  await answers(pod, 200);
+  await pod.report((one) => one.sidecarStarted().running());
+  await eventOf(pod, /VaultSecretDelivered/);
+  return pod;
+}
+
+test('a secret that Vault begins to deny is named in an Event, the metric, the status and by the doctor', async () => {
+  await allow('shop/db');
+  const pod = await sidecarPod('web', {
+    VAULT_SECRETS: 'db = shop/db#password',
+    SECRETS_REFRESH: '1s',
+  });
+  const doctor = () => examined(home, { args: ['pod', pod.name] });
+  assertFinds((await doctor()).findings, /^ok pod\.secrets/);
+  // The leader's next round is then 30 s away, so only the kubelet's Event can bring it back in time.
+  await until('the leader has asked', async () => {
+    const { time, expiring } = await status();
+    return expiring.checked !== null && expiring.checked < time;
+  });
+
+  await allow('shop/other');
+  const { body } = await answers(pod, PROBE_WARNING_STATUS);
+  await plane.request('POST', EVENTS, {
+    metadata: { name: 'of-the-kubelet' },
+    involvedObject: { kind: 'Pod', namespace: 'shop', name: pod.name.split('/')[1], uid: pod.uid },
+    type: 'Warning',
+    reason: 'ProbeWarning',
+    message: `Readiness probe warning: Probe terminated redirects, Response body: ${body}`,
+  });
+  const event = await eventOf(
+    pod,
+    /^Warning VaultSecretStale db: Vault denies .*: correct the policy/,
+  );
+  const labels = { reason: 'denied', impact: 'at-risk' };
+  assert.equal(sampleOf(await scraped(), 'pods_with_stale_secrets', labels), 1);
+  assertFinds((await doctor()).findings, /^warning pod\.secrets denied: db: Vault denies/);
+  const command = statusCommand(['--url', url]);
+  await command.ended;
+  assert.match(
+    command.printed,
+    /^! .* not kept current\n.*! 1 pod: db: Vault denies .*→ correct.*role web, for \d/s,
+  );
+  assert.doesNotMatch(event + command.printed, /correct-horse|shop\/db/);
+
+  await home.users.remove(pod.builder);
+  await until('the sample is gone', async () =>
+    readSamples(await scraped()).every(({ name }) => !name.includes('stale')),
+  );
+});
+
+test('a pod without a sidecar is told at its start which secret expires, and again when it has', async () => {
+  await allow('auth/token/create');
+  const pod = await home.servedPod({
+    environment: { VAULT_SECRETS: 'child.json = auth/token/create ttl=10m' },
+  });
+  const reportEnd = (minutesAgo: number) => {
+    const finishedAt = new Date(Date.now() - minutesAgo * 60_000).toISOString();
+    const status = JSON.parse(JSON.stringify(pod.builder.build().status), (key, value) =>
+      key === 'finishedAt' ? finishedAt : value,
+    );
+    const path = `/api/v1/namespaces/${pod.name.replace('/', '/pods/')}/status`;
+    return plane.request('PATCH', path, { status }, 'application/merge-patch+json');
+  };
+  await reportEnd(0);
+  await eventOf(pod, /^Warning VaultSecretStale child\.json: a secret expires at .*vault-renew/);
+  await reportEnd(11);
+  await eventOf(pod, /^Warning VaultSecretStale child\.json: a secret expired at/);
+  const { code, findings } = await examined(home, { args: ['pod', pod.name] });
+  assertFinds(findings, /^failed pod\.secrets secret-not-renewed: child\.json/);
+  assert.equal(code, 1);
+});
+
+for (const [how, isPushed] of [
+  ['finds its app running', false],
+  ['answers a push with done', true],
+] as const) {
+  test(`a restarted sidecar that goes on with its token and ${how} causes no warning, and leaves no secret_id`, async () => {
+    const runs: Program[] = [];
+    // The test reports the restart itself, as a kubelet does that misses the moment in between.
+    const image: Image = (place, printed) => {
+      const program = initProcess(place, printed);
+      if (program instanceof Program) runs.push(program);
+      return { ended: new Promise(() => {}) };
+    };
+    const pod = await sidecarPod(
+      'restarts',
+      { STATE_PATH: mkdtempSync(home.file('state-')) },
+      image,
+    );
+    const { accessor } = pod.token();
+    runs[0]?.signal('SIGKILL');
+    await runs[0]?.ended;
+    // Before the app has started, the status does not suggest that the sidecar may have its credential.
+    if (isPushed) await pod.report((one) => one.pending().withInitEnded(137));
+    await pod.start();
+    await answers(pod, 200);
+    if (isPushed) await controller.says({ uid: pod.uid, msg: /the credential is written/ });
+    await pod.report((one) => one.sidecarStarted().running());
+    await until('it no longer waits', async () => (await status()).waiting.count === 0);
+    await until('no secret_id is left', () =>
+      vault.request('LIST', 'auth/approle/role/restarts/secret-id').then(
+        () => false,
+        () => true,
+      ),
+    );
+    assert.equal(pod.token().accessor, accessor);
+    assert.deepEqual(
+      controller
+        .said({ uid: pod.uid })
+        .filter(({ level }) => level === 'warn' || level === 'error'),
+      [],
+    );
+    assert.deepEqual(
+      (await eventsOf(pod)).filter((event) => !event.startsWith('Normal')),
+      [],
+    );
+    assert.equal(
+      sampleOf(await scraped(), 'server_secret_push_failures_total', { approle: 'restarts' }),
+      0,
+    );
+  });
+}

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { measureFreshness } from '../../src/freshness/measure.ts';
+import { FreshnessMonitor } from '../../src/freshness/monitor.ts';
+import { decodeWatchedPod } from '../../src/freshness/running-pod.ts';
+import type { PodNotice } from '../../src/kube/events/events-api.ts';
+import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
+import { parseExpiry } from '../../src/wire/expiry.ts';
+import type { ProblemReason } from '../../src/wire/secret-problem.ts';
+import type { PodJson } from './kube/pod-json.ts';
+import { aPod, PodBuilder } from './kube/pods.ts';
+import { recordedLog } from './telemetry/recorded-log.ts';
+import { microtasksDone, virtualClock } from './virtual-clock.ts';
+
+const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
+const ANYONE = { authorization: undefined, allowLoopback: false };
+
+export const ipOf = (number: number) => `10.1.${number >> 8}.${number & 255}`;
+
+/** The running pod `web-NUMBER`, at `ipOf(number)`. */
+export function aSidecarPod(number: number, namespace = 'shop'): PodBuilder {
+  const pod = aPod({ name: `web-${number}`, namespace })
+    .annotated('web')
+    .withIp(ipOf(number));
+  return pod.nativeSidecar().withInitRunning().sidecarStarted().running();
+}
+
+export function sidecarPods(count: number): PodBuilder[] {
+  return Array.from({ length: count }, (_, number) => aSidecarPod(number));
+}
+
+/** A sidecar's answer to `GET /expiry`. */
+export function saying(reason: ProblemReason, ...names: string[]): string {
+  return JSON.stringify({ problems: [{ reason, names, time: 8e12 }] });
+}
+
+/** A standby's monitor on virtual time, with sidecars in memory. */
+export class FreshnessRig {
+  readonly clock = virtualClock(0, microtasksDone);
+  readonly log = recordedLog(this.clock);
+  readonly notices: PodNotice[] = [];
+  /** The addresses that were asked, in order. */
+  readonly questions: string[] = [];
+  /** What the sidecar at an address answers. Undefined: nothing, until the deadline. */
+  answer: (ip: string) => string | undefined = () => '{}';
+  readonly #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
+  #onWarning = (_uid: string) => {};
+  readonly monitor = new FreshnessMonitor({
+    clock: this.clock,
+    logger: this.log.logger,
+    tokens: undefined,
+    write: (notice) => void this.notices.push(notice),
+    ask: ({ ip }) => {
+      this.questions.push(ip);
+      const body = this.answer(ip);
+      const at = this.clock.wallClock();
+      return new Promise((resolve) => {
+        if (body !== undefined) resolve({ ...parseExpiry(body), at });
+        else this.clock.callAt(this.clock.now() + 5_000, () => resolve(undefined));
+      });
+    },
+    followWarnings: (onWarning) => {
+      this.#onWarning = onWarning;
+      return new Promise(() => {});
+    },
+  });
+
+  constructor(pods: readonly (PodBuilder | PodJson)[]) {
+    measureFreshness(this.#metrics, this.monitor);
+    this.lists(pods);
+  }
+
+  lists(pods: readonly (PodBuilder | PodJson)[]): void {
+    this.monitor.take({ kind: 'sync-started' });
+    for (const pod of pods) this.sees(pod);
+    this.monitor.take({ kind: 'sync-finished' });
+  }
+
+  sees(pod: PodBuilder | PodJson): void {
+    const facts = decodeWatchedPod(pod instanceof PodBuilder ? pod.build() : pod, ANYONE);
+    this.monitor.take({ kind: 'pod', facts: facts ?? assert.fail() });
+  }
+
+  /** The kubelet records the sidecar's warning. */
+  warns(pod: PodBuilder): void {
+    this.#onWarning(pod.build().metadata.uid);
+  }
+
+  leads(): AbortController {
+    const term = new AbortController();
+    this.monitor.lead({ signal: term.signal, isValid: () => !term.signal.aborted });
+    return term;
+  }
+
+  passes = (seconds: number) => this.clock.advanceAsync(seconds * 1_000);
+
+  /** The Events since the last call, as `POD TYPE REASON MESSAGE`. */
+  events(): string[] {
+    const all = this.notices.splice(0);
+    return all.map(({ pod, type, reason, message }) => `${pod.name} ${type} ${reason} ${message}`);
+  }
+
+  /** The samples of both metrics, without the prefix of their names. */
+  async samples(): Promise<string[]> {
+    const lines = (await this.#metrics.expose()).split('\n');
+    return lines.flatMap((line) => /^kubernetesvault_pods_((?:with|unch).*)/.exec(line)?.[1] ?? []);
+  }
+}
