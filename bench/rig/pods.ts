@@ -6,6 +6,8 @@ import { POD_ROLE } from './names.ts';
 export interface BenchPod {
   readonly name: string;
   readonly ip: string;
+  /** Its init container stays, as a native sidecar. */
+  readonly hasSidecar?: boolean;
 }
 
 const INIT_CONTAINER = 'vault-init';
@@ -48,6 +50,7 @@ export function creation(pod: BenchPod, initPort: number): string {
         {
           name: INIT_CONTAINER,
           image: IMAGE,
+          ...(pod.hasSidecar ? { restartPolicy: 'Always' } : {}),
           ...(otherPort ? { ports: [{ containerPort: initPort }] } : {}),
         },
       ],
@@ -63,12 +66,13 @@ export function startedStatus(pod: BenchPod): string {
   return status(pod, 'Pending', init, { ready: false, state: waiting });
 }
 
-/** The status, as a merge patch, of a pod whose init container has ended well and whose app runs. */
+/** The status, as a merge patch, of a pod whose init container has its credential and whose app runs. */
 export function runningStatus(pod: BenchPod): string {
   const times = { startedAt: STARTED_AT, finishedAt: STARTED_AT };
   const terminated = { exitCode: 0, reason: 'Completed', containerID: containerId(pod), ...times };
   const app = { ready: true, started: true, state: { running: { startedAt: STARTED_AT } } };
-  return status(pod, 'Running', { ready: true, started: false, state: { terminated } }, app);
+  const ended = { ready: true, started: false, state: { terminated } };
+  return status(pod, 'Running', pod.hasSidecar ? app : ended, app);
 }
 
 function status(pod: BenchPod, phase: string, init: object, app: object): string {

@@ -1,11 +1,13 @@
 /**
  * Plays all init containers at once: takes pushes on every address of this machine, answers 200 with
- * an empty body as the original's does, and tells its parent who was pushed to, by whom and when.
+ * an empty body as the original's does, and tells its parent who was pushed to, by whom and when. It also
+ * plays healthy sidecars.
  */
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { selfSignedCertificate } from '../../src/init/self-signed-certificate.ts';
+import { EXPIRY_PATH } from '../../src/wire/expiry.ts';
 import { parsePush } from '../../src/wire/push.ts';
 import { monotonicMs } from './monotonic.ts';
 
@@ -13,6 +15,7 @@ import { monotonicMs } from './monotonic.ts';
 export type ReceiverMessage =
   | { readonly kind: 'listening' }
   | { readonly kind: 'failed'; readonly reason: string }
+  | { readonly kind: 'asked' }
   | { readonly kind: 'pushes'; readonly pushes: readonly PushReceived[] };
 
 export interface PushReceived {
@@ -38,6 +41,10 @@ function main(port: number, network: string): void {
     if (pending.push(push) === 1) setTimeout(flush, TELL_EVERY_MS);
   };
   const server = createServer(certificate(), (request, response) => {
+    if (request.url === EXPIRY_PATH) {
+      tell({ kind: 'asked' });
+      return void response.writeHead(200, { connection: 'close' }).end('{}');
+    }
     const { localAddress: ip = '', remoteAddress: by = '' } = request.socket;
     const take = (body: string) => {
       const at = monotonicMs();

@@ -9,6 +9,8 @@ export interface Receiver extends AsyncDisposable {
   readonly died: Promise<never>;
   /** Who is told of every push, until the next one takes over. */
   listen(listener: (push: PushReceived) => void): void;
+  /** How often sidecars have been asked about their secrets so far. */
+  questions(): number;
 }
 
 const PROGRAM = fileURLToPath(new URL('receiver-process.ts', import.meta.url));
@@ -36,11 +38,14 @@ export async function startReceiver(port: number, network = '127.'): Promise<Rec
     throw new Error(`${first.reason}: name another port by --init-port`);
   }
   let listener: ((push: PushReceived) => void) | undefined;
+  let questions = 0;
   child.on('message', (message: ReceiverMessage) => {
+    if (message.kind === 'asked') questions += 1;
     if (message.kind === 'pushes') for (const push of message.pushes) listener?.(push);
   });
   return {
     died,
+    questions: () => questions,
     listen(next) {
       listener = next;
     },

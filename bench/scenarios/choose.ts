@@ -8,6 +8,7 @@ import { keepAlive } from './keep-alive.ts';
 import { onNode } from './node.ts';
 import { peers } from './peers.ts';
 import type { Scenario } from './scenario.ts';
+import { sidecars } from './sidecars.ts';
 import { statusPage } from './status-page.ts';
 import { tokenLife } from './token-life.ts';
 import { trickle } from './trickle.ts';
@@ -50,6 +51,7 @@ function wholeScenarios(): Scenario[] {
       idleSeconds: 30,
       atMost: { cpu: 3, memory: 110 },
     }),
+    sidecars({ count: 10_000, seconds: 60 }),
     statusPage,
     tokenLife,
     keepAlive,
@@ -67,6 +69,7 @@ function quickScenarios(): Scenario[] {
     trickle(30),
     burst(1_000),
     idle({ ...IDLE, runningPods: 500, idleSeconds: 5 }),
+    sidecars({ count: 500, seconds: 10 }),
     statusPage,
     tokenLife,
     keepAlive,

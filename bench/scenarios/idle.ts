@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lab } from '../rig/lab.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
+import type { BenchPod } from '../rig/pods.ts';
 import { forEachAtOnce } from '../rig/pool.ts';
 import { usageOf } from '../rig/process-usage.ts';
 import type { Program } from '../rig/program.ts';
@@ -61,7 +62,7 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
     runSeconds: Math.round(2 + SETTLED_AFTER_MS / 1_000 + idleSeconds),
     async prepare(lab) {
       const rig = await lab.startRig();
-      await fill(rig, lab, runningPods);
+      await fill(rig, lab.pods(runningPods));
       return {
         measure: (subject) => measure(rig, lab, subject, idleSeconds),
         [Symbol.asyncDispose]: () => rig[Symbol.asyncDispose](),
@@ -70,8 +71,8 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
   };
 }
 
-async function fill({ kubelet }: Rig, lab: Lab, count: number): Promise<void> {
-  await forEachAtOnce(lab.pods(count), WRITES_AT_ONCE, async (pod) => {
+export async function fill({ kubelet }: Rig, pods: readonly BenchPod[]): Promise<void> {
+  await forEachAtOnce(pods, WRITES_AT_ONCE, async (pod) => {
     await kubelet.create(pod);
     await kubelet.reportRunning(pod);
   });
@@ -106,7 +107,8 @@ async function settled(program: Program): Promise<void> {
   while ((await rest(program, 1)).cpu > BUSY_MS_PER_SECOND && monotonicMs() < giveUpAt);
 }
 
-async function rest(program: Program, seconds: number) {
+/** The CPU time of the next `seconds`, in milliseconds a second, and the memory after them. */
+export async function rest(program: Program, seconds: number) {
   const [begin, before] = [monotonicMs(), usageOf(program.pid)];
   await Promise.race([sleep(seconds * 1_000, undefined, { ref: false }), program.died]);
   const [end, after] = [monotonicMs(), usageOf(program.pid)];

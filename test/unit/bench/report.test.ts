@@ -41,9 +41,13 @@ test('a complete run has every headline, each from its own scenario, and names i
   );
 });
 
+/** Scenarios that are newer than the last complete run. */
+const NOT_PUBLISHED_YET = ['## Leading 10,000 healthy sidecars'];
+
 test('a complete run writes every section that other pages can link to', () => {
   const titles = (text: string) => text.match(/^## .*/gm)?.toSorted();
-  assert.deepEqual(titles(completeReport()), titles(report));
+  const expected = new Set([...(titles(report) ?? []), ...NOT_PUBLISHED_YET]);
+  assert.deepEqual(titles(completeReport()), [...expected].toSorted());
 });
 
 test('a headline whose row was renamed is an error', () => {
