@@ -1,11 +1,11 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
-import { ask } from '../vault/client/vault-client.ts';
+import { ask, type CallOptions } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { type Engine, parseEngine } from './engine.ts';
 
-/** Short, because secrets can be read without the answer. */
-const LOOKUP_MS = 5_000;
+/** Shorter than usual, because a secret can be read without the answer. */
+const BEFORE_A_READ = { deadlineMs: 5_000 };
 
 type Found = Engine | VaultError | undefined;
 
@@ -20,6 +20,8 @@ export class Mounts {
   readonly #engines = new Map<string, Engine>();
   /** Paths that Vault has been asked about. */
   readonly #asked = new Set<string>();
+  /** Beginnings of paths that have turned out to be no namespace. */
+  readonly #noNamespaces = new Set<string>();
   /** By the first part of their path. */
   readonly #underWay = new Map<string, Promise<Found>>();
   /** An old Vault lacks the endpoint, and a proxy may block it. */
@@ -85,33 +87,33 @@ export class Mounts {
 
   /** From a namespace other than the root, OpenBao names no mount of a child namespace. The child itself does. */
   async #search(path: string, isRequired: boolean): Promise<Found> {
-    const found = await this.#ask('', path);
-    const isLasting = !isVaultError(found) || !isOutage(found);
-    if (isLasting) this.#asked.add(path);
-    if (!isVaultError(found) || !isHidden(found)) {
-      if (isLasting) this.#isBlocked = found === undefined || isVaultError(found);
-      return found;
-    }
+    const options = isRequired ? {} : BEFORE_A_READ;
+    const found = await this.#ask('', path, options);
+    if (isVaultError(found) && isOutage(found)) return found;
+    this.#asked.add(path);
+    this.#isBlocked = isVaultError(found) ? !isHidden(found) : found === undefined;
+    if (!isVaultError(found) || !isHidden(found)) return found;
     // If the first part is no namespace, the request is an ordinary one, and spends a use.
     if (this.#access.login.uses > 0 && !isRequired) return found;
     const parts = path.split(/(?<=\/)/);
     for (let depth = 1; depth < parts.length - 1; depth += 1) {
-      const inChild = await this.#ask(parts.slice(0, depth).join(''), parts.slice(depth).join(''));
+      const namespace = parts.slice(0, depth).join('');
+      if (this.#noNamespaces.has(namespace)) break;
+      const inChild = await this.#ask(namespace, path.slice(namespace.length), options);
       if (!isVaultError(inChild) || isOutage(inChild)) return inChild;
-      if (!isHidden(inChild)) break;
+      if (isHidden(inChild)) continue;
+      // After a 404, the policy allows the path, and the namespace may still be created.
+      if (inChild.kind === 'denied') this.#noNamespaces.add(namespace);
+      break;
     }
     return found;
   }
 
-  async #ask(namespace: string, rest: string): Promise<Found> {
+  async #ask(namespace: string, rest: string, options: CallOptions): Promise<Found> {
     const { vault, login } = this.#access;
     const path = `${namespace}sys/internal/ui/mounts/${rest}`;
     const name = `read ${sanitize(path)}`;
-    const found = await ask(
-      vault,
-      { name, method: 'GET', path, token: login.token },
-      { deadlineMs: LOOKUP_MS },
-    )
+    const found = await ask(vault, { name, method: 'GET', path, token: login.token }, options)
       .then((answer) => parseEngine(answer.object('data').values, namespace, rest))
       .catch(vaultFailure);
     if (isVaultError(found) || found?.mount === undefined) return found;

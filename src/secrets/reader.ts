@@ -27,7 +27,7 @@ import {
 import { type Engine, isTakenInVersion2, pathsToRead } from './engine.ts';
 import { isOneTimeCode, lifetimeOf } from './lifetime.ts';
 import { Mounts } from './mounts.ts';
-import { didYouMean, EngineChangedError, explainRefusal, lacksEngine } from './refusals.ts';
+import { didYouMean, EngineChangedError, explainRefusal, wrongEngine } from './refusals.ts';
 import {
   keyOf,
   looksLikeAction,
@@ -141,13 +141,12 @@ export class SecretReader {
     const result = await attempt.catch(vaultFailure);
     if (!isVaultError(result)) return this.#asSuccessor(result, held);
     const engine = this.#mounts.known(request.path);
-    if (lacksEngine(result) && (held ?? engine) !== undefined) {
-      throw new EngineChangedError(request.path, 'was moved or removed');
+    const wrong = wrongEngine(result);
+    if (wrong !== undefined && (held ?? engine) !== undefined) {
+      throw new EngineChangedError(request.path, wrong.change);
     }
     if (!optional || result.kind !== 'missing') throw result;
-    const doubt = lacksEngine(result)
-      ? 'no secrets engine is mounted at its path'
-      : didYouMean(request.path, engine).trim();
+    const doubt = wrong?.problem ?? didYouMean(request.path, engine).trim();
     if (doubt !== '') this.warnOnce(request.path, `an [optional] secret has no file: ${doubt}`);
     return undefined;
   }
@@ -298,7 +297,11 @@ function requireSameMeaning(
 ): void {
   const before = kvVersionOf(held);
   if (before === undefined || engine?.mount === undefined || engine.kvVersion === before) return;
-  if (engine.kvVersion !== 2) throw new EngineChangedError(path, 'was replaced by another kind');
+  if (engine.kvVersion !== 2) {
+    // Without an engine, the earlier version was only a guess.
+    if (held.engine === undefined) return;
+    throw new EngineChangedError(path, 'was replaced by another kind');
+  }
   // `config` stays a secret, because `data/` is added to it.
   const isMisread = isTakenInVersion2(path, engine) && pathsToRead(path, engine)[0] === path;
   if (inTemplate || isMisread) throw new EngineChangedError(path, 'was upgraded to KV version 2');

@@ -14,13 +14,28 @@ export class EngineChangedError extends EndError {
   }
 }
 
-/** Whether no engine is mounted at the path, as opposed to a secret that is missing in its engine. */
-export function lacksEngine({ kind, detail }: VaultError): boolean {
-  return kind === 'missing' && detail.includes('no handler for route');
+/** What Vault's 404 says if the fault lies with the engine or the path, and not with a missing secret. */
+const WRONG_ENGINE = [
+  {
+    words: 'no handler for route',
+    change: 'was moved or removed',
+    problem: 'no secrets engine is mounted at this path: correct the path, or enable the engine',
+  },
+  {
+    // Only where the engine cannot be looked up, because `data/` is added otherwise.
+    words: 'Invalid path for a versioned K/V',
+    change: 'was upgraded to KV version 2',
+    problem: 'the engine is KV version 2: add data/ after its mount, as in secret/data/shop',
+  },
+] as const;
+
+/** What is wrong with the engine, as a `change` to a running pod and as a `problem` at the start. */
+export function wrongEngine({ kind, detail }: VaultError) {
+  return WRONG_ENGINE.find(({ words }) => kind === 'missing' && detail.includes(words));
 }
 
 /** Whether Vault answers, but allows no further lease. */
-export function isOverLeaseQuota({ kind, detail }: VaultError): boolean {
+function isOverLeaseQuota({ kind, detail }: VaultError): boolean {
   return kind === 'throttled' && detail.includes('lease count quota');
 }
 
@@ -56,10 +71,9 @@ export function explainRefusal(
     );
   }
   if (kind === 'missing') {
-    const problem = lacksEngine(error)
-      ? `Vault has no secrets engine at ${path}: correct the path, or enable the engine`
-      : `Vault has no secret at ${path}: create it, correct the path, or mark its file [optional]`;
-    return new EndError('secret-missing', question + problem);
+    const advice =
+      wrongEngine(error)?.problem ?? 'create it, correct the path, or mark its file [optional]';
+    return new EndError('secret-missing', `${question}Vault has no secret at ${path}: ${advice}`);
   }
   if (kind === 'rejected' && detail.startsWith('HTTP 405 ')) {
     const advice =

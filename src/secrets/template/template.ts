@@ -70,14 +70,17 @@ export function parseTemplate(source: string, delimiters: Delimiters = BRACES): 
 
 /**
  * The file's content. It is not always text: a template may decode a keystore.
+ * @param warn hears of a template that renders, but probably not as it was meant
  * @throws TemplateError, and what `read` throws
  */
 export async function renderTemplate(
   { source, nodes }: Template,
   read: ReadSecret,
   environment: Environment = {},
+  warn?: (request: SecretRequest, message: string) => void,
 ): Promise<Buffer> {
   const answers = new Map<string, StrictMap>();
+  const secrets: [SecretRequest, SecretData][] = [];
   const ask = (name: string, args: readonly Value[]): Value => {
     if (name !== 'secret' && name !== 'pkiCert') return variableOf(name, args, environment);
     const request = requestOf(args);
@@ -89,13 +92,38 @@ export async function renderTemplate(
   // Starts again with each answer, so that everything but `read` is synchronous.
   for (;;) {
     try {
-      return withPlace(source, () => Buffer.from(evaluateTemplate(nodes, ask), 'latin1'));
+      const content = withPlace(source, () => Buffer.from(evaluateTemplate(nodes, ask), 'latin1'));
+      for (const [request, data] of secrets)
+        if (data.isMisread()) warn?.(request, WRITTEN_FOR_VERSION_1);
+      return content;
     } catch (error) {
       if (!(error instanceof Unanswered)) throw error;
       const json = await read(error.request);
       const answer = withPlace(source, () => answerOf(json));
       answers.set(keyOf(error.request), answer);
+      const data = answer.get('Data');
+      if (data instanceof SecretData) secrets.push([error.request, data]);
     }
+  }
+}
+
+const WRITTEN_FOR_VERSION_1 =
+  'a template finds no field at .Data.NAME and goes on without it: in KV version 2, write .Data.data.NAME';
+
+/** The `.Data` of an answer, which notes the fields that a template asks for. */
+class SecretData extends Map<string, Value> {
+  readonly #asked = new Set<string>();
+
+  override get(name: string): Value | undefined {
+    this.#asked.add(name);
+    return super.get(name);
+  }
+
+  /** Whether the template has looked for a field of KV version 2 only where version 1 has it. */
+  isMisread(): boolean {
+    const inner = super.get('data') ?? null;
+    if (!isMap(inner) || !this.has('metadata') || this.#asked.has('data')) return false;
+    return [...this.#asked].some((name) => inner.has(name) && !this.has(name));
   }
 }
 
@@ -147,10 +175,11 @@ function requestOf(values: readonly Value[]): SecretRequest {
 
 /** Vault Agent gives what is around `data` the names of Go's fields: `lease_id` is `.LeaseID`. */
 function answerOf({ data, auth, ...others }: Json): StrictMap {
+  const value = fromJson(data ?? null);
   return new StrictMap([
     ...goFields({ ...others, warnings: others['warnings'] ?? [] }),
     ['Auth', auth ? new StrictMap(goFields(auth)) : null],
-    ['Data', fromJson(data ?? null)],
+    ['Data', isMap(value) ? new SecretData(value) : value],
   ]);
 }
 

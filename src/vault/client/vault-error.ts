@@ -1,5 +1,5 @@
 import { RequestError } from '../../base/errors.ts';
-import { fieldsIn } from '../../base/json.ts';
+import { elements, fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
 import type { HttpAnswer } from './http-round-trip.ts';
@@ -126,12 +126,14 @@ export const CIDR_MISMATCH = 'failed to verify subset relationship between CIDR 
 
 /**
  * The texts in `{"errors": [...]}`; undefined if the body is not an error of Vault. For a deleted version of a KV
- * secret, Vault answers 404 without errors.
+ * secret, Vault answers 404 without errors, and for a path that lacks `data/`, with a warning instead.
  */
 function errorsIn(body: string): string | undefined {
-  const { errors, request_id: id } = fieldsIn(body);
-  if (!Array.isArray(errors)) return typeof id === 'string' ? '' : undefined;
-  const texts = errors.filter((error) => typeof error === 'string').join('; ');
+  const { errors, warnings, request_id: id } = fieldsIn(body);
+  if (!Array.isArray(errors) && typeof id !== 'string') return undefined;
+  const texts = elements(errors ?? warnings)
+    .filter((text) => typeof text === 'string')
+    .join('; ');
   // Vault puts most errors into a list with a heading, even a single one.
   return texts.replace(/^\d+ errors? occurred:\s*\* /, '').replace(/\s+/g, ' ');
 }

@@ -64,6 +64,15 @@ test("a secret can have the name of one of KV's own endpoints", async () => {
   assert.equal((await pod.fields('secret/metadata/shop/app'))?.['current_version'], 1);
 });
 
+test('names that begin like an endpoint, and mounts with several parts, are read as meant', async () => {
+  await post('sys/mounts/a/data/kv', { type: 'kv-v2' });
+  await store('a/data/kv/data/dataface/app', { data: V });
+  await it.put('data/app', V);
+  using pod = await realReader(vault);
+  for (const path of ['a/data/kv/dataface/app', 'secret/data/data/app'])
+    assert.deepEqual(await pod.fields(path), V);
+});
+
 test('a password that is new at each read is told from what is stored', async () => {
   await post('sys/policies/password/p', {
     policy: 'length = 9\nrule "charset" { charset = "ab" }',
@@ -100,6 +109,23 @@ test('secrets are read behind a proxy that blocks the lookup', async () => {
       assert.deepEqual(await pod.fields(path), V);
     assert.ok(pod.sent.length <= 4, pod.sent.join());
   }
+});
+
+test('without the lookup, an upgrade of KV and a missing data/ are still named', async () => {
+  await post('sys/mounts/hidden', { type: 'kv' });
+  await store('hidden/a', V);
+  await using proxy = await faultyProxy(vault.addr);
+  proxy.insteadOf(({ url }) => (url.includes('/sys/') ? { status: 403, body: '' } : undefined));
+  const optional = wanted('hidden/a', { optional: true });
+  using running = await realReader(vault, { address: proxy.url });
+  await running.reader.gather([optional]);
+  await post('sys/mounts/hidden/tune', { options: { version: '2' } });
+  await store('hidden/data/b', { data: V });
+  await assert.rejects(running.reader.read(optional), /was upgraded to KV version 2/);
+  using started = await realReader(vault, { address: proxy.url });
+  await started.reader.gather([optional]);
+  assert.match(started.logged(), /has no file: .* add data\/ after its mount/);
+  assert.match(await started.refusal('hidden/a'), /add data\/ after its mount/);
 });
 
 test('a lookup that fails once does not leave the settings of KV in place of a secret', async () => {
@@ -210,7 +236,7 @@ test('an optional secret may be deleted, but its engine may not vanish unnoticed
   assert.equal(started.logged().match(/no secrets engine is mounted/g)?.length, 1);
   assert.match(
     await started.refusal('leaving/b'),
-    /^secret-missing: Vault has no secrets engine at/,
+    /^secret-missing: .* no secrets engine is mounted/,
   );
 });
 

@@ -216,3 +216,18 @@ test('a YAML parser reads from toYAML what the secret holds', async () => {
   });
   await fc.assert(isKept, { numRuns: 300, seed: 1 });
 });
+
+test('a template that looks for a field of KV version 2 only in the place of version 1 gets a warning', async () => {
+  for (const [path, text, warnings] of [
+    ['secret/app', '{{or .Data.user "default"}}', 1],
+    ['secret/app', '{{if index .Data "user"}}yes{{end}}', 1],
+    ['secret/app', '{{or .Data.user .Data.data.user}}', 0],
+    ['secret/app', '{{or .Data.other "default"}}{{.Data.metadata.version}}', 0],
+    ['kv/app', '{{or .Data.other .Data.user}}', 0],
+  ] as const) {
+    const warned: string[] = [];
+    const template = parseTemplate(`{{with secret "${path}"}}${text}{{end}}`);
+    await renderTemplate(template, read, {}, (request) => warned.push(request.path));
+    assert.deepEqual(warned, Array(warnings).fill(path), text);
+  }
+});
