@@ -1,16 +1,19 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { RetryParts } from '../init/retry.ts';
-import type { SecretAnswer } from './answer.ts';
+import { isScheduled, type SecretAnswer } from './answer.ts';
+import { isGenerated } from './lifetime.ts';
 import type { SecretRequest } from './request.ts';
 
 /** After a secret that had expired when it arrived. */
 const TRY_LATER_MS = 30_000;
 /** For how long the password of a static role counts as valid after its `ttl`: Vault rotates it seconds late. */
 export const ROTATION_GRACE_MS = 30_000;
+/** Vault looks for static roles that are due at this interval. */
+const ROTATION_TICK_MS = 5_000;
 
 /** Whether each request makes a new secret. Such a request is repeated only when its secret is about to end. */
 export function createsSecret(request: SecretRequest, held: SecretAnswer | undefined): boolean {
-  return request.args !== undefined || held?.lifetime.kind === 'leased';
+  return held === undefined ? request.args !== undefined : isGenerated(held);
 }
 
 /**
@@ -33,7 +36,13 @@ export function dueInMs(
     // The longer Vault fails to rotate, the less often it is asked.
     const lateMs = clock.now() - changedAt - held.lifetime.ms;
     const backoffMs = Math.min(lateMs / 10, ROTATION_GRACE_MS / 2);
-    return Math.min(refreshMs, Math.max(500, leftMs, backoffMs));
+    // A pod may start in the seconds when a scheduled role has its next ttl, but still its old password.
+    const isUnconfirmed = isScheduled(held) && clock.now() - changedAt < 2 * ROTATION_TICK_MS;
+    return Math.min(
+      refreshMs,
+      isUnconfirmed ? ROTATION_TICK_MS : Infinity,
+      Math.max(500, leftMs, backoffMs),
+    );
   }
   if (held.lifetime.ms > 0 && (creates || leftMs > 0)) {
     return Math.min(refreshMs, Math.max(1_000, leftMs / 2));

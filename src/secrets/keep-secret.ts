@@ -12,6 +12,7 @@ import { type SecretAnswer, valuesOf } from './answer.ts';
 import { createsSecret, dueInMs } from './due-time.ts';
 import { isLeaseRevoked, renewLease } from './leases.ts';
 import type { SecretReader } from './reader.ts';
+import { EngineChangedError } from './refusals.ts';
 import { keyOf, type Wanted } from './request.ts';
 
 const RETRY = { baseMs: 1_000, capMs: 30_000 };
@@ -183,5 +184,6 @@ const PROBLEM_OF: Readonly<Partial<Record<EndReason, ProblemReason>>> = {
 
 /** What would end an init container is a problem for a running pod. */
 export function problemReasonOf(error: unknown): ProblemReason {
+  if (error instanceof EngineChangedError) return 'engine-changed';
   return (error instanceof EndError ? PROBLEM_OF[error.reason] : undefined) ?? 'unusable';
 }

@@ -27,7 +27,7 @@ export type LeaseRenewal =
  */
 export async function renewLease(
   { vault, login }: VaultAccess,
-  { json, lifetime }: SecretAnswer,
+  { json, lifetime, namespace }: SecretAnswer,
   incrementMs = lifetime.ms,
 ): Promise<LeaseRenewal> {
   if (!json['renewable'] || !json['lease_id']) return { kind: 'not-renewable' };
@@ -47,7 +47,8 @@ export async function renewLease(
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
     if (error.kind !== 'denied') return { kind: saysLeaseIsGone(error) ? 'gone' : 'not-renewable' };
-    const rule = policyLine({ path, query: '', args: {} });
+    // Vault checks the policy in the namespace of the lease.
+    const rule = policyLine({ path: namespace + path, query: '', args: {} });
     return { kind: 'denied', reason: error.detail, rule };
   }
 }

@@ -4,6 +4,7 @@ import { KUBELET_ENV_FILE } from './annotations.ts';
 import { fieldsOf, type SecretAnswer } from './answer.ts';
 import type { PlannedFile, SecretPlan } from './plan.ts';
 import type { SecretReader } from './reader.ts';
+import { didYouMean } from './refusals.ts';
 import { kubeletLine, type RenderedFile, renderSecret, UnusableSecretError } from './render.ts';
 import { keyOf, type SecretRequest, type Wanted } from './request.ts';
 import { renderTemplate, TemplateError } from './template/template.ts';
@@ -60,7 +61,7 @@ export function findOutput(
  * @param deadlineAt until then, a request that only a template's result calls for is repeated; without it, never
  */
 export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Promise<Output[]> {
-  const { plan, reader, environment } = parts;
+  const { plan, reader } = parts;
   // All outputs get the same answer, even if its successor arrives in between.
   const answers = new Map<string, SecretAnswer | undefined>();
   const outputs: Output[] = [];
@@ -75,11 +76,16 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
       }
       const answer = answers.get(key) ?? reader.answers.get(key);
       answers.set(key, answer);
-      sources.set(key, { request, optional, answer });
+      sources.set(key, {
+        request,
+        optional,
+        inTemplate: planned.source.kind === 'template',
+        answer,
+      });
       return answer;
     };
     try {
-      const files = await renderOne(planned, read, environment);
+      const files = await renderOne(planned, read, parts);
       // This throws for a value that the kubelet cannot read.
       if (isVariable) files.map(kubeletLine);
       outputs.push({ name, isVariable, files, sources: [...sources.values()] });
@@ -94,14 +100,25 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
 async function renderOne(
   { path, mode, source }: PlannedFile,
   read: (request: SecretRequest, optional: boolean) => Promise<SecretAnswer | undefined>,
-  environment: Environment,
+  { reader, environment }: OutputParts,
 ): Promise<RenderedFile[]> {
   if (source.kind === 'template') {
     const readJson = async (request: SecretRequest) => (await read(request, false))?.json ?? {};
-    return [{ path, mode, content: await renderTemplate(source.template, readJson, environment) }];
+    const warn = (request: SecretRequest, message: string) =>
+      reader.warnOnce(request.path, message);
+    const content = await renderTemplate(source.template, readJson, environment, warn);
+    return [{ path, mode, content }];
   }
   const answer = source.kind === 'secret' && (await read(source.request, source.optional));
-  return answer ? renderSecret(path, mode, source, fieldsOf(answer)) : [];
+  if (!answer) return [];
+  try {
+    return renderSecret(path, mode, source, fieldsOf(answer));
+  } catch (error) {
+    // A secret's metadata exists as well, but lacks its fields.
+    const question = didYouMean(answer.request.path, answer.engine);
+    if (question === '' || !(error instanceof UnusableSecretError)) throw error;
+    throw new UnusableSecretError(`${error.message}: ${question.trim()}`);
+  }
 }
 
 /** @throws an error that is a bug */

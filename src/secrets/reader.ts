@@ -1,66 +1,44 @@
 import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
-import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
-import { type Fields, isObject } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { Secret } from '../base/secret.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
 import { limitOf } from '../init/renewal.ts';
 import type { RetryParts } from '../init/retry.ts';
-import { OversizeError } from '../vault/client/http-round-trip.ts';
-import { ask, parseFields } from '../vault/client/vault-client.ts';
-import {
-  FinalVaultError,
-  isVaultError,
-  type VaultError,
-  vaultFailure,
-} from '../vault/client/vault-error.ts';
+import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
-import {
-  isRotationPending,
-  keepDigits,
-  kvVersionOf,
-  namespaceOf,
-  type SecretAnswer,
-} from './answer.ts';
+import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
 import { type Engine, isTakenInVersion2, pathsToRead } from './engine.ts';
-import { isOneTimeCode, lifetimeOf } from './lifetime.ts';
 import { Mounts } from './mounts.ts';
 import { didYouMean, EngineChangedError, explainRefusal, wrongEngine } from './refusals.ts';
 import {
   keyOf,
   looksLikeAction,
-  looksLikeKv,
   type SecretRequest,
   type Wanted,
   WOULD_OVERWRITE,
 } from './request.ts';
+import { SecretSender } from './sender.ts';
 
 const BETWEEN_ATTEMPTS = { baseMs: 100, capMs: 2_000 };
 /** A standby may not know the token or the secret yet. */
 const REFUSED_FOR_MS = 2_000;
-const QUICK_MS = 10_000;
-/** Vault's own limit for a request. A client that gives up sooner can leave an account behind at each attempt. */
-const SLOW_MS = 90_000;
-/** Arguments that stay readable in Vault's errors. Any other can be a password. */
-const PUBLIC_ARGUMENT = /^(?:common_name|alt_names|(?:ip|uri)_sans|valid_principals|policies)$/;
 
-/** Sends the requests for secrets, with one token, and holds the latest answers. */
+/** Reads secrets with one token, each in the way of its engine, and holds the latest answers. */
 export class SecretReader {
   /** By the `keyOf` their request; undefined for an optional secret that does not exist. */
   readonly answers = new Map<string, SecretAnswer | undefined>();
   readonly access: VaultAccess;
   readonly #parts: RetryParts;
   readonly #mounts: Mounts;
+  readonly #sender: SecretSender;
   readonly #warnings = new Set<string>();
-  #sent = 0;
-  #isClockReported = false;
 
   constructor(parts: RetryParts, access: VaultAccess) {
     this.#parts = parts;
     this.access = access;
     this.#mounts = new Mounts(access);
+    this.#sender = new SecretSender(parts, access);
   }
 
   /**
@@ -117,7 +95,7 @@ export class SecretReader {
   /** What an operator can do. */
   explain(error: VaultError, request: SecretRequest): EndError {
     const { role, login } = this.access;
-    const isUsedUp = login.uses > 0 && this.#sent >= login.uses;
+    const isUsedUp = login.uses > 0 && this.#sender.sent >= login.uses;
     const limit = isUsedUp || error.detail.includes('batch token') ? limitOf(login) : undefined;
     if (limit !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
       const path = sanitize(request.path);
@@ -131,7 +109,7 @@ export class SecretReader {
    * @returns undefined if there is no such secret, and it is optional
    * @throws VaultError, or EndError, which can be an EngineChangedError
    */
-  async read(wanted: Wanted, withinMs: number = SLOW_MS): Promise<SecretAnswer | undefined> {
+  async read(wanted: Wanted, withinMs?: number): Promise<SecretAnswer | undefined> {
     const { request, optional } = wanted;
     const held = this.answers.get(keyOf(request));
     const attempt =
@@ -161,7 +139,7 @@ export class SecretReader {
   async #read(
     wanted: Wanted,
     held: SecretAnswer | undefined,
-    withinMs: number,
+    withinMs: number | undefined,
   ): Promise<SecretAnswer> {
     const { path } = wanted.request;
     const readFrom = (engine: Engine | undefined) => {
@@ -171,13 +149,14 @@ export class SecretReader {
     const assumed = (await this.#mounts.find(path)) ?? held?.engine;
     let result = await readFrom(assumed);
     if (isVaultError(result) && !isAbsent(result)) throw result;
-    // Neither a refusal nor an answer at one of these paths shows whether KV was upgraded.
-    const mayHaveChanged =
-      isVaultError(result) ||
-      (held && assumed?.kvVersion === 1 && isTakenInVersion2(path, assumed));
-    const engine =
-      (await (mayHaveChanged ? this.#mounts.lookUp(path) : this.#mounts.find(path, true))) ??
-      assumed;
+    // After an upgrade of KV, most paths are refused, but a few get an answer about something else.
+    const isDoubtful =
+      held !== undefined && assumed?.kvVersion === 1 && isTakenInVersion2(path, assumed);
+    const asked =
+      isVaultError(result) || isDoubtful
+        ? this.#mounts.lookUp(path)
+        : this.#mounts.find(path, true);
+    const engine = (await asked) ?? assumed;
     if (engine?.kvVersion !== assumed?.kvVersion) result = await readFrom(engine);
     if (isVaultError(result)) throw result;
     return result;
@@ -187,10 +166,10 @@ export class SecretReader {
   async #readFirst(
     { request, optional }: Wanted,
     engine: Engine | undefined,
-    withinMs: number,
+    withinMs: number | undefined,
   ): Promise<SecretAnswer> {
     const [path, other] = pathsToRead(request.path, engine);
-    const readAt = (at: string) => this.#send({ ...request, path: at }, engine, withinMs);
+    const readAt = (at: string) => this.#sender.send({ ...request, path: at }, engine, withinMs);
     const first = await readAt(path).catch(vaultFailure);
     if (!isVaultError(first)) return first;
     if (other === undefined || !isAbsent(first)) throw first;
@@ -200,7 +179,7 @@ export class SecretReader {
   }
 
   /** A write to a KV engine replaces the secret. The engine is looked up before each write, because a mount can change. */
-  async #write(request: SecretRequest, withinMs: number): Promise<SecretAnswer> {
+  async #write(request: SecretRequest, withinMs: number | undefined): Promise<SecretAnswer> {
     const engine = await this.#mounts.require(request.path);
     const refusal = (why: string) =>
       new EndError('secret-rejected', `${sanitize(request.path)}: ${why}`);
@@ -211,7 +190,7 @@ export class SecretReader {
     }
     // `plugin` can be any engine.
     if (engine.kvVersion !== undefined || engine.type === 'plugin') throw refusal(WOULD_OVERWRITE);
-    return await this.#send(request, engine, withinMs);
+    return await this.#sender.send(request, engine, withinMs);
   }
 
   #asSuccessor(next: SecretAnswer, held: SecretAnswer | undefined): SecretAnswer {
@@ -219,69 +198,6 @@ export class SecretReader {
     return held !== undefined && isRotationPending(held, next, now)
       ? { ...next, endsAt: now }
       : next;
-  }
-
-  async #send(
-    request: SecretRequest,
-    engine: Engine | undefined,
-    withinMs: number,
-  ): Promise<SecretAnswer> {
-    const { vault, login } = this.access;
-    const { path, query, args } = request;
-    const name = `${args === undefined ? 'read' : 'write'} ${sanitize(path)}`;
-    const read = { name, method: 'GET', path, query, token: login.token } as const;
-    let date = Number.NaN;
-    this.#sent += 1;
-    const isQuick =
-      engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;
-    const unusable = (problem: string) => new EndError('secret-unusable', problem);
-    const text = await vault
-      .send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
-        deadlineMs: isQuick ? QUICK_MS : Math.max(QUICK_MS, Math.min(SLOW_MS, withinMs)),
-        onDate(header) {
-          date = Date.parse(header);
-        },
-      })
-      .catch((error: unknown) => {
-        if (!(isVaultError(error) && error.cause instanceof OversizeError)) throw error;
-        throw unusable(
-          `${sanitize(path)} is larger than 1 MiB, the limit for a secret: split it into several`,
-        );
-      });
-    if (/^(?:-----BEGIN |ssh-|ecdsa-)/.test(text)) {
-      throw unusable(
-        `${sanitize(path)} returns plain text: use a path that returns fields, such as pki/cert/ca#certificate or ssh/config/ca#public_key`,
-      );
-    }
-    const { data, auth }: Fields = text === '' ? {} : parseFields(name, text).values;
-    if (!isObject(data ?? auth)) {
-      throw unusable(
-        `Vault accepted the request to ${name}, but returned no secret: correct the path`,
-      );
-    }
-    const exchange = { request, engine, json: JSON.parse(text, keepDigits) };
-    if (isOneTimeCode(exchange)) {
-      throw unusable(
-        `${sanitize(path)} is a one-time code, which expires too soon for a file or a variable: let the app ask Vault for it (WRITE_TOKEN=true)`,
-      );
-    }
-    const lifetime = lifetimeOf(exchange, this.#timeAtVault(date));
-    const endsAt = this.#parts.clock.now() + lifetime.ms;
-    return { ...exchange, namespace: namespaceOf(exchange), lifetime, endsAt };
-  }
-
-  /** The node's time, unless the Date of Vault's answer, which has whole seconds, contradicts it. */
-  #timeAtVault(date: number): number {
-    const { clock, log } = this.#parts;
-    const now = clock.wallClock();
-    const offMs = Math.abs(now - date);
-    if (offMs > 60_000 && !this.#isClockReported) {
-      this.#isClockReported = true;
-      const off = formatDuration(Math.round(offMs / 60_000) * 60_000);
-      const problem = `this node's clock is ${off} ${now > date ? 'ahead of' : 'behind'} Vault's`;
-      log.warn({}, `${problem}, so the app may reject valid certificates: check NTP on both`);
-    }
-    return offMs > 2_000 ? date : now;
   }
 }
 
@@ -309,10 +225,4 @@ function requireSameMeaning(
 
 function makesLease({ request }: Wanted): boolean {
   return request.args !== undefined || looksLikeAction(request.path);
-}
-
-function bodyOf(args: Readonly<Record<string, string>>): Fields {
-  const guard = (name: string, text: string) =>
-    PUBLIC_ARGUMENT.test(name) ? text : new Secret(text);
-  return Object.fromEntries(Object.entries(args).map(([name, text]) => [name, guard(name, text)]));
 }

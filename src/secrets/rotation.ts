@@ -238,6 +238,7 @@ export class Rotation implements SecretRotation {
       const wanted = {
         request: first.request,
         optional: [first, ...rest].every((one) => one.optional),
+        inTemplate: [first, ...rest].some((one) => one.inTemplate),
       };
       const kept = this.#kept.get(key);
       if (kept === undefined) this.#keep(key, wanted, isRestored);

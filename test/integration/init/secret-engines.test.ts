@@ -58,6 +58,17 @@ test('a field of a KV secret does not make it expire', async () => {
   assert.doesNotMatch(container.printed, /these secrets expire/);
 });
 
+test('a field that is asked of the metadata, or in the place of KV version 1, gets a hint', async () => {
+  await it.put('shop/app', { key: 'k' });
+  assert.match(
+    await failure('a = secret/metadata/shop/app#key'),
+    /is not in the secret: did you mean secret\/shop\/app\?/,
+  );
+  await using container = await served('a = {{or (secret "secret/shop/app").Data.key "default"}}');
+  assert.equal(await container.ended(), 0);
+  assert.ok(container.says(/in KV version 2, write \.Data\.data\.NAME/));
+});
+
 test('a line and a template share one new token', async () => {
   const tokens = await it.tokens();
   await using container = await served(`a = auth/token/create#client_token policies=default
