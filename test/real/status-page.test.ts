@@ -68,7 +68,7 @@ test('the pod with the wrong role is shown with its remedy', async () => {
 test('deliveries appear as they happen', async () => {
   await region('Deliveries').locator('g', { hasText: 'search/api-3' }).waitFor();
   assert.match(await region('Deliveries').innerText(), /Median [\d,]+ ms, p99 [\d,]+ ms/);
-  await page.getByText('No secret or token expires soon').waitFor();
+  await page.getByText('No secret is stale or expires soon').waitFor();
   if (process.env['UPDATE_SNAPSHOTS']) {
     await region('Deliveries').locator('g').nth(29).waitFor();
     await page.screenshot({ path: 'docs/images/status.png' });

@@ -80,7 +80,9 @@ export function Running({ status }: StatusProps): VNode {
   return (
     <Section
       title="Running pods"
-      note={gap ?? (running.groups.length === 0 ? `All secrets are current. ${age}` : age)}
+      note={
+        gap ?? (running.groups.length === 0 ? `No secret is stale or expires soon. ${age}` : age)
+      }
     >
       <Groups all={running} />
     </Section>

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type SidecarAnswer, troublesOfSidecar } from '../../../src/freshness/troubles.ts';
+import { groupPods } from '../../../src/status/collect/causes.ts';
+import { listRunning } from '../../../src/status/collect/running.ts';
+import { renderStatus } from '../../../src/status/command/terminal.ts';
+import { headline, runningGroups, titleOf } from '../../../src/status/describe.ts';
+import type { Status } from '../../../src/status/status.ts';
+import type { ProblemReason } from '../../../src/wire/secret-problem.ts';
+import { aStatus, NOW } from '../../support/status.ts';
+
+const at = Date.parse(NOW);
+const POD = { kind: 'sidecar', uid: 'u', namespace: 'shop', name: 'web-0', role: 'web' } as const;
+const STATE = { target: undefined, isReady: true, restartCount: 0, variablesSince: 0 };
+
+/** The status of one pod whose sidecar names these problems. */
+function statusWith(reasons: readonly ProblemReason[], more: Partial<SidecarAnswer> = {}): Status {
+  const pod = { ...POD, ...STATE };
+  const problems = reasons.map((reason) => ({
+    reason,
+    names: ['db.json'],
+    time: at + (reason === 'variable-expires' ? 60_000 : -60_000),
+  }));
+  const troubled = [{ pod, troubles: troublesOfSidecar(pod, { problems, at, ...more }) }];
+  const { stale, expiring, survey } = listRunning(
+    { troubled, unchecked: 0, unasked: 0, checkedAt: at },
+    true,
+  );
+  return aStatus('kv-0', 'kv-0', {
+    stale: groupPods(stale),
+    expiring: { ...groupPods(expiring), ...survey },
+  });
+}
+
+for (const [reasons, more, expected] of [
+  [['expired', 'revoked'], { secretMs: -1 }, 'problem 1 pod has a secret that no longer works'],
+  [
+    ['denied'],
+    { secretMs: 1 },
+    'problem 1 pod has a secret or token that has expired or soon will',
+  ],
+  [['denied', 'variable-outdated'], {}, 'warning Some pods have a secret that is not kept current'],
+  [['variable-outdated'], {}, 'ok No pod is stuck'],
+] as const) {
+  test(`with ${reasons.join(' and ')}, the headline is: ${expected}`, () => {
+    const { severity, text } = headline(statusWith(reasons, more), false);
+    assert.equal(`${severity} ${text}`, expected);
+  });
+}
+
+test('running pods are listed by severity, each with its remedy and its time', () => {
+  const status = statusWith(['denied', 'variable-expires'], { secretMs: 30_000 });
+  assert.match(
+    renderStatus(status, { isFiltered: false, colours: false }),
+    /Running pods\n✗ .*\n +→ .*\n.*, 30s left\n! .*\n +→ .*\n.*, for 1m\n… .*\n +→ .*\n.*, in 1m\n/,
+  );
+  const titles = runningGroups(status).groups.map((group) => titleOf(group).slice(0, 11));
+  assert.deepEqual(titles, ['The sidecar', 'db.json: Va', 'db.json: th']);
+});
