@@ -121,6 +121,10 @@ test('after an upgrade of KV, a line follows, and a template keeps its file with
   it.pod.killSidecar();
   await it.until(500);
   assert.deepEqual(await state(), ['two', 'one', ['engine-changed template']]);
+  it.model.revokeAll('tokens');
+  await it.until(1_000);
+  assert.equal(it.model.tokens.size, 2);
+  assert.deepEqual(await state(), ['two', 'one', ['engine-changed template']]);
 });
 
 test('an optional file stays, with a warning, for as long as its engine is gone', async () => {
