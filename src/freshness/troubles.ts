@@ -73,7 +73,7 @@ export function troublesOfSidecar(
     message: `the sidecar cannot renew ${what}`,
     remedy: "the sidecar's log says why; check Vault, and the policy of the role",
   });
-  return [...named, !isToken && named.some(needsAction) ? { ...failing, isQuiet: true } : failing];
+  return [...named, named.some(needsAction) ? { ...failing, isQuiet: true } : failing];
 }
 
 /** An Event is cut after 1,024 characters, and the remedy is at its end. */

@@ -112,6 +112,7 @@ test('an overdue renewal gets an Event only if the sidecar does not name the cau
   assert.deepEqual(loud({ secretMs: 5_000 }), ['secret-renewal-failing at-risk']);
   assert.deepEqual(loud({ secretMs: 5_000, tokenMs: -1 }), ['token-renewal-failing broken']);
   assert.deepEqual(loud({ secretMs: 5_000, problems: [problem('denied')] }), ['denied at-risk']);
+  assert.deepEqual(loud({ tokenMs: -1, problems: [problem('expired')] }), ['expired broken']);
 });
 
 test('many long names leave room for the remedy in an Event', () => {
