@@ -1,6 +1,14 @@
 /** A JSON object whose fields may be of any type, or missing. */
 export type Fields = Readonly<Record<string, unknown>>;
 
+declare global {
+  interface JSON {
+    /** A number that keeps all its digits in `JSON.stringify`. */
+    rawJSON(text: string): unknown;
+    isRawJSON(value: unknown): boolean;
+  }
+}
+
 const NONE: Fields = Object.freeze({});
 
 /** The fields of a JSON object; no fields for any other value. */

@@ -1,7 +1,7 @@
 import { type ASTNode, Environment } from '@marcbachmann/cel-js';
 import { messageOf } from '../base/errors.ts';
 import type { Fields } from '../base/json.ts';
-import { InputError } from './manifests.ts';
+import { InputError } from './input-error.ts';
 
 const compiled = new Map<string, (activation: Fields) => unknown>();
 

@@ -1,104 +1,65 @@
-import { type Document, parseAllDocuments, stringify, type Tags } from 'yaml';
-import { messageOf } from '../base/errors.ts';
-import { elements, type Fields, fields } from '../base/json.ts';
-import type { KubeClient } from '../kube/api/kube-client.ts';
-import { collectionAt, listAll } from '../kube/collections.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { type Fields, fields, fieldsIn, text } from '../base/json.ts';
+import { editDocument } from './yaml/edit.ts';
+import { parseDocuments, Values } from './yaml/values.ts';
+import { jsonAsYaml } from './yaml/write.ts';
 
-/** A mistake in what `inject` was given. The message says what to do. */
-export class InputError extends Error {
-  override readonly name = 'InputError';
-}
-
-/** One document of a YAML or JSON file. */
+/** A YAML or JSON file. */
 export interface Manifest {
-  /** The object, or the items of a List. They can be changed in place. */
+  /** Its objects, with the items of Lists in the place of those. What is inside them can be changed. */
   readonly objects: readonly Fields[];
-  /** The document as it was written, with its comments, unless an object has changed. */
+  /** The file as it was written, except for what has changed. It begins with `---`, so that files can be joined. */
   print(): string;
 }
 
 /**
- * Reads YAML 1.1 as kubectl does: 0400 is octal and `yes` is true, but dates and times stay text.
+ * Reads a file as kubectl does.
  * @throws InputError
  */
-export function parseManifests(source: string, file: string): Manifest[] {
-  const customTags = (tags: Tags): Tags =>
-    tags.filter((tag) => typeof tag === 'string' || !/time/i.test(`${tag.tag} ${tag.format}`));
-  const documents = parseAllDocuments(source, { version: '1.1', customTags, uniqueKeys: false });
-  return documents.map((document, at) => {
-    const root = objectOf(document, file);
-    const parsed = JSON.stringify(root);
-    const written = source.slice(at === 0 ? 0 : document.range[0], documents[at + 1]?.range[0]);
-    return {
-      objects: String(root['kind']).endsWith('List') ? elements(root['items']).map(fields) : [root],
-      print: () =>
-        JSON.stringify(root) === parsed
-          ? `${document.directives.docStart ? '' : '---\n'}${written.replace(/\n?$/, '\n')}`
-          : `---\n${stringify(root, { version: '1.1', compat: 'core', lineWidth: 0 })}`,
-    };
+export function parseManifest(written: string, file: string): Manifest {
+  const lineEnd = written.includes('\r\n') && !/(?<!\r)\n/.test(written) ? '\r\n' : '\n';
+  const source = asYaml(written.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
+  const documents = parseDocuments(source).map((document) => {
+    const read = () => new Values(document, file).of(document.contents);
+    return { document, read, root: read() };
   });
+  return {
+    objects: documents.flatMap(({ root }) => objectsIn(fields(root))),
+    print() {
+      let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
+      let copied = 0;
+      for (const { document, read, root } of documents) {
+        if (isDeepStrictEqual(root, read())) continue;
+        printed += source.slice(copied, document.range[0]) + editDocument(source, document, root);
+        copied = document.range[2];
+      }
+      return (printed + source.slice(copied)).replaceAll('\n', lineEnd);
+    },
+  };
 }
 
-function objectOf(document: Document, file: string): Fields {
-  const [error] = document.errors;
-  // The parser's own message quotes the text, which may be that of a Secret.
-  if (error !== undefined) {
-    throw new InputError(`${file} is not valid YAML on line ${error.linePos?.[0].line}`);
+/** A file of JSON can have one object after the other, as `jq` prints them. Each becomes a document. */
+function asYaml(source: string): string {
+  if (!/^\s*\{/.test(source)) return source;
+  const objects: string[] = [];
+  let [depth, start] = [0, 0];
+  for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
+    if (token === '{') depth += 1;
+    if (token !== '}' || --depth > 0) continue;
+    objects.push(source.slice(start, index + 1).trim());
+    start = index + 1;
   }
-  try {
-    // By way of JSON, so that containers which share an anchor get copies of their own.
-    return fields(JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }))));
-  } catch (cause) {
-    throw new InputError(`${file} has an alias that cannot be resolved: ${messageOf(cause)}`);
-  }
+  const isJson = objects.every((json) => Object.keys(fieldsIn(json)).length > 0);
+  if (!isJson || source.slice(start).trim() !== '') return source;
+  return objects.map((json) => `---\n${jsonAsYaml(json)}\n`).join('');
 }
 
-const TEMPLATE = ['spec', 'template'];
-
-/** Where objects of each kind have their pod. */
-export const POD_PATHS: ReadonlyMap<unknown, readonly string[]> = new Map([
-  ['Pod', []],
-  ['Deployment', TEMPLATE],
-  ['StatefulSet', TEMPLATE],
-  ['DaemonSet', TEMPLATE],
-  ['ReplicaSet', TEMPLATE],
-  ['ReplicationController', TEMPLATE],
-  ['Job', TEMPLATE],
-  ['CronJob', ['spec', 'jobTemplate', ...TEMPLATE]],
-]);
-
-const WORKLOADS = {
-  'apis/apps/v1': ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
-  'apis/batch/v1': ['CronJob', 'Job'],
-  'api/v1': ['ReplicationController', 'Pod'],
-};
-
-/**
- * Each app of a namespace once: a Deployment, but not its ReplicaSets and pods.
- * @throws KubeError
- */
-export async function workloadsOf(client: KubeClient, namespace: string): Promise<Fields[]> {
-  const lists = Object.entries(WORKLOADS).flatMap(([api, kinds]) =>
-    kinds.map(async (kind) => {
-      const path = `/${api}/namespaces/${namespace}/${kind.toLowerCase()}s`;
-      const items = await listAll(collectionAt(client, path, fields));
-      return items.filter(isOutermost).map((item) => ({ ...beforeInjection(item), kind }));
-    }),
-  );
-  return (await Promise.all(lists)).flat();
-}
-
-function isOutermost(object: Fields): boolean {
-  const owners = elements(fields(object['metadata'])['ownerReferences']);
-  return !owners.some((owner) => POD_PATHS.has(fields(owner)['kind']));
-}
-
-/** A running pod has the status and the mounts that the injector has added. */
-function beforeInjection(object: Fields): Fields {
-  const status = 'vault.hashicorp.com/agent-inject-status';
-  if (!(status in fields(fields(object['metadata'])['annotations']))) return object;
-  const added = [status, 'volumeMounts'];
-  return JSON.parse(
-    JSON.stringify(object, (key, value) => (added.includes(key) ? undefined : value)),
-  );
+/** kubectl takes everything with `items` for a list. The items of a PodList and the like need not name their kind. */
+function objectsIn(object: Fields): Fields[] {
+  const { items, apiVersion } = object;
+  if (!Array.isArray(items)) return [object];
+  const kind = text(object['kind'])?.replace(/List$/, '');
+  return items
+    .map(fields)
+    .flatMap((item) => objectsIn('kind' in item ? item : { apiVersion, kind, ...item }));
 }

@@ -1,6 +1,6 @@
 import { elements, type Fields, fields, text } from '../base/json.ts';
-import { sanitize } from '../base/sanitize.ts';
 import { evaluate } from './cel.ts';
+import type { Workload } from './workloads.ts';
 
 /** One of our admission policies (deploy/policies), as expressions. */
 export interface Policy {
@@ -48,22 +48,27 @@ export function watching(policies: readonly Policy[], namespace: string): Policy
 /** The label that switches on the annotations of the Vault Agent Injector in a namespace. */
 export const AGENT_LABEL = 'pod.boostport.com/vault-agent-annotations';
 
-/** A pod or workload. */
-export interface App {
-  /** Such as `Deployment shop/web`. */
-  readonly title: string;
-  readonly namespace: string;
+export interface App extends Workload {
   /** Whether the namespace has AGENT_LABEL. */
   readonly hasLabel: boolean;
-  readonly object: Fields;
 }
 
-export function appOf(object: Fields, defaultNamespace: string, hasLabel: boolean): App {
-  const metadata = fields(object['metadata']);
-  const namespace = text(metadata['namespace']) ?? defaultNamespace;
-  const name = text(metadata['name'] ?? metadata['generateName']) ?? '';
-  const title = sanitize(`${text(object['kind'])} ${namespace}/${name}`);
-  return { title, namespace, hasLabel, object };
+/** What the policies can add to a pod, as far as their text tells. */
+export function vocabularyOf({ own, agent }: Policies): Vocabulary {
+  const textOf = (policies: readonly Policy[]) =>
+    policies.flatMap(({ variables }) => Object.values(variables)).join();
+  const paths = textOf(own).matchAll(/\/metadata\/annotations\/([\w.~-]+)/g);
+  return {
+    annotations: [...paths].map(([, key = '']) => key.replaceAll('~1', '/')),
+    words: new Set(textOf([...own, ...agent]).match(/[\w.-]+/g)),
+  };
+}
+
+export interface Vocabulary {
+  /** Those that the policy for our own annotations adds. */
+  readonly annotations: readonly string[];
+  /** Among them is the name of every variable that our container can get. */
+  readonly words: ReadonlySet<string>;
 }
 
 /** The variables that this program reads from the policy of each job. The policies explain them. */
@@ -113,21 +118,14 @@ function asDecoded(_: string, value: unknown): unknown {
     : (value ?? undefined);
 }
 
-/**
- * Applies the steps of the policy's patch: each value is added at its JSON pointer, and null removes a field.
- * @param prefix the path from `object` to its pod
- */
-export function applyPatch(
-  object: Fields,
-  prefix: readonly string[],
-  patch: readonly Fields[],
-): void {
+/** Applies the steps of the policy's patch: each value is added at its JSON pointer, and null removes a field. */
+export function applyPatch(pod: Fields, patch: readonly Fields[]): void {
   const asJson = (_: string, value: unknown) => (typeof value === 'bigint' ? Number(value) : value);
   for (const [pointer, added] of patch.flatMap((step) => Object.entries(step))) {
     const value: unknown = JSON.parse(JSON.stringify(added, asJson));
-    const path = [...prefix, ...pointer.split('/').slice(1)];
+    const path = pointer.split('/').slice(1);
     const key = path.pop()?.replaceAll('~1', '/') ?? '';
-    const parent = path.reduce<object>((outer, step) => Reflect.get(outer, step), object);
+    const parent = path.reduce<object>((outer, step) => Reflect.get(outer, step), pod);
     if (Array.isArray(parent)) parent.splice(key === '-' ? parent.length : Number(key), 0, value);
     else if (value === null) Reflect.deleteProperty(parent, key);
     else Reflect.set(parent, key, value);

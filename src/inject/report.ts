@@ -1,6 +1,7 @@
 import { fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { parseRoleName } from '../wire/role-name.ts';
+import { parseAuthMount } from '../wire/vault-address.ts';
 import { AGENT_LABEL, type App, type Reviews } from './policy.ts';
 
 /** An app, and what the policy for the injector's annotations makes of it. */
@@ -10,48 +11,90 @@ interface ReviewedApp extends App {
 
 /**
  * Says which apps of the Vault Agent Injector can move. The report is a shell script: it creates their AppRoles, and
- * prints the rules for the chart's values.
+ * prints the rules for the chart's values. An administrator runs it, and tenants have written the manifests. So their
+ * text reaches a command only as a valid name, and a comment only without line breaks.
+ * @param misplaced sentences about annotations outside of pod templates
+ * @param mount of this cluster's Kubernetes auth method, as the administrator has named it
  */
-export function migrationReport(all: readonly ReviewedApp[]): string {
+export function migrationReport(
+  all: readonly ReviewedApp[],
+  misplaced: readonly string[],
+  mount: string,
+): string {
   const apps = all.filter(({ review }) => review.asksAgent);
-  if (apps.length === 0) return `# None of the ${all.length} apps uses the Vault Agent Injector.\n`;
-  const movable = apps.filter((app) => obstaclesOf(app).length === 0);
+  const movable = apps.filter((app) => obstaclesOf(app, mount).length === 0);
+  const comments = [
+    apps.length === 0
+      ? `None of the ${all.length} apps uses the Vault Agent Injector.`
+      : `${movable.length} of ${apps.length} apps can move off the Vault Agent Injector.`,
+    ...apps.flatMap((app) => describe(app, mount)),
+    ...misplaced.flatMap((sentence) => [
+      '',
+      `? ${sentence}`,
+      '    report on its pods: leave out -f',
+    ]),
+  ];
   const lines = [
-    `# ${movable.length} of ${apps.length} apps can move off the Vault Agent Injector.`,
-    ...apps.flatMap(describe).map((line) => `# ${line}`.trimEnd()),
-    ...(movable.length === 0 ? [] : commands(movable)),
+    ...comments.map((line) => `# ${line}`.trimEnd()),
+    ...(movable.length === 0 ? [] : commands(movable, mount)),
   ];
   return `${lines.join('\n')}\n`;
 }
 
-function obstaclesOf({ review }: ReviewedApp): string[] {
+/** Names go into the rules, where `*` would be a pattern, and a quote would end the text. */
+const NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/;
+
+function obstaclesOf(app: ReviewedApp, mount: string): string[] {
+  const { agent, role, unsupported, problems } = app.review;
+  const asked = agent['auth-path'];
+  const names = { namespace: app.namespace, 'service account': accountOf(app) };
   return [
-    ...(parseRoleName(review.role) === undefined ? ['vault.hashicorp.com/role names no role'] : []),
-    ...review.unsupported.map((what) => `${what} is not supported`),
-    ...review.problems,
+    ...(parseRoleName(role) === undefined ? ['vault.hashicorp.com/role names no role'] : []),
+    ...Object.entries(names)
+      .filter(([, name]) => !NAME.test(name))
+      .map(([what]) => `the name of its ${what} is not valid`),
+    // The role of that name at another cluster's mount has the policies of that cluster's apps.
+    ...(asked && parseAuthMount(asked) !== mount
+      ? [`it logs in at ${asked}, but this cluster's mount (--auth-path) is auth/${mount}`]
+      : []),
+    ...unsupported.map((what) => `${what} is not supported`),
+    ...problems,
   ];
 }
 
-/** All of it becomes comments, so no line break from a manifest may get through. */
-function describe(app: ReviewedApp): string[] {
-  const obstacles = obstaclesOf(app);
+function describe(app: ReviewedApp, mount: string): string[] {
+  const obstacles = obstaclesOf(app, mount);
   const used = Object.keys(app.review.agent).filter((key) => !/^(agent-inject|role)$/.test(key));
   return [
     '',
     `${obstacles.length === 0 ? '✓' : '✗'} ${app.title}, role ${sanitize(app.review.role)}`,
     ...used.map((key) => `    uses ${sanitize(key)}`),
+    ...(isOnHostNetwork(app) ? [`    ${HOST_NETWORK}`] : []),
     ...obstacles.map((why) => `    stays with the injector: ${sanitize(why)}`),
   ];
 }
 
+const HOST_NETWORK =
+  'needs a rule that allows hostNetwork, with which any process on its node can get its credential';
+
+function accountOf({ pod }: App): string {
+  const spec = fields(pod['spec']);
+  return text(spec['serviceAccountName']) ?? text(spec['serviceAccount']) ?? 'default';
+}
+
+function isOnHostNetwork({ pod }: App): boolean {
+  return fields(pod['spec'])['hostNetwork'] === true;
+}
+
 /** Anyone can name any role in a manifest, so the script gives a pod only what it can get today. */
 const SCRIPT = String.raw`
-# Run this file with sh, logged in to Vault. It creates an AppRole with the policies of each Kubernetes auth role,
-# changes nothing that exists, and prints the rules to add to the chart's values.
+# Run this file with sh, logged in to Vault. It creates an AppRole with the policies and CIDR limits of each
+# Kubernetes auth role, changes nothing that exists, and prints the rules to add to the chart's values.
 set -euf
 field() { vault read -field="$2" "$1" | tr -d '[]'; }
 lists() {
   for pattern in $(field "$1" "bound_service_account_$2"); do
+    case "$pattern" in *[!a-z0-9.*-]*) continue ;; esac # to Vault, only * is special
     case "$3" in $pattern) return 0 ;; esac
   done
   return 1
@@ -62,12 +105,13 @@ move() {
     echo "skipped: $login does not list the service account $namespace/$account" >&2; return
   fi
   policies=$(field "$login" token_policies)
+  cidrs=$(field "$login" token_bound_cidrs)
   if ! existing=$(vault read -field=token_policies "$approle" 2>&1); then
     case "$existing" in 'No value found'*) ;; *) echo "$existing" >&2; exit 1 ;; esac
     vault write "$approle" token_policies="$(echo "$policies" | tr ' ' ,)" \
-      token_period=24h secret_id_num_uses=1 secret_id_ttl=10m >&2
-  elif [ "$existing" != "[$policies]" ]; then
-    echo "skipped: $approle exists, but its policies differ from those of $login" >&2; return
+      token_bound_cidrs="$(echo "$cidrs" | tr ' ' ,)" token_period=24h secret_id_num_uses=1 secret_id_ttl=10m >&2
+  elif [ "$existing" != "[$policies]" ] || [ "$(field "$approle" token_bound_cidrs)" != "$cidrs" ]; then
+    echo "skipped: $approle exists, but its policies or CIDR limits differ from those of $login" >&2; return
   fi
   role_id=$(vault read -field=role_id "$approle/role-id")
   echo "    - { approles: ['$role'], namespaces: ['$namespace'], serviceAccounts: ['$account'],"
@@ -76,32 +120,31 @@ move() {
 
 printf 'authorization:\n  rules:\n'`;
 
-function commands(apps: readonly ReviewedApp[]): string[] {
+function commands(apps: readonly ReviewedApp[], mount: string): string[] {
   const label = ({ namespace }: ReviewedApp) =>
     `#   kubectl label namespace ${shell(namespace)} ${AGENT_LABEL}=enabled`;
   return [
     SCRIPT,
-    ...new Set(apps.map(move)),
+    ...new Set(apps.map((app) => move(app, mount))),
     '',
     '# After `helm upgrade` with these rules, label the namespaces. Each app moves when its pods are replaced.',
     ...new Set(apps.map(label)),
   ];
 }
 
-function move({ namespace, review: { agent, env, role, pod } }: ReviewedApp): string {
-  const mount = (agent['auth-path'] ?? 'kubernetes').replace(/^\/?auth\/|\/$/g, '');
-  const spec = fields(pod['spec']);
+function move(app: ReviewedApp, mount: string): string {
+  const { env, role } = app.review;
   return shell(
     'move',
     `auth/${mount}/role/${role}`,
     `auth/${env['VAULT_APPROLE_MOUNT'] ?? 'approle'}/role/${role}`,
-    namespace,
-    text(spec['serviceAccountName'] ?? spec['serviceAccount']) ?? 'default',
-    String(spec['hostNetwork'] === true),
+    app.namespace,
+    accountOf(app),
+    String(isOnHostNetwork(app)),
   );
 }
 
 function shell(...words: readonly string[]): string {
-  const quoted = (word: string) => `'${sanitize(word).replaceAll("'", String.raw`'\''`)}'`;
+  const quoted = (word: string) => `'${word.replaceAll("'", String.raw`'\''`)}'`;
   return words.map((word) => (/^[\w./-]+$/.test(word) ? word : quoted(word))).join(' ');
 }

@@ -3,18 +3,21 @@ import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
-import { InputError, type Manifest, POD_PATHS, parseManifests, workloadsOf } from './manifests.ts';
+import { InputError } from './input-error.ts';
+import { type Manifest, parseManifest } from './manifests.ts';
 import {
   type App,
   applyPatch,
-  appOf,
   type Policies,
   type Policy,
   policiesIn,
   review,
+  vocabularyOf,
   watching,
 } from './policy.ts';
 import { migrationReport } from './report.ts';
+import { dropEmptyProbes, uninject } from './uninject.ts';
+import { findWorkloads, listApps, type Workload } from './workloads.ts';
 
 export interface InjectCommand {
   /** `-` is the standard input. */
@@ -22,20 +25,27 @@ export interface InjectCommand {
   /** A file with the policies, instead of the cluster's. */
   readonly policy?: string;
   /** For objects that name none, or the namespace to report on. */
-  readonly namespace: string;
+  readonly namespace?: string;
   readonly agentAnnotations?: boolean;
   readonly report?: boolean;
+  /** For the report: the mount of this cluster's Kubernetes auth method, without `auth/`. */
+  readonly authPath?: string;
 }
 
 interface InjectParts {
   readonly read: (file: string) => Promise<string>;
   /** Called only if the cluster has to be asked. */
   readonly connect: () => KubeClient;
+  /** The namespace that kubectl would use. Called only if it is needed. */
+  readonly currentNamespace: () => string;
   readonly print: (text: string) => void;
   readonly complain: (text: string) => void;
 }
 
 const EXIT = { done: 0, noCluster: 1, badInput: 2 } as const;
+
+const ASKS_US = 'pod.boostport.com/vault-approle';
+const ASKS_AGENT = 'vault.hashicorp.com/agent-inject';
 
 const ADVICE =
   'Save the output of `helm template` with your values and injection.enabled=true, and name that file with --policy';
@@ -60,28 +70,52 @@ export async function runInject(command: InjectCommand, parts: InjectParts): Pro
 }
 
 async function inject(command: InjectCommand, parts: InjectParts, policies: Policies) {
-  const { filename = ['-'], namespace, agentAnnotations = false } = command;
+  const { filename = ['-'], agentAnnotations = false } = command;
+  const warn = (warning: string) => parts.complain(`warning: ${warning}\n`);
   if (agentAnnotations && policies.agent.length === 0) throw new InputError(NO_AGENT_POLICY);
-  if (policies.warning.length === 0) parts.complain(`warning: ${NO_WARNING_POLICY}\n`);
+  if (policies.warning.length === 0) warn(NO_WARNING_POLICY);
   const manifests = await readManifests(filename, parts);
+  const { workloads, misplaced } = findWorkloads(
+    manifests.flatMap(({ objects }) => objects),
+    defaultNamespace(command, parts),
+    agentAnnotations ? [ASKS_US, ASKS_AGENT] : [ASKS_US],
+  );
+  for (const sentence of misplaced) warn(`${sentence}, so nothing is added there`);
   const mistakes: string[] = [];
-  for (const object of manifests.flatMap(({ objects }) => objects)) {
-    const path = POD_PATHS.get(object['kind']);
-    if (path === undefined) continue;
-    const app = appOf(object, namespace, agentAnnotations);
-    const admission = admit(app, policies);
-    mistakes.push(...admission.mistakes.map((mistake) => `${app.title}: ${mistake}`));
-    for (const warning of admission.warnings) parts.complain(`warning: ${app.title}: ${warning}\n`);
-    applyPatch(object, path, admission.patch);
+  for (const workload of workloads) {
+    const notes = bringUpToDate(workload, policies, agentAnnotations);
+    mistakes.push(...notes.mistakes.map((mistake) => `${workload.title}: ${mistake}`));
+    for (const warning of notes.warnings) warn(`${workload.title}: ${warning}`);
   }
   if (mistakes.length > 0) throw new InputError(mistakes.join('\n'));
   return manifests.map((manifest) => manifest.print()).join('');
 }
 
-interface Admission {
+/** Gives the pod what the policies add today, in place of what an earlier run has added. */
+function bringUpToDate(workload: Workload, policies: Policies, agentAnnotations: boolean): Notes {
+  const earlier = uninject(workload.pod, vocabularyOf(policies));
+  // An app that has moved off the injector must not go back to it because an option was forgotten.
+  if (earlier?.wasAgent && watching(policies.agent, workload.namespace) === undefined) {
+    return { mistakes: [policies.agent.length > 0 ? UNWATCHED : NO_AGENT_POLICY], warnings: [] };
+  }
+  const hasLabel = agentAnnotations || earlier?.wasAgent === true;
+  const admission = admit({ ...workload, hasLabel }, policies);
+  applyPatch(workload.pod, admission.patch);
+  if (earlier === undefined) return admission;
+  dropEmptyProbes(workload.pod);
+  return {
+    mistakes: [...earlier.mistakes, ...admission.mistakes],
+    warnings: [...earlier.warnings, ...admission.warnings],
+  };
+}
+
+interface Notes {
   /** Reasons to print no manifest at all. */
   readonly mistakes: readonly string[];
   readonly warnings: readonly string[];
+}
+
+interface Admission extends Notes {
   readonly patch: readonly Fields[];
 }
 
@@ -108,17 +142,30 @@ function admit(app: App, policies: Policies): Admission {
 
 async function report(command: InjectCommand, parts: InjectParts, { agent: [policy] }: Policies) {
   if (policy === undefined) throw new InputError(NO_AGENT_POLICY);
-  const { filename, namespace } = command;
+  const { filename, authPath = 'kubernetes' } = command;
+  const namespace = defaultNamespace(command, parts);
   const objects = filename
     ? await readObjects(filename, parts)
-    : await workloadsOf(parts.connect(), namespace);
+    : await listApps(parts.connect(), namespace());
+  const { workloads, misplaced } = findWorkloads(objects, namespace, [ASKS_AGENT]);
   // The report is about the time after its own commands, when the AppRoles exist.
   const prepared: Policy = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
-  const apps = objects
-    .filter((object) => POD_PATHS.has(object['kind']))
-    .map((object) => appOf(object, namespace, true))
+  const apps = workloads
+    .map((workload) => ({ ...workload, hasLabel: true }))
     .map((app) => ({ ...app, review: review<'agent'>(prepared, app) }));
-  return migrationReport(apps);
+  return migrationReport(apps, misplaced, authPath);
+}
+
+function defaultNamespace(command: InjectCommand, parts: InjectParts): () => string {
+  let { namespace } = command;
+  return () => {
+    try {
+      namespace ??= parts.currentNamespace();
+      return namespace;
+    } catch (error) {
+      throw new InputError(`${messageOf(error)}. Name the namespace with --namespace`);
+    }
+  };
 }
 
 async function findPolicies(file: string | undefined, parts: InjectParts): Promise<Policies> {
@@ -158,7 +205,7 @@ async function readManifests(files: readonly string[], { read }: InjectParts): P
     const source = await read(file).catch((error: unknown) => {
       throw new InputError(`cannot read ${file}: ${messageOf(error)}`);
     });
-    manifests.push(...parseManifests(source, file === '-' ? 'the input' : file));
+    manifests.push(parseManifest(source, file === '-' ? 'the input' : file));
   }
   return manifests;
 }

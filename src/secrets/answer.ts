@@ -11,12 +11,6 @@ export interface SecretAnswer extends Exchange {
   endsAt: number;
 }
 
-declare global {
-  interface JSON {
-    rawJSON(text: string): unknown;
-  }
-}
-
 /** Numbers that JavaScript would round or shorten are written as Vault sent them. */
 export function keepDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
   const source = context?.source;

@@ -17,17 +17,27 @@ test('the report creates AppRoles, and prints rules only for pods that can log i
   await vault.request('POST', 'sys/auth/approle', { type: 'approle' });
   // Vault's minimal build has no Kubernetes auth. The script only reads the roles, which a KV engine can stand in for.
   await vault.request('POST', 'sys/mounts/roles', { type: 'kv' });
-  for (const [role, namespace] of Object.entries({ web: '*', admin: 'ops', taken: 'shop' })) {
+  for (const [role, namespace] of Object.entries({
+    web: '*',
+    admin: 'ops',
+    taken: 'shop',
+    open: 'shop',
+    odd: 'sho?',
+  })) {
     await vault.request('POST', `roles/${role}`, {
       bound_service_account_names: ['other', 'default'],
       bound_service_account_namespaces: [namespace],
       token_policies: ['a', 'b'],
+      token_bound_cidrs: ['10.1.0.0/16', '10.2.0.0/16'],
     });
   }
   await vault.request('POST', 'auth/approle/role/taken', { token_policies: ['more'] });
+  await vault.request('POST', 'auth/approle/role/open', { token_policies: ['a', 'b'] });
   const command = "'$(touch run)\ntouch run\n";
   const items = [
-    ...['missing', 'web', 'admin', 'taken', command].map((role) => agentPod({ role })),
+    ...['missing', 'web', 'admin', 'taken', 'open', 'odd', command].map((role) =>
+      agentPod({ role }),
+    ),
     agentPod({}, { serviceAccountName: command }),
     agentPod({ 'agent-inject-command-db': 'reload' }),
     UNTOUCHED.plain,
@@ -37,7 +47,7 @@ test('the report creates AppRoles, and prints rules only for pods that can log i
     { kind: 'List', items },
     { report: true },
   );
-  assert.match(report, /^# 5 of 7 apps/);
+  assert.match(report, /^# 6 of 9 apps/);
   assert.match(report, /stays with the injector: .*agent-inject-command-db/);
 
   const env = {
@@ -70,6 +80,8 @@ test('the report creates AppRoles, and prints rules only for pods that can log i
   );
   await assert.rejects(read('admin'));
   assert.match(stderr, /admin does not list the service account shop\/default/);
-  assert.match(stderr, /taken exists, but its policies differ/);
+  assert.match(stderr, /taken exists, but its policies or CIDR limits differ/);
+  assert.match(stderr, /open exists, but/);
+  assert.deepEqual((await read('web')).token_bound_cidrs, ['10.1.0.0/16', '10.2.0.0/16']);
   assert.ok(!existsSync(folder.file('run')));
 });

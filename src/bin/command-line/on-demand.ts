@@ -5,9 +5,13 @@
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { systemClock } from '../../base/clock.ts';
-import { decodeText } from '../../base/user-text.ts';
+import { decodeUnicode } from '../../base/user-text.ts';
 import { type InjectCommand, runInject } from '../../inject/run-inject.ts';
-import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
+import {
+  currentNamespace,
+  findCredentials,
+  serviceAccountDir,
+} from '../../kube/api/credentials.ts';
 import { createKubeClient } from '../../kube/api/kube-client.ts';
 
 export { runDoctor } from '../../doctor/run-doctor.ts';
@@ -20,12 +24,13 @@ export async function inject(command: InjectCommand): Promise<number> {
   return await runInject(command, {
     async read(file) {
       if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
-      return decodeText(await (file === '-' ? buffer(stdin) : readFile(file)));
+      return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
     },
     connect() {
       const credentials = findCredentials(env, serviceAccountDir(env), systemClock);
       return clients.adopt(createKubeClient(credentials, systemClock), (client) => client.close());
     },
+    currentNamespace: () => currentNamespace(env),
     print: (text) => stdout.write(text),
     complain: (text) => stderr.write(text),
   });

@@ -4,6 +4,7 @@ import { parsePort } from '../../config/schema/value-types.ts';
 import type { DoctorCommand } from '../../doctor/doctor-parts.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
 import { parseRoleName } from '../../wire/role-name.ts';
+import { parseAuthMount } from '../../wire/vault-address.ts';
 import type { StatusCommand } from './run-status.ts';
 
 type OutputFormat = 'table' | 'json';
@@ -120,7 +121,11 @@ function addInject(program: Command, choose: Choose): void {
       'YAML or JSON; can be repeated (default: standard input)',
       collect,
     )
-    .option('-n, --namespace <name>', 'for objects without a namespace', parseNamespace, 'default')
+    .option(
+      '-n, --namespace <name>',
+      "for objects without a namespace (default: that of the kubeconfig's context)",
+      parseNamespace,
+    )
     .option(
       '--policy <file>',
       "output of `helm template` or kustomize (default: the cluster's policy)",
@@ -130,11 +135,18 @@ function addInject(program: Command, choose: Choose): void {
       '--report',
       'report which apps can move off the injector; without -f, those in the namespace',
     )
-    .addHelpText('after', INJECT_EXIT_CODES)
+    .option(
+      '--auth-path <mount>',
+      "with --report, this cluster's Kubernetes auth method in Vault (default: auth/kubernetes)",
+      parseAuthPath,
+    )
+    .addHelpText('after', INJECT_NOTES)
     .action((options: InjectCommand) => choose({ kind: 'inject', options }));
 }
 
-const INJECT_EXIT_CODES = `
+const INJECT_NOTES = `
+A manifest that was injected before is brought up to date. All other text stays as it is.
+
 Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, or a manifest has a mistake`;
 
 function parseOutput(text: string): OutputFormat {
@@ -160,6 +172,12 @@ function parsePod(text: string): NonNullable<DoctorCommand['pod']> {
 function parseNamespace(text: string): string {
   if (KUBERNETES_NAME.test(text)) return text;
   throw new InvalidArgumentError('Not a valid namespace name.');
+}
+
+function parseAuthPath(text: string): string {
+  const mount = parseAuthMount(text);
+  if (mount !== undefined) return mount;
+  throw new InvalidArgumentError('Write it as auth/kubernetes.');
 }
 
 function parseStatusPort(text: string): number {

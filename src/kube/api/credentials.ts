@@ -1,9 +1,10 @@
+import { existsSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import { hostPort } from '../../base/ip.ts';
 import { Secret } from '../../base/secret.ts';
-import { hasKubeconfig, type KubeAccess, readKubeconfig } from './kubeconfig.ts';
+import { contextNamespace, hasKubeconfig, type KubeAccess, readKubeconfig } from './kubeconfig.ts';
 import { LoginPlugins } from './kubeconfig-user.ts';
 
 /** Tokens and CAs rotate, so access is looked up for each request. */
@@ -28,6 +29,17 @@ export function serviceAccountDir(variables: Readonly<Record<string, string | un
 /** As for kubectl, a kubeconfig takes precedence even in a pod, such as that of a CI job. */
 export function usesServiceAccount(environment: NodeJS.ProcessEnv): boolean {
   return Boolean(environment['KUBERNETES_SERVICE_HOST']) && !hasKubeconfig(environment);
+}
+
+/**
+ * The namespace that kubectl uses without `--namespace`: that of the kubeconfig's context, or else this pod's.
+ * @throws Error if a kubeconfig cannot be read
+ */
+export function currentNamespace(environment: NodeJS.ProcessEnv): string {
+  const file = join(serviceAccountDir(environment), 'namespace');
+  const isInPod = Boolean(environment['KUBERNETES_SERVICE_HOST']) && existsSync(file);
+  const ofPod = isInPod && (environment['POD_NAMESPACE'] || readFileSync(file, 'utf8').trim());
+  return contextNamespace(environment) ?? (ofPod || 'default');
 }
 
 /**

@@ -40,6 +40,12 @@ export function hasKubeconfig(environment: NodeJS.ProcessEnv): boolean {
   }
 }
 
+/** @throws Error that says what could not be read */
+export function contextNamespace(environment: NodeJS.ProcessEnv): string | undefined {
+  const configs = pathsOf(environment).filter(existsSync).map(readConfig);
+  return text(named(configs, 'context', currentContext(configs))?.values['namespace']);
+}
+
 /**
  * The access of the current context. Missing files are skipped, and the first file that defines a name wins.
  * @throws Error that says what could not be read
@@ -113,26 +119,31 @@ function currentEntries(paths: readonly string[]): {
   if (configs.length === 0) {
     throw new Error(`there is no kubeconfig: '${paths.join("' or '")}' does not exist`);
   }
-  const named = (
-    kind: 'context' | 'cluster' | 'user',
-    name: unknown,
-  ): KubeconfigEntry | undefined => {
-    for (const { values, directory } of configs) {
-      const entries = elements(values[`${kind}s`]).map(fields);
-      const found = entries.find((entry) => entry['name'] === name);
-      if (found !== undefined) return { values: fields(found[kind]), directory };
-    }
-    return undefined;
-  };
-  const context = named('context', currentContext(configs))?.values ?? {};
-  const cluster = named('cluster', context['cluster']);
+  const context = named(configs, 'context', currentContext(configs))?.values ?? {};
+  const cluster = named(configs, 'cluster', context['cluster']);
   if (cluster === undefined) {
     throw new KubeconfigError(
       'the kubeconfig has no current context, or no cluster in it',
       'choose one with kubectl config use-context',
     );
   }
-  return { cluster, user: named('user', context['user']) ?? { values: {}, directory: '' } };
+  return {
+    cluster,
+    user: named(configs, 'user', context['user']) ?? { values: {}, directory: '' },
+  };
+}
+
+function named(
+  configs: readonly KubeconfigEntry[],
+  kind: 'context' | 'cluster' | 'user',
+  name: unknown,
+): KubeconfigEntry | undefined {
+  for (const { values, directory } of configs) {
+    const entries = elements(values[`${kind}s`]).map(fields);
+    const found = entries.find((entry) => entry['name'] === name);
+    if (found !== undefined) return { values: fields(found[kind]), directory };
+  }
+  return undefined;
 }
 
 function proxyOf(

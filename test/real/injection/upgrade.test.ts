@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import { AGENT_LABEL } from '../../../src/inject/policy.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import { CHART } from '../../support/chart/helm.ts';
@@ -53,7 +54,7 @@ test('`inject` does with a cluster of that release what its own program does', a
   ]) {
     const expected = await inject(formerProgram, pod, ...args);
     assert.match(expected.stdout + expected.stderr, /id-of-web|has the line|not supported|✓/);
-    assert.deepEqual(await inject(program, pod, ...args), expected);
+    assert.deepEqual(meaningOf(await inject(program, pod, ...args)), meaningOf(expected));
   }
 });
 
@@ -80,7 +81,7 @@ test("that release's `inject` still serves our annotations, and stops at the inj
   for (const from of [[], ['--policy', file]]) {
     for (const pod of [SERVED.restart, ourPod({ approle: 'wbe' }), SERVED.agent]) {
       const expected = await inject(program, pod, ...from);
-      assert.deepEqual(await inject(formerProgram, pod, ...from), expected);
+      assert.deepEqual(meaningOf(await inject(formerProgram, pod, ...from)), meaningOf(expected));
     }
     for (const args of [['--agent-annotations'], ['--report', '--filename=-']]) {
       const { stdout, stderr } = await inject(formerProgram, SERVED.agent, ...from, ...args);
@@ -172,6 +173,12 @@ async function isServed(pod: KubeObject, namespace: string): Promise<boolean> {
 async function namesAt(path: string): Promise<string[]> {
   const { items } = await plane.request<KubeObject>('GET', path);
   return items.map(({ metadata }: KubeObject) => metadata.name);
+}
+
+/** That release lays out a manifest anew, and the functions of its report's script differ. */
+function meaningOf({ stdout, stderr }: Output): unknown[] {
+  const isReport = stdout.startsWith('#');
+  return [isReport ? stdout.replace(/^# Run this file.*^printf/ms, '') : parse(stdout), stderr];
 }
 
 /** What `inject` prints, whether or not it succeeds. */

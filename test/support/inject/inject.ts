@@ -27,12 +27,13 @@ export async function inject(
   const input = typeof manifest === 'string' ? manifest : JSON.stringify(manifest);
   const [stdout, stderr] = [[], []] as [string[], string[]];
   const code = await runInject(
-    { namespace: 'default', policy: 'policy.json', filename: ['-'], ...options },
+    { policy: 'policy.json', filename: ['-'], ...options },
     {
       read: async (file) => (file === '-' ? input : JSON.stringify(policy)),
       connect() {
         throw new Error('there is no cluster');
       },
+      currentNamespace: () => 'default',
       print: (text) => stdout.push(text),
       complain: (text) => stderr.push(text),
     },

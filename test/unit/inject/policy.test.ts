@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { evaluate } from '../../../src/inject/cel.ts';
-import { appOf, policiesIn, review } from '../../../src/inject/policy.ts';
+import { policiesIn, review } from '../../../src/inject/policy.ts';
 import { functions, SPECIAL_FUNCTIONS } from '../../../src/secrets/template/functions.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { envOf, inject, injected, policyWith } from '../../support/inject/inject.ts';
@@ -187,7 +187,11 @@ test("the injector's annotations can ask for root, and ours cannot", async () =>
 test('exactly one policy changes a pod, and neither changes it again', async () => {
   const { own, agent } = policiesIn(policy.items);
   const changing = (pod: KubeObject) =>
-    [...own, ...agent].filter((one) => review<'own'>(one, appOf(pod, '', true)).patch.length > 0);
+    [...own, ...agent].filter(
+      (one) =>
+        review<'own'>(one, { title: '', namespace: 'shop', object: pod, pod, hasLabel: true }).patch
+          .length > 0,
+    );
   const both = ourPod();
   Object.assign(both.metadata.annotations, agentPod().metadata.annotations);
   assert.deepEqual(changing(both), own);

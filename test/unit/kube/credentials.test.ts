@@ -5,7 +5,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { stringify } from 'yaml';
-import { findCredentials, type KubeCredentials } from '../../../src/kube/api/credentials.ts';
+import {
+  currentNamespace,
+  findCredentials,
+  type KubeCredentials,
+} from '../../../src/kube/api/credentials.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -47,6 +51,18 @@ const shell = (script: string) => ({ command: 'sh', args: ['-c', script] });
 const printing = (status: object) => ({ command: 'echo', args: [JSON.stringify({ status })] });
 const provider = (config: object) => ({ 'auth-provider': { config } });
 const jwt = (exp: number) => `a.${btoa(JSON.stringify({ exp }))}.c`;
+
+test("the current namespace is the context's, or else the pod's, or else default", () => {
+  const laptop = { HOME: home, KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: home };
+  const namespaces = () => [laptop, { ...laptop, ...POD }].map(currentNamespace);
+  assert.deepEqual(namespaces(), ['default', 'default']);
+  write('namespace', 'ci\n');
+  kubeconfig({});
+  assert.deepEqual(namespaces(), ['default', 'ci']);
+  const contexts = ['a', 'b'].map((name) => ({ name, context: { namespace: `of-${name}` } }));
+  write('.kube/config', { 'current-context': 'b', contexts });
+  assert.deepEqual(namespaces(), ['of-b', 'of-b']);
+});
 
 test('in a pod, the server, CA and token come from variables and files, and no proxy is used', async () => {
   const { server, tls, token, proxy } = await find({ ...POD, HTTPS_PROXY: 'proxy.test' }).access();
