@@ -106,7 +106,7 @@ test("injection.agentAnnotations=false removes the injector's policy and its war
   assert.deepEqual([await namesAt(POLICIES), await namesAt(BINDINGS)], [[NAME], [NAME]]);
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
   await until('there is no warning', async () => (await warningsOf(UNSUPPORTED)) === '');
-  assert.deepEqual(await admitted(SERVED.variables), before[0]);
+  assert.deepEqual(withoutAdditions(await admitted(SERVED.variables)), before[0]);
   assert.match(await warningsOf(ourPod({ env: 'A' })), /has the line "A"/);
   await helm.uninstall();
   await until('the release is gone', async () => !(await isServed(SERVED.token, 'shop')));
@@ -148,7 +148,17 @@ async function bothPods(namespace: string): Promise<KubeObject[]> {
     [SERVED.variables, SERVED.agent].map((pod) => admitted(pod, namespace)),
   );
   for (const { spec } of pods) assert.equal(spec.initContainers[0].name, 'kubernetes-vault');
-  return pods;
+  return pods.map(withoutAdditions);
+}
+
+/** What that release did not add to a pod: a sidecar's state, and the empty defaults of variables. */
+function withoutAdditions(pod: KubeObject): KubeObject {
+  const names = ['kubernetes-vault-state', 'STATE_PATH', 'KEEPS_EMPTY_VALUES'];
+  const isAdded = (one: KubeObject) =>
+    names.includes(one.name) || Object.keys(one).join() === 'name';
+  return JSON.parse(JSON.stringify(pod), (_, value) =>
+    Array.isArray(value) ? value.filter((one) => !isAdded(one)) : value,
+  );
 }
 
 /** Admits both pods again and again while `change` runs, and once more afterwards. */
