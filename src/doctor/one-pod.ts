@@ -16,9 +16,9 @@ import { askApiServer } from './api-server.ts';
 import type { DoctorParts } from './doctor-parts.ts';
 import { checkElectionForPod, examineElection } from './examine-election.ts';
 import { examineKubernetes } from './examine-kubernetes.ts';
+import { examinePodSecrets } from './examine-secrets.ts';
 import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
-import { examinePodSecrets } from './pod-secrets.ts';
 import {
   checkSteps,
   eligibilityIfRunning,
