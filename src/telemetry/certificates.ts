@@ -152,8 +152,12 @@ export function keepClientCas(
   let isTrusted = false;
   const { stop } = followText({ load, ...pace }, timing, {
     changed(text) {
-      trust(parseCertificates(text).join('\n'));
+      const certificates = parseCertificates(text);
+      trust(certificates.join('\n'));
       isTrusted = true;
+      if (certificates.some(isRoot)) return;
+      const message = `${subject} is an intermediate without its root: only clients below that intermediate are accepted`;
+      logger.info({ authorities }, message);
     },
     failed(error) {
       const result = isTrusted ? 'the old one stays in use' : 'the metrics cannot be read yet';
@@ -161,4 +165,9 @@ export function keepClientCas(
     },
   });
   return stop;
+}
+
+function isRoot(certificate: string): boolean {
+  const x509 = new X509Certificate(certificate);
+  return x509.checkIssued(x509);
 }

@@ -261,9 +261,17 @@ test('S34 a changed CA file replaces the old CAs, unless it has no certificate',
   assert.deepEqual(trusted, [one, two]);
 });
 
-test('S34 an intermediate CA without its root is trusted, and nothing is logged', async () => {
+test('S34 an intermediate CA without its root is trusted, and the log says so', async () => {
   const { caPem } = await ca.intermediate('intermediate');
   const { clock, lines, trusted } = trusting(inFile(async () => caPem));
   await clock.advanceAsync(30_000);
-  assert.deepEqual([trusted, lines], [[caPem], []]);
+  assert.deepEqual(
+    [trusted, lines],
+    [
+      [caPem],
+      [
+        'info: the client CA for the metrics server (/ca.crt) is an intermediate without its root: only clients below that intermediate are accepted',
+      ],
+    ],
+  );
 });
