@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, fields, fieldsIn, text } from '../base/json.ts';
 import { editDocument } from './yaml/edit.ts';
-import { parseDocuments, Values } from './yaml/values.ts';
+import { parseDocuments, Values } from './yaml/kubectl-values.ts';
 import { jsonAsYaml } from './yaml/write.ts';
 
 /** A YAML or JSON file. */

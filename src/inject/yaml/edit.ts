@@ -16,7 +16,7 @@ import {
   type YAMLSeq,
 } from 'yaml';
 import { elements, type Fields, fields } from '../../base/json.ts';
-import { isMerge, parseDocuments, Values } from './values.ts';
+import { isMerge, parseDocuments, Values } from './kubectl-values.ts';
 import { blockField, blockItem, blockText, flowText, hasEntries } from './write.ts';
 
 /** The text of the document, from `range[0]` to `range[2]` in `source`, changed so that its value is `wanted`. */

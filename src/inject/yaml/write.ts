@@ -1,6 +1,6 @@
 /** Writes new values so that kubectl, Helm and every other reader of YAML take them for the same. */
 import { isObject } from '../../base/json.ts';
-import { plainValue } from './values.ts';
+import { plainValue } from './kubectl-values.ts';
 
 /** JSON allows these characters as they are. YAML forbids them, or takes them for line breaks. */
 const UNPRINTABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
