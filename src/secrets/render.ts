@@ -125,7 +125,9 @@ function fieldOf(data: Fields, field: string): unknown {
 
 function decode(text: string, field: string): Buffer {
   const compact = text.replace(/\s/g, '');
-  if (!/^[\w+/-]*={0,2}$/.test(compact)) throw unusable(field, 'is not base64');
+  // Node would drop a last character that stands alone, which only a value that was cut off can have.
+  const isCut = compact.replace(/=+$/, '').length % 4 === 1;
+  if (isCut || !/^[\w+/-]*={0,2}$/.test(compact)) throw unusable(field, 'is not base64');
   return Buffer.from(compact, 'base64');
 }
 

@@ -40,7 +40,9 @@ test('base64 is decoded, with and without padding and line breaks', () => {
   for (const text of ['AP+ACg==', 'AP+A\nCg==\n', 'AP-ACg']) {
     assert.deepEqual(render('f [base64] = a/b#p', { p: text }), { f: bytes });
   }
-  assert.throws(() => render('f [base64] = a/b#p', { p: 'no base64!' }), /field p is not base64/);
+  for (const p of ['no base64!', 'QUJDR']) {
+    assert.throws(() => render('f [base64] = a/b#p', { p }), /field p is not base64/);
+  }
 });
 
 test('a missing field is an error that names it', () => {
