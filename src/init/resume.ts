@@ -4,6 +4,7 @@ import { vaultFailure } from '../vault/client/vault-error.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { LogIn, Login } from './login.ts';
 import type { OwnPod } from './pod.ts';
+import { DONE, refusal } from './push/intake.ts';
 import { declinePushes } from './push/push-endpoint.ts';
 import { refusalOfToken } from './renewal.ts';
 import { restoredTime, type StateFile, savedTime, stateFile } from './state-file.ts';
@@ -11,6 +12,8 @@ import { pinnedVault } from './vault-connection.ts';
 
 /** If Vault takes longer, the sidecar goes on without its answer: the app is running, and its pod is unready. */
 const VERIFY_MS = 2_000;
+
+const CHECKING = refusal('busy', 'the token of the last run is being checked');
 
 /** What the file holds. */
 interface SavedToken extends Omit<ClientToken, 'token'> {
@@ -26,9 +29,10 @@ interface SavedToken extends Omit<ClientToken, 'token'> {
  */
 export function resumeOr(logIn: LogIn): LogIn {
   return async (pod, port) => {
+    declinePushes(port, CHECKING, pod.log);
     const resumed = await resume(pod);
     if (resumed !== undefined) {
-      declinePushes(port, pod.log);
+      declinePushes(port, DONE, pod.log);
       return resumed;
     }
     const login = await logIn(pod, port);
@@ -64,10 +68,10 @@ async function resume(pod: OwnPod): Promise<Login | undefined> {
   const token = { token: new Secret(saved.token), accessor, leaseDurationSeconds, renewable, uses };
   const accessors = { tokenAccessor: sanitize(accessor, [token.token]) };
   const connection = pinnedVault(pod, settings.pins);
-  const refusal = await refusalOfToken(connection.vault, token.token, {
+  const refused = await refusalOfToken(connection.vault, token.token, {
     deadlineMs: VERIFY_MS,
   }).catch(vaultFailure);
-  if (refusal !== undefined && !refusal.retryable) {
+  if (refused !== undefined && !refused.retryable) {
     log.info(accessors, 'Vault no longer accepts the token of the last run: getting a new one');
     connection.vault.close();
     return undefined;

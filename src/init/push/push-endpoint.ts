@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.ts';
 import { BadPushError, type Push, parsePush } from '../../wire/push.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../../wire/push-answer.ts';
 import { type Endpoint, type HttpReply, methodNotAllowed, type Port, textReply } from '../port.ts';
-import { DONE, refusal } from './intake.ts';
+import { refusal } from './intake.ts';
 
 export const PUSH_PATH = '/';
 
@@ -35,11 +35,11 @@ export function pushEndpoint(submit: (push: Push) => Promise<Answer>, log: Logge
   };
 }
 
-/** Tells the controller that this container has its credential, and needs no push. */
-export function declinePushes(port: Port, log: Logger): void {
+/** Answers every push alike, while this container needs none or does not know yet. */
+export function declinePushes(port: Port, answer: Answer, log: Logger): void {
   port.serve(
     PUSH_PATH,
-    pushEndpoint(async () => DONE, log),
+    pushEndpoint(async () => answer, log),
   );
 }
 

@@ -83,6 +83,13 @@ export function virtualPod(options: VirtualPodOptions) {
     logIn: token.resolve,
     get,
     lines,
+    /** The result of a push, or the status if nothing takes pushes. */
+    async push() {
+      const body = Buffer.from('{"token":"hvs.wrapping","ttl":60,"vaultAddr":"https://vault"}');
+      const request = Object.assign(new IncomingMessage(new Socket()), { method: 'POST' });
+      const reply = await endpoints.get('/')?.(request, body);
+      return reply === undefined ? 404 : JSON.parse(reply.body).result;
+    },
     termination: () => terminations.at(-1),
     /** SIGTERM. */
     stop: () => sigterm.resolve(143),

@@ -304,3 +304,16 @@ test('a sidecar that cannot start leaves no token and no user behind', async () 
     [],
   );
 });
+
+test('a push is put off while a restarted sidecar checks its token, and declined once that has gone on', async () => {
+  using it = await aPod({ secrets: USER_FILE });
+  const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
+  const { send } = it.vault.client;
+  it.vault.client.send = (request) => answered.then(() => send(request));
+  it.pod.killSidecar();
+  await it.passes(11);
+  assert.equal(await it.pod.sidecar.push(), 'busy');
+  answer();
+  await it.passes(1);
+  assert.equal(await it.pod.sidecar.push(), 'done');
+});
