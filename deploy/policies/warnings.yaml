@@ -20,48 +20,61 @@ spec:
     # Warnings about an object that has an owner would only reach its controller.
     - name: applied-by-a-user
       expression: |-
-        !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations))
+        !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
+          object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue())
   variables:
     # include pieces/settings.yaml
-    # Whether the policy for the injector's annotations is installed.
-    - name: agentAnnotations
-      expression: 'true'
+    # include pieces/oversights.yaml
 
-    # include pieces/pod.yaml
+    # ANNOTATIONS IN THE WRONG PLACE: on a workload or its job template, and not on its pods.
+    - name: misplaced
+      expression: |-
+        (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
+          .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
+            key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|on-change|containers)$') ||
+            (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
+              dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
+            ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +
+              ': move them to its pod template'] : []).flatten()
 
-    # include pieces/own-request.yaml
+    # MISTAKES that keep the pod from starting. A pod arrives here after its mutation, with its problems in the init
+    # container. A folded line has swallowed the next one: after a path, after a comma, or after a template.
+    - name: folded
+      expression: |-
+        [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
+          r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
+          r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
+    - name: malformed
+      expression: |-
+        ['env', 'secrets'].map(key, variables.lines[key].map(line,
+          (!line.matches(key == 'env' ? r'^[A-Za-z_][\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'
+              : r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
+            ? [key == 'env' ? 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password'
+              : 'write FILE = PATH, such as db.json = database/creds/shop']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.folded)
+              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
+          ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
+        ).flatten()).flatten()
 
-    # include pieces/agent-request.yaml as injector_
-
-    # THE WARNINGS. A pod arrives here after its mutation, with its problems in the init container.
+    # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
     - name: warnings
       expression: |-
-        (request.kind.kind != 'Pod' && !('approle' in variables.ours) &&
-          dyn(object).metadata.?annotations[?'pod.boostport.com/vault-approle'].hasValue()
-          ? ['the annotations have no effect on the ' + request.kind.kind + ' itself: move them to its pod template'] : []) +
-        (variables.agentAnnotations && variables.injector_asksAgent
-          ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
-            .map(why, 'left to the Vault Agent Injector, because ' + why)
-          : variables.asksUs ? variables.problems
-          : size(variables.ours) == 0 ? []
-          : !('approle' in variables.ours) ? ['the pod names no AppRole: add pod.boostport.com/vault-approle']
-          : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
-            ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
-          : variables.containers[0].spec.?env.orValue([]).filter(one, one.name == 'INJECTION_PROBLEMS')
-            .map(one, string(one.value))) +
-        variables.ours
-          .filter(key, !key.matches('^(approle|env|secrets|renew|keep-alive|role-id|containers|on-change|init-port|init-container)$'))
-          .sort().map(key, 'pod.boostport.com/vault-' + key +
-            ' is unknown: use vault-approle, -env, -secrets, -renew, -on-change, -role-id or -containers') +
-        variables.lines.env.filter(line, !line.matches(r'^[A-Za-z_][\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'))
-          .map(line, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) +
-            ': write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password') +
-        variables.lines.secrets.filter(line, !line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)'))
-          .map(line, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) +
-            ': write FILE = PATH, such as db.json = database/creds/shop')
+        variables.misplaced + variables.oversights +
+        (variables.asksUs ? variables.problems
+          : variables.containers.filter(c, c.name == 'kubernetes-vault').map(c, c.spec.?env.orValue([])).flatten()
+            .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
+        variables.malformed
+    - name: remarks
+      expression: |-
+        (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
+          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
+            'policies had run: write them into the manifest'] : []) +
+        variables.overridden
+    - name: all
+      expression: variables.warnings + variables.remarks
   validations:
-    - expression: size(variables.warnings) == 0
+    - expression: size(variables.all) == 0
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
-        variables.warnings.slice(0, [8, size(variables.warnings)].min()).join('; ')
+        variables.all.slice(0, [8, size(variables.all)].min()).join('; ')
       message: the kubernetes-vault annotations are invalid; run `kubernetes-vault inject` for details

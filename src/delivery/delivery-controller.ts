@@ -11,6 +11,7 @@ import {
   type Ineligible,
 } from './eligibility.ts';
 import { PodMintLimit } from './limits.ts';
+import { ManifestWarnings } from './manifest-warnings.ts';
 import { PodReports } from './pod-reports.ts';
 import { SecretIds } from './secret-ids.ts';
 import { WorkQueue } from './work-queue.ts';
@@ -24,6 +25,7 @@ export class DeliveryController {
   readonly #parts: SharedDeliveryParts;
   readonly #pods = new Map<string, KnownPod>();
   readonly #running = new Set<Delivery>();
+  readonly #warnings: ManifestWarnings;
   readonly #stopTimers: Cancel;
   /** During a sync: the pods that it has not shown yet. */
   #unlisted = new Set<string>();
@@ -40,6 +42,7 @@ export class DeliveryController {
     };
     const queue = new WorkQueue(parts, term);
     this.#options = given;
+    this.#warnings = new ManifestWarnings(parts.report, clock, term);
     this.#stopTimers = stop;
     this.#parts = {
       ...parts,
@@ -58,11 +61,16 @@ export class DeliveryController {
     switch (event.kind) {
       case 'pod':
         this.#unlisted.delete(event.facts.uid);
+        this.#warnings.update(event.facts);
         return this.#update(event.facts);
       case 'gone':
         return this.#gone(event.uid);
       case 'sync-started':
-        this.#unlisted = new Set([...this.#pods.keys(), ...this.#parts.secretIds.borrowers]);
+        this.#unlisted = new Set([
+          ...this.#pods.keys(),
+          ...this.#parts.secretIds.borrowers,
+          ...this.#warnings.uids,
+        ]);
         return;
       case 'sync-finished':
         for (const uid of this.#unlisted) this.#gone(uid);
@@ -128,6 +136,7 @@ export class DeliveryController {
 
   #gone(uid: string): void {
     this.#drop(uid);
+    this.#warnings.forget(uid);
     this.#parts.mintLimit.forget(uid);
     this.#parts.secretIds.gone(uid);
   }
@@ -148,6 +157,7 @@ export class DeliveryController {
       if (this.#term === term) this.#stepDown();
     });
     reports.takeOver(this.#pods);
+    this.#warnings.takeOver();
     // Pods that wait are tried at once, and their reasons are reported again.
     for (const delivery of this.#running) {
       delivery.reported.clear();

@@ -59,6 +59,8 @@ export type DeliveryReport =
       readonly certainty: Certainty;
       readonly accessor: string | undefined;
     })
+  /** What the admission policy has noted on the pod. `detail` is the pod's own text, sanitised. */
+  | { readonly kind: 'manifest-warning'; readonly pod: PodRef; readonly detail: string }
   | { readonly kind: 'role-problem'; readonly problem: RoleProblem; readonly retryInMs: number }
   | { readonly kind: 'role-accepted'; readonly role: RoleName }
   /** `namespace` is undefined if the pods of all namespaces wait. */

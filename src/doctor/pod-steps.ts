@@ -90,13 +90,18 @@ const ANNOTATION_REASONS: readonly IneligibleReason[] = [
   'bad-port',
 ];
 
-function checkAnnotations({ approle, initContainer }: PodFacts, result: Eligibility): Finding {
+function checkAnnotations(
+  { approle, initContainer, annotatedLate }: PodFacts,
+  result: Eligibility,
+): Finding {
   const it = about('pod.annotations');
   if (approle === undefined && initContainer === undefined) {
     const reason = 'it has no annotations for kubernetes-vault, so it requests no credential';
     return it.failed(reason, explainIneligible('no-approle-annotation', '').remedy);
   }
-  if (initContainer === undefined) return ineligibleFinding(it, 'no-init-container-annotation');
+  if (initContainer === undefined) {
+    return ineligibleFinding(it, annotatedLate ? 'annotated-late' : 'no-init-container-annotation');
+  }
   if (result.kind === 'ineligible' && ANNOTATION_REASONS.includes(result.reason)) {
     return ineligibleFinding(it, result.reason, result.detail);
   }

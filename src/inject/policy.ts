@@ -24,7 +24,7 @@ export function policiesIn(objects: readonly unknown[]): Policies {
   const specs = objects.map((object) => fields(fields(object)['spec']));
   const mutating = specs.filter((spec) => 'mutations' in spec).flatMap(asPolicy);
   const validating = specs.filter((spec) => 'validations' in spec).flatMap(asPolicy);
-  const own = mutating.filter(({ variables }) => 'asksUs' in variables);
+  const own = mutating.filter(({ variables }) => 'asksUs' in variables && 'patch' in variables);
   const agent = mutating.filter(({ variables }) => 'unsupported' in variables);
   return { own, agent, warning: [...own.filter((one) => agent.includes(one)), ...validating] };
 }
@@ -88,7 +88,7 @@ export interface Reviews {
     readonly unsupported: readonly string[];
     readonly patch: readonly Fields[];
   };
-  readonly warning: { readonly warnings: readonly string[] };
+  readonly warning: { readonly warnings: readonly string[]; readonly remarks?: readonly string[] };
 }
 
 /** What a policy makes of an app. As in the API server, a variable is evaluated when it is first read. */

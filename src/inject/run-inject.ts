@@ -130,14 +130,14 @@ function admit(app: App, policies: Policies): Admission {
   }
   const ours = review<'own'>(own, app);
   const warning = watching(policies.warning, app.namespace);
-  const warnings = warning && review<'warning'>(warning, app).warnings;
+  const { warnings, remarks = [] } = warning ? review<'warning'>(warning, app) : {};
   if (ours.asksUs) {
     const mistakes = warnings ?? ours.problems;
-    return { ...UNCHANGED, mistakes, patch: mistakes.length > 0 ? [] : ours.patch };
+    return { mistakes, warnings: remarks, patch: mistakes.length > 0 ? [] : ours.patch };
   }
   const agent = watching(policies.agent, app.namespace);
   const patch = agent === undefined ? [] : review<'agent'>(agent, app).patch;
-  return { ...UNCHANGED, warnings: warnings ?? [], patch };
+  return { ...UNCHANGED, warnings: [...(warnings ?? []), ...remarks], patch };
 }
 
 async function report(command: InjectCommand, parts: InjectParts, { agent: [policy] }: Policies) {

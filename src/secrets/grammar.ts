@@ -37,6 +37,11 @@ const TARGET = /^(?<written>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
 const WORD = /\w+=(?:"[^"]*"|'[^']*')(?!\S)|\S+/g;
 /** A path and then another `FILE = `, or `FILE = ` and a path after a template. */
 const NEXT_LINE = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\//;
+/** After a template: `NAME = ` and a path, or the name of a variable or file and a template that reads its own secret. */
+const AFTER_TEMPLATE = [
+  /\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+\/[^\s#{]+#\w|= +[\w-]+\/[\w-]+\/)/,
+  /\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) /,
+];
 const QUOTED_ARGUMENT = / \w+=(?:"[^"]*"|'[^']*')(?!\S)/g;
 const STRAY_QUOTE = /^["'`“‘]|["'`”’]$/;
 const FOLDED =
@@ -90,6 +95,7 @@ function parseLine(line: string, delimiter: string, reserved: string[]): SecretF
     }
     return { path: file, mode, source: parseSource(source, rest, file.endsWith('/')) };
   }
+  if (AFTER_TEMPLATE.some((next) => next.test(source))) throw new LineError(FOLDED);
   if (file.endsWith('/')) throw new LineError('a folder takes a path in Vault, not a template');
   if (rest.base64 || rest.optional || rest.only !== undefined) {
     throw new LineError('a template takes no option but a mode');

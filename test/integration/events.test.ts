@@ -47,6 +47,14 @@ test('a pod that is served gets an Event that says how long it took', async () =
   );
 });
 
+test('what the admission policy has noted on a pod becomes a Warning, although the pod is served', async () => {
+  const pod = await home.servedPod({
+    but: (one) => one.withAnnotation(ANNOTATION.warnings, 'vault_env is unknown'),
+  });
+  const { type, reason, count } = await eventOf(pod, /says: vault_env is unknown$/);
+  assert.deepEqual([type, reason, count], ['Warning', 'VaultAnnotationIgnored', 1]);
+});
+
 test('S14 the Event about a role that Vault does not have names the role, the reason and the remedy', async () => {
   const pod = await home.pod({ image: idle, role: 'nobodys' });
   const { type, reason, message } = await eventOf(pod, /nobodys/);

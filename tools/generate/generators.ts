@@ -33,6 +33,10 @@ export const GENERATORS: readonly Generator[] = [
   },
   { files: `${POLICIES}/warnings.yaml`, rewrite: () => policyFrom('warnings.yaml') },
   {
+    files: `${POLICIES}/event-warnings/policy.yaml`,
+    rewrite: () => policyFrom('event-warnings.yaml'),
+  },
+  {
     files: '{README.md,docs/guide/*.md,deploy/**/*.{yaml,md}}',
     rewrite: (text) => withImageTags(text, version()),
   },

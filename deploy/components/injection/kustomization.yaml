@@ -5,7 +5,7 @@ kind: Component
 resources:
   - ../../helm/kubernetes-vault/files/injection
   - rbac.yaml
-# Each setting goes into all three policies.
+# Each setting goes into all policies.
 replacements:
   - source: { name: kubernetes-vault-injection, fieldPath: data.watched }
     targets:

@@ -38,7 +38,7 @@ export class History {
         // The pod's status can arrive before the answer to the last push.
         exchangedMs: Math.round(answered < pushed ? delivered : answered),
       });
-    } else if (type === 'Warning' && 'pod' in report) {
+    } else if (type === 'Warning' && 'pod' in report && report.kind !== 'manifest-warning') {
       const warning = { ...podNameOf(report.pod), time: timeText(now), message };
       prepend(this.#warnings, MOST_WARNINGS, warning);
     }

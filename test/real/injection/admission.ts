@@ -4,6 +4,7 @@ import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { ourPod, SERVED } from '../../support/inject/pods.ts';
 import type { Plane } from '../../support/real/plane.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { answeringServer, json } from '../../support/servers/answering-server.ts';
 import { until } from '../../support/until.ts';
 import { DEPLOY, kubectl } from '../manifests/kubectl.ts';
 
@@ -40,6 +41,33 @@ export function admissionOn(plane: Plane) {
   }
 
   return { admin, admitted, warningsOf, inEffect };
+}
+
+/** A webhook that applies a JSON patch to each new pod with these labels. */
+export async function mutatingWebhook(
+  plane: Plane,
+  matchLabels: object,
+  patch: object,
+): Promise<AsyncDisposable> {
+  const server = await answeringServer(
+    ({ body }) => {
+      const { request, ...review } = JSON.parse(body);
+      const change = { patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) };
+      return json({ ...review, response: { uid: request.uid, allowed: true, ...change } });
+    },
+    { https: true },
+  );
+  const webhook = {
+    name: 'patch.example.com',
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+    clientConfig: { url: server.origin, caBundle: btoa(server.ca ?? '') },
+    objectSelector: { matchLabels },
+    rules: [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }],
+  };
+  const path = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
+  await plane.request('POST', path, { metadata: { generateName: 'patch-' }, webhooks: [webhook] });
+  return server;
 }
 
 /**

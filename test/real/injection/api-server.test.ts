@@ -7,6 +7,7 @@ import { examineKubelets } from '../../../src/doctor/api-server.ts';
 import { AGENT_LABEL } from '../../../src/inject/policy.ts';
 import { findCredentials } from '../../../src/kube/api/credentials.ts';
 import { createKubeClient } from '../../../src/kube/api/kube-client.ts';
+import { ANNOTATION, decodePod } from '../../../src/kube/pod-facts.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import {
   type KubeObject,
@@ -20,6 +21,8 @@ import {
   ENV,
   LEFT_TO_THE_INJECTOR,
   MISTAKES,
+  manyVariables,
+  OVERSIGHTS,
   ourPod,
   RESTART,
   SERVED,
@@ -32,7 +35,7 @@ import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { until } from '../../support/until.ts';
 import { kubectl } from '../manifests/kubectl.ts';
-import { admissionOn, overlay } from './admission.ts';
+import { admissionOn, inNamespace, mutatingWebhook, overlay } from './admission.ts';
 
 const plane = await shared(startControlPlane());
 const { admin, admitted, warningsOf, inEffect } = admissionOn(plane);
@@ -53,7 +56,7 @@ test('the API server and `inject` make the same pod', async () => {
   const kinds = 'mutatingadmissionpolicies,validatingadmissionpolicies';
   const { stdout } = await kubectl(['get', kinds, '--output=json'], admin);
   // The one difference, which the next test is about.
-  const policies = parse(stdout.replaceAll('has(request.operation)', 'true'));
+  const policies = parse(stdout.replace('"has(request.operation)', '"true'));
   for (const pod of Object.values(SERVED)) {
     const byServer = await admitted(pod);
     assert.equal(byServer.spec.initContainers[0].name, 'kubernetes-vault');
@@ -119,7 +122,11 @@ test('with the CA in the policy, a pod needs no ConfigMap', async () => {
 
 test('other pods, other namespaces and pod templates stay as they are', async () => {
   const pods = [...Object.values(UNTOUCHED), ...LEFT_TO_THE_INJECTOR.map(([pod]) => pod)];
-  for (const pod of pods) assert.deepEqual(await admitted(pod), await admitted(pod, 'unwatched'));
+  for (const pod of pods) {
+    const watched = await admitted(pod);
+    if (!Object.values(UNTOUCHED).includes(pod)) delete watched.annotations[ANNOTATION.warnings];
+    assert.deepEqual(watched, await admitted(pod, 'unwatched'));
+  }
   for (const namespace of ['unwatched', 'kube-system', 'kubernetes-vault']) {
     assert.equal((await admitted(SERVED.token, namespace)).spec.initContainers, undefined);
   }
@@ -154,6 +161,74 @@ test('kubectl warns of each mistake, and the pod is admitted', async () => {
   const kinds = ['StatefulSet', 'DaemonSet', 'Job', 'CronJob'];
   const printed = await warningsOf(...kinds.map((kind) => workload(kind, ourPod({ env: kind }))));
   for (const kind of kinds) assert.ok(printed.includes(`the line "${kind}"`), printed);
+});
+
+const notedOn = async (pod: KubeObject): Promise<string> =>
+  (await admitted(pod)).annotations?.[ANNOTATION.warnings] ?? '';
+
+/** What a user gets from `kubectl get`, with some annotations changed. */
+async function copyOf(pod: KubeObject, changed: object): Promise<KubeObject> {
+  const { annotations, spec } = await admitted(pod);
+  return {
+    ...pod,
+    metadata: { ...pod.metadata, annotations: { ...annotations, ...changed } },
+    spec,
+  };
+}
+
+test('a pod that starts despite a warning carries it, for the Event', async () => {
+  const largest = manyVariables(20, 100);
+  largest.spec.containers[19].env = [{ name: 'V99' }];
+  for (const [pod, warning] of [
+    ...OVERSIGHTS,
+    ...LEFT_TO_THE_INJECTOR,
+    [largest, 'sets V99'] as const,
+  ]) {
+    const noted = await notedOn(pod);
+    assert.ok(noted.includes(warning), `${warning}\n${noted}`);
+  }
+});
+
+test('a copy of a pod is warned of each annotation that has changed, and loses a warning that is past', async () => {
+  for (const [pod, key, value] of [
+    [SERVED.once, 'vault-env', `${ENV}\nNEW = a/b#c`],
+    [SERVED.token, 'vault-env', ENV],
+    [SERVED.once, 'vault-secrets', 'a = b/c'],
+    [SERVED.once, 'vault-approle', 'other'],
+    [SERVED.once, 'vault-renew', 'true'],
+    [SERVED.files, 'vault-on-change', 'restart'],
+    [SERVED.agent, 'agent-inject-secret-new', 'a/b'],
+  ] as const) {
+    const prefix = pod === SERVED.agent ? 'vault.hashicorp.com' : 'pod.boostport.com';
+    const copy = await copyOf(pod, { [`${prefix}/${key}`]: value });
+    assert.match(await notedOn(copy), new RegExp(`^our init .* last change of ${key}, [^\n]*$`));
+    assert.ok((await warningsOf(copy)).includes(`last change of ${key}`));
+  }
+  const copy = await copyOf(SERVED.restart, { [ANNOTATION.warnings]: 'past' });
+  copy.spec.containers.push({ name: 'mesh', image: 'from-a-webhook' });
+  assert.equal(await notedOn(copy), '');
+});
+
+test('annotations that a webhook adds are told from those that the author wrote', async () => {
+  const patch = [
+    { op: 'add', path: '/metadata/annotations', value: SERVED.once.metadata.annotations },
+  ];
+  const labels = { hooked: 'yes' };
+  await using _webhook = await mutatingWebhook(plane, labels, patch);
+  const hooked = { ...UNTOUCHED.plain, metadata: { name: 'web', namespace: 'shop', labels } };
+  await until('kubectl names the cause', async () =>
+    (await warningsOf(hooked)).includes('a webhook added its annotations'),
+  );
+  const factsOf = async (pod: object, namespace: string) =>
+    decodePod(
+      await plane.request(
+        'POST',
+        `/api/v1/namespaces/${namespace}/pods?dryRun=All`,
+        inNamespace(namespace, pod),
+      ),
+    );
+  assert.equal((await factsOf(hooked, 'shop'))?.annotatedLate, true);
+  assert.equal((await factsOf(SERVED.token, 'unwatched'))?.annotatedLate, undefined);
 });
 
 test('no annotation of the largest size makes an expression fail', async () => {

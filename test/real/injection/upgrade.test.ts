@@ -24,6 +24,7 @@ const POLICIES = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicie
 const BINDINGS = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings';
 const NAME = 'kv-kubernetes-vault.kubernetes-vault';
 const AGENT_NAME = `${NAME}-agent-annotations`;
+const EVENTS_NAME = `${NAME}-event-warnings`;
 const UNSUPPORTED = agentPod({ 'agent-configmap': 'agent' });
 
 const folder = new ScratchFolder('upgrade');
@@ -101,9 +102,15 @@ test('during and after a rollback, both kinds of pods are what they were', async
 
 test("injection.agentAnnotations=false removes the injector's policy and its warnings, and no other", async () => {
   await helm.run('upgrade', CHART, ...values);
-  assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME]);
+  assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME, EVENTS_NAME]);
   await helm.run('upgrade', CHART, '--reuse-values', '--set=injection.agentAnnotations=false');
-  assert.deepEqual([await namesAt(POLICIES), await namesAt(BINDINGS)], [[NAME], [NAME]]);
+  assert.deepEqual(
+    [await namesAt(POLICIES), await namesAt(BINDINGS)],
+    [
+      [NAME, EVENTS_NAME],
+      [NAME, EVENTS_NAME],
+    ],
+  );
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
   await until('there is no warning', async () => (await warningsOf(UNSUPPORTED)) === '');
   assert.deepEqual(withoutAdditions(await admitted(SERVED.variables)), before[0]);

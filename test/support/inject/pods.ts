@@ -38,7 +38,10 @@ export function workload(kind: string, { metadata, spec }: KubeObject): KubeObje
   const labels = { app: 'web' };
   const isJob = kind.endsWith('Job');
   const restartPolicy = isJob ? 'Never' : 'Always';
-  const template = { metadata: { labels, annotations }, spec: { restartPolicy, ...spec } };
+  const template = {
+    metadata: { labels: { ...names.labels, ...labels }, annotations },
+    spec: { restartPolicy, ...spec },
+  };
   const own = isJob ? { template } : { selector: { matchLabels: { ...labels } }, template };
   return {
     apiVersion: isJob ? 'batch/v1' : 'apps/v1',
@@ -63,7 +66,7 @@ export const SERVED = {
       initContainers: [{ ...APP, name: 'migrate' }],
       volumes: [{ name: 'data', emptyDir: {} }],
       ...withApp({
-        env: [{ name: 'LEVEL', value: 'debug' }],
+        env: [{ name: 'URL', value: 'db://$(DB_PASSWORD)' }],
         volumeMounts: [{ name: 'data', mountPath: '/data' }],
       }),
     },
@@ -133,12 +136,66 @@ export const SERVED = {
 /** Pods that it leaves alone, without a word. */
 export const UNTOUCHED = {
   plain: pod('', {}, {}),
+  foreign: pod('', { 'example.com/vault-env': 'prod', 'boostport.com/team': 'a' }, {}),
   ownInitContainer: ourPod({ 'init-container': 'app' }),
   agentOff: agentPod({ 'agent-inject': 'false' }),
   agentInjected: agentPod({ 'agent-inject-status': 'injected' }),
 };
 
 const FOLDER = { name: 'own', mountPath: '/var/run/secrets/boostport.com' };
+
+const TEMPLATE = 'URL = {{ with secret "secret/shop/db" }}pg://{{ .Data.data.user }}@db{{ end }}';
+
+/** Two lines of vault-env in one, as YAML makes them of a block with `>`. */
+export const FOLDED = [
+  `${ENV} USER = secret/shop/db#user`,
+  `${TEMPLATE} KEY = secret/shop/api#key`,
+  `${TEMPLATE}/shop TLS [optional]=old/tls#pem`,
+  `${TEMPLATE} B = {{secret "a/b"}}`,
+];
+
+/** Such a pod has these annotations, given with their prefix, beside its AppRole. */
+function misspelt(key: string, nearest: string): readonly [KubeObject, string] {
+  const approle = nearest === 'approle' ? {} : ourPod().metadata.annotations;
+  const warning = `${key} is unknown: the nearest name is pod.boostport.com/vault-${nearest}`;
+  return [pod('', { ...approle, [key]: ENV }, {}), warning];
+}
+
+const setting = (entry: object) =>
+  ourPod({ env: ENV }, withApp({ env: [{ name: 'DB_PASSWORD', ...entry }] }));
+const labels = { 'pod.boostport.com/vault-approle': 'web' };
+
+/** Pods that start although their author meant something else, and a part of the warning. */
+export const OVERSIGHTS: readonly (readonly [KubeObject, string])[] = [
+  misspelt('pod.boostport.com/vault-secret', 'secrets'),
+  misspelt('pod.boostport.com/vault_env', 'env'),
+  misspelt('pod.boostport.com/vault-envs', 'env'),
+  misspelt('pod.boostport.com/Vault-Env', 'env'),
+  misspelt('pod.boostport.com/vault-onchange', 'on-change'),
+  misspelt('pod.boostport.com/vault-role', 'approle'),
+  misspelt('pod.bootsport.com/vault-approle', 'approle'),
+  misspelt('pods.boostport.io/vault-env', 'env'),
+  misspelt('boostport.com/vault-approle', 'approle'),
+  misspelt('vault-approle', 'approle'),
+  misspelt('vault.hashicorp.com/vault-env', 'env'),
+  [ourPod({ ttl: '1h' }), 'vault-ttl is unknown: use vault-approle'],
+  [ourPod({ env: ENV, 'init-container': 'app' }), 'no effect with an init container of your own'],
+  [pod('pod.boostport.com/vault-', { env: ENV }, {}), 'the pod names no AppRole'],
+  [
+    { ...UNTOUCHED.plain, metadata: { name: 'web', namespace: 'shop', labels } },
+    'no effect as a label',
+  ],
+  [
+    setting({ value: 'changeme' }),
+    'app sets DB_PASSWORD in its own env, which replaces the secret: remove',
+  ],
+  [setting({ value: '' }), 'app sets DB_PASSWORD in its own env'],
+  [
+    setting({ valueFrom: { secretKeyRef: { name: 'db', key: 'a' } } }),
+    'sets DB_PASSWORD in its own env',
+  ],
+  [setting({ value: '$(DB_PASSWORD)!' }), '$(DB_PASSWORD) is not expanded there'],
+];
 
 /** Pods with a mistake, and a part of its warning. */
 export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
@@ -151,11 +208,12 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
   [ourPod({ secrets: 'database/creds/shop' }), '"database/creds/shop": write FILE = PATH'],
   [ourPod({ approle: 'wbe' }), 'the AppRole "wbe" has no role_id in the namespace shop'],
   [ourPod({ approle: 'billing' }), 'the AppRole "billing" has no role_id in the namespace shop'],
-  [ourPod({ secret: 'a = b/c' }), 'pod.boostport.com/vault-secret is unknown'],
+  ...FOLDED.map(
+    (env) => [ourPod({ env }), `${JSON.stringify(env)}: this looks like several`] as const,
+  ),
   [ourPod({ containers: 'ap' }), 'the pod has no container "ap"'],
   [ourPod({ renew: 'no' }), 'vault-renew must be "true" or "false"'],
-  [ourPod({ env: ENV, 'init-container': 'app' }), 'no effect with an init container of your own'],
-  [pod('pod.boostport.com/vault-', { env: ENV }, {}), 'the pod names no AppRole'],
+  ...OVERSIGHTS,
   [
     ourPod({}, { ...withApp({ volumeMounts: [FOLDER] }), volumes: [{ name: 'own' }] }),
     'already has a volume at',

@@ -3,11 +3,13 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { evaluate } from '../../../src/inject/cel.ts';
 import { policiesIn, review } from '../../../src/inject/policy.ts';
+import { parseSecrets } from '../../../src/secrets/grammar.ts';
 import { functions, SPECIAL_FUNCTIONS } from '../../../src/secrets/template/functions.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { envOf, inject, injected, policyWith } from '../../support/inject/inject.ts';
 import {
   agentPod,
+  FOLDED,
   LEFT_TO_THE_INJECTOR,
   MISTAKES,
   ourPod,
@@ -39,7 +41,12 @@ test('vault-approle alone gives an ordinary init container with its pins, and th
 });
 
 test('all containers get the variables, before their own, which win', async () => {
-  const { initContainers, containers } = (await injected(policy, SERVED.variables)).spec;
+  const pod = structuredClone(SERVED.variables);
+  pod.spec.containers[0].env = [{ name: 'LEVEL', value: 'debug' }];
+  const { code, stdout, stderr } = await inject(policy, pod);
+  assert.equal(code, 0);
+  assert.match(stderr, /^warning: .*the container app sets LEVEL in its own env.*\n$/);
+  const { initContainers, containers } = parse(stdout).spec;
   assert.deepEqual(names(initContainers), ['kubernetes-vault', 'migrate']);
   assert.deepEqual(names(initContainers[1].env), ['DB_PASSWORD', 'LEVEL']);
   assert.deepEqual(names(containers[0].env), ['DB_PASSWORD', 'LEVEL']);
@@ -141,6 +148,31 @@ test('each mistake is named', async () => {
   ]) {
     const { stderr } = await inject(policy, object);
     assert.ok(stderr.includes(warning), `${warning}\n${stderr}`);
+  }
+});
+
+test('annotations beside the pod template are named, those of the injector only where we serve them', async () => {
+  const cronJob = workload('CronJob', UNTOUCHED.plain);
+  cronJob.spec.jobTemplate.metadata = SERVED.token.metadata;
+  assert.match((await inject(policy, cronJob)).stderr, /CronJob's jobTemplate: move them/);
+  const half = { ...workload('Job', SERVED.token), metadata: SERVED.files.metadata };
+  assert.match((await inject(policy, half)).stderr, /Job itself: move them/);
+  const agent = { ...workload('Job', UNTOUCHED.plain), metadata: SERVED.agent.metadata };
+  assert.match((await inject(policy, agent, { agentAnnotations: true })).stderr, /itself: move/);
+  assert.equal((await inject(policy, agent)).stderr, '');
+});
+
+test('the init container refuses the folded lines that the policy warns of, and both accept their likes', async () => {
+  for (const line of FOLDED)
+    assert.match(parseSecrets(line, '{{').problems.join(), /several lines/);
+  for (const env of [
+    'DSN = {{ with secret "a/b" }}user={{ .Data.user }} sslrootcert=/etc/ssl/ca.crt{{ end }}',
+    'DSN = {{ with secret "a/b" }}user = {{ .Data.user }} password = {{ .Data.password }}{{ end }}',
+    'URL = {{ with $db := secret "a/b" }}https://{{ $db.Data.host }}/?next=a/b#c{{ end }}',
+    'KEY = pki/issue/web#private_key common_name=web ou="a = b"',
+  ]) {
+    assert.deepEqual(parseSecrets(env, '{{').problems, []);
+    await injected(policy, ourPod({ env }));
   }
 });
 

@@ -8,6 +8,11 @@
 {{ include "kubernetes-vault.injection.object" (list $ . $name dict) }}
 {{- end }}
 {{- end }}
+{{- range list "policy" "binding" }}
+{{- $text := $.Files.Get (printf "files/injection/event-warnings/%s.yaml" .) }}
+---
+{{ include "kubernetes-vault.injection.object" (list $ $text (printf "%s-event-warnings" $name) dict) }}
+{{- end }}
 
 {{- if eq (include "kubernetes-vault.injection.settings" . | fromJson).agentAnnotations "true" }}
 {{- $name = printf "%s-agent-annotations" $name }}

@@ -4,5 +4,6 @@ kind: Kustomization
 resources:
   - policy.yaml
   - agent-annotations
+  - event-warnings
   - warnings.yaml
   - bindings.yaml

@@ -24,7 +24,8 @@ spec:
     # Warnings about an object that has an owner would only reach its controller.
     - name: applied-by-a-user
       expression: |-
-        !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations))
+        !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
+          object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue())
   variables:
     # SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
     # the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
@@ -254,35 +255,136 @@ spec:
         ('agent-inject-token' in variables.injector_agentFlags || size(variables.injector_templates) > 0 ||
           variables.injector_agent.exists(key, key.startsWith('agent-inject-secret-')) ? [] : ['an agent that writes no file'])
 
-    # THE WARNINGS. A pod arrives here after its mutation, with its problems in the init container.
-    - name: warnings
+    # OVERSIGHTS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
+    - name: misspelt
       expression: |-
-        (request.kind.kind != 'Pod' && !('approle' in variables.ours) &&
-          dyn(object).metadata.?annotations[?'pod.boostport.com/vault-approle'].hasValue()
-          ? ['the annotations have no effect on the ' + request.kind.kind + ' itself: move them to its pod template'] : []) +
+        variables.annotations.map(key, string(key)).filter(key,
+          !key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|keep-alive|role-id|containers|on-change)$') &&
+          !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|warnings)$') &&
+          (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
+            (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+    # Our annotations, each with what a misspelling of it tends to keep. The first that matches is the nearest.
+    - name: likenesses
+      expression: |-
+        [['role-id', 'role.?id'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
+          ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
+          ['containers', 'con|ainer'], ['init-port', 'port']]
+    - name: unknown
+      expression: |-
+        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
+          variables.likenesses.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
+            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
+            .orValue('use vault-approle, -env, -secrets, -renew, -on-change, -role-id or -containers'))
+    # The variables of our init container, if a policy or `inject` has added it and found no problem.
+    - name: injectedEnv
+      expression: |-
+        variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ours[?'init-container'].orValue('') &&
+          'VAULT_APPROLE' in c.env && !('INJECTION_PROBLEMS' in c.env) &&
+          c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
+    - name: isInjected
+      expression: size(variables.injectedEnv) > 0
+    - name: projected
+      expression: |-
+        variables.pod.spec.?volumes.orValue([]).filter(one, one.name == 'kubernetes-vault-annotations')
+          .map(one, one.?downwardAPI.?items.orValue([]).map(item, item.path)).flatten()
+    # The apps, without the containers that others have added to the pod after ours.
+    - name: served
+      expression: |-
+        variables.apps.filter(c, c.name != 'kubernetes-vault' && (!variables.isInjected || request.kind.kind != 'Pod' ||
+          c.name in variables.chosen || c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')))
+    # The annotations that have changed since that container was added, as in a copy of a pod.
+    - name: outdated
+      expression: |-
+        !variables.isInjected ? [] : [
+          variables.injectedEnv.exists(one, one.name == 'VAULT_APPROLE' && one.?value.orValue('') != variables.role &&
+            variables.role.matches(r'^[\w.-]+$')) ? 'vault-approle' : '',
+          variables.served.exists(c, variables.names.exists(name, !(name in c.env))) ? 'vault-env' : '',
+          size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projected) ? 'vault-secrets' : '',
+          variables.restarts != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ? 'vault-on-change' : '',
+          'renew' in variables.ours && variables.isSidecar != variables.injectedEnv.exists(one, one.name == 'KEEP_RENEWING')
+            ? 'vault-renew' : '',
+          variables.projected.exists(key, key.startsWith('vault.hashicorp.com/'))
+            ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
+              !('vault.hashicorp.com/' + key in variables.projected)).sort()[?0].orValue('') : ''
+        ].filter(key, key != '')
+    - name: oversights
+      expression: |-
+        variables.unknown +
         (variables.agentAnnotations && variables.injector_asksAgent
           ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
             .map(why, 'left to the Vault Agent Injector, because ' + why)
-          : variables.asksUs ? variables.problems
-          : size(variables.ours) == 0 ? []
-          : !('approle' in variables.ours) ? ['the pod names no AppRole: add pod.boostport.com/vault-approle']
+          : variables.asksUs ? []
+          : !('approle' in variables.ours)
+            ? (variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+              ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
+              : size(variables.ours) > 0 ? ['the pod names no AppRole: add pod.boostport.com/vault-approle'] : [])
+          : size(variables.outdated) > 0
+            ? ['our init container was added before the last change of ' + variables.outdated.join(' and ') +
+              ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
           : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
             ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
-          : variables.containers[0].spec.?env.orValue([]).filter(one, one.name == 'INJECTION_PROBLEMS')
-            .map(one, string(one.value))) +
-        variables.ours
-          .filter(key, !key.matches('^(approle|env|secrets|renew|keep-alive|role-id|containers|on-change|init-port|init-container)$'))
-          .sort().map(key, 'pod.boostport.com/vault-' + key +
-            ' is unknown: use vault-approle, -env, -secrets, -renew, -on-change, -role-id or -containers') +
-        variables.lines.env.filter(line, !line.matches(r'^[A-Za-z_][\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'))
-          .map(line, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) +
-            ': write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password') +
-        variables.lines.secrets.filter(line, !line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)'))
-          .map(line, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) +
-            ': write FILE = PATH, such as db.json = database/creds/shop')
+          : [])
+    # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file.
+    - name: overridden
+      expression: |-
+        variables.served.filter(c, size(variables.names) > 0 && (variables.asksUs || variables.isInjected)).map(c,
+          c.env.transformList(i, name,
+            [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.?fileKeyRef.?key.orValue('') == name) ||
+              !(name in variables.names) ? []
+            : ['the container ' + c.name + ' sets ' + name + ' in its own env, which replaces the secret' +
+              (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
+                ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
+                : ': remove that entry')]).flatten()).flatten()
+
+    # ANNOTATIONS IN THE WRONG PLACE: on a workload or its job template, and not on its pods.
+    - name: misplaced
+      expression: |-
+        (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
+          .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
+            key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|on-change|containers)$') ||
+            (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
+              dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
+            ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +
+              ': move them to its pod template'] : []).flatten()
+
+    # MISTAKES that keep the pod from starting. A pod arrives here after its mutation, with its problems in the init
+    # container. A folded line has swallowed the next one: after a path, after a comma, or after a template.
+    - name: folded
+      expression: |-
+        [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
+          r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
+          r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
+    - name: malformed
+      expression: |-
+        ['env', 'secrets'].map(key, variables.lines[key].map(line,
+          (!line.matches(key == 'env' ? r'^[A-Za-z_][\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'
+              : r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
+            ? [key == 'env' ? 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password'
+              : 'write FILE = PATH, such as db.json = database/creds/shop']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.folded)
+              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
+          ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
+        ).flatten()).flatten()
+
+    # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
+    - name: warnings
+      expression: |-
+        variables.misplaced + variables.oversights +
+        (variables.asksUs ? variables.problems
+          : variables.containers.filter(c, c.name == 'kubernetes-vault').map(c, c.spec.?env.orValue([])).flatten()
+            .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
+        variables.malformed
+    - name: remarks
+      expression: |-
+        (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
+          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
+            'policies had run: write them into the manifest'] : []) +
+        variables.overridden
+    - name: all
+      expression: variables.warnings + variables.remarks
   validations:
-    - expression: size(variables.warnings) == 0
+    - expression: size(variables.all) == 0
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
-        variables.warnings.slice(0, [8, size(variables.warnings)].min()).join('; ')
+        variables.all.slice(0, [8, size(variables.all)].min()).join('; ')
       message: the kubernetes-vault annotations are invalid; run `kubernetes-vault inject` for details

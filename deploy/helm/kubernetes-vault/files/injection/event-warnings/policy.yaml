@@ -1,0 +1,356 @@
+# Written by `make generate` from deploy/policies/event-warnings.yaml and its pieces. Change those.
+#
+# Writes the oversights that `kubectl apply` warns of into the pod's annotation pod.boostport.com/warnings, one on each
+# line. A controller makes an Event of them, because no one reads the warnings of a GitOps tool. Mistakes that keep a
+# pod from starting are not among them: the init container reports those.
+#
+# It changes nothing else, and never refuses a pod, not even if one of its expressions fails.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  # The chart, and event-warnings/kustomization.yaml, replace the name and remove the namespace.
+  name: kubernetes-vault
+  namespace: event-warnings
+  labels:
+    app: kubernetes-vault
+spec:
+  failurePolicy: Ignore
+  # It looks again after a webhook has changed the pod.
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
+    resourceRules:
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+  matchConditions:
+    - name: watched
+      expression: 'true'
+    - name: annotated
+      expression: |-
+        object.metadata.?annotations.orValue({}).exists(key, key.matches('(?i)vault|b[ost]{2,5}p')) ||
+        object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+  variables:
+    # SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
+    # the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+    - name: image
+      expression: "'kubernetes-vault-init:1.0.0-alpha.5'"
+    - name: env
+      expression: "{'VAULT_ADDR': 'https://vault.vault:8200'}"
+    # [{'approle': 'web', 'namespaces': '^shop$', 'roleId': '…'}]
+    - name: roleIds
+      expression: '[]'
+    - name: renew
+      expression: 'true'
+    - name: caConfigMap
+      expression: "''"
+    - name: caKey
+      expression: "'ca.crt'"
+    - name: clientCertificateSecret
+      expression: "''"
+    - name: resources
+      expression: "{'requests': {'cpu': '10m', 'memory': '64Mi'}, 'limits': {'memory': '128Mi'}}"
+    - name: securityContext
+      expression: |-
+        {'runAsNonRoot': dyn(true), 'allowPrivilegeEscalation': dyn(false), 'readOnlyRootFilesystem': dyn(true),
+          'capabilities': dyn({'drop': ['ALL']}), 'seccompProfile': dyn({'type': 'RuntimeDefault'})}
+    # Whether the policy for the injector's annotations is installed.
+    - name: agentAnnotations
+      expression: 'true'
+
+    # THE POD. For the warnings and for `kubernetes-vault inject`, it can also be the template of a workload.
+    - name: pod
+      expression: |-
+        request.kind.kind == 'Pod' ? dyn(object)
+        : request.kind.kind == 'CronJob' ? dyn(object).spec.jobTemplate.spec.template
+        : dyn(object).spec.template
+    - name: annotations
+      expression: variables.pod.?metadata.?annotations.orValue({})
+    # The annotations pod.boostport.com/vault-*, without that prefix.
+    - name: ours
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
+          .transformMapEntry(i, key, {key.substring(24): string(variables.annotations[key]).trim()})
+    - name: containers
+      expression: |-
+        ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
+          'name': dyn(c.?name.orValue('')),
+          'path': dyn('/spec/' + kind + '/' + string(i)),
+          'isInit': dyn(kind == 'initContainers'),
+          'env': dyn(c.?env.orValue([]).map(one, one.?name.orValue(''))),
+          'spec': dyn(c)
+        })).flatten()
+    # A pod that names an init container already has one, its own or another policy's. So no pod gets two, in whichever
+    # order the policies run. A mirror pod only shows what a kubelet runs from a file.
+    - name: isUntouched
+      expression: "!('init-container' in variables.ours || 'kubernetes.io/config.mirror' in variables.annotations)"
+
+    # WHAT THE POD ASKS FOR with the annotations pod.boostport.com/vault-*.
+    - name: asksUs
+      expression: variables.isUntouched && 'approle' in variables.ours
+    - name: role
+      expression: variables.ours[?'approle'].orValue('').lowerAscii()
+    # The lines of vault-env and vault-secrets, without comments. The init container refuses more than 100.
+    - name: lines
+      expression: |-
+        ['env', 'secrets'].transformMapEntry(i, key, {key:
+          ('\n' + variables.ours[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+    # The names of the variables in vault-env.
+    - name: names
+      expression: variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*', 1)).flatten().distinct()
+    - name: optionalNames
+      expression: |-
+        variables.lines.env.filter(line, line.matches(r'^[^=]*\[[^\]]*optional'))
+          .map(line, line.findAll(r'^[\w.-]+', 1)).flatten()
+    - name: hasSecrets
+      expression: size(variables.lines.env) + size(variables.lines.secrets) > 0
+    - name: restarts
+      expression: variables.ours[?'on-change'].orValue('') == 'restart'
+    - name: isSidecar
+      expression: |-
+        'renew' in variables.ours ? variables.ours.renew == 'true'
+        : variables.restarts || (variables.hasSecrets && variables.renew)
+    # Where the apps find their files.
+    - name: folder
+      expression: "'/var/run/secrets/boostport.com'"
+    - name: chosen
+      expression: variables.ours[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The containers that get the secrets.
+    - name: apps
+      expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen)
+    # The containers that restart after a change, by a liveness probe that asks the sidecar. Its failures must span 15
+    # seconds, so that a restart of the sidecar does not restart the app.
+    - name: restarted
+      expression: |-
+        variables.apps.filter(c, variables.restarts && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
+          .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5, 'timeoutSeconds': 3})].map(probe, {
+            'app': dyn(c),
+            'probe': dyn(probe),
+            'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
+            'headers': dyn(probe.?httpGet.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.?value.orValue('')})),
+            'timeout': dyn([1, int(probe.?timeoutSeconds.orValue(1))].max()),
+            'threshold': dyn([3, int(probe.?failureThreshold.orValue(3)),
+              2 + 14 / [1, int(probe.?periodSeconds.orValue(10))].max()].max())
+          })[0])
+    # The port on which the init container waits for the controller.
+    - name: port
+      expression: |-
+        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
+    # The role_id is an identifier, not a secret: it stands in the spec of every pod that is served.
+    - name: roleId
+      expression: |-
+        variables.ours[?'role-id'].orValue(
+          variables.roleIds.filter(one, one.approle == variables.role && request.namespace.matches(one.namespaces))
+            .map(one, string(one.roleId))[?0].orValue(''))
+
+    # WHAT IS WRONG with that.
+    - name: problems
+      expression: |-
+        (variables.roleId != '' ? [] : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' +
+          request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
+          ('approle' in variables.ours ? ', or set the annotation pod.boostport.com/vault-role-id' : '')]) +
+        variables.chosen.filter(name, !variables.containers.exists(c, c.name == name))
+          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath == variables.folder))
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount') +
+        variables.containers
+          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.port))
+          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
+            ': choose another one with pod.boostport.com/vault-init-port')
+        + (size(variables.apps) * size(variables.names) <= 2000 ? []
+          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
+        (variables.ours[?'renew'].orValue('true') in ['true', 'false'] ? [] : ['vault-renew must be "true" or "false"']) +
+        (variables.restarts || !('on-change' in variables.ours) ? [] : ['vault-on-change must be "restart"']) +
+        (!variables.restarts ? []
+          : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
+          : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
+          : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
+            ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
+          : variables.restarted
+            .filter(one, has(one.probe.exec) || has(one.probe.grpc) || has(one.action.host) ||
+              one.action.?protocol.orValue('HTTP1') != 'HTTP1')
+            .map(one, 'vault-on-change cannot forward the liveness probe of the container ' + one.app.name +
+              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2'))
+
+    # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
+    - name: injector_agent
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
+          .transformMapEntry(i, key, {key.substring(20): string(variables.annotations[key])})
+    - name: injector_agentFlags
+      expression: variables.injector_agent.filter(key, variables.injector_agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
+    # The label is checked here, too: the warnings cover all namespaces, and an overlay may replace the selector.
+    - name: injector_asksAgent
+      expression: |-
+        variables.isUntouched && variables.ours.all(key, key == 'keep-alive') && 'agent-inject' in variables.injector_agentFlags &&
+        variables.injector_agent[?'agent-inject-status'].orValue('') != 'injected' &&
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
+    - name: injector_role
+      expression: variables.injector_agent[?'role'].orValue('').lowerAscii()
+    - name: injector_isSidecar
+      expression: "!('agent-pre-populate-only' in variables.injector_agentFlags)"
+    # Where the apps find their files.
+    - name: injector_folder
+      expression: variables.injector_agent[?'secret-volume-path'].orValue('/vault/secrets')
+    - name: injector_chosen
+      expression: variables.injector_agent[?'agent-inject-containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The containers that get the secrets. As with the injector, the init containers always do.
+    - name: injector_apps
+      expression: variables.containers.filter(c, size(variables.injector_chosen) == 0 || c.name in variables.injector_chosen || c.isInit)
+    # The port on which the init container waits for the controller.
+    - name: injector_port
+      expression: |-
+        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
+    # The role_id is an identifier, not a secret: it stands in the spec of every pod that is served.
+    - name: injector_roleId
+      expression: |-
+        variables.ours[?'role-id'].orValue(
+          variables.roleIds.filter(one, one.approle == variables.injector_role && request.namespace.matches(one.namespaces))
+            .map(one, string(one.roleId))[?0].orValue(''))
+
+    # WHY THE POD STAYS WITH THE INJECTOR: it has a problem, or asks for something unsupported.
+    - name: injector_problems
+      expression: |-
+        (variables.injector_roleId != '' ? [] : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' +
+          request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
+          ('approle' in variables.ours ? ', or set the annotation pod.boostport.com/vault-role-id' : '')]) +
+        variables.injector_chosen.filter(name, !variables.containers.exists(c, c.name == name))
+          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+        variables.injector_apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath == variables.injector_folder))
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount') +
+        variables.containers
+          .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.injector_port))
+          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.injector_port) +
+            ': choose another one with pod.boostport.com/vault-init-port')
+    # The functions and keywords of src/secrets/template.
+    - name: injector_templateWords
+      expression: |-
+        '''if else with range end break continue nil true false and or secret pkiCert env mustEnv envOrDefault not eq
+        ne lt le gt ge len index slice loop sprig_default sprig_quote in contains print println printf urlquery html
+        toJSON toJSONPretty toUnescapedJSON toUnescapedJSONPretty toYAML sha256Hex parseJSON parseBool parseInt
+        base64Encode base64Decode toUpper toLower trimSpace trim trimPrefix trimSuffix replaceAll split join indent
+        add subtract multiply divide modulo'''.findAll(r'\w+', 200)
+    - name: injector_templates
+      expression: variables.injector_agent.filter(key, key.startsWith('agent-inject-template-')).sort().map(key, variables.injector_agent[key])
+    - name: injector_unsupported
+      expression: |-
+        variables.injector_agent.filter(key, !(
+          key.matches(r'^agent-inject(-status|-token|-containers|-default-template|-secret-.+)?$') ||
+          key.matches(r'^(role|secret-volume-path|agent-pre-populate-only|preserve-secret-case.*|agent-run-as-same-user)$') ||
+          (key.startsWith('agent-inject-template-') && !key.startsWith('agent-inject-template-file-')) ||
+          (key.startsWith('agent-inject-file-') && !variables.injector_agent[key].contains('..')) ||
+          (key.startsWith('agent-inject-perms-') && variables.injector_agent[key].matches(r'^0?[4-7][0-7]{2}$')) ||
+          (key.matches(r'^agent-run-as-(user|group)$') && variables.injector_agent[key].matches(r'^\d{1,9}$')) ||
+          (key == 'template-static-secret-render-interval' && variables.injector_agent[key].matches(r'^(\d+[hms])+$')) ||
+          (key == 'agent-pre-populate' && key in variables.injector_agentFlags) ||
+          (key == 'auth-type' && variables.injector_agent[key] == 'kubernetes') ||
+          (key == 'service' && variables.injector_agent[key] == variables.env.VAULT_ADDR) ||
+          (key == 'namespace' && variables.injector_agent[key] == variables.env[?'VAULT_NAMESPACE'].orValue('')) ||
+          // These configure the agent itself, and are ignored.
+          key.matches(r'^(agent-(image|init-first|limits-.+|requests-.+|revoke-.+)|log-.+|tls-.+|ca-cert|auth-path)$')
+        )).sort().map(key, 'the annotation vault.hashicorp.com/' + key) +
+        (size(variables.injector_templates.join('')) > 16384 ? ['more than 16 KiB of templates']
+          : variables.injector_templates.join('').findAll(r'\{\{[\s\S]*?\}\}', 16384).join('')
+            .findAll(r'"(?:\\.|[^"\\])*"|`[^`]*`|/\*[\s\S]*?\*/|[.$]?\w+', 16384)
+            .filter(word, word.matches('^[A-Za-z]') && !(word in variables.injector_templateWords)).join(' ').findAll(r'\w+', 20)
+            .distinct().map(word, word + ' in a template')) +
+        ('agent-inject-token' in variables.injector_agentFlags || size(variables.injector_templates) > 0 ||
+          variables.injector_agent.exists(key, key.startsWith('agent-inject-secret-')) ? [] : ['an agent that writes no file'])
+
+    # OVERSIGHTS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
+    - name: misspelt
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key,
+          !key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|keep-alive|role-id|containers|on-change)$') &&
+          !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|warnings)$') &&
+          (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
+            (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+    # Our annotations, each with what a misspelling of it tends to keep. The first that matches is the nearest.
+    - name: likenesses
+      expression: |-
+        [['role-id', 'role.?id'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
+          ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
+          ['containers', 'con|ainer'], ['init-port', 'port']]
+    - name: unknown
+      expression: |-
+        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
+          variables.likenesses.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
+            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
+            .orValue('use vault-approle, -env, -secrets, -renew, -on-change, -role-id or -containers'))
+    # The variables of our init container, if a policy or `inject` has added it and found no problem.
+    - name: injectedEnv
+      expression: |-
+        variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ours[?'init-container'].orValue('') &&
+          'VAULT_APPROLE' in c.env && !('INJECTION_PROBLEMS' in c.env) &&
+          c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
+    - name: isInjected
+      expression: size(variables.injectedEnv) > 0
+    - name: projected
+      expression: |-
+        variables.pod.spec.?volumes.orValue([]).filter(one, one.name == 'kubernetes-vault-annotations')
+          .map(one, one.?downwardAPI.?items.orValue([]).map(item, item.path)).flatten()
+    # The apps, without the containers that others have added to the pod after ours.
+    - name: served
+      expression: |-
+        variables.apps.filter(c, c.name != 'kubernetes-vault' && (!variables.isInjected || request.kind.kind != 'Pod' ||
+          c.name in variables.chosen || c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')))
+    # The annotations that have changed since that container was added, as in a copy of a pod.
+    - name: outdated
+      expression: |-
+        !variables.isInjected ? [] : [
+          variables.injectedEnv.exists(one, one.name == 'VAULT_APPROLE' && one.?value.orValue('') != variables.role &&
+            variables.role.matches(r'^[\w.-]+$')) ? 'vault-approle' : '',
+          variables.served.exists(c, variables.names.exists(name, !(name in c.env))) ? 'vault-env' : '',
+          size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projected) ? 'vault-secrets' : '',
+          variables.restarts != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ? 'vault-on-change' : '',
+          'renew' in variables.ours && variables.isSidecar != variables.injectedEnv.exists(one, one.name == 'KEEP_RENEWING')
+            ? 'vault-renew' : '',
+          variables.projected.exists(key, key.startsWith('vault.hashicorp.com/'))
+            ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
+              !('vault.hashicorp.com/' + key in variables.projected)).sort()[?0].orValue('') : ''
+        ].filter(key, key != '')
+    - name: oversights
+      expression: |-
+        variables.unknown +
+        (variables.agentAnnotations && variables.injector_asksAgent
+          ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
+            .map(why, 'left to the Vault Agent Injector, because ' + why)
+          : variables.asksUs ? []
+          : !('approle' in variables.ours)
+            ? (variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+              ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
+              : size(variables.ours) > 0 ? ['the pod names no AppRole: add pod.boostport.com/vault-approle'] : [])
+          : size(variables.outdated) > 0
+            ? ['our init container was added before the last change of ' + variables.outdated.join(' and ') +
+              ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
+          : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
+            ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
+          : [])
+    # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file.
+    - name: overridden
+      expression: |-
+        variables.served.filter(c, size(variables.names) > 0 && (variables.asksUs || variables.isInjected)).map(c,
+          c.env.transformList(i, name,
+            [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.?fileKeyRef.?key.orValue('') == name) ||
+              !(name in variables.names) ? []
+            : ['the container ' + c.name + ' sets ' + name + ' in its own env, which replaces the secret' +
+              (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
+                ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
+                : ': remove that entry')]).flatten()).flatten()
+
+    # THE PATCH. A copy of a pod may have the annotation already.
+    - name: text
+      expression: |-
+        (variables.oversights + variables.overridden).transformList(i, line, i < 5 ? line.findAll('^.{0,300}', 1) : [])
+          .flatten().join('\n')
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: |-
+          variables.text == variables.annotations[?'pod.boostport.com/warnings'].orValue('') ? []
+          : variables.text == '' ? [JSONPatch{op: 'remove', path: '/metadata/annotations/pod.boostport.com~1warnings'}]
+          : size(variables.annotations) == 0
+            ? [JSONPatch{op: 'add', path: '/metadata/annotations', value: {'pod.boostport.com/warnings': variables.text}}]
+          : [JSONPatch{op: 'add', path: '/metadata/annotations/pod.boostport.com~1warnings', value: variables.text}]
