@@ -3,7 +3,7 @@
 
 path "auth/approle/role/sample-app/secret-id" {
   capabilities = ["update"]
-  # Vault never returns an unwrapped secret_id, even if this token is stolen.
+  # Vault returns only wrapped secret_ids, which can be unwrapped once.
   min_wrapping_ttl = "1s"
 }
 
