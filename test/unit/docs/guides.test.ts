@@ -6,6 +6,7 @@ import { version } from '../../../src/base/version.ts';
 import { keyPath } from '../../../src/config/problem.ts';
 import { knownKeys } from '../../../src/config/schema/configuration.ts';
 import { USAGE } from '../../../src/init/usage.ts';
+import { describeProblem } from '../../../src/wire/secret-problem.ts';
 import {
   readScenarios,
   scenarioIds,
@@ -73,8 +74,15 @@ test('the Events in the README exist', () => {
   const shown = linesIn(readme, 'text').map((line) =>
     line.replace(/^(\w+) +(\w+) +\S+ +kubernetes-vault +/, '$1 $2 '),
   );
-  const patterns = eventTexts().map(asPattern);
-  assert.equal(shown.length, 2);
+  const { message, remedy } = describeProblem({
+    reason: 'missing',
+    names: ['DB_PASSWORD'],
+    time: 0,
+  });
+  const patterns = [...eventTexts(), `Warning VaultSecretStale ${message}: ${remedy}`].map(
+    asPattern,
+  );
+  assert.equal(shown.length, 3);
   assertEach(shown, (event) => patterns.some((pattern) => pattern.test(event)));
 });
 
