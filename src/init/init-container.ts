@@ -65,7 +65,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
 }
 
 /**
- * Writes the secrets and the credential, and reports the result to the credential's sender. Revokes the token unless
+ * Writes the secrets and the credential, and reports the result to the credential's sender. Revokes a new token unless
  * all is written, or each restart would leave a database user behind.
  * @throws EndError
  */
@@ -89,7 +89,9 @@ async function writeFiles(
     }
     writeCredential(pod.files, pod.settings, login.credential, login);
   } catch (error) {
-    if (token) await revoke(pod, vault, token, accessors, REVOKE_AFTER_FAILURE_MS);
+    if (token && !login.isResumed) {
+      await revoke(pod, vault, token, accessors, REVOKE_AFTER_FAILURE_MS);
+    }
     await login.reportFailure(messageOf(error));
     throw error;
   }

@@ -21,6 +21,8 @@ export interface Login extends VaultConnection, Disposable {
   readonly accessors: LogFields;
   /** On the clock. The token's TTL counts from then. */
   readonly loggedInAt: number;
+  /** Whether it is the token of an earlier run, whose leases a running app may use. */
+  readonly isResumed?: boolean;
   /** Tells the sender of the credential, if there is one, that the files are written. */
   reportSuccess(): Promise<void>;
   /** Tells the sender why they are not. */

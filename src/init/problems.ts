@@ -53,9 +53,12 @@ export function readinessOf(
   startedAt: number,
   now: number,
 ): 'ready' | 'warn' | 'unready' {
-  if (noticed.some(({ isFatal, since }) => isFatal && since + WARNING_MS <= now)) return 'unready';
-  const isDue = ({ since }: NoticedProblem) => {
-    const ageMs = now - Math.max(since, startedAt);
+  // A new run begins with the warning, too. It must pass its startup probe, or the kubelet would stop it, and the
+  // leases of all other secrets would be revoked.
+  const ageOf = ({ since }: NoticedProblem) => now - Math.max(since, startedAt);
+  if (noticed.some((one) => one.isFatal && ageOf(one) >= WARNING_MS)) return 'unready';
+  const isDue = (problem: NoticedProblem) => {
+    const ageMs = ageOf(problem);
     const sinceLastMs =
       ageMs < REPEAT_MS && ageMs >= FIRST_REPEAT_MS ? ageMs - FIRST_REPEAT_MS : ageMs % REPEAT_MS;
     return ageMs >= 0 && sinceLastMs < WARNING_MS;

@@ -98,15 +98,23 @@ export class Renewal {
 
   /** A batch token cannot be revoked, and a limited token needs its uses for the secrets. */
   async #watchForRevocation(): Promise<void> {
-    const { vault, token, clock, signal } = this.#parts;
-    let askedAt = clock.now();
-    while (limitOf(token) === undefined) {
+    const { vault, token, clock, log, signal } = this.#parts;
+    if (limitOf(token) !== undefined) return;
+    const check = (options: CallOptions) => refusalOfToken(vault, token.token, options);
+    if (token.lacksDefaultPolicy && (await this.#ask(check))) {
+      const advice = 'give its role the default policy';
+      return log.warn(
+        {},
+        `the token may neither look itself up nor renew itself, so a revocation is noticed late: ${advice}`,
+      );
+    }
+    for (let askedAt = clock.now(); ; ) {
       await pause(clock, askedAt + refreshInMs(this.#parts) - clock.now(), signal);
       // A renewal tells as much as a check.
       const wasRenewed = this.#renewedAt > askedAt;
       askedAt = wasRenewed ? this.#renewedAt : clock.now();
       if (wasRenewed) continue;
-      const refusal = await refusalOfToken(vault, token.token, { signal }).catch(vaultFailure);
+      const refusal = await check({ signal }).catch(vaultFailure);
       if (refusal instanceof FinalVaultError) return this.#lose(refusal);
     }
   }

@@ -64,9 +64,9 @@ async function resume(pod: OwnPod): Promise<Login | undefined> {
   const { clock, log, settings } = pod;
   const saved = tokenFileOf(pod).read() as SavedToken | undefined;
   if (saved === undefined || settings.pins === undefined) return undefined;
-  const { accessor, leaseDurationSeconds, renewable, uses, role, renewedAt } = saved;
-  const token = { token: new Secret(saved.token), accessor, leaseDurationSeconds, renewable, uses };
-  const accessors = { tokenAccessor: sanitize(accessor, [token.token]) };
+  const { role, renewedAt, ...rest } = saved;
+  const token = { ...rest, token: new Secret(saved.token) };
+  const accessors = { tokenAccessor: sanitize(token.accessor, [token.token]) };
   const connection = pinnedVault(pod, settings.pins);
   const refused = await refusalOfToken(connection.vault, token.token, {
     deadlineMs: VERIFY_MS,
@@ -82,6 +82,7 @@ async function resume(pod: OwnPod): Promise<Login | undefined> {
     credential: { kind: 'token', token },
     role,
     accessors,
+    isResumed: true,
     loggedInAt: restoredTime(clock, renewedAt),
     reportSuccess: async () => {},
     reportFailure: async () => {},

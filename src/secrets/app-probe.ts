@@ -13,6 +13,8 @@ export interface Restartable {
   readonly name: string;
   /** After this many failed probes in a row, the kubelet restarts it. */
   readonly threshold: number;
+  /** Without RESTART_PROBES, as in a manifest that an older `inject` has written, the times below are guesses. */
+  readonly isTimed: boolean;
   readonly periodMs: number;
   readonly timeoutMs: number;
   /** How long the kubelet lets the container shut down. */
@@ -57,6 +59,7 @@ export function parseRestartables(environment: Environment, complain: Complain):
     return {
       name,
       threshold: Number(threshold),
+      isTimed: seconds !== undefined,
       periodMs: period * 1_000,
       timeoutMs: timeout * 1_000,
       graceMs: grace * 1_000,
@@ -106,6 +109,8 @@ export function appProbe(parts: ProbeParts, container: Restartable): AppProbe {
   };
   return async (request) => {
     if (probe === undefined) return undefined;
+    // Such a probe carries the headers of its request, so its result is good for no other.
+    if (!container.isTimed) return await run(probe, request);
     const period = Math.floor(parts.clock.now() / periodMs);
     if (last?.period !== period) last = { period, result: run(probe, request) };
     return await last.result;

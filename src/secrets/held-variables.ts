@@ -2,6 +2,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Environment } from '../base/user-text.ts';
 import type { PodSecretsParts, VaultAccess } from '../init/pod-secrets.ts';
 import type { NoticedProblem } from '../init/problems.ts';
+import type { SecretAnswer } from './answer.ts';
 import { longestLeaseMs, longestTokenMs } from './leases.ts';
 import { answersIn, type Output } from './outputs.ts';
 
@@ -22,7 +23,8 @@ export interface FormerValue {
 export class HeldVariables {
   readonly #parts: PodSecretsParts;
   #former: readonly FormerValue[];
-  #foreseen: readonly NoticedProblem[] = [];
+  /** When values will stop working, with the answers that they were made from. */
+  #foreseen: readonly (NoticedProblem & { readonly answers: readonly SecretAnswer[] })[] = [];
 
   constructor(parts: PodSecretsParts, former: readonly FormerValue[]) {
     this.#parts = parts;
@@ -50,10 +52,11 @@ export class HeldVariables {
       }
     }
     this.#foreseen = variables.flatMap((variable) => {
-      const time = Math.min(...answersIn([variable]).map((answer) => ends.get(answer) ?? Infinity));
+      const answers = answersIn([variable]).filter((answer) => ends.get(answer) !== Infinity);
+      const time = Math.min(...answers.map((answer) => ends.get(answer) ?? Infinity));
       return time === Infinity
         ? []
-        : { reason: 'variable-expires', name: variable.name, since: clock.now(), time };
+        : { reason: 'variable-expires', name: variable.name, since: clock.now(), time, answers };
     });
     const warning =
       'these variables will stop working while the app runs: add the annotation vault-on-change: restart';
@@ -80,7 +83,8 @@ export class HeldVariables {
     );
   }
 
-  problems(): NoticedProblem[] {
+  /** @param outputs what the volume holds now */
+  problems(outputs: readonly Output[]): NoticedProblem[] {
     const now = this.#parts.clock.now();
     const former = this.#former.map(
       ({ name, replacedAt: time, endsAt }): NoticedProblem =>
@@ -88,7 +92,12 @@ export class HeldVariables {
           ? { reason: 'variable-expired', name, since: Math.max(time, endsAt), time }
           : { reason: 'variable-outdated', name, since: time, time },
     );
-    return [...former, ...this.#foreseen.filter(({ name }) => !this.#hasChanged(name))];
+    // A value can outlive its answer, like the user's name in a static role.
+    const inUse = new Set(answersIn(outputs));
+    const foreseen = this.#foreseen.filter(
+      ({ name, answers }) => !this.#hasChanged(name) && answers.every((one) => inUse.has(one)),
+    );
+    return [...former, ...foreseen];
   }
 
   #hasChanged(name: string): boolean {

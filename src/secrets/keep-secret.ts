@@ -10,7 +10,7 @@ import type { ProblemReason } from '../wire/secret-problem.ts';
 import { EndError, type EndReason } from '../wire/termination.ts';
 import { type SecretAnswer, valuesOf } from './answer.ts';
 import { createsSecret, dueInMs } from './due-time.ts';
-import { isLeaseRevoked, renewLease } from './leases.ts';
+import { isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
 import type { SecretReader } from './reader.ts';
 import { EngineChangedError } from './refusals.ts';
 import { keyOf, type Wanted } from './request.ts';
@@ -84,7 +84,7 @@ export class KeptSecret {
     const dueAt =
       clock.now() + dueInMs(this.#parts, request, held, refreshInMs(this.#parts), changedAt);
     let checkAt = clock.now() + (checkNow ? 0 : refreshInMs(this.#parts));
-    while (held?.lifetime.kind === 'leased' && checkAt < dueAt) {
+    while (held !== undefined && isRevocable(held) && checkAt < dueAt) {
       await pause(clock, checkAt - clock.now(), this.#signal);
       checkAt = clock.now() + refreshInMs(this.#parts);
       if (await isLeaseRevoked(reader.access, held)) return this.#noteGone(held);
@@ -105,7 +105,7 @@ export class KeptSecret {
   }
 
   async #renewInFull(held: SecretAnswer): Promise<boolean> {
-    const { clock, log, reader, renewal, revoked, inherited, isInUse } = this.#parts;
+    const { clock, log, reader, revoked, inherited, isInUse } = this.#parts;
     if (revoked.has(held) || inherited.has(held) || !isInUse(held)) return false;
     const result = await renewLease(reader.access, held);
     if (result.kind === 'gone') this.#noteGone(held);
@@ -115,7 +115,6 @@ export class KeptSecret {
         'the token may not renew a lease, so its secret is replaced instead: add the rule to the policy';
       if (!this.#renewalDenied) log.warn(about, warning);
       this.#renewalDenied ??= { reason: 'renewal-denied', since: clock.now() + REFUSAL_GRACE_MS };
-      renewal.recheck();
     }
     if (result.kind !== 'renewed') return false;
     this.#renewalDenied = undefined;

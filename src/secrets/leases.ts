@@ -1,7 +1,9 @@
+import { type Fields, isObject, text } from '../base/json.ts';
+import { Secret } from '../base/secret.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
-import { ask } from '../vault/client/vault-client.ts';
+import { ask, type VaultClient } from '../vault/client/vault-client.ts';
 import { FinalVaultError, isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
-import { lookupSelf, renewSelf } from '../vault/token.ts';
+import { lacksDefaultPolicy, lookupSelf, renewSelf } from '../vault/token.ts';
 import type { SecretAnswer } from './answer.ts';
 import { policyLine } from './request.ts';
 
@@ -53,12 +55,18 @@ export async function renewLease(
   }
 }
 
+/** Whether a secret has a lease, or is a token that was created for the app. */
+export function isRevocable({ lifetime, json }: SecretAnswer): boolean {
+  return lifetime.kind === 'leased' || isObject(json['auth']);
+}
+
 /**
  * Whether someone has revoked a lease. False if Vault does not tell.
  * Vault API: `sys/leases/lookup`, which the default policy allows.
  */
 export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer): Promise<boolean> {
   const { vault, login } = access;
+  if (isObject(answer.json['auth'])) return await isTokenRevoked(vault, answer.json['auth']);
   const body = { lease_id: answer.json['lease_id'] };
   // A limited token needs its uses for the secrets.
   if (!body.lease_id || login.uses > 0) return false;
@@ -73,6 +81,14 @@ export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer):
   }
   // Without the right to look a lease up, a renewal tells, too.
   return (await unlessVaultFails(renewLease(access, answer)))?.kind === 'gone';
+}
+
+/** A token has no lease to look up, but can look itself up if it has the right, and uses to spare. */
+async function isTokenRevoked(vault: VaultClient, auth: Fields): Promise<boolean> {
+  const token = text(auth['client_token']);
+  if (token === undefined || auth['num_uses'] || lacksDefaultPolicy(auth)) return false;
+  const found = await lookupSelf(vault, new Secret(token)).catch(vaultFailure);
+  return isVaultError(found) && found.kind === 'denied';
 }
 
 function saysLeaseIsGone({ kind, detail }: { kind: string; detail: string }): boolean {

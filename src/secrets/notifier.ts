@@ -16,13 +16,18 @@ const GRACE_MS = 30_000;
 export class Notifier {
   readonly #parts: RetryParts & { readonly signal: AbortSignal };
   readonly #url: URL;
-  /** The files that the app has not been told about, and since when. */
+  /** Since when, by their names. */
   readonly #untold = new Map<string, number>();
   #changes = 0;
 
   constructor(parts: RetryParts & { readonly signal: AbortSignal }, url: URL) {
     this.#parts = parts;
     this.#url = url;
+  }
+
+  /** The files that the app has not been told about. */
+  get untold(): string[] {
+    return [...this.#untold.keys()];
   }
 
   /** Notifies the app, until it answers with 2xx or the files change again. */

@@ -33,9 +33,7 @@ export interface OutputParts {
 }
 
 /** The files and variables of a plan, in one list. */
-export function plannedOutputs(
-  plan: SecretPlan,
-): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
+function plannedOutputs(plan: SecretPlan): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
   const named = (file: PlannedFile, isVariable: boolean) => ({
     ...file,
     name: file.path,
@@ -70,8 +68,8 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
     const sources = new Map<string, OutputSource>();
     const read = async (request: SecretRequest, optional: boolean) => {
       const key = keyOf(request);
-      // A template can ask for more, by what is in another secret.
-      if (reader.answers.get(key) === undefined && !optional) {
+      // A template can ask for more, by what is in another secret, and annotations can change between two runs.
+      if (optional ? !reader.answers.has(key) : reader.answers.get(key) === undefined) {
         await reader.gather([{ request, optional }], deadlineAt);
       }
       const answer = answers.get(key) ?? reader.answers.get(key);
@@ -129,24 +127,23 @@ function explain(name: string, error: unknown): EndError {
 }
 
 /**
- * Gives each output that has failed its last value. So do the outputs that share a new credential with it: a user
- * without its password, or a certificate without its key, would break an app that still works.
- * @throws EndError of an output that has no last value
+ * Gives each output that has failed its last value. If a new credential does not fit, all of its outputs keep theirs:
+ * a user without its password, or a certificate without its key, would break an app that still works.
+ * @throws EndError of the first output that has failed, if there are no last values
  */
 export function keepLastValues(rendered: readonly Output[], last: readonly Output[]): Output[] {
   const inUse = new Set(answersIn(last));
   const isNewCredential = (answer: SecretAnswer) =>
     !inUse.has(answer) &&
     (answer.lifetime.kind === 'leased' || answer.lifetime.kind === 'expiring');
-  const withheld = new Set(
-    answersIn(rendered.filter(({ error }) => error)).filter(isNewCredential),
-  );
+  // A template that also reads other secrets may have failed because of those.
+  const unfit = rendered.filter((one) => one.error && answersIn([one]).every(isNewCredential));
+  const withheld = new Set(answersIn(unfit));
   return rendered.map((output) => {
-    const isKept =
-      output.error !== undefined || answersIn([output]).some((one) => withheld.has(one));
-    const kept = isKept ? findOutput(last, output) : undefined;
-    if (kept === undefined && output.error !== undefined) throw output.error;
-    return kept ?? output;
+    const { error, ...withoutError } = output;
+    if (error !== undefined && last.length === 0) throw error;
+    const isKept = error !== undefined || answersIn([output]).some((one) => withheld.has(one));
+    return (isKept ? findOutput(last, output) : undefined) ?? withoutError;
   });
 }
 

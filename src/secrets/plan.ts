@@ -172,7 +172,7 @@ export function wantedBy({ source }: PlannedFile): Wanted[] {
 }
 
 /** Every request once. A secret that one file needs is not optional for the others. */
-export function requestsOf({ files }: Pick<SecretPlan, 'files'>): Wanted[] {
+export function requestsOf({ files }: SecretPlan): Wanted[] {
   const requests = new Map<string, Wanted>();
   for (const { request, optional } of files.flatMap(wantedBy)) {
     const known = requests.get(keyOf(request));

@@ -20,6 +20,8 @@ interface AppContainer extends Restartable {
   stale?: { dueAt: number; readonly since: number; readonly names: Set<string> } | undefined;
   /** Its probes fail until then. */
   failsUntil: number;
+  /** If the period of its probes is unknown, so many more of them fail instead. */
+  failuresLeft: number;
 }
 
 /** Restarts containers after a change of their secrets, by failing their liveness probes for a span of time. */
@@ -34,7 +36,12 @@ export class Restarts {
   constructor(parts: RetryParts & ProbeParts, containers: readonly Restartable[], folder: string) {
     this.#parts = parts;
     this.#containers = containers.map((one) => {
-      return { ...one, probeApp: appProbe(parts, one), failsUntil: Number.NEGATIVE_INFINITY };
+      return {
+        ...one,
+        probeApp: appProbe(parts, one),
+        failsUntil: Number.NEGATIVE_INFINITY,
+        failuresLeft: 0,
+      };
     });
     this.#folder = folder;
   }
@@ -78,7 +85,7 @@ export class Restarts {
   /** The restarts that take longer than usual. */
   problems(): NoticedProblem[] {
     return this.#containers.flatMap((one) => [
-      ...lateRestart(one),
+      ...lateRestart(one, this.#parts.clock.now()),
       ...(this.#underWay.get(one) ?? []),
     ]);
   }
@@ -92,7 +99,9 @@ export class Restarts {
     // let it begin when it is due anyway.
     if (container.stale !== undefined && now >= container.stale.dueAt)
       this.#beginFailing(container);
-    return now < container.failsUntil ? 'a secret has changed' : await container.probeApp(request);
+    const fails = container.isTimed ? now < container.failsUntil : container.failuresLeft > 0;
+    container.failuresLeft -= 1;
+    return fails ? 'a secret has changed' : await container.probeApp(request);
   }
 
   #beginFailing(container: AppContainer): void {
@@ -102,8 +111,10 @@ export class Restarts {
       { container: name },
       'the kubelet will now restart the container with its new secrets',
     );
-    this.#underWay.set(container, lateRestart(container));
+    const late = lateRestart(container, clock.now()).filter(({ since }) => since <= clock.now());
+    this.#underWay.set(container, late);
     container.stale = undefined;
+    container.failuresLeft = container.threshold;
     container.failsUntil = clock.now() + failingMs(container);
     clock.callAt(container.failsUntil, () => {
       this.#underWay.delete(container);
@@ -130,10 +141,12 @@ function failingMs({ threshold, periodMs }: Restartable): number {
   return (threshold + 0.5) * periodMs;
 }
 
-function lateRestart({ stale, threshold, periodMs }: AppContainer): NoticedProblem[] {
+/** Said at once if it is foreseen, and otherwise when the restart is overdue, as while the app is not probed. */
+function lateRestart({ stale, threshold, periodMs }: AppContainer, now: number): NoticedProblem[] {
   if (stale === undefined) return [];
-  const { since, names, dueAt } = stale;
-  const time = dueAt + threshold * periodMs;
-  if (time - since <= ORDINARY_MS) return [];
-  return [...names].map((name) => ({ reason: 'restart-postponed', name, since, time }));
+  const probesMs = threshold * periodMs;
+  const isForeseen = stale.dueAt + probesMs - stale.since > ORDINARY_MS;
+  const since = stale.since + (isForeseen ? 0 : ORDINARY_MS);
+  const time = Math.max(stale.dueAt, now) + probesMs;
+  return [...stale.names].map((name) => ({ reason: 'restart-postponed', name, since, time }));
 }

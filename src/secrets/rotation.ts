@@ -74,7 +74,7 @@ export class Rotation implements SecretRotation {
     // Each secret waits on the signal, and Node warns of a leak from 11 on.
     setMaxListeners(0, signal);
     this.#adopt(rendered, outputs, restored.outputs.length > 0);
-    if (changed) this.#start(this.#notifier?.notify(outputs.map(({ name }) => name)));
+    this.#notify(changed ? outputs.map(({ name }) => name) : restored.untold);
     if (rendered.some(({ error }) => error)) this.#start(this.#writeUntilDone());
     if (plan.restartables.length === 0)
       this.#start(this.#variables.foresee(reader.access, outputs));
@@ -87,8 +87,12 @@ export class Rotation implements SecretRotation {
         ...(answer === undefined ? [] : [this.#endAsProblem(name, answer)]),
       ]),
     );
-    const others = [this.#variables, this.#parts.restarts, this.#notifier];
-    return [...ofOutputs, ...this.#unwritten, ...others.flatMap((one) => one?.problems() ?? [])];
+    const ofApp = [
+      this.#variables.problems(this.#outputs),
+      this.#parts.restarts.problems(),
+      this.#notifier?.problems() ?? [],
+    ];
+    return [...ofOutputs, ...this.#unwritten, ...ofApp.flat()];
   }
 
   expiringInMs(): number | undefined {
@@ -102,12 +106,21 @@ export class Rotation implements SecretRotation {
 
   save(tokenEndsAt: number): void {
     const { file, reader } = this.#parts;
-    const [outputs, inherited, formerValues] = [
-      this.#outputs,
-      this.#inherited,
-      this.#variables.former,
-    ];
-    file.save({ latest: reader.answers, outputs, inherited, formerValues }, tokenEndsAt);
+    const state = {
+      latest: reader.answers,
+      outputs: this.#outputs,
+      formerValues: this.#variables.former,
+      untold: this.#notifier?.untold ?? [],
+      inherited: this.#inherited,
+    };
+    file.save(state, tokenEndsAt);
+  }
+
+  #notify(names: readonly string[]): void {
+    if (this.#notifier === undefined || names.length === 0) return;
+    const save = () => this.save(this.#parts.renewal.endsAt);
+    this.#start(this.#notifier.notify(names).then(save));
+    save();
   }
 
   /** The end of a secret is a problem only once it has come. */
@@ -159,7 +172,7 @@ export class Rotation implements SecretRotation {
       const names = replaced.map(({ name }) => name);
       log.info({ names }, 'replaced the files: a secret has changed');
       restarts.schedule(Math.min(...replaced.map(({ endsAt }) => endsAt)), names);
-      this.#start(this.#notifier?.notify(names));
+      this.#notify(names);
     }
     return rendered.every(({ error }) => error === undefined);
   }
@@ -281,8 +294,8 @@ export class Rotation implements SecretRotation {
   }
 
   /** Lets work run until its signal aborts. Any other error is a bug, and ends the process. */
-  #start(work: Promise<void> | undefined, signal = this.#parts.signal): void {
-    work?.catch((error: unknown) => {
+  #start(work: Promise<void>, signal = this.#parts.signal): void {
+    work.catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
   }

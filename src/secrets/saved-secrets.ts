@@ -13,6 +13,8 @@ export interface SecretsState {
   readonly latest: ReadonlyMap<string, SecretAnswer | undefined>;
   readonly outputs: readonly Output[];
   readonly formerValues: readonly FormerValue[];
+  /** The files whose change the app has not confirmed at NOTIFY_URL. */
+  readonly untold: readonly string[];
   /** The leases that end with the token of an earlier run. */
   readonly inherited: WeakSet<SecretAnswer>;
 }
@@ -28,6 +30,7 @@ interface SavedState {
     readonly sources: readonly (Wanted & { readonly answer: number | undefined })[];
   })[];
   readonly formerValues: readonly FormerValue[];
+  readonly untold: readonly string[];
 }
 
 export interface SecretsFile {
@@ -45,7 +48,13 @@ export function secretsFile(parts: StateFileParts, token: Secret): SecretsFile {
     restore() {
       const saved = file.read(keepDigits) as SavedState | undefined;
       if (saved !== undefined) return decode(clock, saved, saved.tokenHash === tokenHash);
-      return { latest: new Map(), outputs: [], formerValues: [], inherited: new WeakSet() };
+      return {
+        latest: new Map(),
+        outputs: [],
+        formerValues: [],
+        untold: [],
+        inherited: new WeakSet(),
+      };
     },
     save: (state, tokenEndsAt) =>
       file.write(() => ({
@@ -57,7 +66,7 @@ export function secretsFile(parts: StateFileParts, token: Secret): SecretsFile {
 }
 
 function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash' | 'tokenEndsAt'> {
-  const { latest, outputs, formerValues, inherited } = state;
+  const { latest, outputs, formerValues, untold, inherited } = state;
   const answers = [...new Set([...latest.values(), ...answersIn(outputs)])].filter((one) => !!one);
   return {
     answers: answers.map((one) => ({
@@ -79,6 +88,7 @@ function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash'
         answer: one.answer && answers.indexOf(one.answer),
       })),
     })),
+    untold,
     formerValues: formerValues.map((one) => ({
       ...one,
       replacedAt: savedTime(clock, one.replacedAt),
@@ -111,6 +121,7 @@ function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsS
       })),
       sources: sources.map((one) => ({ ...one, answer: answers[one.answer ?? -1] })),
     })),
+    untold: saved.untold,
     formerValues: saved.formerValues.map((one) => ({
       ...one,
       replacedAt: restoredTime(clock, one.replacedAt),

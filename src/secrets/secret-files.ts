@@ -9,18 +9,9 @@ import type { Problem } from '../init/variables.ts';
 import { KUBELET_ENV_FILE, oldKubelet } from './annotations.ts';
 import { removeLater, removeLeftovers, replaceFiles, writePlainFiles } from './file-set.ts';
 import { emptyVariables } from './held-variables.ts';
-import {
-  answersIn,
-  filesOf,
-  findOutput,
-  keepLastValues,
-  type Output,
-  plannedOutputs,
-  renderOutputs,
-} from './outputs.ts';
+import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './outputs.ts';
 import { planSecrets, requestsOf, type SecretPlan } from './plan.ts';
 import { SecretReader } from './reader.ts';
-import { keyOf } from './request.ts';
 import { Restarts } from './restarts.ts';
 import { Rotation } from './rotation.ts';
 import { secretsFile } from './saved-secrets.ts';
@@ -38,7 +29,7 @@ export function planPodSecrets(parts: PodSecretsParts): PodSecrets | readonly Pr
   };
 }
 
-/** Writes the first files. A restarted sidecar has them already, and asks Vault only for those that are new. */
+/** Writes the first files. A restarted sidecar has them already, and its app is running, so no secret can make it fail. */
 async function writeSecrets(
   parts: PodSecretsParts & { readonly plan: SecretPlan; readonly restarts: Restarts },
   access: VaultAccess,
@@ -50,13 +41,9 @@ async function writeSecrets(
   const restored = file.restore();
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 
-  const files = plannedOutputs(plan).filter((one) => !findOutput(restored.outputs, one));
-  const unread = requestsOf({ files }).filter(({ request }) => !reader.answers.has(keyOf(request)));
-  await reader.gather(unread, deadlineAt);
-  const rendered = await renderOutputs(
-    { ...parts, reader },
-    files.length > 0 ? deadlineAt : undefined,
-  );
+  const isFirstRun = restored.outputs.length === 0;
+  if (isFirstRun) await reader.gather(requestsOf(plan), deadlineAt);
+  const rendered = await renderOutputs({ ...parts, reader }, isFirstRun ? deadlineAt : undefined);
   const outputs = keepLastValues(rendered, restored.outputs);
 
   const changed = writeFirstFiles(parts, outputs);

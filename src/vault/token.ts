@@ -66,6 +66,8 @@ export interface ClientToken {
   readonly renewable: boolean;
   /** How many requests it allows; 0 for any number. */
   readonly uses: number;
+  /** Such a token may be valid, and yet be allowed neither to look itself up nor to renew itself. */
+  readonly lacksDefaultPolicy?: boolean | undefined;
 }
 
 /**
@@ -95,7 +97,13 @@ async function logIn(
     leaseDurationSeconds: auth.number('lease_duration'),
     renewable: auth.boolean('renewable'),
     uses: auth.number('num_uses', 0),
+    ...(lacksDefaultPolicy(auth.values) && { lacksDefaultPolicy: true }),
   };
+}
+
+/** @param auth of the answer that has created a token */
+export function lacksDefaultPolicy({ policies }: Readonly<Record<string, unknown>>): boolean {
+  return Array.isArray(policies) && !policies.includes('default');
 }
 
 /** The result of a token's lookup of itself. */

@@ -20,6 +20,7 @@ interface Life {
 /** Tokens, KV secrets below `secret/data/`, and database users below `database/creds/`, on virtual time. */
 export class ModelVault {
   isAway = false;
+  lacksDefaultPolicy = false;
   /** The paths that the policy denies. */
   readonly denied = new Set<string>();
   readonly kv = new Map<string, Readonly<Record<string, string>>>();
@@ -53,7 +54,15 @@ export class ModelVault {
     const name = `hvs.token-${this.tokens.size + 1}`;
     this.tokens.set(name, this.#life(leaseDurationSeconds, maxToken));
     const accessor = `accessor-${this.tokens.size}`;
-    return { token: new Secret(name), accessor, leaseDurationSeconds, renewable: true, uses: 0 };
+    const { lacksDefaultPolicy } = this;
+    return {
+      token: new Secret(name),
+      accessor,
+      leaseDurationSeconds,
+      renewable: true,
+      uses: 0,
+      lacksDefaultPolicy,
+    };
   }
 
   /** Whether the database knows this user. */
@@ -83,6 +92,12 @@ export class ModelVault {
       return { auth: { lease_duration: ttl, renewable: true } };
     }
     if (path === 'auth/token/revoke-self') return { ttl: this.#renew(token, 0) };
+    if (path === 'auth/token/create') {
+      const child = this.logIn().token.reveal();
+      return { auth: { client_token: child, lease_duration: tokenTtl, policies: ['default'] } };
+    }
+    if (path.startsWith('sys/internal/ui/mounts/auth/'))
+      return { data: { type: 'token', path: 'auth/token/' } };
     if (path.startsWith('sys/leases/')) return this.#answerForLease(name, path, body);
     if (path.startsWith('sys/internal/ui/mounts/database/'))
       return { data: { type: 'database', path: 'database/' } };
@@ -92,7 +107,7 @@ export class ModelVault {
     if (path.startsWith('database/creds/')) {
       const username = `user-${this.leases.size + 1}`;
       this.leases.set(username, { ...this.#life(leaseTtl, maxLease), token });
-      const data = { username, password: this.passwordOf(username) };
+      const data = { username, password: this.passwordOf(username), host: 'db' };
       return { lease_id: `${path}/${username}`, lease_duration: leaseTtl, renewable: true, data };
     }
     const data = this.kv.get(path.replace('secret/data/', ''));

@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { parseToken } from '../../../src/wire/termination.ts';
 import { ModelPod, type ModelPodSpec } from '../../support/secrets/model-pod.ts';
 import { type Lifetimes, ModelVault } from '../../support/secrets/model-vault.ts';
+import { answeringServer } from '../../support/servers/answering-server.ts';
+import { until } from '../../support/until.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const CREDS = 'database/creds/shop';
@@ -11,10 +13,15 @@ const DATABASE = `DB_USER = ${CREDS}#username\nDB_PASSWORD = ${CREDS}#password`;
 const USER_FILE = `user = ${CREDS}#username`;
 
 /** A pod whose app has started. SECRETS_REFRESH is a minute. */
-async function aPod(spec: ModelPodSpec, lifetimes: Partial<Lifetimes> = {}) {
+async function aPod(
+  spec: ModelPodSpec,
+  lifetimes: Partial<Lifetimes> = {},
+  prepare?: (vault: ModelVault) => void,
+) {
   const clock = virtualClock();
   const vault = new ModelVault(clock, lifetimes);
   vault.kv.set('app', { a: 'one', b: 'one', empty: '' });
+  prepare?.(vault);
   const environment = { SECRETS_REFRESH: '1m', ...spec.environment };
   const pod = new ModelPod(clock, vault, { ...spec, environment });
   const passes = (seconds: number) => clock.advanceAsync(seconds * 1_000);
@@ -316,4 +323,77 @@ test('a push is put off while a restarted sidecar checks its token, and declined
   answer();
   await it.passes(1);
   assert.equal(await it.pod.sidecar.push(), 'done');
+});
+
+test('a token that may neither look itself up nor renew itself is not taken for revoked', async () => {
+  using it = await aPod({ secrets: USER_FILE }, {}, (vault) => {
+    vault.lacksDefaultPolicy = true;
+    for (const what of ['lookup', 'renew']) vault.denied.add(`auth/token/${what}-self`);
+  });
+  await it.passes(1_700);
+  assert.deepEqual([it.pod.runs.length, it.pod.isReady], [1, true]);
+  assert.match(it.log(), /give its role the default policy/);
+});
+
+test('a sidecar that restarts while a secret is dead passes its startup probe with a warning', async () => {
+  using it = await aPod({ secrets: USER_FILE }, { lease: 100, maxLease: 100 });
+  it.vault.denied.add(CREDS);
+  await it.passes(200);
+  it.pod.killSidecar();
+  await it.passes(11);
+  assert.equal((await it.pod.sidecar.get('/readyz')).status, 300);
+  await it.passes(12);
+  assert.equal((await it.pod.sidecar.get('/readyz')).status, 503);
+});
+
+test("lines that were changed on a running pod cannot cost the app its user at the sidecar's restart", async () => {
+  using it = await aPod({ secrets: `${USER_FILE}\nb [optional] = secret/data/none#b` });
+  const lines = `${USER_FILE}\nb [optional] = secret/data/app#b\nnew = secret/data/none#a`;
+  writeFileSync(it.pod.path('annotations/pod.boostport.com/vault-secrets'), lines);
+  it.pod.killSidecar();
+  await it.passes(40);
+  assert.deepEqual(
+    [it.pod.runs.length, it.vault.hasUser('user-1'), it.pod.file('b')],
+    [2, true, 'one'],
+  );
+  assert.deepEqual(await it.problems(), ['missing new']);
+});
+
+test('a revoked token that was created for the app is replaced within SECRETS_REFRESH', async () => {
+  using it = await aPod({ secrets: 'child = auth/token/create#client_token ttl=1h' });
+  Object.assign(it.vault.tokens.get(it.pod.file('child') ?? '') ?? {}, { endsAt: 0 });
+  await it.passes(60);
+  assert.equal(it.pod.file('child'), 'hvs.token-3');
+});
+
+test('a template that fails because of a KV value does not hold back the user in another file', async () => {
+  const both = `{{(secret "${CREDS}").Data.username}} {{(secret "secret/data/app").Data.data.a}}`;
+  using it = await aPod({ secrets: `both = ${both}\n${USER_FILE}` }, { lease: 200, maxLease: 200 });
+  it.vault.kv.set('app', {});
+  await it.passes(300);
+  assert.ok(it.vault.hasUser(it.pod.file('user') ?? ''));
+});
+
+test('a restarted sidecar goes on telling the app of a change', async () => {
+  let status = 503;
+  await using app = await answeringServer(() => ({ status }));
+  using it = await aPod({
+    secrets: 'a = secret/data/app#a',
+    environment: { NOTIFY_URL: app.origin },
+  });
+  it.vault.kv.set('app', { a: 'two' });
+  await it.passes(90);
+  assert.deepEqual(await it.problems(), ['notify-failed a']);
+  it.pod.killSidecar();
+  status = 204;
+  await until('the app is told', async () => {
+    await it.passes(1);
+    return it.pod.sidecar.saidAt('info').includes('notified the app of its new files');
+  });
+});
+
+test('a variable that keeps its value with the next secret is no longer said to end', async () => {
+  using it = await aPod({ env: `DB_HOST = ${CREDS}#host` }, { lease: 200, maxLease: 200 });
+  await it.passes(100);
+  assert.deepEqual(await it.problems(), []);
 });

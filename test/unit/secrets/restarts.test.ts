@@ -11,10 +11,16 @@ import { virtualClock } from '../../support/virtual-clock.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-function rig({ chance = 0.5, period = 10, containers = 'app 3', headers = '' } = {}) {
+function rig({
+  chance = 0.5,
+  period = 10,
+  isTimed = true,
+  containers = 'app 3',
+  headers = '',
+} = {}) {
   const folder = new ScratchFolder('restarts');
   const clock = virtualClock();
-  const probes = period === 0 ? '' : `app ${period} 1 25\n${headers}`;
+  const probes = isTimed ? `app ${period} 1 25\n${headers}` : '';
   const environment = {
     RESTART_CONTAINERS: containers,
     RESTART_PROBES: probes,
@@ -28,6 +34,11 @@ function rig({ chance = 0.5, period = 10, containers = 'app 3', headers = '' } =
   return {
     clock,
     probe,
+    told: (restarts: Restarts) =>
+      restarts
+        .problems()
+        .filter(({ since }) => since <= clock.now())
+        .map(({ reason, name }) => `${name} ${reason}`),
     sidecar: () => new Restarts(parts, parseRestartables(environment, assert.fail), folder.path),
     /** Probes like the kubelet up to that second, and returns the seconds at which it has restarted the app. */
     async restartsUntil(restarts: Restarts, second: number, neighbor?: () => Promise<unknown>) {
@@ -50,11 +61,11 @@ test('a change restarts the app once, at a random time within a minute', async (
     [0, 20],
     [0.99, 80],
   ] as const) {
-    const { sidecar, restartsUntil } = rig({ chance });
+    const { sidecar, restartsUntil, told } = rig({ chance });
     const restarts = sidecar();
     restarts.schedule(NEVER, ['A']);
     restarts.schedule(NEVER, ['A']);
-    assert.deepEqual(restarts.problems(), []);
+    assert.deepEqual(told(restarts), []);
     assert.deepEqual(await restartsUntil(restarts, 2_000), [second]);
   }
 });
@@ -65,14 +76,13 @@ test('the next restart waits for 10 minutes, unless the old secret ends before',
     [400_000, 330],
     [90_000, 120],
   ] as const) {
-    const { sidecar, restartsUntil } = rig();
+    const { sidecar, restartsUntil, told } = rig();
     const restarts = sidecar();
     restarts.schedule(NEVER, ['A']);
     assert.deepEqual(await restartsUntil(restarts, 100), [50]);
     restarts.schedule(oldEndAt, ['A']);
     restarts.schedule(NEVER, ['A']);
-    const told = restarts.problems().map(({ reason, name }) => `${name} ${reason}`);
-    assert.deepEqual(told, second > 200 ? ['A restart-postponed'] : []);
+    assert.deepEqual(told(restarts), second > 200 ? ['A restart-postponed'] : []);
     assert.deepEqual(await restartsUntil(restarts, 2_000), [second]);
     assert.deepEqual(restarts.problems(), []);
   }
@@ -97,11 +107,12 @@ test('a change while the probes are failing restarts the new container, too', as
   assert.ok((await restartsUntil(restarts, 2_000)).length > 0);
 });
 
-test('a restart waits for an app whose liveness probe has not begun yet', async () => {
-  const { sidecar, restartsUntil, clock } = rig({ chance: 0 });
+test('a restart waits for an app whose liveness probe has not begun yet, and says so', async () => {
+  const { sidecar, restartsUntil, clock, told } = rig({ chance: 0 });
   const restarts = sidecar();
   restarts.schedule(NEVER, ['A']);
   clock.advance(300_000);
+  assert.deepEqual(told(restarts), ['A restart-postponed']);
   assert.deepEqual(await restartsUntil(restarts, 2_000), [320]);
 });
 
@@ -140,10 +151,19 @@ test("without RESTART_PROBES, the app gets the headers of the kubelet's request"
   await using app = await answeringServer(() => ({ status: 200 }));
   const { sidecar, probe } = rig({
     containers: `app 3 HTTP ${new URL(app.origin).port} /`,
-    period: 0,
+    isTimed: false,
   });
   await probe(sidecar(), { host: 'shop.test' });
   assert.equal(app.requests[0]?.headers.host, 'shop.test');
+});
+
+test('without RESTART_PROBES, the app restarts once whatever the period of its probe', async () => {
+  for (const period of [1, 30]) {
+    const { sidecar, restartsUntil } = rig({ period, isTimed: false });
+    const restarts = sidecar();
+    restarts.schedule(NEVER, ['A']);
+    assert.equal((await restartsUntil(restarts, 600)).length, 1);
+  }
 });
 
 test('a restarted sidecar restarts the app only if that was due, or if the secrets differ now', async () => {
