@@ -8,6 +8,8 @@
 #   - the annotation vault-init-container, and to the apps a variable for each line of vault-env;
 #   - with vault-on-change, liveness probes that ask the sidecar, in place of the apps' own.
 # What it refuses: nothing. A pod with a mistake is admitted, and its init container fails with the explanation.
+# Only a pod that already has a container or volume with one of our names becomes invalid.
+# What it decides: nothing. Whether the pod may have its role is up to the controllers and to Vault.
 #
 # It reads from top to bottom: the settings, the pod, what the pod asks for, what is wrong with that, and what is added.
 # No expression may fail, because the API server would refuse the pod with the expression's source. Lists and maps must
@@ -27,6 +29,7 @@ spec:
     resourceRules:
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
   matchConditions:
+    # The chart and the component replace this with a condition on the namespace.
     - name: watched
       expression: 'true'
     - name: annotated
@@ -46,7 +49,8 @@ spec:
       expression: |-
         {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
           'POD_SERVICE_ACCOUNT': 'spec.serviceAccountName', 'HOST_IP': 'status.hostIP'}
-    # While a sidecar waits for the kubelet to restart it, the probes of restarted apps fail. So it keeps waiting instead.
+    # For how many seconds the init container waits for its credential. With vault-on-change it waits for a day: while
+    # a sidecar that has given up is not running, the apps' liveness probes fail, and the apps would restart.
     - name: timeout
       expression: 'variables.restarts ? 86400 : 300'
     # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `inject`, whose request has
@@ -60,11 +64,13 @@ spec:
           # include pieces/env.cel
           'TIMEOUT': variables.restarts ? string(variables.timeout) + 's' : '',
           'KEEPS_EMPTY_VALUES': variables.keepsEmpty ? 'true' : '',
+          // For each app, `web 10 1 30`: the probe's period and timeout, and the grace period. Then `web Host: shop`.
           'RESTART_PROBES': variables.restarted.map(one,
             ([[one.probe.?periodSeconds.orValue(10), one.timeout, one.probe.?terminationGracePeriodSeconds
                 .orValue(variables.pod.spec.?terminationGracePeriodSeconds.orValue(30))].map(n, string(n)).join(' ')] +
               one.headers.map(h, string(h.name) + ': ' + string(h.value)))
               .map(line, string(one.app.name) + ' ' + line).join('\n')).join('\n'),
+          // For each app, `web 3 HTTP 8080 /healthz`: the probe's threshold, and the app's own probe, if it has one.
           'RESTART_CONTAINERS': variables.restarted.map(one,
             string(one.app.name) + ' ' + string(one.threshold) + (!has(one.action.port) ? '' : ' ' +
               (has(one.probe.httpGet) ? one.action.?scheme.orValue('HTTP') : 'TCP') + ' ' +
@@ -120,7 +126,8 @@ spec:
         : size(variables.problems) > 0 ? variables.toPod
         : variables.toApps + variables.toProbes + variables.toPod
 
-    # FOR AN OLDER `kubernetes-vault inject`, which reads only this policy. The API server never evaluates these two.
+    # FOR AN OLDER `kubernetes-vault inject`, which reads only this policy. The API server never evaluates these two,
+    # so the first one may fail.
     # Rather than skip an app of the injector without a word, that program fails with the name of the missing key.
     - name: asksAgent
       expression: |-

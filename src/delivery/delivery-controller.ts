@@ -88,7 +88,7 @@ export class DeliveryController {
     const facts = delivery?.withAnswer(seen, this.#isLeading()) ?? seen;
     if (delivery !== undefined) {
       delivery.pod.facts = facts;
-      // Exit code 0 is what proves a delivery.
+      // Exit code 0 is what proves a delivery. A sidecar that has started counts as such an exit.
       const exitCode = exitCodeOf(delivery.target.start, facts);
       if (exitCode === 0) this.#succeeded(delivery);
       else if (exitCode !== undefined) reports.notFinished(delivery, exitCode);

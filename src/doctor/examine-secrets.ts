@@ -6,7 +6,7 @@ import { about, type Finding } from './finding.ts';
 import type { FoundPod } from './pod-steps.ts';
 
 export interface SecretsParts extends Pick<DoctorParts, 'eligibility' | 'inPod' | 'clock'> {
-  readonly settings: Pick<DoctorParts['settings'], 'tokens'>;
+  readonly settings: { readonly tokens: { readonly keepAlive: boolean } };
 }
 
 const CHECK = 'pod.secrets';

@@ -28,17 +28,17 @@ export function run(machine: Machine, logIn: LogIn = logInByPush): Promise<numbe
  * @throws BadSettingsError, or EndError
  */
 async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
-  // 1. Read the settings, and open the port for pushes and probes.
+  // Read the settings, and open the port for pushes and probes.
   const pod = readOwnPod(machine);
   using port = await listen(pod);
   const probes = serveProbes(pod, port);
 
-  // 2. Get a token, unless the last run has left one. From then on, a stop signal must leave time to revoke it.
+  // Get a token, unless the last run has left one. From then on, a stop signal must leave time to revoke it.
   using login = await resumeOr(logIn)(pod, port);
   const token = tokenOf(login);
   const stopSignal = pod.catchStopSignal();
 
-  // 3. Write the secrets, and then the token.
+  // Write the secrets, and then the token.
   const written = await writeFiles(pod, login, stopSignal);
   if ('stoppedWith' in written) return written.stoppedWith;
   if (token === undefined || !pod.settings.keepRenewing) {
@@ -48,7 +48,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
     return EXIT.written;
   }
 
-  // 4. As a native sidecar, keep the token and the secrets fresh.
+  // As a native sidecar, keep the token and the secrets fresh.
   const sidecar = startSidecar(pod, login, token, written.secrets);
   probes.follow(sidecar);
   const cause = await Promise.race([sidecar.spent, stopSignal, probes.oldKubelet]);
@@ -58,7 +58,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
     return EXIT.spent;
   }
 
-  // 5. The pod ends: revoke the token, and with it the leases of its secrets.
+  // The pod ends: revoke the token, and with it the leases of its secrets.
   const isRevoked = await revoke(pod, login.vault, token);
   if (cause instanceof EndError) throw cause;
   return isRevoked ? EXIT.written : EXIT.failed;

@@ -1,4 +1,4 @@
-# THE INIT CONTAINER, and first the volumes that only it mounts, below /var/run/kubernetes-vault.
+# THE INIT CONTAINER, and first the volumes that only it mounts: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
 - name: inputs
   expression: |-
     (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -31,7 +31,7 @@
 - name: readyz
   expression: "{'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}"
 
-# THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths, and null removes one.
+# THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths. Adding null clears a field.
 - name: toPod
   expression: |-
     ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +

@@ -10,6 +10,8 @@
 #   - the annotation vault-init-container, and to the apps a variable for each line of vault-env;
 #   - with vault-on-change, liveness probes that ask the sidecar, in place of the apps' own.
 # What it refuses: nothing. A pod with a mistake is admitted, and its init container fails with the explanation.
+# Only a pod that already has a container or volume with one of our names becomes invalid.
+# What it decides: nothing. Whether the pod may have its role is up to the controllers and to Vault.
 #
 # It reads from top to bottom: the settings, the pod, what the pod asks for, what is wrong with that, and what is added.
 # No expression may fail, because the API server would refuse the pod with the expression's source. Lists and maps must
@@ -31,6 +33,7 @@ spec:
     resourceRules:
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
   matchConditions:
+    # The chart and the component replace this with a condition on the namespace.
     - name: watched
       expression: 'true'
     - name: annotated
@@ -121,7 +124,8 @@ spec:
     - name: apps
       expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen)
     # The containers that restart after a change, by a liveness probe that asks the sidecar. Its failures must span 15
-    # seconds, so that a restart of the sidecar does not restart the app.
+    # seconds, so that a restart of the sidecar does not restart the app: n failures span n - 1 periods.
+    # CEL has no local variables, so `[value].map(name, …)[0]` gives a value a name.
     - name: restarted
       expression: |-
         variables.apps.filter(c, variables.restarts && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
@@ -183,7 +187,8 @@ spec:
       expression: |-
         {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
           'POD_SERVICE_ACCOUNT': 'spec.serviceAccountName', 'HOST_IP': 'status.hostIP'}
-    # While a sidecar waits for the kubelet to restart it, the probes of restarted apps fail. So it keeps waiting instead.
+    # For how many seconds the init container waits for its credential. With vault-on-change it waits for a day: while
+    # a sidecar that has given up is not running, the apps' liveness probes fail, and the apps would restart.
     - name: timeout
       expression: 'variables.restarts ? 86400 : 300'
     # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `inject`, whose request has
@@ -201,16 +206,19 @@ spec:
           'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
           'ANNOTATIONS_PATH': size(variables.projected) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
+          // A restarted sidecar gets no push that names Vault, so it can go on only with VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
           'LISTEN_PORT': variables.port == 50000 ? '' : string(variables.port),
           'INJECTION_PROBLEMS': variables.problems.join('; '),
           'TIMEOUT': variables.restarts ? string(variables.timeout) + 's' : '',
           'KEEPS_EMPTY_VALUES': variables.keepsEmpty ? 'true' : '',
+          // For each app, `web 10 1 30`: the probe's period and timeout, and the grace period. Then `web Host: shop`.
           'RESTART_PROBES': variables.restarted.map(one,
             ([[one.probe.?periodSeconds.orValue(10), one.timeout, one.probe.?terminationGracePeriodSeconds
                 .orValue(variables.pod.spec.?terminationGracePeriodSeconds.orValue(30))].map(n, string(n)).join(' ')] +
               one.headers.map(h, string(h.name) + ': ' + string(h.value)))
               .map(line, string(one.app.name) + ' ' + line).join('\n')).join('\n'),
+          // For each app, `web 3 HTTP 8080 /healthz`: the probe's threshold, and the app's own probe, if it has one.
           'RESTART_CONTAINERS': variables.restarted.map(one,
             string(one.app.name) + ' ' + string(one.threshold) + (!has(one.action.port) ? '' : ' ' +
               (has(one.probe.httpGet) ? one.action.?scheme.orValue('HTTP') : 'TCP') + ' ' +
@@ -224,7 +232,7 @@ spec:
         variables.pod.spec.?securityContext.?runAsUser.orValue(1) == 0 && !('runAsUser' in variables.securityContext)
           ? {'runAsUser': 65532} : {}
 
-    # THE INIT CONTAINER, and first the volumes that only it mounts, below /var/run/kubernetes-vault.
+    # THE INIT CONTAINER, and first the volumes that only it mounts: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: inputs
       expression: |-
         (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -257,7 +265,7 @@ spec:
     - name: readyz
       expression: "{'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}"
 
-    # THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths, and null removes one.
+    # THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths. Adding null clears a field.
     - name: toPod
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
@@ -316,7 +324,8 @@ spec:
         : size(variables.problems) > 0 ? variables.toPod
         : variables.toApps + variables.toProbes + variables.toPod
 
-    # FOR AN OLDER `kubernetes-vault inject`, which reads only this policy. The API server never evaluates these two.
+    # FOR AN OLDER `kubernetes-vault inject`, which reads only this policy. The API server never evaluates these two,
+    # so the first one may fail.
     # Rather than skip an app of the injector without a word, that program fails with the name of the missing key.
     - name: asksAgent
       expression: |-

@@ -191,6 +191,7 @@ spec:
           'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
           'ANNOTATIONS_PATH': size(variables.projected) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
+          // A restarted sidecar gets no push that names Vault, so it can go on only with VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
           'LISTEN_PORT': variables.port == 50000 ? '' : string(variables.port),
           'INJECTION_PROBLEMS': variables.problems.join('; '),
@@ -208,7 +209,7 @@ spec:
           'runAsGroup': int(variables.agent[?'agent-run-as-group'].orValue('1000'))
         }
 
-    # THE INIT CONTAINER, and first the volumes that only it mounts, below /var/run/kubernetes-vault.
+    # THE INIT CONTAINER, and first the volumes that only it mounts: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: inputs
       expression: |-
         (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -241,7 +242,7 @@ spec:
     - name: readyz
       expression: "{'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}"
 
-    # THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths, and null removes one.
+    # THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths. Adding null clears a field.
     - name: toPod
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +

@@ -119,7 +119,8 @@ spec:
     - name: apps
       expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen)
     # The containers that restart after a change, by a liveness probe that asks the sidecar. Its failures must span 15
-    # seconds, so that a restart of the sidecar does not restart the app.
+    # seconds, so that a restart of the sidecar does not restart the app: n failures span n - 1 periods.
+    # CEL has no local variables, so `[value].map(name, …)[0]` gives a value a name.
     - name: restarted
       expression: |-
         variables.apps.filter(c, variables.restarts && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
