@@ -115,7 +115,8 @@ class Connections {
     const late = () =>
       end.abort(new Error(`no complete answer within ${Number(deadlineMs) / 1_000} s`));
     const cancelDeadline = isWatch ? undefined : clock.callAt(sentAt + deadlineMs, late);
-    using open = this.#open.add(request.name, (reason) => end.abort(reason));
+    // Not `using`: on macOS, the demo runs this file on a Node that lacks it.
+    const open = this.#open.add(request.name, (reason) => end.abort(reason));
     const heard = () => open.heard(isWatch ? 0 : BUSY_MS);
     try {
       const answer = await this.#send(request, access, signal);
@@ -134,6 +135,7 @@ class Connections {
       throw failure;
     } finally {
       cancelDeadline?.();
+      open[Symbol.dispose]();
     }
   }
 

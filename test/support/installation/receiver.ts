@@ -39,6 +39,8 @@ export function receiver(react: Reaction): Receiver {
   const { promise: ended, resolve: exit } = Promise.withResolvers<number>();
   const { key, certificate: cert } = IDENTITY;
   const take = async (request: IncomingMessage, response: ServerResponse) => {
+    // The leader also asks running sidecars about their secrets.
+    if (request.method !== 'POST') return void response.writeHead(404).end();
     const push = parsePush(await text(request));
     const before = pushes.push(push) - 1;
     const answer: PushReceived['answer'] = (status, body = '') => {
