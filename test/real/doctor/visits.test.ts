@@ -33,6 +33,8 @@ test('the doctor finds nothing wrong with a new installation', async () => {
     'ok kubernetes.rights watch pods',
     'ok kubernetes.rights create events',
     'ok kubernetes.rights patch events',
+    'ok kubernetes.rights list events',
+    'ok kubernetes.rights watch events',
     'ok kubernetes.rights get leases',
     'ok kubernetes.rights list leases',
     'ok kubernetes.rights watch leases',

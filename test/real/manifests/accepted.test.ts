@@ -98,6 +98,8 @@ test('the API server accepts the complete objects in the documents, and knows al
   const items = ['README.md', ...globSync('{docs,deploy}/**/*.md')]
     .flatMap((page) => blocksIn(readFileSync(page, 'utf8'), 'yaml'))
     .filter((block) => /^apiVersion: (?!kustomize)/m.test(block))
+    // A plugin of Helm has an apiVersion too, but is no object of Kubernetes.
+    .filter((block) => !/^type: postrenderer\//m.test(block))
     .flatMap(objectsIn);
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
   const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
