@@ -70,7 +70,7 @@ function lostVariables(container: Fields, { words }: Vocabulary): string[] {
     .filter((name) => !words.has(name));
   if (lost.length === 0) return [];
   const advice = "to keep a variable, add it to the chart's injection.env";
-  return [`our init container is written anew, without ${sanitize(lost.join(', '))}: ${advice}`];
+  return [`our init container is replaced, and loses ${sanitize(lost.join(', '))}: ${advice}`];
 }
 
 function removeAnnotations(

@@ -70,7 +70,7 @@ class Editor {
     this.#values = values;
   }
 
-  /** Undefined if the node has to be written anew. */
+  /** Undefined if the node has to be written again. */
   edit(node: unknown, before: unknown, wanted: unknown): Edit | undefined {
     if (isDeepStrictEqual(before, wanted) && !this.#hasStaleAlias(node)) {
       const [start = 0] = isNode(node) ? (node.range ?? []) : [];

@@ -159,10 +159,7 @@ test('a variable that our container loses is named, unless the policy has merely
   );
   const { stdout, stderr } = await inject(policy, older);
   assert.doesNotMatch(stdout, /OWN/);
-  assert.match(
-    stderr,
-    /^warning: Pod shop\/web: our init container is written anew, without OWN: /,
-  );
+  assert.match(stderr, /^warning: Pod shop\/web: our init container is replaced, and loses OWN: /);
 });
 
 test("the author's own volumes, mounts, variables and init containers stay", async () => {
