@@ -3,7 +3,12 @@ import { pause } from '../base/clock.ts';
 import { formatDuration } from '../base/duration.ts';
 import type { Secret } from '../base/secret.ts';
 import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
-import { FinalVaultError, RetryableVaultError, vaultFailure } from '../vault/client/vault-error.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../vault/client/vault-error.ts';
 import { type ClientToken, lookupSelf, renewSelf } from '../vault/token.ts';
 import { expiresSoon } from '../wire/expiry.ts';
 import { type NoticedProblem, OUTAGE_GRACE_MS } from './problems.ts';
@@ -24,6 +29,14 @@ interface RenewalParts extends RetryParts {
 /** A renewal that gives less than this part of the TTL means that the max TTL is near. */
 export const FULL_TTL = 0.9;
 
+/** After a check for a revocation that Vault has not answered. */
+export const RECHECK_MS = 10_000;
+
+/** Not the answer of a proxy that lets only some paths through. */
+export function isOutage({ kind }: VaultError): boolean {
+  return kind === 'unreachable' || kind === 'unavailable';
+}
+
 /** Keeps an app's token valid for as long as Vault allows. */
 export class Renewal {
   /** When the token and its leases expire, on the clock. */
@@ -35,6 +48,8 @@ export class Renewal {
   #renewedAt: number;
   /** Set while a renewal is under way. */
   #renewingSince: number | undefined;
+  /** Set while Vault does not answer the checks for a revocation. */
+  #unansweredSince: number | undefined;
   #isChecking = false;
 
   constructor(parts: RenewalParts) {
@@ -56,7 +71,7 @@ export class Renewal {
    * away, and then no other token would be of more use to the app.
    */
   problems(name: string): NoticedProblem[] {
-    const time = this.#renewingSince;
+    const time = this.#unansweredSince ?? this.#renewingSince;
     const expired = { reason: 'expired', name, since: this.endsAt } as const;
     if (time === undefined) return [expired];
     return [expired, { reason: 'vault-unavailable', name, since: time + OUTAGE_GRACE_MS, time }];
@@ -78,6 +93,7 @@ export class Renewal {
       this.#renewingSince = clock.now();
       const renewed = await this.#ask((options) => renewSelf(vault, token.token, options));
       this.#renewingSince = undefined;
+      this.#unansweredSince = undefined;
       if (renewed instanceof FinalVaultError) {
         log.warn({ reason: renewed.detail }, 'could not renew the token');
         break;
@@ -109,13 +125,19 @@ export class Renewal {
       );
     }
     for (let askedAt = clock.now(); ; ) {
-      await pause(clock, askedAt + refreshInMs(this.#parts) - clock.now(), signal);
+      const waitMs = Math.min(
+        refreshInMs(this.#parts),
+        this.#unansweredSince === undefined ? Infinity : RECHECK_MS,
+      );
+      await pause(clock, askedAt + waitMs - clock.now(), signal);
       // A renewal tells as much as a check.
       const wasRenewed = this.#renewedAt > askedAt;
       askedAt = wasRenewed ? this.#renewedAt : clock.now();
       if (wasRenewed) continue;
       const refusal = await check({ signal }).catch(vaultFailure);
       if (refusal instanceof FinalVaultError) return this.#lose(refusal);
+      this.#unansweredSince =
+        refusal && isOutage(refusal) ? (this.#unansweredSince ?? askedAt) : undefined;
     }
   }
 

@@ -4,8 +4,8 @@ import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodSecretsParts, TokenState } from '../init/pod-secrets.ts';
 import { type NoticedProblem, OUTAGE_GRACE_MS } from '../init/problems.ts';
-import { FULL_TTL, refreshInMs } from '../init/renewal.ts';
-import { isVaultError } from '../vault/client/vault-error.ts';
+import { FULL_TTL, isOutage, RECHECK_MS, refreshInMs } from '../init/renewal.ts';
+import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import type { ProblemReason } from '../wire/secret-problem.ts';
 import { EndError, type EndReason } from '../wire/termination.ts';
 import { type SecretAnswer, valuesOf } from './answer.ts';
@@ -86,8 +86,14 @@ export class KeptSecret {
     let checkAt = clock.now() + (checkNow ? 0 : refreshInMs(this.#parts));
     while (held !== undefined && isRevocable(held) && checkAt < dueAt) {
       await pause(clock, checkAt - clock.now(), this.#signal);
-      checkAt = clock.now() + refreshInMs(this.#parts);
-      if (await isLeaseRevoked(reader.access, held)) return this.#noteGone(held);
+      const time = clock.now();
+      const isRevoked = await isLeaseRevoked(reader.access, held).catch(vaultFailure);
+      if (isRevoked === true) return this.#noteGone(held);
+      // A pod that is cut off from Vault would not notice a revocation.
+      if (isRevoked !== false && isOutage(isRevoked)) this.#noteFailure('vault-unavailable', time);
+      else this.#failure = undefined;
+      checkAt =
+        clock.now() + Math.min(refreshInMs(this.#parts), this.#failure ? RECHECK_MS : Infinity);
     }
     await pause(clock, dueAt - clock.now(), this.#signal);
   }

@@ -2,7 +2,7 @@ import { type Fields, isObject, text } from '../base/json.ts';
 import { Secret } from '../base/secret.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
 import { ask, type VaultClient } from '../vault/client/vault-client.ts';
-import { FinalVaultError, isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
+import { FinalVaultError, RetryableVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { lacksDefaultPolicy, lookupSelf, renewSelf } from '../vault/token.ts';
 import type { SecretAnswer } from './answer.ts';
 import { policyLine } from './request.ts';
@@ -61,8 +61,9 @@ export function isRevocable({ lifetime, json }: SecretAnswer): boolean {
 }
 
 /**
- * Whether someone has revoked a lease. False if Vault does not tell.
+ * Whether someone has revoked a lease. False if Vault does not allow the question.
  * Vault API: `sys/leases/lookup`, which the default policy allows.
+ * @throws RetryableVaultError
  */
 export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer): Promise<boolean> {
   const { vault, login } = access;
@@ -76,11 +77,11 @@ export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer):
     // Vault revokes in the background, and until then shows the lease as expired.
     return found.object('data').number('ttl') <= 0;
   } catch (error) {
-    if (!isVaultError(error)) throw error;
-    if (error.kind !== 'denied') return !error.retryable && saysLeaseIsGone(error);
+    if (!(error instanceof FinalVaultError)) throw error;
+    if (error.kind !== 'denied') return saysLeaseIsGone(error);
   }
   // Without the right to look a lease up, a renewal tells, too.
-  return (await unlessVaultFails(renewLease(access, answer)))?.kind === 'gone';
+  return (await renewLease(access, answer)).kind === 'gone';
 }
 
 /** A token has no lease to look up, but can look itself up if it has the right, and uses to spare. */
@@ -88,7 +89,8 @@ async function isTokenRevoked(vault: VaultClient, auth: Fields): Promise<boolean
   const token = text(auth['client_token']);
   if (token === undefined || auth['num_uses'] || lacksDefaultPolicy(auth)) return false;
   const found = await lookupSelf(vault, new Secret(token)).catch(vaultFailure);
-  return isVaultError(found) && found.kind === 'denied';
+  if (found instanceof RetryableVaultError) throw found;
+  return found instanceof FinalVaultError && found.kind === 'denied';
 }
 
 function saysLeaseIsGone({ kind, detail }: { kind: string; detail: string }): boolean {

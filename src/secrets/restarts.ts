@@ -11,13 +11,24 @@ import { type AppProbe, appProbe, type ProbeParts, type Restartable } from './ap
 const SPREAD_MS = 60_000;
 /** The kubelet delays more frequent restarts, by up to 5 minutes. */
 const BETWEEN_RESTARTS_MS = 10 * 60_000;
-/** An ordinary restart is no problem: the spread, and three probes at the default period. */
+/** A restart is done within this time, or gets a warning: the spread, and three probes at the default period. */
 const ORDINARY_MS = SPREAD_MS + 30_000;
+/** The same for a value without an end, such as one from KV: it may have stopped working when it was changed. */
+const OUTDATED_MS = 60_000;
+/** The kubelet needs a readiness probe to see a warning. */
+const WARNING_AHEAD_MS = 10_000;
+
+interface PendingRestart {
+  dueAt: number;
+  limitMs: number;
+  /** When each file and variable has changed, by its name. */
+  readonly changes: Map<string, number>;
+}
 
 interface AppContainer extends Restartable {
   readonly probeApp: AppProbe;
   /** Set while it runs with old secrets, and its probes have not begun to fail. */
-  stale?: { dueAt: number; readonly since: number; readonly names: Set<string> } | undefined;
+  stale?: PendingRestart | undefined;
   /** Its probes fail until then. */
   failsUntil: number;
   /** If the period of its probes is unknown, so many more of them fail instead. */
@@ -68,11 +79,15 @@ export class Restarts {
       const latest = Math.max(now, oldEndAt - failingMs(container) - container.graceMs);
       const rested = container.failsUntil + BETWEEN_RESTARTS_MS;
       const from = Math.max(now, Math.min(rested, latest - SPREAD_MS));
-      const dueAt = from + chance * Math.min(SPREAD_MS, latest - from);
-      container.stale ??= { dueAt, since: now, names: new Set() };
+      const limitMs = oldEndAt === Infinity ? OUTDATED_MS : ORDINARY_MS;
+      // A probe that is too slow for the limit gets a warning anyway, and then the whole spread.
+      const roomMs = limitMs > failingMs(container) ? limitMs - failingMs(container) : Infinity;
+      const dueAt = from + chance * Math.min(SPREAD_MS, roomMs, latest - from);
+      container.stale ??= { dueAt, limitMs, changes: new Map() };
       const { name, stale } = container;
       stale.dueAt = Math.max(container.failsUntil, Math.min(stale.dueAt, dueAt));
-      for (const one of names) stale.names.add(one);
+      stale.limitMs = Math.min(stale.limitMs, limitMs);
+      for (const one of names) stale.changes.set(one, stale.changes.get(one) ?? now);
       const delay = formatDuration(Math.max(0, Math.round(stale.dueAt - now)));
       log.info(
         { container: name, in: delay },
@@ -144,9 +159,12 @@ function failingMs({ threshold, periodMs }: Restartable): number {
 /** Said at once if it is foreseen, and otherwise when the restart is overdue, as while the app is not probed. */
 function lateRestart({ stale, threshold, periodMs }: AppContainer, now: number): NoticedProblem[] {
   if (stale === undefined) return [];
+  const { dueAt, limitMs, changes } = stale;
   const probesMs = threshold * periodMs;
-  const isForeseen = stale.dueAt + probesMs - stale.since > ORDINARY_MS;
-  const since = stale.since + (isForeseen ? 0 : ORDINARY_MS);
-  const time = Math.max(stale.dueAt, now) + probesMs;
-  return [...stale.names].map((name) => ({ reason: 'restart-postponed', name, since, time }));
+  const time = Math.max(dueAt, now) + probesMs;
+  return [...changes].map(([name, changedAt]) => {
+    const isForeseen = dueAt + probesMs - changedAt > limitMs;
+    const since = changedAt + (isForeseen ? 0 : limitMs - WARNING_AHEAD_MS);
+    return { reason: 'restart-postponed', name, since, time };
+  });
 }

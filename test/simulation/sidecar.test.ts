@@ -9,8 +9,6 @@ import { forEachSeed } from './seeds.ts';
 const REFRESH_S = 60;
 const STEP_S = 5;
 const RUN_S = 2 * 3_600;
-/** An ordinary restart of the app takes up to 90 s, and gets no warning. */
-const RESTART_S = 30;
 const CREDS = 'database/creds/shop';
 const DENIABLE = [CREDS, 'secret/data/a', 'secret/data/b', 'sys/leases/renew', 'sys/leases/lookup'];
 
@@ -64,7 +62,7 @@ async function play(seed: number): Promise<number> {
     'db-file': () => vault.hasUser(pod.file('db-file') ?? ''),
   };
   const story: string[] = [];
-  const wrongSince = new Map<string, number>();
+  const wrong = new Map<string, { since: number; isTold: boolean }>();
   const tooLong = new Set<string>();
   /** The kubelet says nothing of an unready sidecar's answer, so the leader asks such a sidecar every 30 s. */
   const ofLeader: { at: number; text: string }[] = [];
@@ -84,23 +82,25 @@ async function play(seed: number): Promise<number> {
     if (!pod.isReady && second % 30 === 0) {
       ofLeader.push({ at: now, text: JSON.stringify(await pod.problems()) });
     }
+    const said = JSON.stringify(await pod.problems());
     for (const [name, check] of Object.entries(isRight)) {
-      if (check()) wrongSince.delete(name);
-      else wrongSince.set(name, wrongSince.get(name) ?? now);
-      const since = wrongSince.get(name) ?? now;
-      const limitS = REFRESH_S + 60 + (restarts && name.endsWith('VARIABLE') ? RESTART_S : 0);
-      if (now - since <= limitS * 1_000) continue;
-      tooLong.add(`${name} ${since}`);
+      if (check()) {
+        wrong.delete(name);
+        continue;
+      }
+      const one = wrong.get(name) ?? { since: now, isTold: false };
+      wrong.set(name, one);
       // A warning of the last 30 minutes still counts if its problem has gone on.
-      const isStillSaid = JSON.stringify(await pod.problems()).includes(name);
-      const from = isStillSaid ? now - 1_820_000 : since - STEP_S * 1_000;
-      const isTold = [...pod.warnings, ...ofLeader].some(
+      const from = said.includes(name) ? now - 1_820_000 : one.since - STEP_S * 1_000;
+      one.isTold ||= [...pod.warnings, ...ofLeader].some(
         ({ at, text }) => at >= from && text.includes(name),
       );
-      assert.ok(
-        isTold,
-        `${name} is wrong from ${since / 1_000} s to ${now / 1_000} s, after ${story.slice(-8).join(', ')}`,
-      );
+      // While a sidecar waits for a token, its pod is unready, and the Warning is the leader's: why there is none.
+      one.isTold ||= pod.isWaitingForToken;
+      if (now - one.since <= (REFRESH_S + 60) * 1_000) continue;
+      tooLong.add(`${name} ${one.since}`);
+      const span = `from ${one.since / 1_000} s to ${now / 1_000} s`;
+      assert.ok(one.isTold, `${name} is wrong ${span}, after ${story.slice(-8).join(', ')}`);
     }
   }
   assert.doesNotMatch(
@@ -112,7 +112,7 @@ async function play(seed: number): Promise<number> {
 
 test('whenever the app holds a dead or outdated secret for a minute beyond SECRETS_REFRESH, a Warning names it', async (t) => {
   let cases = 0;
-  await forEachSeed(Number(process.env['SEEDS'] ?? 12), async (seed) => {
+  await forEachSeed(Number(process.env['SEEDS'] ?? 24), async (seed) => {
     cases += await play(seed);
   });
   t.diagnostic(`${cases} such cases`);

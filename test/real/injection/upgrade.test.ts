@@ -192,7 +192,7 @@ async function namesAt(path: string): Promise<string[]> {
   return items.map(({ metadata }: KubeObject) => metadata.name);
 }
 
-/** That release lays out a manifest anew, and the functions of its report's script differ. */
+/** That release changes a manifest's layout, and the functions of its report's script differ. */
 function meaningOf({ stdout, stderr }: Output): unknown[] {
   const isReport = stdout.startsWith('#');
   return [isReport ? stdout.replace(/^# Run this file.*^printf/ms, '') : parse(stdout), stderr];

@@ -28,6 +28,8 @@ export class ModelPod implements Disposable {
   variables: Readonly<Record<string, string>> | undefined;
   appStarts = 0;
   isReady = false;
+  /** Whether the sidecar needs a new token, and Vault is away. */
+  isWaitingForToken = false;
   /** Every run of the sidecar. */
   readonly runs: ReturnType<typeof virtualPod>[] = [];
   readonly #folder = new ScratchFolder('model-pod');
@@ -97,7 +99,8 @@ export class ModelPod implements Disposable {
       close() {},
     };
     const newToken = async () => {
-      while (this.#vault.isAway) await pause(clock, 1_000);
+      for (; this.#vault.isAway; await pause(clock, 1_000)) this.isWaitingForToken = true;
+      this.isWaitingForToken = false;
       return this.#vault.logIn();
     };
     const environment = {

@@ -397,3 +397,13 @@ test('a variable that keeps its value with the next secret is no longer said to 
   await it.passes(100);
   assert.deepEqual(await it.problems(), []);
 });
+
+test('a pod that is cut off from Vault says so long before its renewals, since it would not notice a revocation', async () => {
+  using it = await aPod({ secrets: USER_FILE, environment: { WRITE_TOKEN: 'true' } });
+  it.vault.isAway = true;
+  await it.passes(90);
+  assert.deepEqual(await it.problems(), ['vault-unavailable vault-token,user']);
+  it.vault.isAway = false;
+  await it.passes(10);
+  assert.deepEqual(await it.problems(), []);
+});

@@ -56,15 +56,16 @@ function rig({
   };
 }
 
-test('a change restarts the app once, at a random time within a minute', async () => {
-  for (const [chance, second] of [
-    [0, 20],
-    [0.99, 80],
+test('a change restarts the app once, at a random time, and within a minute if the old value may not work', async () => {
+  for (const [chance, oldEndAt, second] of [
+    [0, NEVER, 20],
+    [0.99, NEVER, 50],
+    [0.99, 3_600_000, 80],
   ] as const) {
     const { sidecar, restartsUntil, told } = rig({ chance });
     const restarts = sidecar();
-    restarts.schedule(NEVER, ['A']);
-    restarts.schedule(NEVER, ['A']);
+    restarts.schedule(oldEndAt, ['A']);
+    restarts.schedule(oldEndAt, ['A']);
     assert.deepEqual(told(restarts), []);
     assert.deepEqual(await restartsUntil(restarts, 2_000), [second]);
   }
@@ -72,14 +73,14 @@ test('a change restarts the app once, at a random time within a minute', async (
 
 test('the next restart waits for 10 minutes, unless the old secret ends before', async () => {
   for (const [oldEndAt, second] of [
-    [NEVER, 720],
+    [NEVER, 690],
     [400_000, 330],
     [90_000, 120],
   ] as const) {
     const { sidecar, restartsUntil, told } = rig();
     const restarts = sidecar();
     restarts.schedule(NEVER, ['A']);
-    assert.deepEqual(await restartsUntil(restarts, 100), [50]);
+    assert.deepEqual(await restartsUntil(restarts, 100), [40]);
     restarts.schedule(oldEndAt, ['A']);
     restarts.schedule(NEVER, ['A']);
     assert.deepEqual(told(restarts), second > 200 ? ['A restart-postponed'] : []);
