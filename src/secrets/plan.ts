@@ -19,7 +19,7 @@ import {
   type SecretFile,
   type SecretSource,
 } from './grammar.ts';
-import { keyOf, type Wanted } from './request.ts';
+import { mergeWanted, type Wanted } from './request.ts';
 import type { Delimiters } from './template/scan.ts';
 import { parseTemplate, type Template } from './template/template.ts';
 
@@ -171,12 +171,7 @@ export function wantedBy({ source }: PlannedFile): Wanted[] {
   return source.template.requests.map((request) => ({ request, optional: false }));
 }
 
-/** Every request once. A secret that one file needs is not optional for the others. */
+/** Every request of the plan, once. */
 export function requestsOf({ files }: SecretPlan): Wanted[] {
-  const requests = new Map<string, Wanted>();
-  for (const { request, optional } of files.flatMap(wantedBy)) {
-    const known = requests.get(keyOf(request));
-    requests.set(keyOf(request), { request, optional: optional && (known?.optional ?? true) });
-  }
-  return [...requests.values()];
+  return [...mergeWanted(files.flatMap(wantedBy)).values()];
 }

@@ -22,6 +22,21 @@ export function keyOf({ path, query, args }: SecretRequest): string {
   return JSON.stringify([path, query, sorted]);
 }
 
+/** Every request once, by its `keyOf`. A secret that one file needs is not optional for the others. */
+export function mergeWanted(all: readonly Wanted[]): Map<string, Wanted> {
+  const merged = new Map<string, Wanted>();
+  for (const { request, optional, inTemplate } of all) {
+    const key = keyOf(request);
+    const known = merged.get(key);
+    merged.set(key, {
+      request: known?.request ?? request,
+      optional: optional && (known?.optional ?? true),
+      inTemplate: inTemplate || known?.inTemplate,
+    });
+  }
+  return merged;
+}
+
 /** A line of a Vault policy that allows the request. */
 export function policyLine({ path, args }: SecretRequest): string {
   const quoted = sanitize(path).replaceAll('"', '\\"');

@@ -21,7 +21,7 @@ import {
   type OutputParts,
   renderOutputs,
 } from './outputs.ts';
-import { keyOf, type Wanted } from './request.ts';
+import { keyOf, mergeWanted, type Wanted } from './request.ts';
 import type { Restarts } from './restarts.ts';
 import type { SecretsFile, SecretsState } from './saved-secrets.ts';
 
@@ -236,23 +236,17 @@ export class Rotation implements SecretRotation {
     });
   }
 
-  /** Keeps these secrets fresh, and no others. A secret that one output needs is not optional for the others. */
+  /** Keeps these secrets fresh, and no others. */
   #keepExactly(sources: readonly Wanted[], isRestored: boolean): void {
     const { reader } = this.#parts;
-    const byKey = Map.groupBy(sources, ({ request }) => keyOf(request));
+    const byKey = mergeWanted(sources);
     for (const [key, { stop }] of this.#kept) {
       if (byKey.has(key)) continue;
       stop.abort();
       this.#kept.delete(key);
       reader.answers.delete(key);
     }
-    for (const [key, [first, ...rest]] of byKey) {
-      if (first === undefined) continue;
-      const wanted = {
-        request: first.request,
-        optional: [first, ...rest].every((one) => one.optional),
-        inTemplate: [first, ...rest].some((one) => one.inTemplate),
-      };
+    for (const [key, wanted] of byKey) {
       const kept = this.#kept.get(key);
       if (kept === undefined) this.#keep(key, wanted, isRestored);
       else kept.secret.wanted = wanted;
