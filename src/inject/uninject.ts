@@ -47,8 +47,9 @@ export function uninject(pod: Fields, known: Vocabulary): Uninjected | undefined
   const notes = { mistakes: [], warnings: lostVariables(main, known) };
   // The injector's annotations choose the folder, too, and may name another one by now.
   const folder = wasAgent ? undefined : (linesOf([main], 'APP_FOLDER')[0] ?? FOLDER);
+  const unserved = wasAgent ? neverServed(pod) : [];
   for (const app of containersOf(pod)) {
-    removeVariablesAndMount(app, volumes.map(nameOf), folder);
+    if (!unserved.includes(app)) removeVariablesAndMount(app, volumes.map(nameOf), folder);
     if (wasAgent) restoreAgentMounts(app, !hasMoved(annotationsOf(pod)));
     restoreProbe(app, containers, notes);
   }
@@ -112,6 +113,21 @@ function isBorrowed(mount: Fields): boolean {
     nameOf(mount),
   );
   return !isOurs && String(mount['mountPath']).startsWith('/var/run/kubernetes-vault/agent/');
+}
+
+/**
+ * The containers that `agent-inject-containers` leaves out, whose mounts are all the author's. One that has only just
+ * left that list still has the policy's mount, which spells out `readOnly: false`.
+ */
+function neverServed(pod: Fields): Fields[] {
+  const chosen = text(annotationsOf(pod)[`${AGENT_PREFIX}agent-inject-containers`])?.match(
+    /[^,\s]+/g,
+  );
+  if (!chosen) return [];
+  const isAdded = (mount: Fields) => nameOf(mount) === OURS && mount['readOnly'] === false;
+  return listOf(fields(pod['spec']), 'containers').filter(
+    (app) => !chosen.includes(nameOf(app)) && !listOf(app, 'volumeMounts').some(isAdded),
+  );
 }
 
 /** Removes the folders of single secrets. The mounts that an app has of our volume were those of the injector's. */

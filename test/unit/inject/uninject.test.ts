@@ -95,6 +95,19 @@ test('a pod that no longer asks for anything loses all that was added', async ()
   await assertCommutes(SERVED.agent, annotate(AGENT, { 'agent-inject': 'false' }));
 });
 
+test('a container that the injector leaves out keeps its own mount of vault-secrets', async () => {
+  const volumeMounts = [{ name: 'vault-secrets', mountPath: '/vault/secrets' }];
+  const pod = agentPod({ 'agent-inject-containers': 'app' });
+  pod.spec.containers = [app(pod), { name: 'logs', image: 'logs', volumeMounts }];
+  await assertCommutes(pod, () => {});
+});
+
+test('a container that the injector no longer serves loses the mount', async () => {
+  const pod = agentPod();
+  pod.spec.containers = [app(pod), { name: 'logs', image: 'logs' }];
+  await assertCommutes(pod, annotate(AGENT, { 'agent-inject-containers': 'app' }));
+});
+
 test('an app of the injector can move on to our annotations', async () => {
   await assertCommutes(agentPod(), annotate(OURS, { approle: 'web', env: ENV }));
 });
