@@ -84,12 +84,12 @@ async function examineExcess(vault: VaultClient, roles: NamespaceRoleSettings) {
   const oneOfEach = new Map(granted.map((right) => [right[2], right]));
   const found = [...oneOfEach.values()].map(([path, capability, what]) =>
     excess.warning(
-      `whoever steals the controller's token can ${what}`,
+      `someone who steals the controller's token can ${what}`,
       `remove "${capability}" on ${sanitize(path)} from the token's policies`,
     ),
   );
   for (const { policy, path } of rules.filter((rule) => createsAnyRole(rule, roles))) {
-    const reason = `whoever steals the controller's token can create roles with other policies or settings`;
+    const reason = `someone who steals the controller's token can create roles with other policies or settings`;
     const remedy = `in the policy ${policy}, give ${sanitize(path)} the allowed_parameters that kubernetes-vault setup writes`;
     found.push(excess.warning(reason, remedy));
   }

@@ -7,6 +7,7 @@ import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { readSigningKeys } from '../kube/signing-keys.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError } from '../vault/client/vault-error.ts';
+import { namespacePlaceholder, rolePlaceholder } from '../vault/policy-templates.ts';
 import { examineRights } from './controllers-rights.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
 import {
@@ -104,7 +105,7 @@ function examineLoginRole(vault: VaultClient, roles: NamespaceRoleSettings, acce
       const reason = `${path} needs a policy, and the user_claim /kubernetes.io/namespace`;
       return [it.failed(reason, SET_UP_AGAIN)];
     }
-    const rule = `auth/${roles.mount}/role/{{identity.entity.aliases.${accessor}.name}}/role-id`;
+    const rule = `auth/${roles.mount}/role/${namespacePlaceholder(accessor)}/role-id`;
     const purpose = `each namespace its role_id at auth/${roles.mount}`;
     const each = policies.map((name) => examinePolicy(vault, name, [rule], purpose));
     const ofPolicies = (await Promise.all(each)).flat();
@@ -123,7 +124,7 @@ function examineRoleMount(vault: VaultClient, roles: NamespaceRoleSettings): Pro
     if (type !== 'approle') {
       return [it.failed('it is not an AppRole method', 'correct namespaceRoles.mount')];
     }
-    const role = `{{identity.entity.aliases.${String(accessor)}.metadata.role_name}}`;
+    const role = rolePlaceholder(String(accessor));
     const rules = dataPathsOf(roles.folder).map((folder) => `${folder}/${role}/`);
     const purpose = `each role of ${name} its folder in ${roles.folder}`;
     return [
@@ -142,7 +143,7 @@ function checkLockout(mount: string, config: Fields): Finding {
   return it.warning(reason, SET_UP_AGAIN);
 }
 
-/** A template names its mount by the accessor, so it matches nothing after that mount was created anew. */
+/** A template names its mount by the accessor, so it matches nothing after that mount was created again. */
 function examinePolicy(vault: VaultClient, name: string, rules: string[], purpose: string) {
   const it = about('namespace-roles.policy', sanitize(name));
   const place = { path: `sys/policies/acl/${name}`, what: `such policy, which gives ${purpose}` };

@@ -1,4 +1,5 @@
 import { namespaceRoleParameters } from '../delivery/namespace-roles.ts';
+import { namespacePlaceholder, rolePlaceholder } from '../vault/policy-templates.ts';
 import { namesInVault, type SetupPlan } from './setup-plan.ts';
 
 /** What only Vault knows. The script passes references to its own variables. */
@@ -18,8 +19,8 @@ type PolicyPlan = Pick<SetupPlan, 'kv' | 'folder' | 'namespace'> & {
 /** The texts of the three policies, by their names. */
 export function setupPolicies(plan: PolicyPlan, known: KnownToVault): Record<string, string> {
   const { pods, ownRoleId, ownFolder, controllers } = namesInVault(plan.cluster.name);
-  const namespace = `{{identity.entity.aliases.${known.accountsAccessor}.name}}`;
-  const role = `{{identity.entity.aliases.${known.podsAccessor}.metadata.role_name}}`;
+  const namespace = namespacePlaceholder(known.accountsAccessor);
+  const role = rolePlaceholder(known.podsAccessor);
   return {
     [ownRoleId]: `# A service account token gets the role_ids of its namespace (shop, shop.ledger), and nothing else.
 path "auth/${pods}/role/${namespace}/role-id" { capabilities = ["read"] }
