@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { beforeEach, test } from 'node:test';
 import type { Fault } from '../embedded/faults.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
@@ -9,9 +9,18 @@ import { type FaultyProxy, isWatch } from '../support/servers/faulty-proxy.ts';
 const home = await sharedInstallation({ plane: startControlPlane(), proxied: true });
 const controller = await home.controller();
 
+const terms = () => controller.said({ msg: /^this controller became the leader/ }).length;
+let termsBefore = 0;
+beforeEach(async () => {
+  await controller.says({ msg: /^this controller became the leader/ });
+  termsBefore = terms();
+});
+
+/** A leader that stalls loses its term, discards the mint that was under way, and repeats it in the next. */
 function assertMintedOnce(pods: readonly Pod[]): void {
   for (const { uid, name } of pods) {
-    assert.equal(controller.mostInOneTerm({ msg: /^minted/, uid }), 1, name);
+    const mints = controller.said({ msg: /^minted/, uid }).length;
+    assert.ok(mints >= 1 && mints <= 1 + terms() - termsBefore, `${mints} mints for ${name}`);
   }
 }
 
