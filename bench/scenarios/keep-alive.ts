@@ -123,6 +123,8 @@ async function cpuPerRequest() {
 async function loginsPerSecond(parameters: () => object): Promise<number> {
   await using bao = await startOpenBaoPersistent();
   await createRole(bao);
+  // The first secret_ids of a new mount conflict in OpenBao's Raft storage, if they are requested at once.
+  await logIn(bao, await createSecretId(bao, {}));
   const secretIds: string[] = [];
   await forEachAtOnce(Array.from({ length: LOGINS }, parameters), LOGINS_AT_ONCE, async (one) => {
     secretIds.push(await createSecretId(bao, one));
