@@ -1,58 +1,38 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
-import { blocksIn } from '../test/support/docs/markdown.ts';
 import { agentPod, ourPod, workload } from '../test/support/inject/pods.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
-import { startPostgres } from '../test/support/real/postgres.ts';
 import { importImages } from './cluster/import-images.ts';
-import { ADDRESSES, API_SERVER, inState } from './cluster/layout.ts';
+import { API_SERVER, inState } from './cluster/layout.ts';
 import { CONTROLLERS } from './support/controllers.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
-import { imageOf } from './support/images.ts';
 import { INJECTED, installInjector, removeInjector } from './support/injector.ts';
 import { buildPeerImages } from './support/injector-images.ts';
 import { applyObjects, kubectl, kubectlWith } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { logOf } from './support/pods.ts';
-import { passage, Reader } from './support/reader.ts';
+import { Reader } from './support/reader.ts';
 import {
   environmentOf,
   existingVault,
   guide,
   inApp,
   install,
+  manifestOf,
   readyPod,
+  SERVING_APP,
   SHOP,
-  UPGRADE,
+  shownIn,
   uninstall,
 } from './support/shop.ts';
-import { endContainer, restart } from './support/users.ts';
 
-const GUIDE = 'docs/guide/annotations.md';
+const FIRST_APP = guide('vault-access', 'The first app');
 const MOVE = 'docs/guide/agent-injector.md';
 const PASSWORD = 'two\nlines with "quotes", $(HOME) and \\';
-
-/** Knows nothing of Vault, and meets the standard `restricted`. */
-const APP = {
-  name: 'web',
-  image: imageOf('kubernetes-vault-sample-app'),
-  command: [
-    '/usr/bin/node',
-    '--eval',
-    `process.on('SIGTERM', () => { console.log('SIGTERM'); process.exit(0); });
-    http.createServer((_, response) => { console.log('probed'); response.end(); }).listen(8080);`,
-  ],
-  securityContext: {
-    runAsNonRoot: true,
-    allowPrivilegeEscalation: false,
-    capabilities: { drop: ['ALL'] },
-    seccompProfile: { type: 'RuntimeDefault' },
-  },
-};
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -71,7 +51,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
   });
 
   test('the guide’s Deployment gets its variable over https', async () => {
-    const said = await reader.types({ page: GUIDE, heading: 'Annotate the pod template' });
+    const said = await reader.types(FIRST_APP);
     assert.match(said, /successfully rolled out/);
     const pod = await readyPod();
     await eventually('the app reports its variable', async () =>
@@ -79,64 +59,20 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
     );
     const data = { user: 'shop', password: PASSWORD, motto: "it's", empty: '' };
     await vault.request('POST', 'secret/data/shop/db', { data });
-    await deploy(shownIn(GUIDE));
+    await deploy(shownIn(FIRST_APP));
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, PASSWORD);
-  });
-
-  test('the app follows a new database user and a rotated password: it alone restarts, with its grace period', async () => {
-    await using postgres = await startPostgres(ADDRESSES.node);
-    await postgres.run(`CREATE ROLE shop; CREATE ROLE web LOGIN IN ROLE shop;
-      CREATE TABLE orders (id int); ALTER TABLE orders OWNER TO shop;`);
-    reader.exports({
-      PGHOST: ADDRESSES.node,
-      PGPORT: String(postgres.port),
-      PGDATABASE: 'postgres',
-      PGUSER: postgres.admin.username,
-      PGPASSWORD: postgres.admin.password,
-    });
-    const logIn = ({ DB_USER: username, DB_PASSWORD: password }: KubeObject) =>
-      postgres.query({ username, password }, 'SELECT * FROM orders;', 1);
-    await reader.types(guide('database', 'A user for each pod'));
-    await logIn(await environmentOf(await readyPod()));
-
-    await reader.typed(`vault write database/roles/web default_ttl=50s max_ttl=50s
-      ${UPGRADE} --set injection.env.SECRETS_REFRESH=2s`);
-    await restart('shop', 'deployment/web');
-    const expiring = await environmentOf(await readyPod());
-    const next = await environmentOf(await readyPod('0 1'));
-    assert.notEqual(next.DB_USER, expiring.DB_USER);
-    await logIn(next);
-
-    const livenessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
-    reader.writes('web.yaml', manifestOf(shownIn('docs/guide/database.md'), { livenessProbe }));
-    await reader.types(guide('database', 'One fixed user'));
-    const pod = await readyPod();
-    const first = await environmentOf(pod);
-    await logIn(first);
-
-    await endContainer('shop', pod.metadata.name, 'kubernetes-vault');
-    await readyPod('1 0');
-    await reader.typed('vault write -f database/rotate-role/web-fixed');
-    const restarted = await readyPod('1 1');
-    assert.deepEqual(
-      [restarted.metadata.uid, restarted.status.podIP],
-      [pod.metadata.uid, pod.status.podIP],
-    );
-    await logIn(await environmentOf(restarted));
-    await assert.rejects(logIn(first), /password authentication failed/);
-    assert.match(await logOf(pod, { container: 'web', previous: true }), /probed\nSIGTERM\n$/);
   });
 
   test('a Job ends although it has a sidecar, a StatefulSet gets its file, and a bare pod its token', async () => {
     await kubectl('label', 'namespace/shop', 'pod-security.kubernetes.io/enforce=restricted');
     const needing = (check: string) => ({
-      ...APP,
+      ...SERVING_APP,
       name: 'check',
       command: ['/usr/bin/node', '--eval', check],
     });
     const reading = (file: string) => ({
       initContainers: [needing(`fs.readFileSync('/var/run/secrets/boostport.com/${file}')`)],
-      containers: [APP],
+      containers: [SERVING_APP],
     });
     const secret = 'secret/$(POD_NAMESPACE)/db';
     const job = {
@@ -174,7 +110,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
       ],
     ] as const;
     for (const [name, annotations] of mistakes) {
-      const pod = ourPod(annotations, { containers: [APP] });
+      const pod = ourPod(annotations, { containers: [SERVING_APP] });
       await applyObjects({ ...pod, metadata: { ...pod.metadata, name } });
     }
     for (const [name, , text] of mistakes) {
@@ -188,8 +124,8 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
   });
 
   test('`inject` serves an app as the guide says', async () => {
-    reader.writes('web.yaml', manifestOf(shownIn(GUIDE)));
-    await reader.types({ page: GUIDE, heading: 'Older clusters' });
+    reader.writes('web.yaml', manifestOf(shownIn(FIRST_APP)));
+    await reader.types(guide('annotations', 'Older clusters'));
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, PASSWORD);
   });
 
@@ -249,16 +185,6 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
     assert.deepEqual(await servedFiles(), [byInjector, files]);
   });
 });
-
-/** The first YAML of a page. */
-function shownIn(page: string): KubeObject {
-  return parse(blocksIn(passage({ page }), 'yaml')[0] ?? '');
-}
-
-function manifestOf(deployment: KubeObject, more: object = {}): string {
-  deployment.spec.template.spec.containers = [{ ...APP, ...more }];
-  return stringify(deployment);
-}
 
 async function deploy(deployment: KubeObject): Promise<void> {
   await kubectlWith(manifestOf(deployment), 'apply', '--filename=-');

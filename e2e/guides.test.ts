@@ -53,7 +53,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
 
   test('S32 the chart passes its test and serves an app, with an outside Vault that has a private CA', async () => {
     await install(reader);
-    await reader.types(guide('annotations', 'Annotate the pod template'));
+    await reader.types(guide('vault-access', 'The first app'));
     const [doctor = ''] = commandsIn(passage({ page: 'docs/guide/production.md' })).split('\n');
     assert.match(await reader.typed(doctor), /\b0 failed/);
   });

@@ -14,7 +14,6 @@ import { API_SERVER, inState } from './cluster/layout.ts';
 import { CONTROLLERS } from './support/controllers.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
-import { imageOf } from './support/images.ts';
 import { INJECTED, installInjector, removeInjector } from './support/injector.ts';
 import { buildPeerImages } from './support/injector-images.ts';
 import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
@@ -25,6 +24,7 @@ import {
   environmentOf,
   existingVault,
   guide,
+  IDLE_APP,
   inApp,
   pushImages,
   readyPod,
@@ -35,15 +35,6 @@ import {
 const section = (heading: string) => guide('agent-injector', heading);
 const DB = 'secret/data/shop/web/db';
 const PASSWORD = `{{ with secret "${DB}" }}{{ .Data.data.password }}{{ end }}`;
-const APP = {
-  name: 'web',
-  image: imageOf('kubernetes-vault-sample-app'),
-  command: [
-    '/usr/bin/node',
-    '--eval',
-    "process.on('SIGTERM', process.exit); setInterval(() => {}, 1e6)",
-  ],
-};
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -159,7 +150,9 @@ describe('apps that keep their role', {
       {
         serviceAccountName: 'web',
         securityContext: { runAsUser: 7, runAsGroup: 1000 },
-        containers: [{ ...APP, volumeMounts: [{ name: 'templates', mountPath: '/templates' }] }],
+        containers: [
+          { ...IDLE_APP, volumeMounts: [{ name: 'templates', mountPath: '/templates' }] },
+        ],
         volumes: [{ name: 'templates', configMap: { name: 'templates' } }],
       },
     );
@@ -205,7 +198,11 @@ function runnable(name: string, { metadata, spec, ...head }: KubeObject): KubeOb
   return {
     ...head,
     metadata: { ...metadata, name, labels: { app: name }, annotations },
-    spec: { ...spec, serviceAccountName: 'web', containers: [{ ...spec.containers[0], ...APP }] },
+    spec: {
+      ...spec,
+      serviceAccountName: 'web',
+      containers: [{ ...spec.containers[0], ...IDLE_APP }],
+    },
   };
 }
 

@@ -16,7 +16,7 @@ import {
   existingVault,
   IDLE_APP,
   inApp,
-  install,
+  installWithPolicy,
   SHOP,
   UPGRADE,
   uninstall,
@@ -51,9 +51,7 @@ describe('the pods that people really have', {
   before(
     diagnosed(async () => {
       vault = await existingVault(reader);
-      await install(reader);
-      const policy = 'path "secret/data/shop/*" { capabilities = ["read"] }';
-      await vault.request('POST', 'sys/policies/acl/web', { policy });
+      await installWithPolicy(reader);
       await put({ password: 'first', DB_HOST: 'db', DB_USER: 'shop' });
       await kubectl('label', 'namespace', 'shop', `${AGENT_LABEL}=enabled`);
       await reader.typed(

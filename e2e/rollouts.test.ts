@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { commandsIn } from '../test/support/docs/markdown.ts';
 import { ourPod, workload } from '../test/support/inject/pods.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { CONTROLLERS, killLeader } from './support/controllers.ts';
@@ -9,12 +10,12 @@ import { imageOf } from './support/images.ts';
 import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { isReady, podsOf, readyPods } from './support/pods.ts';
-import { Reader } from './support/reader.ts';
+import { passage, Reader } from './support/reader.ts';
 import {
   environmentOf,
   existingVault,
   guide,
-  install,
+  installWithPolicy,
   SHOP,
   UPGRADE,
   uninstall,
@@ -41,9 +42,7 @@ describe('a Deployment of three replicas with vault-on-change: rollout', {
   before(
     diagnosed(async () => {
       vault = await existingVault(reader);
-      await install(reader);
-      const policy = 'path "secret/data/shop/*" { capabilities = ["read"] }';
-      await vault.request('POST', 'sys/policies/acl/web', { policy });
+      await installWithPolicy(reader);
       await reader.types(guide('rollouts', 'Turn it on'));
       await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
       await put('first');
@@ -82,7 +81,7 @@ describe('a Deployment of three replicas with vault-on-change: rollout', {
     await whileThreeServe('it is stuck', () => hasEvent(/VaultRolloutStuck .*api has version 3/));
     const status = await reader.typed(`kubernetes-vault status -n ${CONTROLLERS}`);
     assert.match(status, /1 workload: the rollout is stuck.*shop\/deployment\/web/s);
-    await reader.types(guide('rollouts', 'Go back'));
+    await reader.typed(commandsIn(passage(guide('rollouts', 'Go back'))).replace('apps/', ''));
     await allServe('second', 4);
     await eventually('the end has an Event', () => hasEvent(/VaultRolloutComplete/));
   });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { commandsIn } from '../test/support/docs/markdown.ts';
 import { podAskingFor, workload } from '../test/support/inject/pods.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
@@ -19,9 +19,11 @@ import {
   existingVault,
   guide,
   IDLE_APP,
-  pushImages,
+  inApp,
+  installBySetup,
   readyPod,
   SHOP,
+  shownIn,
   UPGRADE,
   uninstall,
 } from './support/shop.ts';
@@ -36,7 +38,6 @@ let vault: OpenBao;
 describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
   before(async () => {
     vault = await existingVault(reader);
-    await pushImages(reader);
   });
   after(async () => {
     await Promise.all([uninstall(reader), deleteNamespaces('shop-eu')]);
@@ -44,8 +45,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   });
 
   test('after two commands, an app in a new namespace gets its variable with one annotation', async () => {
-    const install = commandsIn(passage(guide('install', 'Prepare Vault, and install')));
-    const printed = await reader.typed(`exec 2>&1\n${install}`);
+    const printed = await installBySetup(reader);
     assert.match(printed, /\D0 failed/);
     assert.match(printed, /✓ namespace-roles\.keys +Vault's copy of the cluster's keys is current/);
     assert.doesNotMatch(printed, /[!–] namespace-roles/);
@@ -66,6 +66,17 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
       /VaultSecretFailed.*secret\/apps\/shop-eu\//.test(await kubectl('events', '-n', 'shop-eu')),
     );
     await kubectl('delete', '-n', 'shop-eu', 'deployment/web', '--wait=false');
+  });
+
+  test('the first app gets more variables and a file, as the guide to the annotations says', async () => {
+    const annotated = guide('annotations', 'Annotate the pod template');
+    const web = shownIn(FIRST_APP);
+    Object.assign(web.spec.template.metadata, shownIn(annotated).spec.template.metadata);
+    reader.writes('web.yaml', stringify(web));
+    await reader.types(annotated);
+    const file = "fs.readFileSync('/var/run/secrets/boostport.com/mail-password', 'utf8')";
+    const seen = await inApp(await readyPod(), `[process.env.MAIL_USER, ${file}]`);
+    assert.deepEqual(seen, ['shop', 'example']);
   });
 
   test('a StatefulSet with its namespace’s role and a DaemonSet with an existing one roll out a new value', async () => {

@@ -1,9 +1,10 @@
 /** The installation on which all guides build, and their Deployment `web` in the namespace `shop`. */
 
 import assert from 'node:assert/strict';
+import { parse, stringify } from 'yaml';
 import { version } from '../../src/base/version.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
-import { commandsIn } from '../../test/support/docs/markdown.ts';
+import { blocksIn, commandsIn } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';
 import { type OpenBao, startOpenBao } from '../../test/support/real/openbao.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
@@ -32,8 +33,37 @@ export const IDLE_APP = {
   ],
 };
 
+/** Knows nothing of Vault, and meets the standard `restricted`. */
+export const SERVING_APP = {
+  name: 'web',
+  image: imageOf('kubernetes-vault-sample-app'),
+  command: [
+    '/usr/bin/node',
+    '--eval',
+    `process.on('SIGTERM', () => { console.log('SIGTERM'); process.exit(0); });
+    http.createServer((_, response) => { console.log('probed'); response.end(); }).listen(8080);`,
+  ],
+  securityContext: {
+    runAsNonRoot: true,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  },
+};
+
 export function guide(name: string, heading: string): Passage {
   return { page: `docs/guide/${name}.md`, heading };
+}
+
+/** The first YAML of a passage. */
+export function shownIn(where: Passage): KubeObject {
+  return parse(blocksIn(passage(where), 'yaml')[0] ?? '');
+}
+
+/** A guide's Deployment, with `SERVING_APP` as its only container. */
+export function manifestOf(deployment: KubeObject, more: object = {}): string {
+  deployment.spec.template.spec.containers = [{ ...SERVING_APP, ...more }];
+  return stringify(deployment);
 }
 
 /** A Vault outside the cluster, with a private CA and a KV engine. The reader is its administrator. */
@@ -61,7 +91,7 @@ export async function pushImages(reader: Reader): Promise<void> {
   reader.exports({ REGISTRY });
 }
 
-/** Follows vault-access.md. */
+/** Follows vault-access.md up to the first app. */
 export async function install(reader: Reader): Promise<void> {
   await pushImages(reader);
   for (const heading of ['The AppRoles', 'Policies', 'A token by login']) {
@@ -69,6 +99,20 @@ export async function install(reader: Reader): Promise<void> {
   }
   const chart = commandsIn(passage(guide('vault-access', 'The chart')));
   assert.match(await reader.typed(`exec 2>&1\n${chart}`), /\D0 failed/);
+}
+
+/** Like `install`, and gives the AppRole `web` the policy of the first app. */
+export async function installWithPolicy(reader: Reader): Promise<void> {
+  await install(reader);
+  const rule = 'path "secret/data/shop/*" { capabilities = ["read"] }';
+  await reader.typed(`echo '${rule}' | vault policy write web -`);
+}
+
+/** Follows install.md up to the first app, and returns what the commands print. */
+export async function installBySetup(reader: Reader): Promise<string> {
+  await pushImages(reader);
+  const commands = commandsIn(passage(guide('install', 'Prepare Vault, and install')));
+  return await reader.typed(`exec 2>&1\n${commands}`);
 }
 
 /** Also cleans up after an installation that failed halfway. */
@@ -99,4 +143,16 @@ export async function inApp(pod: PodSeen, expression: string): Promise<KubeObjec
 
 export function environmentOf(pod: PodSeen): Promise<KubeObject> {
   return inApp(pod, 'process.env');
+}
+
+/** Waits up to a minute for such a Warning Event. */
+export async function warningOf(
+  { metadata }: PodSeen,
+  reason: string,
+  text: RegExp,
+): Promise<void> {
+  const selector = `--field-selector=involvedObject.uid=${metadata.uid},reason=${reason},type=Warning`;
+  await eventually(`the pod has an Event ${reason} that says ${text.source}`, async () =>
+    text.test(await kubectl('get', 'events', SHOP, selector)),
+  );
 }

@@ -188,11 +188,13 @@ test('the controllers can neither read a role_id nor delete a role', async () =>
   await assert.rejects(vault.requestAs(controller, 'DELETE', `${ROLES}/shop`), DENIED);
 });
 
-const GUIDE = readFileSync(new URL('../../../docs/guide/logins.md', import.meta.url), 'utf8');
-const follow = (heading: string) => administrator.types(commandsIn(sectionOf(GUIDE, heading)));
+function follow(heading: string, guide = 'logins') {
+  const page = readFileSync(new URL(`../../../docs/guide/${guide}.md`, import.meta.url), 'utf8');
+  return administrator.types(commandsIn(sectionOf(page, heading)));
+}
 
 test('with the guide’s rule for other engines, shop gets shop.orders, and not shop-eu.orders', async () => {
-  await follow('Other engines');
+  await follow('Let namespaces use the engine', 'database');
   const paths = ['database/creds/shop.orders', 'database/creds/shop-eu.orders', secretOf('shop')];
   const { client_token: token } = await podOf('shop');
   const { data } = await write(token, 'sys/capabilities-self', { paths });

@@ -1,0 +1,144 @@
+/** docs/guide/database.md as it is typed, on the installation by `setup` and a real PostgreSQL. */
+
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { parse } from 'yaml';
+import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
+import { commandsIn } from '../test/support/docs/markdown.ts';
+import { execute } from '../test/support/execute.ts';
+import { podAskingFor, workload } from '../test/support/inject/pods.ts';
+import type { OpenBao } from '../test/support/real/openbao.ts';
+import { type Postgres, startPostgres } from '../test/support/real/postgres.ts';
+import { findBinary } from '../test/support/real/process/binaries.ts';
+import { ADDRESSES } from './cluster/layout.ts';
+import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
+import { applyObjects, kubectl } from './support/kubectl.ts';
+import { isOwnCluster } from './support/own-cluster.ts';
+import { logOf, type PodSeen } from './support/pods.ts';
+import { passage, Reader } from './support/reader.ts';
+import {
+  environmentOf,
+  existingVault,
+  guide,
+  IDLE_APP,
+  inApp,
+  installBySetup,
+  manifestOf,
+  readyPod,
+  SHOP,
+  shownIn,
+  UPGRADE,
+  uninstall,
+  warningOf,
+} from './support/shop.ts';
+import { endContainer } from './support/users.ts';
+
+const EACH_POD = guide('database', 'A user for each pod');
+
+const reader = new Reader();
+afterEach(reportIfFailed);
+let vault: OpenBao;
+let postgres: Postgres;
+
+const logIn = ({ DB_USER: username, DB_PASSWORD: password }: KubeObject) =>
+  postgres.query({ username, password }, 'SELECT * FROM orders;', 1);
+
+describe('database users', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
+  before(
+    diagnosed(async () => {
+      [vault, postgres] = await Promise.all([existingVault(reader), startPostgres(ADDRESSES.node)]);
+      await postgres.run(`CREATE ROLE shop; CREATE ROLE web LOGIN IN ROLE shop;
+        CREATE TABLE orders (id int); ALTER TABLE orders OWNER TO shop;`);
+      reader.exports({
+        PGHOST: ADDRESSES.node,
+        PGPORT: String(postgres.port),
+        PGDATABASE: 'postgres',
+        PGUSER: postgres.admin.username,
+        PGPASSWORD: postgres.admin.password,
+      });
+      await installBySetup(reader);
+      await reader.typed(`${UPGRADE} --set injection.env.SECRETS_REFRESH=2s
+        kubectl create namespace shop`);
+    }),
+  );
+  after(async () => {
+    await uninstall(reader);
+    await Promise.all([vault[Symbol.asyncDispose](), postgres[Symbol.asyncDispose]()]);
+  });
+
+  test('with the rules for all namespaces, the guide’s app gets a user that can log in', async () => {
+    const { mount } = parse(await reader.typed('cat values.yaml')).namespaceRoles;
+    const rules = commandsIn(passage(guide('database', 'Let namespaces use the engine')));
+    await reader.typed(rules.replace('=prod', `=${mount.replace(/-pods$/, '')}`));
+    await reader.types(EACH_POD);
+    await logIn(await environmentOf(await readyPod()));
+  });
+
+  test('a database user in variables is announced, outlives a killed sidecar, and is named when it has ended', async () => {
+    await kubectl('delete', SHOP, 'deployment/web', '--cascade=foreground');
+    const env =
+      'DB_USER = database/creds/shop.web#username\nDB_PASSWORD = database/creds/shop.web#password';
+    await applyObjects(workload('Deployment', podAskingFor({ env }, { containers: [IDLE_APP] })));
+    const pod = await readyPod();
+    await warningOf(
+      pod,
+      'ProbeWarning',
+      /DB_USER, DB_PASSWORD: the value stops working at .*vault-on-change/,
+    );
+    const user = await environmentOf(pod);
+
+    await killSidecar(pod);
+    await readyPod('1 0');
+    await logIn(user);
+    type Leases = { data: { keys: string[] } };
+    const leases = await vault.request<Leases>('LIST', 'sys/leases/lookup/database/creds/shop.web');
+    assert.equal(leases.data.keys.length, 1);
+    assert.equal(await inApp(pod, "fs.existsSync('/var/run/kubernetes-vault/state')"), false);
+
+    await vault.request('POST', 'sys/leases/revoke-prefix/database/creds/shop.web');
+    await warningOf(
+      pod,
+      'VaultSecretStale',
+      /DB_USER, DB_PASSWORD: containers that started before .* no longer works/,
+    );
+    assert.doesNotMatch(
+      await kubectl('events', SHOP, `--for=pod/${pod.metadata.name}`),
+      /VaultSecretFailed|Intercept/,
+    );
+  });
+
+  test('the app follows a new database user and a rotated password: it alone restarts, with its grace period', async () => {
+    await reader.typed(`vault write database/roles/shop.web default_ttl=50s max_ttl=50s
+      kubectl delete ${SHOP} deployment/web --cascade=foreground
+      kubectl apply -f web.yaml`);
+    const expiring = await environmentOf(await readyPod());
+    const next = await environmentOf(await readyPod('0 1'));
+    assert.notEqual(next.DB_USER, expiring.DB_USER);
+    await logIn(next);
+
+    const livenessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
+    reader.writes('web.yaml', manifestOf(shownIn(EACH_POD), { livenessProbe }));
+    await reader.types(guide('database', 'One fixed user'));
+    const pod = await readyPod();
+    const first = await environmentOf(pod);
+    await logIn(first);
+
+    await endContainer('shop', pod.metadata.name, 'kubernetes-vault');
+    await readyPod('1 0');
+    await reader.typed('vault write -f database/rotate-role/shop.fixed');
+    const restarted = await readyPod('1 1');
+    assert.deepEqual(
+      [restarted.metadata.uid, restarted.status.podIP],
+      [pod.metadata.uid, pod.status.podIP],
+    );
+    await logIn(await environmentOf(restarted));
+    await assert.rejects(logIn(first), /password authentication failed/);
+    assert.match(await logOf(pod, { container: 'web', previous: true }), /probed\nSIGTERM\n$/);
+  });
+});
+
+/** SIGKILL, as for lack of memory. Inside the container, nothing can send that to the first process. */
+async function killSidecar({ status }: PodSeen): Promise<void> {
+  const id = status.initContainerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
+  await execute(findBinary('ctr'), ['--namespace=k8s.io', 'tasks', 'kill', '--signal=SIGKILL', id]);
+}
