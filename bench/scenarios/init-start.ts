@@ -19,7 +19,8 @@ export const initStart: Scenario = {
   title: 'Start of the init container',
   method:
     `Each run takes the median of ${STARTS} starts, measuring time and peak memory until the ` +
-    'port accepts a TCP connection. The floor is Node.js with a bare https server.',
+    'port accepts a TCP connection. The floor is Node.js with a bare https server. Both have ' +
+    'the options and variables of the image.',
   figures: [
     {
       id: 'listening',

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
+import { initImage } from '../../test/support/init/init-image.ts';
 import { startProgram } from '../rig/program.ts';
 import type { Subject } from './subject.ts';
 
@@ -11,6 +12,7 @@ import type { Subject } from './subject.ts';
  */
 export function floorSubject(folder: string): Subject {
   const [controller, init] = [plain('floor', folder), plain('floor-init', folder)];
+  const { options, variables } = initImage();
   return {
     name: 'floor',
     role: 'floor',
@@ -32,8 +34,8 @@ export function floorSubject(folder: string): Subject {
       startProgram({
         name: 'the floor of an init container',
         command: process.execPath,
-        args: [init],
-        env: { LISTEN_ADDRESS: address, LISTEN_PORT: String(port) },
+        args: [...options, init],
+        env: { ...variables, LISTEN_ADDRESS: address, LISTEN_PORT: String(port) },
         log: join(own, 'floor-init.log'),
       }),
   };

@@ -1,11 +1,12 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
+import { initImage } from '../../test/support/init/init-image.ts';
 import { POD_NAMESPACE, POD_ROLE } from '../rig/names.ts';
 import { type Program, startProgram } from '../rig/program.ts';
 import type { ControllerEnvironment, InitEnvironment, Subject } from './subject.ts';
 
-/** The programs are executed, not given to a Node: their first lines say how they want to be run. */
+/** The controller is executed, not given to a Node: its first line has the options of its image. */
 const PINNED_NODE = { PATH: `${dirname(process.execPath)}:${process.env['PATH'] ?? ''}` };
 
 /**
@@ -72,12 +73,13 @@ function configuration(environment: ControllerEnvironment): object {
 }
 
 function startInit(file: string, { address, port, folder }: InitEnvironment): Program {
+  const { options, variables } = initImage();
   return startProgram({
     name: 'the init container',
-    command: file,
-    args: [],
+    command: process.execPath,
+    args: [...options, file],
     env: {
-      ...PINNED_NODE,
+      ...variables,
       VAULT_ROLE_ID: 'bench',
       VAULT_ADDR: 'http://127.0.0.1:8200',
       CREDENTIALS_PATH: folder,
