@@ -13,6 +13,16 @@ const CONTROLLER: readonly Headline[] = [
   ['idle memory, among 5,000 pods', 'idle', 'memory when idle'],
   ['idle memory, among 50,000 pods', 'idle50000', 'memory when idle'],
   ['from startup to the first push, among 50,000 pods', 'idle50000', 'process start → first push'],
+  [
+    'serving 500 new namespaces at once, each with a new role',
+    'namespace-roles',
+    '500 new namespaces at once: first start → last token',
+  ],
+];
+
+const ROLLOUTS: readonly Headline[] = [
+  ['requests to Vault', 'rollouts', 'requests to Vault'],
+  ['CPU time of the leader (10 ms/s is 1% of a core)', 'rollouts', 'CPU of the leader'],
 ];
 
 const INIT_CONTAINER: readonly Headline[] = [
@@ -67,6 +77,9 @@ ${headlines(INIT_CONTAINER)}
 Vault and the API server are real here, but the pods are simulated.
 
 ${headlines(CONTROLLER)}
+
+## Rollouts: following 500 secrets for 5,000 pods
+${headlines(ROLLOUTS)}
 
 ## Failover: three controllers, 20 pods a second
 ${markdown([['longest wait of any pod when', 'with the Lease', 'with Raft'], ...failovers])}

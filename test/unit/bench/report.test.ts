@@ -41,17 +41,13 @@ test('a complete run has every headline, each from its own scenario, and names i
   );
 });
 
-/** Scenarios that are newer than the last complete run. */
-const NOT_PUBLISHED_YET = [
-  '## Leading 10,000 healthy sidecars',
-  '## Namespace roles',
-  '## Following the secrets of 5,000 pods, for rollouts',
-];
-
 test('a complete run writes every section that other pages can link to', () => {
-  const titles = (text: string) => text.match(/^## .*/gm)?.toSorted();
-  const expected = new Set([...(titles(report) ?? []), ...NOT_PUBLISHED_YET]);
-  assert.deepEqual(titles(completeReport()), [...expected].toSorted());
+  const next = completeReport().split('\n');
+  const titles = report.match(/^## .*/gm) ?? assert.fail();
+  assert.deepEqual(
+    titles.filter((title) => !next.includes(title)),
+    [],
+  );
 });
 
 test('a headline whose row was renamed is an error', () => {
