@@ -48,6 +48,8 @@ await installed('node', `node-linux-${process.arch}@${OLDEST_NODE}`);
 const WAYS: Readonly<Record<string, () => Promise<string>>> = {
   'the file that npm pack writes': async () => {
     await copyPackages(ROOT, checkout);
+    mkdirSync(join(checkout, 'dist', 'images'), { recursive: true });
+    writeFileSync(join(checkout, 'dist', 'images', 'kubernetes-vault.tar'), '');
     await printed('npm', ['pack'], checkout);
     return await installed('by-file', join(checkout, `${manifest.name}-${manifest.version}.tgz`));
   },
@@ -65,6 +67,7 @@ for (const [way, install] of Object.entries(WAYS)) {
       assert.equal(version.trim(), manifest.version);
     }
     const dist = join(folder, 'node_modules', 'kubernetes-vault', 'dist');
+    assert.ok(!readdirSync(dist).includes('images'), 'the package holds what `make images` wrote');
     assert.match(readFileSync(join(dist, 'third-party-licenses.txt'), 'utf8'), /^==== yaml$/m);
     const demo = await printed(join(nodeFolder, 'node'), ['demo/main.ts'], ROOT, {
       KUBERNETES_VAULT_DIST: dist,
