@@ -11,8 +11,10 @@ const read = (name: string) => readFileSync(`docs/guide/${name}.md`, 'utf8');
 const folder = new ScratchFolder('chart-guide');
 
 const pages = [read('helm'), read('vault-access'), sectionOf(read('metrics'), 'https')];
+const isManifest = (text: string) => 'apiVersion' in parse(text);
+const blocks = pages.flatMap((page) => blocksIn(page, 'yaml')).filter((text) => !isManifest(text));
 
-for (const [index, text] of pages.flatMap((page) => blocksIn(page, 'yaml')).entries()) {
+for (const [index, text] of blocks.entries()) {
   const [first = ''] = text.split('\n');
   test(`the values in the guides that begin with ${first} can be used as they are (${index})`, async () => {
     const values: KubeObject = parse(text);
