@@ -5,16 +5,15 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { parse } from 'yaml';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import { commandsIn } from '../test/support/docs/markdown.ts';
-import { execute } from '../test/support/execute.ts';
 import { podAskingFor, workload } from '../test/support/inject/pods.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { type Postgres, startPostgres } from '../test/support/real/postgres.ts';
-import { findBinary } from '../test/support/real/process/binaries.ts';
+import { kill } from './cluster/harm.ts';
 import { ADDRESSES } from './cluster/layout.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { applyObjects, kubectl } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
-import { logOf, type PodSeen } from './support/pods.ts';
+import { logOf } from './support/pods.ts';
 import { passage, Reader } from './support/reader.ts';
 import {
   environmentOf,
@@ -87,7 +86,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     );
     const user = await environmentOf(pod);
 
-    await killSidecar(pod);
+    await kill('shop', pod.metadata.name, 'kubernetes-vault', 'SIGKILL');
     await readyPod('1 0');
     await logIn(user);
     type Leases = { data: { keys: string[] } };
@@ -136,9 +135,3 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     assert.match(await logOf(pod, { container: 'web', previous: true }), /probed\nSIGTERM\n$/);
   });
 });
-
-/** SIGKILL, as for lack of memory. Inside the container, nothing can send that to the first process. */
-async function killSidecar({ status }: PodSeen): Promise<void> {
-  const id = status.initContainerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
-  await execute(findBinary('ctr'), ['--namespace=k8s.io', 'tasks', 'kill', '--signal=SIGKILL', id]);
-}

@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { version } from '../src/base/version.ts';
 import { definitionOf, OPERATOR_KINDS } from '../test/support/chart/chart-cluster.ts';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
-import { blocksIn, commandsIn } from '../test/support/docs/markdown.ts';
+import { commandsIn } from '../test/support/docs/markdown.ts';
 import { FORMER_VERSION, formerDist } from '../test/support/former/former-dist.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { findBinary } from '../test/support/real/process/binaries.ts';
@@ -28,6 +28,7 @@ import {
   install,
   readyPod,
   SHOP,
+  shownIn,
   UPGRADE,
   uninstall,
 } from './support/shop.ts';
@@ -134,7 +135,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
 
   test('the controllers switch to Raft and to an AppRole of their own, and keep serving', async () => {
     const login = guide('vault-access', 'An AppRole of their own');
-    const { auth } = parse(blocksIn(passage(login), 'yaml')[0] ?? '').vault;
+    const { auth } = shownIn(login).vault;
     auth.approle.roleId = /[\da-f-]{36}/.exec(await reader.types(login))?.[0];
     const values = parse(await reader.typed('cat values.yaml'));
     values.vault.auth = auth;
@@ -162,7 +163,7 @@ async function newPodIsServed(): Promise<void> {
 
 /** The pod in the init container's guide. */
 async function createPod(): Promise<void> {
-  const pod = parse(blocksIn(passage({ page: 'docs/guide/init-container.md' }), 'yaml')[0] ?? '');
+  const pod = shownIn({ page: 'docs/guide/init-container.md' });
   const own: Readonly<Record<string, string>> = {
     VAULT_ADDR: vault.addr,
     VAULT_ROLE_ID: await reader.typed('vault read -field=role_id auth/approle/role/web/role-id'),

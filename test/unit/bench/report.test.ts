@@ -42,12 +42,8 @@ test('a complete run has every headline, each from its own scenario, and names i
 });
 
 test('a complete run writes every section that other pages can link to', () => {
-  const next = completeReport().split('\n');
-  const titles = report.match(/^## .*/gm) ?? assert.fail();
-  assert.deepEqual(
-    titles.filter((title) => !next.includes(title)),
-    [],
-  );
+  const titles = (text: string) => text.match(/^## .*/gm)?.toSorted();
+  assert.deepEqual(titles(completeReport()), titles(report));
 });
 
 test('a headline whose row was renamed is an error', () => {
