@@ -22,7 +22,7 @@ test("S33 a call that is due in a year does not come when Node's longest timer f
   let now = 0;
   let calls = 0;
   const timers: { readonly fire: () => void; readonly ms: number }[] = [];
-  t.mock.method(performance, 'now', () => now);
+  t.mock.method(process, 'uptime', () => now / 1_000);
   t.mock.method(globalThis, 'setTimeout', (fire: () => void, ms: number) => {
     assert.ok(ms < 2 ** 31);
     timers.push({ fire, ms });
