@@ -3,18 +3,16 @@ import { writeSync } from 'node:fs';
 import { version } from '../base/version.ts';
 import { asksForSecrets } from '../init/settings.ts';
 import { EXIT, USAGE } from '../init/usage.ts';
-import { runInit, writeLine } from './init/run-init.ts';
+import { loadScript } from './init/scripts.ts';
 
 const [command, ...rest] = process.argv.slice(2);
-if (command === undefined && !asksForSecrets(process.env)) await runInit(undefined);
-else if (command === undefined || (rest.length === 0 && command === 'check')) {
-  // The build puts this into a program of its own, so that pods without secrets do not load it.
-  const { checkInit, runInitWithSecrets } = await import('./init/with-secrets.ts');
-  await (command === undefined ? runInitWithSecrets() : checkInit());
+if (command === undefined || (rest.length === 0 && command === 'check')) {
+  const needsSecrets = command === 'check' || asksForSecrets(process.env);
+  loadScript(import.meta.dirname, needsSecrets ? 'with-secrets' : 'token-only').runInThisContext();
 } else if (rest.length === 0 && ['version', '--version', '-version'].includes(command)) {
-  writeLine(`${version()}\n`);
+  writeSync(1, `${version()}\n`);
 } else if (rest.length === 0 && ['help', '--help', '-help', '-h'].includes(command)) {
-  writeLine(USAGE);
+  writeSync(1, USAGE);
 } else {
   writeSync(2, `unknown arguments: ${[command, ...rest].join(' ')}\n\n${USAGE}`);
   process.exitCode = EXIT.badSettings;

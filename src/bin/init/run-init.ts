@@ -58,7 +58,7 @@ function writeIfThere(path: string, text: string): void {
 }
 
 /** Writes to standard output directly: loading process.stdout takes a tenth of the start. */
-export function writeLine(line: string): void {
+function writeLine(line: string): void {
   try {
     writeSync(1, line);
   } catch {
