@@ -1,7 +1,16 @@
 import { median, percentile, ratiosByPair } from './statistics.ts';
 
-/** Milliseconds, seconds, milliseconds of CPU a second and a pod, 10^6 bytes, counts, and rates. */
-export type Unit = 'ms' | 's' | 'ms/s' | 'ms/pod' | 'MB' | 'pods' | 'requests' | 'a second';
+/** Milliseconds, seconds, milliseconds of CPU a second and a pod, 10^6 bytes, counts, rates, and ratios. */
+export type Unit =
+  | 'ms'
+  | 's'
+  | 'ms/s'
+  | 'ms/pod'
+  | 'MB'
+  | 'pods'
+  | 'requests'
+  | 'a second'
+  | 'times';
 
 /** What a figure should reach. */
 export type Target =

@@ -61,7 +61,7 @@ function wholeScenarios(): Scenario[] {
     failover('lease'),
     failover('raft'),
     onNode({ singles: 5, many: 50 }),
-    peers({ singles: 5, many: 50 }),
+    peers({ singles: 5, many: 50, pairs: 3 }),
     tokenLife({ minutes: 30, probes: 1_000 }),
   ];
 }
@@ -81,7 +81,7 @@ function quickScenarios(): Scenario[] {
     failover('lease'),
     failover('raft'),
     onNode({ singles: 1, many: 5 }),
-    peers({ singles: 1, many: 5 }),
+    peers({ singles: 1, many: 5, pairs: 1 }),
     tokenLife({ minutes: 2, probes: 100 }),
   ];
 }

@@ -9,7 +9,7 @@ import { servers } from '../../tools/servers/table.ts';
 import { type NodeProcess, oneByOne, requireNode, startOnNode } from '../node/on-node.ts';
 import type { PodKind } from '../node/pod-kinds.ts';
 import type { Figure } from '../report/figure.ts';
-import { median } from '../report/statistics.ts';
+import { median, ratiosByPair } from '../report/statistics.ts';
 import type { Lab } from '../rig/lab.ts';
 import type { OnNode } from './node.ts';
 import type { Scenario, Values } from './scenario.ts';
@@ -28,15 +28,24 @@ const PEERS = {
 type Peer = keyof typeof PEERS;
 const KINDS = Object.keys(PEERS) as readonly Peer[];
 
+/** Their ratio has a target, so these two take turns, and are measured more often than the others. */
+const PAIR: readonly Peer[] = ['rollout', 'injector'];
+
+interface Size extends OnNode {
+  /** How often the pair starts its pods at once, in each run. */
+  readonly pairs: number;
+}
+
 /** The same pods and the same secret, with the programs that people choose between. */
-export function peers({ singles, many }: OnNode): Scenario {
+export function peers(size: Size): Scenario {
+  const { singles, many, pairs } = size;
   return {
     name: 'peers',
     title: 'Compared with the agent and the Injector',
-    method: methodOf({ singles, many }),
+    method: methodOf(size),
     figures: figuresOf(many),
     withoutFloor: true,
-    runSeconds: KINDS.length * Math.round(15 + singles * 10 + many * 0.8),
+    runSeconds: KINDS.length * singles * 5 + (KINDS.length + 2 * (pairs - 1)) * (10 + many),
     require() {
       requireNode();
       for (const name of groups['peers'] ?? []) findBinary(name);
@@ -47,11 +56,20 @@ export function peers({ singles, many }: OnNode): Scenario {
       const node = await startOnNode(archives);
       lab.noteVersions(node.versions);
       for (const kind of KINDS) await node.ask({ kind, count: 1 });
+      let pair = PAIR;
       return {
         async measure() {
-          const all: Values[] = [sizes];
-          for (const kind of KINDS) all.push(await measureOne(node, kind, { singles, many }));
-          return Object.assign({}, ...all);
+          const waves = new Map(KINDS.map((kind): [Peer, Wave[]] => [kind, []]));
+          const order = KINDS.filter((kind) => !PAIR.includes(kind));
+          for (let turn = 0; turn < pairs; turn += 1) {
+            order.push(...pair);
+            pair = pair.toReversed();
+          }
+          const values = { ...sizes };
+          for (const kind of KINDS)
+            values[idOf(kind, 'one')] = await oneAtATime(node, kind, singles);
+          for (const kind of order) waves.get(kind)?.push(await allAtOnce(node, kind, many));
+          return { ...values, ...mediansOf(waves) };
         },
         [Symbol.asyncDispose]: () => node[Symbol.asyncDispose](),
       };
@@ -59,7 +77,7 @@ export function peers({ singles, many }: OnNode): Scenario {
   };
 }
 
-function methodOf({ singles, many }: OnNode): string {
+function methodOf({ singles, many, pairs }: Size): string {
   const { openbao, 'vault-k8s': injector } = servers;
   return (
     'On the same real node, each app starts with the same Vault secret in a file. ' +
@@ -68,10 +86,13 @@ function methodOf({ singles, many }: OnNode): string {
     `${openbao.version}’s fork of Vault Agent, logs in with the pod’s service account and ` +
     `renders a template. The Vault Agent Injector (vault-k8s ${injector.version}) adds that ` +
     'agent as both an init container and a sidecar. It keeps its defaults, apart from the CPU ' +
-    'requests and limits, which would leave room for only a few pods.\n\nEach run takes the ' +
+    'requests and limits, which would leave room for only a few pods. Our admission policies ignore ' +
+    'its pods.\n\nEach run takes the ' +
     `median of ${singles} pods started one by one, at moments spread evenly over the kubelet’s ` +
     'one-second cycle ([why a sidecar waits longer](../docs/adr/0018-native-sidecar.md#when-the-app-starts)), ' +
-    `and then starts ${many} at once. CPU time covers ` +
+    `and then starts ${many} at once. For rollouts and the Injector, it does so ${pairs} times, in ` +
+    'pairs of alternating order, and takes the medians of the times and of the pairs’ ratios. ' +
+    'The target for that ratio is at most 0.75. CPU time covers ' +
     'the whole machine, including Kubernetes, Vault and the controllers, until 10 s after the ' +
     'last app is running. The memory is the private memory of whatever keeps running beside the ' +
     'app. Image sizes are gzipped; the agent’s image holds only its binary and a shell.'
@@ -81,6 +102,7 @@ function methodOf({ singles, many }: OnNode): string {
 const MEASURES = [
   ['one', '1 pod: request → app runs', 's'],
   ['all', 'pods: first request → all apps run', 's'],
+  ['ratio', 'pods: compared with the Injector', 'times'],
   ['cpu', 'CPU per pod', 'ms'],
   ['memory', 'memory that stays in each pod', 'MB'],
   ['requests', 'Vault requests per pod', 'requests'],
@@ -91,9 +113,9 @@ type Measure = (typeof MEASURES)[number][0];
 
 function figuresOf(many: number): Figure[] {
   return MEASURES.flatMap(([measure, label, unit]) =>
-    KINDS.map((kind) => ({
+    (measure === 'ratio' ? (['rollout'] as const) : KINDS).map((kind) => ({
       id: idOf(kind, measure),
-      label: measure === 'all' ? `${many} ${label}` : label,
+      label: label.startsWith('pods:') ? `${many} ${label}` : label,
       unit,
       program: PEERS[kind],
     })),
@@ -104,18 +126,30 @@ function idOf(kind: Peer, measure: Measure): string {
   return `${kind}-${measure}`;
 }
 
-async function measureOne(node: NodeProcess, kind: Peer, { singles, many }: OnNode) {
-  const one = (await oneByOne(node, kind, singles)).map(({ allRun }) => allRun / 1_000);
-  const { allRun, costs } = await node.ask({ kind, count: many, withCosts: true });
+/** In seconds. */
+async function oneAtATime(node: NodeProcess, kind: Peer, count: number): Promise<number> {
+  return median((await oneByOne(node, kind, count)).map(({ allRun }) => allRun / 1_000));
+}
+
+const OF_WAVE = ['all', 'cpu', 'memory', 'requests'] as const;
+
+type Wave = Record<(typeof OF_WAVE)[number], number>;
+
+async function allAtOnce(node: NodeProcess, kind: Peer, count: number): Promise<Wave> {
+  const { allRun, costs } = await node.ask({ kind, count, withCosts: true });
   if (costs === undefined) throw new Error('the process on the node has counted no costs');
-  const { cpuMs, staysMb, vaultRequests } = costs;
-  return {
-    [idOf(kind, 'one')]: median(one),
-    [idOf(kind, 'all')]: allRun / 1_000,
-    [idOf(kind, 'cpu')]: cpuMs,
-    [idOf(kind, 'memory')]: staysMb,
-    [idOf(kind, 'requests')]: vaultRequests,
-  };
+  const { cpuMs: cpu, staysMb: memory, vaultRequests: requests } = costs;
+  return { all: allRun / 1_000, cpu, memory, requests };
+}
+
+function mediansOf(waves: ReadonlyMap<Peer, readonly Wave[]>): Values {
+  const each = (kind: Peer, measure: keyof Wave) =>
+    (waves.get(kind) ?? []).map((wave) => wave[measure]);
+  const medians = KINDS.flatMap((kind) =>
+    OF_WAVE.map((measure) => [idOf(kind, measure), median(each(kind, measure))]),
+  );
+  const ratios = ratiosByPair(each('rollout', 'all'), each('injector', 'all'));
+  return { ...Object.fromEntries(medians), [idOf('rollout', 'ratio')]: median(ratios) };
 }
 
 /** What a node pulls for a pod that is the first of its kind. */
