@@ -56,25 +56,33 @@ export function peers(size: Size): Scenario {
       const node = await startOnNode(archives);
       lab.noteVersions(node.versions);
       for (const kind of KINDS) await node.ask({ kind, count: 1 });
-      let pair = PAIR;
+      let run = 0;
       return {
         async measure() {
-          const waves = new Map(KINDS.map((kind): [Peer, Wave[]] => [kind, []]));
-          const order = KINDS.filter((kind) => !PAIR.includes(kind));
-          for (let turn = 0; turn < pairs; turn += 1) {
-            order.push(...pair);
-            pair = pair.toReversed();
-          }
           const values = { ...sizes };
-          for (const kind of KINDS)
+          for (const kind of KINDS) {
             values[idOf(kind, 'one')] = await oneAtATime(node, kind, singles);
-          for (const kind of order) waves.get(kind)?.push(await allAtOnce(node, kind, many));
+          }
+          const waves = new Map(KINDS.map((kind): [Peer, Wave[]] => [kind, []]));
+          for (const kind of orderOfWaves(run, pairs)) {
+            waves.get(kind)?.push(await allAtOnce(node, kind, many));
+          }
+          run += 1;
           return { ...values, ...mediansOf(waves) };
         },
         [Symbol.asyncDispose]: () => node[Symbol.asyncDispose](),
       };
     },
   };
+}
+
+/** `no-policy` comes first, so that the API server has long compiled the policies again when the pairs begin. */
+function orderOfWaves(run: number, pairs: number): Peer[] {
+  const others = KINDS.filter((kind) => !PAIR.includes(kind)).toReversed();
+  const inTurns = Array.from({ length: pairs }, (_, turn) =>
+    (run + turn) % 2 === 0 ? PAIR : PAIR.toReversed(),
+  );
+  return [...others, ...inTurns.flat()];
 }
 
 function methodOf({ singles, many, pairs }: Size): string {
