@@ -10,9 +10,9 @@ if (command === undefined || (rest.length === 0 && command === 'check')) {
   const needsSecrets = command === 'check' || asksForSecrets(process.env);
   loadScript(import.meta.dirname, needsSecrets ? 'with-secrets' : 'token-only').runInThisContext();
 } else if (rest.length === 0 && ['version', '--version', '-version'].includes(command)) {
-  writeSync(1, `${version()}\n`);
+  console.log(version());
 } else if (rest.length === 0 && ['help', '--help', '-help', '-h'].includes(command)) {
-  writeSync(1, USAGE);
+  console.log(USAGE.trimEnd());
 } else {
   writeSync(2, `unknown arguments: ${[command, ...rest].join(' ')}\n\n${USAGE}`);
   process.exitCode = EXIT.badSettings;

@@ -4,7 +4,7 @@ import { Script } from 'node:vm';
 
 /**
  * The files of this folder that the build makes into scripts, of which a pod runs one. They are not ES modules, because
- * those cannot be given a code cache (docs/adr/0006-init-container.md).
+ * Node has no stable way to give those a code cache (docs/adr/0006-init-container.md).
  */
 export const SCRIPTS = ['token-only', 'with-secrets'] as const;
 
