@@ -36,7 +36,8 @@ test('no script imports a module, which would fail only when that line runs', ()
     assert.doesNotMatch(sourceOf(name), /\bimport\(|__require|import_meta/);
 });
 
-test('the scripts of the init container are ASCII, which V8 keeps in half the memory', () => {
+test('the bundles of the init container are ASCII, which V8 keeps in half the memory', () => {
+  assert.ok(isAscii(readFileSync(builtProgram('kubernetes-vault-init'))));
   for (const name of SCRIPTS) assert.ok(isAscii(Buffer.from(sourceOf(name))), name);
 });
 
