@@ -61,11 +61,16 @@ const ADVICE: Readonly<Record<string, string>> = {
 export function requireDirectories(files: Files, settings: FileSettings): void {
   const { credentialsPath, tokenFile, mode } = settings;
   const own = [CA_FILE, CREDENTIAL_FILE[mode]].map((name) => join(credentialsPath, name));
-  orFail('CREDENTIALS_PATH', credentialsPath, () => files.requireWritable(credentialsPath));
-  for (const path of own) orFail('CREDENTIALS_PATH', path, () => files.requireReplaceable(path));
+  explainWriteError('CREDENTIALS_PATH', credentialsPath, () =>
+    files.requireWritable(credentialsPath),
+  );
+  for (const path of own)
+    explainWriteError('CREDENTIALS_PATH', path, () => files.requireReplaceable(path));
   if (tokenFile === undefined) return;
-  orFail('TOKEN_FILE', tokenFile, () => files.requireReplaceable(tokenFile));
-  orFail('TOKEN_FILE', dirname(tokenFile), () => files.requireWritable(dirname(tokenFile)));
+  explainWriteError('TOKEN_FILE', tokenFile, () => files.requireReplaceable(tokenFile));
+  explainWriteError('TOKEN_FILE', dirname(tokenFile), () =>
+    files.requireWritable(dirname(tokenFile)),
+  );
 }
 
 /**
@@ -100,11 +105,14 @@ function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: 
     for (const file of contents) {
       const temporary = join(dirname(file.path), `.${files.randomName()}`);
       written.push({ ...file, temporary });
-      orFail(file.variable, file.path, () => files.create(temporary, file.content.reveal(), mode));
+      explainWriteError(file.variable, file.path, () =>
+        files.create(temporary, file.content.reveal(), mode),
+      );
     }
-    if (obsolete !== undefined) orFail('CREDENTIALS_PATH', obsolete, () => files.remove(obsolete));
+    if (obsolete !== undefined)
+      explainWriteError('CREDENTIALS_PATH', obsolete, () => files.remove(obsolete));
     for (const { variable, path, temporary } of written) {
-      orFail(variable, path, () => files.rename(temporary, path));
+      explainWriteError(variable, path, () => files.rename(temporary, path));
     }
   } catch (error) {
     for (const { temporary } of written) removeQuietly(files, temporary);
@@ -137,7 +145,11 @@ function inDirectory({ credentialsPath }: FileSettings, name: string, text: stri
 }
 
 /** @throws EndError that says what to do about an error of Node */
-export function orFail(variable: Content['variable'], path: string, act: () => void): void {
+export function explainWriteError(
+  variable: Content['variable'],
+  path: string,
+  act: () => void,
+): void {
   try {
     act();
   } catch (cause) {

@@ -3,7 +3,7 @@ import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { OwnPod } from './pod.ts';
 import { revoke } from './retry.ts';
-import { restoredTime, type StateFile, savedTime, stateFile } from './state-file.ts';
+import { fromUnixTime, type StateFile, stateFile, toUnixTime } from './state-file.ts';
 
 /** What the file holds of a token. */
 interface FormerToken extends Omit<ClientToken, 'token'> {
@@ -32,7 +32,7 @@ export class FormerTokens {
   add(token: ClientToken, endsAt: number, isInUse: boolean): void {
     // A batch token cannot be revoked.
     if (token.accessor === '') return;
-    const saved = { token: token.token.reveal(), endsAt: savedTime(this.#pod.clock, endsAt) };
+    const saved = { token: token.token.reveal(), endsAt: toUnixTime(this.#pod.clock, endsAt) };
     this.#keep([...this.#valid(), { ...token, ...saved, isInUse }]);
   }
 
@@ -49,7 +49,7 @@ export class FormerTokens {
 
   #valid(): FormerToken[] {
     const { clock } = this.#pod;
-    return this.#tokens.filter(({ endsAt }) => restoredTime(clock, endsAt) > clock.now() + 1_000);
+    return this.#tokens.filter(({ endsAt }) => fromUnixTime(clock, endsAt) > clock.now() + 1_000);
   }
 
   #keep(tokens: readonly FormerToken[]): void {

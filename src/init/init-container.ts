@@ -7,12 +7,12 @@ import { writeCredential } from './credential-files.ts';
 import { type LogIn, type Login, tokenOf } from './login.ts';
 import { BadSettingsError, listen, type Machine, type OwnPod, readOwnPod } from './pod.ts';
 import type { WrittenSecrets } from './pod-secrets.ts';
-import type { Port } from './port.ts';
 import { serveProbes } from './probes.ts';
 import { currentProblems } from './problems.ts';
 import { logInByPush } from './push/log-in-by-push.ts';
 import { resumeOr } from './resume.ts';
 import { revoke } from './retry.ts';
+import type { Server } from './server.ts';
 import { logInByAccount } from './service-account.ts';
 import { startSidecar } from './sidecar.ts';
 import { EXIT } from './usage.ts';
@@ -73,7 +73,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
 }
 
 /** With VAULT_ROLE the pod logs in by itself. Otherwise it waits for the controller's push. */
-function logInAsSet(pod: OwnPod, port: Port): Promise<Login> {
+function logInAsSet(pod: OwnPod, port: Server): Promise<Login> {
   const { account, pins } = pod.settings;
   return account?.gets === 'token' && pins !== undefined
     ? logInByAccount(pod, account, pins)
@@ -125,14 +125,14 @@ function successMessage(
   if (login === undefined) return NO_TOKEN;
   if (settings.statePath !== undefined) return HANDED_OVER;
   const { token, accessor, leaseDurationSeconds: ttlSeconds } = login;
-  const { shortestMs = Infinity, hasLeases = false, expiring, problems = [] } = secrets ?? {};
+  const { shortestTtlMs = Infinity, hasLeases = false, expiring, problems = [] } = secrets ?? {};
   const isWritten = settings.writeToken || settings.tokenFile !== undefined;
   return encodeToken(
     {
       accessor: sanitize(accessor, [token]),
       ttlSeconds,
       secretTtlSeconds:
-        shortestMs === Infinity ? undefined : Math.max(0, Math.round(shortestMs / 1_000)),
+        shortestTtlMs === Infinity ? undefined : Math.max(0, Math.round(shortestTtlMs / 1_000)),
       expiring,
       use: isWritten ? undefined : hasLeases ? 'leases' : 'none',
       problems: currentProblems(problems, clock),

@@ -3,7 +3,7 @@ import { sanitize } from '../base/sanitize.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { Credential } from './credential-files.ts';
 import type { OwnPod } from './pod.ts';
-import type { Port } from './port.ts';
+import type { Server } from './server.ts';
 import type { VaultConnection } from './vault-connection.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { VaultConnection } from './vault-connection.ts';
  * The steps that follow do not know which way it was.
  * @throws EndError if the login is refused for good, or there is no credential when TIMEOUT has passed
  */
-export type LogIn = (pod: OwnPod, port: Port) => Promise<Login>;
+export type LogIn = (pod: OwnPod, port: Server) => Promise<Login>;
 
 /** Disposing of a login closes its connections to Vault. The token stays valid. */
 export interface Login extends VaultConnection, Disposable {

@@ -51,7 +51,7 @@ export interface VaultAccess {
 
 export interface WrittenSecrets {
   /** The lifetime of the secret that expires first; Infinity if none expires. */
-  readonly shortestMs: number;
+  readonly shortestTtlMs: number;
   /** The names of the files and variables that expire. */
   readonly expiring: readonly string[];
   readonly hasLeases: boolean;
@@ -75,7 +75,7 @@ export interface TokenState {
 }
 
 /** What a policy must allow for one secret. */
-export interface NeededRight {
+export interface RequiredCapability {
   readonly path: string;
   readonly capability: 'read' | 'update';
 }
@@ -83,7 +83,7 @@ export interface NeededRight {
 export interface SecretRotation {
   /** What keeps files and variables from being current, or will when its time has come. */
   problems(): NoticedProblem[];
-  neededRights(): NeededRight[];
+  requiredCapabilities(): RequiredCapability[];
   /** Whether a secret would end with the token. */
   dependsOnToken(): boolean;
   /** Saves the secrets for the next token, and for the next run of the sidecar. */

@@ -6,8 +6,8 @@ import { requireDirectories } from './credential-files.ts';
 import type { Files } from './files.ts';
 import { logsInItself } from './login-settings.ts';
 import type { PlanPodSecrets, PodSecrets } from './pod-secrets.ts';
-import { NO_PORT, type Port, type PortOptions } from './port.ts';
 import { selfSignedCertificate } from './self-signed-certificate.ts';
+import { NO_SERVER, type Server, type ServerOptions } from './server.ts';
 import { readSettings, type Settings } from './settings.ts';
 import type { Problem } from './variables.ts';
 
@@ -18,7 +18,7 @@ export interface Machine extends Timing {
   readonly readFile: ReadFile;
   /** The addresses at which the controller may reach this pod. */
   readonly ownAddresses: () => readonly string[];
-  readonly openPort: (options: PortOptions) => Promise<Port>;
+  readonly startServer: (options: ServerOptions) => Promise<Server>;
   readonly connect: (options: VaultClientOptions, clock: Clock) => VaultClient;
   readonly writeLine: (line: string) => void;
   /** From this call on, SIGTERM and SIGINT no longer end the process, but resolve the promise with their exit code. */
@@ -80,11 +80,11 @@ export async function listen({
   log,
   settings,
   ownAddresses,
-  openPort,
-}: OwnPod): Promise<Port> {
-  if (logsInItself(settings) && !settings.keepRenewing) return NO_PORT;
+  startServer,
+}: OwnPod): Promise<Server> {
+  if (logsInItself(settings) && !settings.keepRenewing) return NO_SERVER;
   const { listenAddress: host, listenPort: port, timeoutMs: validForMs } = settings;
   const addresses = host === undefined ? ownAddresses() : [host];
   const identity = selfSignedCertificate({ addresses, now: clock.wallClock(), validForMs });
-  return await openPort({ host, port, identity, log });
+  return await startServer({ host, port, identity, log });
 }

@@ -5,15 +5,15 @@ import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../wire/secret-problem
 import type { EndError } from '../wire/termination.ts';
 import { logsInItself } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
+import { currentProblems, type NoticedProblem, readinessOf } from './problems.ts';
 import {
   type Endpoint,
   type HttpReply,
   methodNotAllowed,
-  type Port,
   pathOf,
+  type Server,
   textReply,
-} from './port.ts';
-import { currentProblems, type NoticedProblem, readinessOf } from './problems.ts';
+} from './server.ts';
 
 /** Less than the second that probes wait by default. */
 const PROBE_WAIT_MS = 800;
@@ -41,7 +41,7 @@ export interface Probes {
 }
 
 /** Answers the kubelet (`/readyz`, `/livez/CONTAINER`) and the controller (`/expiry`). The pod is unready at first. */
-export function serveProbes(pod: ProbedPod, port: Port): Probes {
+export function serveProbes(pod: ProbedPod, port: Server): Probes {
   const { clock, secrets, settings } = pod;
   const started = Promise.withResolvers<void>();
   const kubelet = kubeletCheck(pod);

@@ -27,7 +27,7 @@ interface RenewalParts extends RetryParts {
 }
 
 /** A renewal that gives less than this part of the TTL means that the max TTL is near. */
-export const FULL_TTL = 0.9;
+export const FULL_TTL_RATIO = 0.9;
 
 /** After a check for a revocation that Vault has not answered. */
 export const RECHECK_MS = 10_000;
@@ -108,7 +108,7 @@ export class Renewal {
       const { ttlSeconds, renewable } = renewed;
       this.#renewedAt = clock.now();
       this.endsAt = this.#renewedAt + ttlSeconds * 1_000;
-      isNearMaxTtl = ttlSeconds === 0 || ttlSeconds < before * FULL_TTL;
+      isNearMaxTtl = ttlSeconds === 0 || ttlSeconds < before * FULL_TTL_RATIO;
       const ttl = formatDuration(ttlSeconds * 1_000);
       if (isNearMaxTtl) log.info({ ttl }, 'renewed the token, which is close to its max TTL');
       else log.debug({ ttl }, 'renewed the token');
@@ -123,7 +123,7 @@ export class Renewal {
   /** A batch token cannot be revoked, and a limited token needs its uses for the secrets. */
   async #watchForRevocation(): Promise<void> {
     const { vault, token, clock, log, signal } = this.#parts;
-    if (limitOf(token) !== undefined) return;
+    if (tokenRestriction(token) !== undefined) return;
     const check = (options: CallOptions) => refusalOfToken(vault, token.token, options);
     if (token.lacksDefaultPolicy && (await this.#ask(check))) {
       const advice = 'give its role the default policy';
@@ -134,7 +134,7 @@ export class Renewal {
     }
     for (let askedAt = clock.now(); ; ) {
       const waitMs = Math.min(
-        refreshInMs(this.#parts),
+        refreshDelayMs(this.#parts),
         this.#unansweredSince === undefined ? Infinity : RECHECK_MS,
       );
       await pause(clock, askedAt + waitMs - clock.now(), signal);
@@ -158,7 +158,8 @@ export class Renewal {
   #lose({ detail }: FinalVaultError): void {
     const { token, clock, log } = this.#parts;
     const revoked = 'it was revoked, or may neither renew nor look itself up';
-    const why = clock.now() >= this.endsAt ? 'it has expired' : (limitOf(token) ?? revoked);
+    const why =
+      clock.now() >= this.endsAt ? 'it has expired' : (tokenRestriction(token) ?? revoked);
     log.error({ reason: detail }, `Vault no longer accepts the token: ${why}`);
     this.endsAt = Math.min(this.endsAt, clock.now());
     this.isSpent = true;
@@ -215,7 +216,7 @@ export async function refusalOfToken(
 }
 
 /** Up to SECRETS_REFRESH, and never more: pods that started together should not ask together. */
-export function refreshInMs({
+export function refreshDelayMs({
   settings,
   random,
 }: Pick<RenewalParts, 'settings' | 'random'>): number {
@@ -223,7 +224,7 @@ export function refreshInMs({
 }
 
 /** The setting of the role that cuts its tokens short, and how to change it; undefined if there is none. */
-export function limitOf({ uses, accessor }: ClientToken): string | undefined {
+export function tokenRestriction({ uses, accessor }: ClientToken): string | undefined {
   if (uses > 0) {
     return `the role has token_num_uses=${uses}, and each secret and renewal takes one use: set token_num_uses=0`;
   }

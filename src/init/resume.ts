@@ -3,16 +3,16 @@ import { vaultFailure } from '../vault/client/vault-error.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { Answer } from '../wire/push-answer.ts';
 import { EndError } from '../wire/termination.ts';
+import { keepIfBetter, type Trial, takeTrial } from './denials.ts';
 import { FormerTokens } from './former-tokens.ts';
 import { type LogIn, type Login, loginWithToken, tokenOf } from './login.ts';
 import { logsInItself } from './login-settings.ts';
-import { keepIfBetter, type Trial, takeTrial } from './lost-rights.ts';
 import type { OwnPod } from './pod.ts';
-import type { Port } from './port.ts';
-import { DONE, refusal } from './push/intake.ts';
 import { declinePushes } from './push/push-endpoint.ts';
+import { DONE, refusal } from './push/push-selector.ts';
 import { refusalOfToken } from './renewal.ts';
-import { restoredTime, type StateFile, savedTime, stateFile } from './state-file.ts';
+import type { Server } from './server.ts';
+import { fromUnixTime, type StateFile, stateFile, toUnixTime } from './state-file.ts';
 import { pinnedVault } from './vault-connection.ts';
 
 /** If Vault takes longer, the sidecar goes on without its answer: the app is running, and its pod is unready. */
@@ -64,7 +64,7 @@ export function resumeOr(logIn: LogIn): LogIn {
 /** The login with the better of the two tokens. Undefined if no new one has come. */
 async function tryNewToken(
   pod: OwnPod,
-  port: Port,
+  port: Server,
   logIn: LogIn,
   old: Login,
   { needs, isInUse }: Trial,
@@ -92,7 +92,7 @@ export function saveToken(pod: OwnPod, token: ClientToken, role: string, renewed
     ...token,
     token: token.token.reveal(),
     role,
-    renewedAt: savedTime(pod.clock, renewedAt),
+    renewedAt: toUnixTime(pod.clock, renewedAt),
     isHandedOver: !pod.settings.keepRenewing,
   }));
 }
@@ -113,7 +113,7 @@ async function resume(pod: OwnPod): Promise<Login | undefined> {
   const { role, renewedAt, isHandedOver, ...rest } = saved;
   const token = { ...rest, token: new Secret(saved.token) };
   const connection = pinnedVault(pod, settings.pins);
-  const login = loginWithToken(connection, token, role, restoredTime(clock, renewedAt));
+  const login = loginWithToken(connection, token, role, fromUnixTime(clock, renewedAt));
   const refused = await refusalOfToken(login.vault, token.token, { deadlineMs: VERIFY_MS }).catch(
     vaultFailure,
   );

@@ -8,7 +8,13 @@ import { DEFAULT_INIT_PORT } from '../wire/push.ts';
 import type { Files } from './files.ts';
 import { type LoginSettings, readLogin } from './login-settings.ts';
 import { readClientCertificate } from './pins.ts';
-import { EnvironmentReader, isAllowedMode, type Problem, parser, timeout } from './variables.ts';
+import {
+  EnvironmentReader,
+  isAllowedMode,
+  type Problem,
+  parser,
+  parseTimeout,
+} from './variables.ts';
 
 /** Which credential the app gets. */
 export type Mode = 'token' | 'secret-id' | 'wrapped-secret-id';
@@ -88,7 +94,7 @@ export function readSettings(
     reportVersions: reader.parsed('REPORT_VERSIONS', boolean) ?? false,
     refreshMs: readRefresh(environment),
     statePath: reader.text('STATE_PATH'),
-    timeoutMs: reader.parsed('TIMEOUT', timeout) ?? DEFAULT_TIMEOUT_MS,
+    timeoutMs: reader.parsed('TIMEOUT', parseTimeout) ?? DEFAULT_TIMEOUT_MS,
     logLevel: reader.parsed('LOG_LEVEL', logLevel) ?? 'debug',
     listenAddress: reader.parsed('LISTEN_ADDRESS', ipAddress),
     listenPort: reader.parsed('LISTEN_PORT', port) ?? DEFAULT_INIT_PORT,
@@ -193,7 +199,7 @@ function readKeepRenewing(reader: EnvironmentReader, mode: Mode): boolean {
 
 /** A wrong value counts as none here. `src/secrets` refuses it, for the pods that ask for secrets. */
 function readRefresh(environment: Environment): number {
-  const ms = new EnvironmentReader(environment).parsed('SECRETS_REFRESH', timeout);
+  const ms = new EnvironmentReader(environment).parsed('SECRETS_REFRESH', parseTimeout);
   return Math.max(1_000, ms ?? DEFAULT_REFRESH_MS);
 }
 

@@ -2,14 +2,14 @@ import { basename } from 'node:path';
 import { pause } from '../base/clock.ts';
 import type { ClientToken } from '../vault/token.ts';
 import { rewriteOrWarn, writeCredential } from './credential-files.ts';
+import { Denials, type TryLogin, trialLogins } from './denials.ts';
 import { FormerTokens } from './former-tokens.ts';
 import { type Login, loginWithToken } from './login.ts';
 import type { AccountLogin } from './login-settings.ts';
-import { Denials, type TryLogin, trialLogins } from './lost-rights.ts';
 import type { OwnPod } from './pod.ts';
 import type { SecretRotation, WrittenSecrets } from './pod-secrets.ts';
 import type { SidecarHealth } from './probes.ts';
-import { limitOf, Renewal } from './renewal.ts';
+import { Renewal, tokenRestriction } from './renewal.ts';
 import { forgetToken, saveToken } from './resume.ts';
 import { revoke } from './retry.ts';
 import { logInAgain } from './service-account.ts';
@@ -77,7 +77,7 @@ export function startSidecar(
       log.info(login.accessors, `logged in again, because the last token ${why}`);
     }
   };
-  const limit = account ? undefined : limitOf(token);
+  const limit = account ? undefined : tokenRestriction(token);
   if (limit !== undefined) log.warn({}, `the sidecar will keep restarting, because ${limit}`);
   const { spent, denials } = current;
   return {
@@ -125,7 +125,7 @@ function keepToken(pod: SidecarParts, login: Login, token: ClientToken, secrets?
     ...(settings.tokenFile === undefined ? [] : [basename(settings.tokenFile)]),
   ];
   const isInUse = () => tokenFiles.length > 0 || rotation?.dependsOnToken() === true;
-  const trial = () => ({ needs: rotation?.neededRights() ?? [], isInUse: isInUse() });
+  const trial = () => ({ needs: rotation?.requiredCapabilities() ?? [], isInUse: isInUse() });
   const renewal = new Renewal({ ...pod, vault, token, loggedInAt, onRenewal, signal });
   const denials: Denials = new Denials({ ...pod, vault, token, renewal, trial, signal });
   const rotation: SecretRotation | undefined = secrets?.keepFresh(denials, signal);

@@ -74,10 +74,10 @@ export function stateFile(parts: StateFileParts, name: string): StateFile {
 }
 
 /** The monotonic clock starts again with each process, so times are saved as Unix time. JSON makes null of Infinity. */
-export function savedTime(clock: Clock, at: number): number {
+export function toUnixTime(clock: Clock, at: number): number {
   return Math.round(at - clock.now() + clock.wallClock());
 }
 
-export function restoredTime(clock: Clock, saved: unknown): number {
+export function fromUnixTime(clock: Clock, saved: unknown): number {
   return typeof saved === 'number' ? saved - clock.wallClock() + clock.now() : Infinity;
 }

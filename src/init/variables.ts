@@ -100,7 +100,7 @@ export function isAllowedMode(mode: number): boolean {
   return (mode & 0o400) !== 0 && (mode & ~0o664) === 0;
 }
 
-export function timeout(text: string): number {
+export function parseTimeout(text: string): number {
   const ms = parseGoDuration(text);
   if (ms !== undefined && ms > 0 && ms <= LONGEST_TIMEOUT_MS) return ms;
   throw new Error('is not a positive duration, such as 5m or 1m30s');

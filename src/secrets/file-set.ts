@@ -12,7 +12,7 @@ import {
 import { dirname, isAbsolute, join } from 'node:path';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
-import { orFail } from '../init/credential-files.ts';
+import { explainWriteError } from '../init/credential-files.ts';
 import { createFile, randomName } from '../init/files.ts';
 import type { PodSecretsParts } from '../init/pod-secrets.ts';
 import { EndError } from '../wire/termination.ts';
@@ -77,10 +77,10 @@ function writeSet(root: string, files: readonly RenderedFile[], defaultMode: num
   // The app may run as another user, whatever the umask.
   const umask = process.umask(0o022);
   try {
-    orFail('CREDENTIALS_PATH', root, () => mkdirSync(join(root, folder)));
+    explainWriteError('CREDENTIALS_PATH', root, () => mkdirSync(join(root, folder)));
     for (const { path, mode, content } of files) {
       const file = join(root, folder, path);
-      orFail('CREDENTIALS_PATH', join(root, path), () => {
+      explainWriteError('CREDENTIALS_PATH', join(root, path), () => {
         mkdirSync(dirname(file), { recursive: true });
         createFile(file, content, mode ?? defaultMode);
       });
@@ -132,7 +132,7 @@ export function writePlainFiles(
   const umask = process.umask(0o022);
   try {
     for (const { path, temporary, content, mode } of changed) {
-      orFail('CREDENTIALS_PATH', path, () => {
+      explainWriteError('CREDENTIALS_PATH', path, () => {
         mkdirSync(dirname(path), { recursive: true });
         rmSync(temporary, { force: true });
         createFile(temporary, content, mode ?? defaultMode);
@@ -170,7 +170,7 @@ function removeSet(root: string, folder: string, log: Logger): void {
  */
 function change(path: string, act: (path: string) => void): void {
   try {
-    orFail('CREDENTIALS_PATH', path, () => act(path));
+    explainWriteError('CREDENTIALS_PATH', path, () => act(path));
   } catch (cause) {
     const owner = lstatSync(path, { throwIfNoEntry: false })?.uid;
     if (owner === undefined || owner === process.geteuid?.()) throw cause;

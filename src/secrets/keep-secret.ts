@@ -4,7 +4,7 @@ import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodSecretsParts, TokenState } from '../init/pod-secrets.ts';
 import { type NoticedProblem, OUTAGE_GRACE_MS } from '../init/problems.ts';
-import { FULL_TTL, isOutage, RECHECK_MS, refreshInMs } from '../init/renewal.ts';
+import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../init/renewal.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import type { ProblemReason } from '../wire/secret-problem.ts';
 import { EndError, type EndReason } from '../wire/termination.ts';
@@ -85,8 +85,8 @@ export class KeptSecret {
     const { request } = this.wanted;
     if (checkNow && (!createsSecret(request, held) || (held && inherited.has(held)))) return;
     const dueAt =
-      clock.now() + dueInMs(this.#parts, request, held, refreshInMs(this.#parts), changedAt);
-    let checkAt = clock.now() + (checkNow ? 0 : refreshInMs(this.#parts));
+      clock.now() + dueInMs(this.#parts, request, held, refreshDelayMs(this.#parts), changedAt);
+    let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#parts));
     while (held !== undefined && isRevocable(held) && checkAt < dueAt) {
       await pause(clock, checkAt - clock.now(), this.#signal);
       const time = clock.now();
@@ -96,7 +96,7 @@ export class KeptSecret {
       if (isRevoked !== false && isOutage(isRevoked)) this.#noteFailure('vault-unavailable', time);
       else this.#failure = undefined;
       checkAt =
-        clock.now() + Math.min(refreshInMs(this.#parts), this.#failure ? RECHECK_MS : Infinity);
+        clock.now() + Math.min(refreshDelayMs(this.#parts), this.#failure ? RECHECK_MS : Infinity);
     }
     await pause(clock, dueAt - clock.now(), this.#signal);
   }
@@ -128,7 +128,7 @@ export class KeptSecret {
     if (result.kind !== 'renewed') return false;
     this.#renewalDenied = undefined;
     held.endsAt = clock.now() + result.ttlMs;
-    return result.ttlMs >= held.lifetime.ms * FULL_TTL;
+    return result.ttlMs >= held.lifetime.ms * FULL_TTL_RATIO;
   }
 
   /** Vault no longer knows a lease. Before its end, that means that someone has revoked it. */

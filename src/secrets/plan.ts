@@ -4,7 +4,7 @@ import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../base/user-text.ts';
 import { hasSidecar, type Settings } from '../init/settings.ts';
-import { EnvironmentReader, type Problem, timeout } from '../init/variables.ts';
+import { EnvironmentReader, type Problem, parseTimeout } from '../init/variables.ts';
 import { agentRootOf, wantsPlainFiles } from './agent-files.ts';
 import { type Complain, KUBELET_ENV_FILE, OWN_FILES, readAnnotations } from './annotations.ts';
 import { parseRestartables, type Restartable } from './app-probe.ts';
@@ -62,7 +62,7 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
   );
   if (clash !== undefined) complain('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
   // The settings have its value. Only a pod with secrets has ever been refused for a wrong one.
-  reader.parsed('SECRETS_REFRESH', timeout);
+  reader.parsed('SECRETS_REFRESH', parseTimeout);
   const isPlain = annotations && wantsPlainFiles(annotations, environment, hasSidecar(settings));
   const notifyUrl = reader.parsed('NOTIFY_URL', ownUrl);
   const restartables = parseRestartables(environment, complain);

@@ -3,7 +3,7 @@ import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
-import { limitOf } from '../init/renewal.ts';
+import { tokenRestriction } from '../init/renewal.ts';
 import type { RetryParts } from '../init/retry.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
@@ -96,7 +96,8 @@ export class SecretReader {
   explain(error: VaultError, request: SecretRequest): EndError {
     const { role, login } = this.access;
     const isUsedUp = login.uses > 0 && this.#sender.sent >= login.uses;
-    const limit = isUsedUp || error.detail.includes('batch token') ? limitOf(login) : undefined;
+    const limit =
+      isUsedUp || error.detail.includes('batch token') ? tokenRestriction(login) : undefined;
     if (limit !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
       const path = sanitize(request.path);
       return new EndError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);

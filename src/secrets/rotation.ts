@@ -2,8 +2,8 @@ import { setMaxListeners } from 'node:events';
 import { type Cancel, pause } from '../base/clock.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type {
-  NeededRight,
   PodSecretsParts,
+  RequiredCapability,
   SecretRotation,
   TokenState,
 } from '../init/pod-secrets.ts';
@@ -113,7 +113,7 @@ export class Rotation implements SecretRotation {
     return Math.min(...overdue.map(({ endsAt }) => endsAt)) - now;
   }
 
-  neededRights(): NeededRight[] {
+  requiredCapabilities(): RequiredCapability[] {
     const { reader } = this.#parts;
     return [...this.#kept].map(([key, { secret }]) => {
       const { path, args } = secret.wanted.request;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Clock } from '../base/clock.ts';
 import type { Secret } from '../base/secret.ts';
 import type { PodSecretsParts } from '../init/pod-secrets.ts';
-import { restoredTime, savedTime, stateFile } from '../init/state-file.ts';
+import { fromUnixTime, stateFile, toUnixTime } from '../init/state-file.ts';
 import { keepDigits, type SecretAnswer } from './answer.ts';
 import type { FormerValue } from './held-variables.ts';
 import { answersIn, type Output } from './outputs.ts';
@@ -66,7 +66,7 @@ export function secretsFile(parts: PodSecretsParts): SecretsFile {
     save(state, token, tokenEndsAt) {
       const content = () => ({
         tokenHash: hashOf(token),
-        tokenEndsAt: savedTime(clock, tokenEndsAt),
+        tokenEndsAt: toUnixTime(clock, tokenEndsAt),
         ...encode(clock, state),
       });
       load = content;
@@ -81,7 +81,7 @@ function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash'
   return {
     answers: answers.map((one) => ({
       ...one,
-      endsAt: savedTime(clock, one.endsAt),
+      endsAt: toUnixTime(clock, one.endsAt),
       isInherited: inherited.has(one),
     })),
     latest: [...latest].map(([key, one]) => ({ key, answer: one && answers.indexOf(one) })),
@@ -101,16 +101,16 @@ function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash'
     untold,
     formerValues: formerValues.map((one) => ({
       ...one,
-      replacedAt: savedTime(clock, one.replacedAt),
-      endsAt: savedTime(clock, one.endsAt),
+      replacedAt: toUnixTime(clock, one.replacedAt),
+      endsAt: toUnixTime(clock, one.endsAt),
     })),
   };
 }
 
 function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsState {
-  const leasesEndAt = isSameToken ? Infinity : restoredTime(clock, saved.tokenEndsAt);
+  const leasesEndAt = isSameToken ? Infinity : fromUnixTime(clock, saved.tokenEndsAt);
   const endOf = (endsAt: number, isLeased: boolean) =>
-    Math.min(restoredTime(clock, endsAt), isLeased ? leasesEndAt : Infinity);
+    Math.min(fromUnixTime(clock, endsAt), isLeased ? leasesEndAt : Infinity);
   const inherited = new WeakSet<SecretAnswer>();
   const answers = saved.answers.map(({ isInherited, ...one }) => {
     const isLeased = one.lifetime.kind === 'leased';
@@ -134,7 +134,7 @@ function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsS
     untold: saved.untold,
     formerValues: saved.formerValues.map((one) => ({
       ...one,
-      replacedAt: restoredTime(clock, one.replacedAt),
+      replacedAt: fromUnixTime(clock, one.replacedAt),
       endsAt: endOf(one.endsAt, one.isLeased),
     })),
     inherited,

@@ -72,7 +72,7 @@ async function writeSecrets(
   const lifetimes = answersIn(outputs).map(({ lifetime }) => lifetime);
   const since = clock.now();
   return {
-    shortestMs: Math.min(...lifetimes.map(({ ms }) => ms)),
+    shortestTtlMs: Math.min(...lifetimes.map(({ ms }) => ms)),
     expiring: outputs.filter(expires).map(({ name }) => name),
     hasLeases: lifetimes.some(({ kind }) => kind === 'leased'),
     problems: emptyVariables(outputs, environment).map((name) => ({

@@ -6,7 +6,7 @@ import { readTextSync } from '../../base/user-text.ts';
 import { nodeFiles } from '../../init/files.ts';
 import { run } from '../../init/init-container.ts';
 import type { PlanPodSecrets } from '../../init/pod-secrets.ts';
-import { openPort } from '../../init/port.ts';
+import { startServer } from '../../init/server.ts';
 import { createVaultClient } from '../../vault/client/vault-client.ts';
 import { keepMemorySmall } from './keep-memory-small.ts';
 
@@ -30,7 +30,7 @@ export async function runInit(planPodSecrets: PlanPodSecrets | undefined): Promi
       readFile: readTextSync,
       ownAddresses: () => ownAddresses(networkInterfaces()),
       writeLine,
-      openPort,
+      startServer,
       connect: createVaultClient,
       catchStopSignal() {
         stop = noteStop;

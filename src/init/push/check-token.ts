@@ -6,7 +6,7 @@ import { lookupWrappingToken } from '../../vault/secret-id.ts';
 import type { Push } from '../../wire/push.ts';
 import { roleOfCreationPath, secretIdPath } from '../../wire/role-name.ts';
 import { namespacePath } from '../../wire/vault-address.ts';
-import { type LookUpOutcome, refusal } from './intake.ts';
+import { type LookUpOutcome, refusal } from './push-selector.ts';
 import type { Target } from './target.ts';
 
 /**

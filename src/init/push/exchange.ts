@@ -11,7 +11,7 @@ import { EndError } from '../../wire/termination.ts';
 import type { Credential } from '../credential-files.ts';
 import { type RetryParts, retryUntilDeadline } from '../retry.ts';
 import type { Settings } from '../settings.ts';
-import { type PendingPush, refusal, TOKEN_GONE } from './intake.ts';
+import { type PendingPush, refusal, TOKEN_GONE } from './push-selector.ts';
 import type { Target } from './target.ts';
 
 interface ExchangeSettings extends Pick<Settings, 'mode'> {

@@ -9,12 +9,12 @@ import { EndError } from '../../wire/termination.ts';
 import type { Credential } from '../credential-files.ts';
 import type { Login } from '../login.ts';
 import type { OwnPod } from '../pod.ts';
-import type { Port } from '../port.ts';
+import type { Server } from '../server.ts';
 import type { Settings } from '../settings.ts';
 import { checkToken } from './check-token.ts';
 import { exchange } from './exchange.ts';
-import { type AcceptedPush, Intake } from './intake.ts';
 import { PUSH_PATH, pushEndpoint } from './push-endpoint.ts';
+import { type AcceptedPush, PushSelector } from './push-selector.ts';
 import { fetchRoleId } from './role-id.ts';
 import { targets } from './target.ts';
 
@@ -33,11 +33,11 @@ const STILL_READING: Answer = {
  * the files are written, so that the controller learns why they are not.
  * @throws EndError if no push has led to a credential when TIMEOUT has passed
  */
-export async function logInByPush(pod: OwnPod, port: Port): Promise<Login> {
+export async function logInByPush(pod: OwnPod, port: Server): Promise<Login> {
   const { log, settings } = pod;
   const { mode, account } = settings;
   const roleId = account === undefined ? settings.roleId : fetchRoleId.bind(null, pod, account);
-  const intake = new Intake({
+  const selector = new PushSelector({
     ...pod,
     targetOf: targets(pod),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
@@ -46,7 +46,7 @@ export async function logInByPush(pod: OwnPod, port: Port): Promise<Login> {
   let last: Answer | undefined;
   const submit = async (push: Push) => {
     pushes += 1;
-    const answer = await intake.submit(push);
+    const answer = await selector.submit(push);
     if (answer.result !== 'busy' && answer.result !== 'done') last = answer;
     return answer;
   };
@@ -61,7 +61,7 @@ export async function logInByPush(pod: OwnPod, port: Port): Promise<Login> {
     'waiting for the controller to push a wrapped secret_id',
   );
   for (;;) {
-    const accepted = await intake.nextAccepted();
+    const accepted = await selector.nextAccepted();
     if (accepted === undefined) break;
     const outcome = await exchange(pod, { mode, roleId }, accepted);
     if (!('result' in outcome)) return loginOf(pod, port, accepted, outcome);
@@ -71,7 +71,7 @@ export async function logInByPush(pod: OwnPod, port: Port): Promise<Login> {
   throw new EndError('no-credential', timeoutMessage(settings, pushes, last));
 }
 
-function loginOf(pod: OwnPod, port: Port, accepted: AcceptedPush, credential: Credential): Login {
+function loginOf(pod: OwnPod, port: Server, accepted: AcceptedPush, credential: Credential): Login {
   const { push, target, deadlineAt } = accepted;
   const { vault, address, ca } = target;
   const tokenUsed = credential.kind !== 'wrapped-secret-id';
@@ -96,7 +96,7 @@ function loginOf(pod: OwnPod, port: Port, accepted: AcceptedPush, credential: Cr
   };
 }
 
-function flushAnswers({ clock }: OwnPod, port: Port): Promise<void> {
+function flushAnswers({ clock }: OwnPod, port: Server): Promise<void> {
   return Promise.race([port.drained(PUSH_PATH), pause(clock, FLUSH_MS)]);
 }
 

@@ -2,8 +2,14 @@ import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { BadPushError, type Push, parsePush } from '../../wire/push.ts';
 import { type Answer, encodeAnswer, type Result, STATUS_OF } from '../../wire/push-answer.ts';
-import { type Endpoint, type HttpReply, methodNotAllowed, type Port, textReply } from '../port.ts';
-import { refusal } from './intake.ts';
+import {
+  type Endpoint,
+  type HttpReply,
+  methodNotAllowed,
+  type Server,
+  textReply,
+} from '../server.ts';
+import { refusal } from './push-selector.ts';
 
 export const PUSH_PATH = '/';
 
@@ -36,7 +42,7 @@ export function pushEndpoint(submit: (push: Push) => Promise<Answer>, log: Logge
 }
 
 /** Answers every push alike, while this container needs none or does not know yet. */
-export function declinePushes(port: Port, answer: Answer, log: Logger): void {
+export function declinePushes(port: Server, answer: Answer, log: Logger): void {
   port.serve(
     PUSH_PATH,
     pushEndpoint(async () => answer, log),

@@ -2,7 +2,7 @@ import type { Logger } from '../../../src/base/logger.ts';
 import { writeCredential } from '../../../src/init/credential-files.ts';
 import { checkToken } from '../../../src/init/push/check-token.ts';
 import { exchange } from '../../../src/init/push/exchange.ts';
-import { Intake } from '../../../src/init/push/intake.ts';
+import { PushSelector } from '../../../src/init/push/push-selector.ts';
 import { parsePush } from '../../../src/wire/push.ts';
 import type { Answer } from '../../../src/wire/push-answer.ts';
 import { aTarget, EXCHANGED, filesInMemory, initSettings } from '../../support/init/parts.ts';
@@ -18,14 +18,14 @@ export class SimInitContainer {
   isListening = false;
   #isOver = false;
   readonly #volume = filesInMemory();
-  readonly #intake: Intake;
+  readonly #selector: PushSelector;
 
   constructor({ clock, random, vault }: SimCluster, role: string, onExit: (code: number) => void) {
     const settings = { ...SETTINGS, roleId: ROLE_ID(role) };
     const target = aTarget(vault.client(undefined));
     const parts = { clock, random, log: SILENT };
     const { files } = this.#volume;
-    this.#intake = new Intake({
+    this.#selector = new PushSelector({
       ...parts,
       until: clock.now() + TIMEOUT_MS,
       targetOf: () => target,
@@ -41,7 +41,7 @@ export class SimInitContainer {
     });
     const logIn = async () => {
       for (;;) {
-        const accepted = await this.#intake.nextAccepted();
+        const accepted = await this.#selector.nextAccepted();
         if (accepted === undefined) return exit(false);
         const outcome = await exchange(parts, settings, accepted);
         accepted.finish('result' in outcome ? outcome : EXCHANGED);
@@ -61,7 +61,7 @@ export class SimInitContainer {
 
   /** Takes the body of a push, and returns the answer. */
   receive(body: string): Promise<Answer> {
-    return this.#intake.submit(parsePush(body));
+    return this.#selector.submit(parsePush(body));
   }
 
   kill(): void {

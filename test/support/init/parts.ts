@@ -3,7 +3,11 @@ import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import type { Environment } from '../../../src/base/user-text.ts';
 import type { Files } from '../../../src/init/files.ts';
-import { type AcceptedPush, Intake, type IntakeParts } from '../../../src/init/push/intake.ts';
+import {
+  type AcceptedPush,
+  PushSelector,
+  type PushSelectorParts,
+} from '../../../src/init/push/push-selector.ts';
 import type { Target } from '../../../src/init/push/target.ts';
 import { readSettings, type Settings } from '../../../src/init/settings.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
@@ -32,13 +36,13 @@ export function aPush(ttl = 60): Push {
 
 type Exchange = (accepted: AcceptedPush) => Promise<Answer>;
 
-/** An intake whose Vault behaves as in `parts`. By default it accepts and exchanges at once. */
-export function anIntake(parts: Partial<IntakeParts> & { exchange?: Exchange } = {}) {
+/** An selector whose Vault behaves as in `parts`. By default it accepts and exchanges at once. */
+export function aPushSelector(parts: Partial<PushSelectorParts> & { exchange?: Exchange } = {}) {
   const clock = virtualClock();
   const released: number[] = [];
   const vault: VaultClient = { send: () => assert.fail('no request is expected'), close() {} };
   const target = { ...aTarget(vault), release: () => released.push(clock.now()) };
-  const intake = new Intake({
+  const selector = new PushSelector({
     clock,
     until: Number.POSITIVE_INFINITY,
     random: () => 0,
@@ -48,14 +52,14 @@ export function anIntake(parts: Partial<IntakeParts> & { exchange?: Exchange } =
     ...parts,
   });
   const exchangeAll = async (exchange: Exchange) => {
-    for (let next = await intake.nextAccepted(); next; next = await intake.nextAccepted()) {
+    for (let next = await selector.nextAccepted(); next; next = await selector.nextAccepted()) {
       next.finish(await exchange(next));
     }
   };
   void exchangeAll(parts.exchange ?? (async () => EXCHANGED));
   /** The next timer, apart from that of a TIMEOUT that never comes. */
   const nextWake = () => (Number.isFinite(clock.nextWake()) ? clock.nextWake() : undefined);
-  return { intake, clock, released, nextWake };
+  return { selector, clock, released, nextWake };
 }
 
 export function filesInMemory() {

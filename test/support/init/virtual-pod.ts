@@ -7,7 +7,7 @@ import { type Files, nodeFiles } from '../../../src/init/files.ts';
 import { run } from '../../../src/init/init-container.ts';
 import type { LogIn } from '../../../src/init/login.ts';
 import type { Machine } from '../../../src/init/pod.ts';
-import type { Endpoint, HttpReply } from '../../../src/init/port.ts';
+import type { Endpoint, HttpReply } from '../../../src/init/server.ts';
 import { asksForSecrets } from '../../../src/init/settings.ts';
 import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
@@ -44,7 +44,7 @@ export function virtualPod(options: VirtualPodOptions) {
     files,
     readFile: readTextSync,
     ownAddresses: () => ['127.0.0.1'],
-    openPort: async ({ port }) => ({
+    startServer: async ({ port }) => ({
       address: { address: '127.0.0.1', port },
       serve: (path, endpoint) => void endpoints.set(path, endpoint),
       drained: async () => {},

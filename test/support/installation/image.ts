@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { type Clock, systemClock, systemRandom } from '../../../src/base/clock.ts';
 import { nodeFiles } from '../../../src/init/files.ts';
 import { run } from '../../../src/init/init-container.ts';
-import { openPort } from '../../../src/init/port.ts';
+import { startServer } from '../../../src/init/server.ts';
 import { asksForSecrets } from '../../../src/init/settings.ts';
 import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
 import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
@@ -58,7 +58,7 @@ export const initWithin: Image = ({ name, environment }, printed) => {
     readFile: (path) => readFileSync(path, 'utf8'),
     ownAddresses: () => ['127.0.0.1'],
     writeLine: (line) => void lines.push(line),
-    openPort,
+    startServer,
     connect: createVaultClient,
     catchStopSignal: () => new Promise(() => {}),
     keepMemorySmall() {},

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import type { IntakeParts } from '../../../src/init/push/intake.ts';
+import type { PushSelectorParts } from '../../../src/init/push/push-selector.ts';
 import { BadPushError } from '../../../src/wire/push.ts';
 import type { Answer } from '../../../src/wire/push-answer.ts';
-import { anIntake, aPush, EXCHANGED } from '../../support/init/parts.ts';
+import { aPush, aPushSelector, EXCHANGED } from '../../support/init/parts.ts';
 import type { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** An answer, and its time. */
@@ -16,9 +16,11 @@ function timed(clock: VirtualClock, answer: Promise<Answer>) {
 test('S21 a push is answered with the result of its exchange, and its target is released unless the login needs it', async () => {
   const refused: Answer = { result: 'login-refused', reason: 'invalid role', tokenUsed: true };
   const answers = [refused, EXCHANGED];
-  const { intake, released } = anIntake({ exchange: async () => answers.shift() ?? refused });
-  assert.deepEqual([await intake.submit(aPush()), released.length], [refused, 1]);
-  assert.deepEqual([await intake.submit(aPush()), released.length], [EXCHANGED, 1]);
+  const { selector, released } = aPushSelector({
+    exchange: async () => answers.shift() ?? refused,
+  });
+  assert.deepEqual([await selector.submit(aPush()), released.length], [refused, 1]);
+  assert.deepEqual([await selector.submit(aPush()), released.length], [EXCHANGED, 1]);
 });
 
 for (const [ttl, at] of [
@@ -26,10 +28,10 @@ for (const [ttl, at] of [
   [60, 20_000],
 ] as const) {
   test(`S25 a push with a TTL of ${ttl} s is answered after ${at} ms at the latest, by the monotonic clock`, async () => {
-    const { intake, clock, released, nextWake } = anIntake({
+    const { selector, clock, released, nextWake } = aPushSelector({
       lookUp: async () => ({ kind: 'failed', reason: 'unreachable' }),
     });
-    const answer = timed(clock, intake.submit(aPush(ttl)));
+    const answer = timed(clock, selector.submit(aPush(ttl)));
     await clock.advanceAsync(60_000);
     assert.deepEqual(answer, { at, result: 'vault-unreachable' });
     assert.deepEqual([released, nextWake()], [[at], undefined]);
@@ -38,26 +40,26 @@ for (const [ttl, at] of [
 
 test('S22 a lookup can take 3 s, but no longer than its push has left', async () => {
   const deadlines: unknown[] = [];
-  const lookUp: IntakeParts['lookUp'] = async (_job, { deadlineMs }) => {
+  const lookUp: PushSelectorParts['lookUp'] = async (_job, { deadlineMs }) => {
     deadlines.push(deadlineMs);
     return { kind: 'gone' };
   };
-  const { intake, clock } = anIntake({ lookUp });
-  void intake.submit(aPush(3.05));
+  const { selector, clock } = aPushSelector({ lookUp });
+  void selector.submit(aPush(3.05));
   await clock.advanceAsync(5_000);
   assert.deepEqual(deadlines, [3_000, 2_950, 2_650, 2_050]);
 });
 
 test('S22 the lookup of a push that has lost is aborted', async () => {
   const signals: (AbortSignal | undefined)[] = [];
-  const lookUp: IntakeParts['lookUp'] = async (_job, { signal }) => {
+  const lookUp: PushSelectorParts['lookUp'] = async (_job, { signal }) => {
     signals.push(signal);
     if (signals.length === 1) await new Promise(() => {});
     return { kind: 'accepted' };
   };
-  const { intake } = anIntake({ lookUp });
-  const first = intake.submit(aPush());
-  assert.equal((await intake.submit(aPush())).result, 'exchanged');
+  const { selector } = aPushSelector({ lookUp });
+  const first = selector.submit(aPush());
+  assert.equal((await selector.submit(aPush())).result, 'exchanged');
   assert.equal((await first).result, 'busy');
   assert.deepEqual(
     signals.map((signal) => signal?.aborted),
@@ -66,31 +68,31 @@ test('S22 the lookup of a push that has lost is aborted', async () => {
 });
 
 test('S20 a push without a usable Vault is refused, and leaves nothing behind', async () => {
-  const { intake, nextWake } = anIntake({
+  const { selector, nextWake } = aPushSelector({
     targetOf() {
       throw new BadPushError('vaultAddr is none');
     },
   });
-  await assert.rejects(intake.submit(aPush()), BadPushError);
+  await assert.rejects(selector.submit(aPush()), BadPushError);
   assert.equal(nextWake(), undefined);
 });
 
 test('S20 a lookup is repeated after an internal error', async () => {
-  const lookUp = mock.fn<IntakeParts['lookUp']>(async () => ({ kind: 'accepted' }));
+  const lookUp = mock.fn<PushSelectorParts['lookUp']>(async () => ({ kind: 'accepted' }));
   lookUp.mock.mockImplementationOnce(() => Promise.reject(new TypeError('lookup')));
-  const { intake, clock } = anIntake({ lookUp });
-  const answer = timed(clock, intake.submit(aPush()));
+  const { selector, clock } = aPushSelector({ lookUp });
+  const answer = timed(clock, selector.submit(aPush()));
   await clock.advanceAsync(1_000);
   assert.deepEqual([answer.result, lookUp.mock.callCount()], ['exchanged', 2]);
 });
 
 test('S28 a push that waits when the container’s time is over is answered with its last failure', async () => {
-  const { intake, clock } = anIntake({
+  const { selector, clock } = aPushSelector({
     until: 5_000,
     lookUp: async () => ({ kind: 'failed', reason: 'the certificate has expired' }),
   });
   const answers: Answer[] = [];
-  void intake.submit(aPush()).then((answer) => answers.push(answer));
+  void selector.submit(aPush()).then((answer) => answers.push(answer));
   await clock.advanceAsync(5_000);
   assert.deepEqual(answers, [
     { result: 'vault-unreachable', reason: 'the certificate has expired', tokenUsed: false },

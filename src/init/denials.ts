@@ -11,7 +11,7 @@ import { allows, type ClientToken, readCapabilities } from '../vault/token.ts';
 import { EndError } from '../wire/termination.ts';
 import type { AccountLogin } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
-import type { NeededRight, TokenState } from './pod-secrets.ts';
+import type { RequiredCapability, TokenState } from './pod-secrets.ts';
 import type { Renewal } from './renewal.ts';
 import { revoke } from './retry.ts';
 import { logInWithAccount } from './service-account.ts';
@@ -23,7 +23,7 @@ const LONGEST_PAUSE_MS = 10 * 60_000;
 
 /** What the comparison of two tokens needs. A sidecar that exits for a push leaves it to its next run. */
 export interface Trial {
-  readonly needs: readonly NeededRight[];
+  readonly needs: readonly RequiredCapability[];
   /** Whether the app holds the old token, or secrets that end with it. */
   readonly isInUse: boolean;
 }
@@ -117,7 +117,7 @@ export async function keepIfBetter(
   pod: OwnPod,
   vault: VaultClient,
   [token, next]: readonly [ClientToken, ClientToken],
-  needs: readonly NeededRight[],
+  needs: readonly RequiredCapability[],
 ): Promise<boolean> {
   const [before, after] = await Promise.all([token, next].map((one) => granted(vault, one, needs)));
   const isBetter =
@@ -135,8 +135,8 @@ export async function keepIfBetter(
 async function granted(
   vault: VaultClient,
   { token }: ClientToken,
-  needs: readonly NeededRight[],
-): Promise<NeededRight[] | undefined> {
+  needs: readonly RequiredCapability[],
+): Promise<RequiredCapability[] | undefined> {
   const paths = needs.map(({ path }) => path);
   const found = await readCapabilities(vault, paths, token).catch(vaultFailure);
   if (!Array.isArray(found)) return found.retryable ? undefined : [];
@@ -146,7 +146,7 @@ async function granted(
 /** Resolves with a better token, if a login is due and gives one. */
 export type TryLogin = (
   token: ClientToken,
-  needs: readonly NeededRight[],
+  needs: readonly RequiredCapability[],
 ) => Promise<ClientToken | undefined>;
 
 export function trialLogins(pod: OwnPod, vault: VaultClient, account: AccountLogin): TryLogin {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { LookUpOutcome } from '../../../src/init/push/intake.ts';
+import type { LookUpOutcome } from '../../../src/init/push/push-selector.ts';
 import type { Answer, Result } from '../../../src/wire/push-answer.ts';
-import { anIntake, aPush } from '../../support/init/parts.ts';
+import { aPush, aPushSelector } from '../../support/init/parts.ts';
 
 const BUDGET_MS = 20_000;
 const ACCEPTED: LookUpOutcome = { kind: 'accepted' };
@@ -12,13 +12,13 @@ const failed = (reason: string): LookUpOutcome => ({ kind: 'failed', reason });
 const answerOf = (result: Result): Answer => ({ result, reason: 'because', tokenUsed: false });
 const REFUSED: LookUpOutcome = { kind: 'refused', answer: answerOf('pin-mismatch') };
 
-/** An intake whose lookups and exchanges the test ends. Every input returns what follows from it, as short texts. */
+/** An selector whose lookups and exchanges the test ends. Every input returns what follows from it, as short texts. */
 function anAdmission() {
   const seen: string[] = [];
   const pending = new Set<number>();
   const lookUps = new Map<number, (outcome: LookUpOutcome) => void>();
   const exchanges = new Map<number, (answer: Answer) => void>();
-  const { intake, clock, released, nextWake } = anIntake({
+  const { selector, clock, released, nextWake } = aPushSelector({
     lookUp({ push }, { signal }) {
       const id = Number(push.role);
       seen.push(`look-up ${id}`);
@@ -47,7 +47,7 @@ function anAdmission() {
     state: { pending, lookUps, exchanges, released },
     push(id: number, budgetMs = BUDGET_MS) {
       pending.add(id);
-      void intake.submit({ ...aPush(budgetMs / 1_000), role: String(id) }).then(({ result }) => {
+      void selector.submit({ ...aPush(budgetMs / 1_000), role: String(id) }).then(({ result }) => {
         pending.delete(id);
         seen.push(`${id}: ${result}`);
       });

@@ -36,7 +36,7 @@ export type Endpoint = (
 ) => HttpReply | Promise<HttpReply>;
 
 /** The init container's HTTPS server, for the controller's pushes and the kubelet's probes. */
-export interface Port extends Disposable {
+export interface Server extends Disposable {
   readonly address: Pick<AddressInfo, 'address' | 'port'>;
   /** A path that ends in `*` also gets the requests for all that begin like it, such as `/livez/*`. */
   serve(path: string, endpoint: Endpoint): void;
@@ -45,14 +45,14 @@ export interface Port extends Disposable {
 }
 
 /** For a container that gets neither pushes nor probes. */
-export const NO_PORT: Port = {
+export const NO_SERVER: Server = {
   address: { address: '', port: 0 },
   serve() {},
   async drained() {},
   [Symbol.dispose]() {},
 };
 
-export interface PortOptions {
+export interface ServerOptions {
   /** Without a host, Node listens on `::` for both families, or on 0.0.0.0 where there is no IPv6. */
   readonly host: string | undefined;
   readonly port: number;
@@ -61,7 +61,7 @@ export interface PortOptions {
 }
 
 /** @throws EndError, if the port is in use, say */
-export async function openPort({ host, port, identity, log }: PortOptions): Promise<Port> {
+export async function startServer({ host, port, identity, log }: ServerOptions): Promise<Server> {
   const { key, certificate: cert } = identity;
   const server = createServer({
     key,

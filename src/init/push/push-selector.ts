@@ -53,7 +53,7 @@ export type LookUpOutcome =
   /** Vault did not answer. */
   | { readonly kind: 'failed'; readonly reason: string };
 
-export interface IntakeParts extends Timing {
+export interface PushSelectorParts extends Timing {
   /** On the clock: no push waits longer for its exchange to begin. */
   readonly until: number;
   readonly log: Logger;
@@ -88,8 +88,8 @@ interface Candidate extends PendingPush {
  * Decides which push is exchanged. Several tokens are looked up in parallel, but only one accepted token is
  * exchanged at a time, and none after the first success.
  */
-export class Intake {
-  readonly #parts: IntakeParts;
+export class PushSelector {
+  readonly #parts: PushSelectorParts;
   /** In the order of their arrival. */
   readonly #candidates = new Set<Candidate>();
   /** The lookups that run, and since when; the oldest first. */
@@ -101,7 +101,7 @@ export class Intake {
   readonly #timeout = Promise.withResolvers<undefined>();
   readonly #cancelTimeout: Cancel;
 
-  constructor(parts: IntakeParts) {
+  constructor(parts: PushSelectorParts) {
     const { clock, log, until } = parts;
     this.#parts = parts;
     this.#cancelTimeout = clock.callAt(until, () => {
@@ -247,7 +247,7 @@ function timeIsUp({ takeSlot, unknown, lastFailure }: Candidate): Answer {
   return refusal('vault-unreachable', 'timed out waiting for an answer');
 }
 
-async function lookUp(parts: IntakeParts, candidate: Candidate): Promise<LookUpOutcome> {
+async function lookUp(parts: PushSelectorParts, candidate: Candidate): Promise<LookUpOutcome> {
   const { clock, log } = parts;
   const { signal } = candidate.dismissal;
   const deadlineMs = Math.max(0, Math.min(LOOK_UP_MS, candidate.deadlineAt - clock.now()));
