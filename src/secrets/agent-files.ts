@@ -13,7 +13,7 @@ export function agentRootOf(annotationsPath: string): string {
  * Whether the files are written as the agent writes them, without links. A sidecar that logs in with an AppRole has
  * always written links, and goes on doing so.
  */
-export function wantsPlainFiles(
+export function usesPlainFiles(
   annotationsPath: string,
   environment: Environment,
   keepRenewing: boolean,
@@ -24,7 +24,7 @@ export function wantsPlainFiles(
 }
 
 /** Reads a template's file, or throws. */
-export function templatesBelow(root: string): (path: string) => string {
+export function templateReader(root: string): (path: string) => string {
   return (path) => decodeUnicode(readFileSync(join(root, path)));
 }
 
@@ -36,7 +36,7 @@ export function templatesBelow(root: string): (path: string) => string {
 export function agentFiles(
   annotations: ReadonlyMap<string, string>,
   readTemplate: (path: string) => string,
-  complain: (origin: string, problem: string) => void,
+  report: (origin: string, problem: string) => void,
 ): SecretFile[] {
   const names = [...annotations].flatMap(([key, value]) =>
     value.trim() === ''
@@ -47,7 +47,7 @@ export function agentFiles(
   for (const name of new Set(names)) {
     const option: Option = (key) => annotations.get(`${key}-${name}`) || undefined;
     const refuse = (key: string, problem: string) =>
-      complain(`the annotation ${key}-${name}`, problem);
+      report(`the annotation ${key}-${name}`, problem);
     const path = pathOf(name, option, annotations);
     if (!path.replace(/^\//, '').split('/').every(isFileName)) {
       refuse('agent-inject-file', 'is not the name of a file in the volume');

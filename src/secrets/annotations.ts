@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
 import { EndError } from '../wire/termination.ts';
-import { agentFiles, agentRootOf, templatesBelow } from './agent-files.ts';
+import { agentFiles, agentRootOf, templateReader } from './agent-files.ts';
 import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
 
 /** Reports a problem with a variable or an annotation. */
-export type Complain = (origin: string, problem: string) => void;
+export type ReportProblem = (origin: string, problem: string) => void;
 
 /** Annotations without their prefix. */
 type Annotations = ReadonlyMap<string, string>;
@@ -17,7 +17,7 @@ type Annotations = ReadonlyMap<string, string>;
 export const KUBELET_ENV_FILE = '.vault-env';
 
 /** The files that the init container writes itself for an annotated pod. */
-export const OWN_FILES = ['vault-token', KUBELET_ENV_FILE];
+export const RESERVED_FILES = ['vault-token', KUBELET_ENV_FILE];
 
 /**
  * What the pod's annotations ask for. The path of a variable is its name.
@@ -26,23 +26,23 @@ export const OWN_FILES = ['vault-token', KUBELET_ENV_FILE];
 export function readAnnotations(
   folder: string,
   environment: Environment,
-  complain: Complain,
+  report: ReportProblem,
 ): Record<'files' | 'variables', readonly SecretFile[]> {
   const ours = annotationsIn(join(folder, 'pod.boostport.com'));
   const agent = annotationsIn(join(folder, 'vault.hashicorp.com'));
   if (ours.size + agent.size === 0 && !environment['TEMPLATES_PATH'])
-    complain('ANNOTATIONS_PATH', 'names a folder without annotations');
+    report('ANNOTATIONS_PATH', 'names a folder without annotations');
   const lines = (name: string): readonly SecretFile[] => {
     const { files, problems } = parseAnnotation(
       name,
       ours.get(name)?.trimStart() ?? '',
       environment,
     );
-    for (const problem of problems) complain(`the annotation ${name}`, problem);
+    for (const problem of problems) report(`the annotation ${name}`, problem);
     return files;
   };
   const variables = lines('vault-env');
-  const ofAgent = agentFiles(agent, templatesBelow(agentRootOf(folder)), complain);
+  const ofAgent = agentFiles(agent, templateReader(agentRootOf(folder)), report);
   return { files: [...lines('vault-secrets'), ...ofAgent], variables };
 }
 
@@ -69,7 +69,7 @@ function parseAnnotation(
   if (unknown === undefined) {
     return isEnv
       ? parseLines(expanded, 'variable', parseVariableLine)
-      : parseSecrets(expanded, '{{', OWN_FILES);
+      : parseSecrets(expanded, '{{', RESERVED_FILES);
   }
   const known = '$(POD_NAME), $(POD_NAMESPACE), $(POD_SERVICE_ACCOUNT), $(POD_IP) or $(HOST_IP)';
   return { files: [], problems: [`has ${sanitize(unknown)}, which is unknown: use ${known}`] };
@@ -79,7 +79,7 @@ function parseAnnotation(
  * A kubelet before 1.35 would start the app with empty variables, and say nothing.
  * @param userAgent of its probe, such as `kube-probe/1.34`
  */
-export function oldKubelet(userAgent: string | undefined): EndError | undefined {
+export function checkKubeletVersion(userAgent: string | undefined): EndError | undefined {
   const minor = Number(/^kube-probe\/1\.(\d{1,2})\b/.exec(userAgent ?? '')?.[1]);
   if (!(minor < 35)) return undefined;
   const problem = `vault-env needs kubelet 1.35, and this node has 1.${minor}`;

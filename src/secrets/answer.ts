@@ -33,7 +33,7 @@ export function kvVersionOf({ request, engine, json }: Exchange): 1 | 2 | undefi
 }
 
 /** An answer without what differs at each reading: its ID, and the `ttl` of a static role. */
-export function valuesOf(answer: SecretAnswer): string {
+export function comparableValues(answer: SecretAnswer): string {
   const { lease_id, data, auth } = answer.json;
   const isRotated = answer.lifetime.kind === 'rotated';
   return JSON.stringify([lease_id, auth, isRotated ? { ...fieldsOf(answer), ttl: 0 } : data]);
@@ -61,5 +61,7 @@ const TTL_ERROR_MS = 5_000;
 export function isRotationPending(held: SecretAnswer, next: SecretAnswer, now: number): boolean {
   const wasDue = held.endsAt - now < TTL_ERROR_MS;
   const isPutOff = next.endsAt - held.endsAt > TTL_ERROR_MS;
-  return isScheduled(next) && wasDue && isPutOff && valuesOf(next) === valuesOf(held);
+  return (
+    isScheduled(next) && wasDue && isPutOff && comparableValues(next) === comparableValues(held)
+  );
 }

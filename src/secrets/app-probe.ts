@@ -6,15 +6,15 @@ import { hostPort } from '../base/ip.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
 import type { PodSecretsParts } from '../init/pod-secrets.ts';
-import type { Complain } from './annotations.ts';
+import type { ReportProblem } from './annotations.ts';
 
 /** A container whose liveness probe the admission policy has sent to the sidecar. */
-export interface Restartable {
+export interface RestartableContainer {
   readonly name: string;
   /** After this many failed probes in a row, the kubelet restarts it. */
   readonly threshold: number;
   /** Without RESTART_PROBES, as in a manifest that an older `inject` has written, the times below are guesses. */
-  readonly isTimed: boolean;
+  readonly hasProbeTimes: boolean;
   readonly periodMs: number;
   readonly timeoutMs: number;
   /** How long the kubelet lets the container shut down. */
@@ -38,7 +38,10 @@ interface OwnProbe {
  * seconds of each container's period, timeout and grace period (`app 10 1 30`), and its headers (`app Host: shop`).
  * APP_START_SECONDS is one number for the whole pod.
  */
-export function parseRestartables(environment: Environment, complain: Complain): Restartable[] {
+export function parseRestartableContainers(
+  environment: Environment,
+  report: ReportProblem,
+): RestartableContainer[] {
   const linesOf = (variable: string) => (environment[variable] ?? '').split('\n').filter(Boolean);
   const details = linesOf('RESTART_PROBES');
   const startSeconds = Number(/^\d+$/.exec(environment['APP_START_SECONDS'] ?? '')?.[0] ?? 0);
@@ -47,7 +50,7 @@ export function parseRestartables(environment: Environment, complain: Complain):
       /^([a-z0-9-]+) (\d+)(?: (HTTPS?|TCP) (\d+)(?: \/?(.*))?)?$/.exec(line) ?? [];
     if (name === undefined || Number(port) > 65_535) {
       const advice = 'check that the container has the port that its liveness probe names';
-      complain('RESTART_CONTAINERS', `has the line ${sanitize(line)}: ${advice}`);
+      report('RESTART_CONTAINERS', `has the line ${sanitize(line)}: ${advice}`);
       return [];
     }
     const own = details.flatMap((one) =>
@@ -63,7 +66,7 @@ export function parseRestartables(environment: Environment, complain: Complain):
     return {
       name,
       threshold: Number(threshold),
-      isTimed: seconds !== undefined,
+      hasProbeTimes: seconds !== undefined,
       periodMs: period * 1_000,
       timeoutMs: timeout * 1_000,
       graceMs: grace * 1_000,
@@ -103,7 +106,7 @@ export type AppProbe = (request: IncomingMessage) => Promise<string | undefined>
  * The sidecar cannot tell the kubelet from a neighbor. So it probes the app at most once in a period, all requests in
  * that period get the same result, and nothing in a request decides how the app is probed.
  */
-export function appProbe(parts: ProbeParts, container: Restartable): AppProbe {
+export function appProbe(parts: ProbeParts, container: RestartableContainer): AppProbe {
   const { name, probe, periodMs } = container;
   let last: { readonly period: number; readonly result: Promise<string | undefined> } | undefined;
   const run = async (own: OwnProbe, request: IncomingMessage) => {
@@ -115,7 +118,7 @@ export function appProbe(parts: ProbeParts, container: Restartable): AppProbe {
   return async (request) => {
     if (probe === undefined) return undefined;
     // Such a probe carries the headers of its request, so its result is good for no other.
-    if (!container.isTimed) return await run(probe, request);
+    if (!container.hasProbeTimes) return await run(probe, request);
     const period = Math.floor(parts.clock.now() / periodMs);
     if (last?.period !== period) last = { period, result: run(probe, request) };
     return await last.result;

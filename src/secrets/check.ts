@@ -1,7 +1,7 @@
 import type { Environment } from '../base/user-text.ts';
-import { planSecrets, requestsOf, wantedBy } from './plan.ts';
-import { didYouMean } from './refusals.ts';
-import { mayLackData, needsArguments, policyLine, type Wanted } from './request.ts';
+import { planSecrets, requestedSecrets, secretsRequestedBy } from './plan.ts';
+import { didYouMean } from './read-errors.ts';
+import { mayNeedDataSegment, needsArguments, policyLine, type RequestedSecret } from './request.ts';
 
 /** `kubernetes-vault-init check`: says which files the pod will have, and which policy they need. Asks no Vault. */
 export function checkSecrets(environment: Environment): { text: string; isGood: boolean } {
@@ -18,13 +18,13 @@ export function checkSecrets(environment: Environment): { text: string; isGood: 
   }
   const width = Math.max(...plan.files.map(({ path }) => path.length));
   const files = plan.files.map((file) => {
-    const sources = new Set(wantedBy(file).map(({ request }) => request.path));
+    const sources = new Set(secretsRequestedBy(file).map(({ request }) => request.path));
     return `  ${file.path.padEnd(width)}  ${[...sources].join(', ')}`.trimEnd();
   });
-  const requests = requestsOf(plan);
+  const requests = requestedSecrets(plan);
   const policy = new Set(requests.map(({ request }) => `  ${policyLine(request)}`));
   const text = ['Files:', ...files, '', "The policy of the pod's AppRole needs:", ...policy];
-  if (requests.some(({ request }) => mayLackData(request))) {
+  if (requests.some(({ request }) => mayNeedDataSegment(request))) {
     text.push('', 'In a policy, KV version 2 paths have data/ after the mount: secret/data/shop.');
   }
   const doubts = requests.flatMap(doubtsAbout);
@@ -43,7 +43,7 @@ function withVariables(environment: Environment): Environment {
 }
 
 /** Guesses from the path alone, which may be wrong, so they do not fail the check. */
-function doubtsAbout({ request }: Wanted): string[] {
+function doubtsAbout({ request }: RequestedSecret): string[] {
   const doubt = needsArguments(request)
     ? 'this path usually takes only writes: add an argument, such as ttl=1h.'
     : didYouMean(request.path).trim();

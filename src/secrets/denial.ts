@@ -1,9 +1,9 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
 import type { Engine } from './engine.ts';
-import { looksLikeKv, mayLackData, policyLine, type SecretRequest } from './request.ts';
+import { looksLikeKv, mayNeedDataSegment, policyLine, type SecretRequest } from './request.ts';
 
-export type Asker = Pick<VaultAccess, 'role' | 'account'>;
+export type LoginInfo = Pick<VaultAccess, 'role' | 'account'>;
 
 /**
  * What to change if the policy denies a request. An Event shows 200 characters, so the likely fix comes first.
@@ -13,7 +13,7 @@ export type Asker = Pick<VaultAccess, 'role' | 'account'>;
 export function explainDenial(
   request: SecretRequest,
   engine: Engine | undefined,
-  { role, account }: Asker,
+  { role, account }: LoginInfo,
 ): string {
   const owner = `the ${account?.gets === 'token' ? 'role' : 'AppRole'} ${role}`;
   const needs = `the policy of ${owner} needs: ${ruleFor(request, engine)}`;
@@ -34,7 +34,7 @@ export function explainDenial(
 }
 
 function ruleFor(request: SecretRequest, engine: Engine | undefined): string {
-  if (engine !== undefined || !mayLackData(request)) return policyLine(request);
+  if (engine !== undefined || !mayNeedDataSegment(request)) return policyLine(request);
   const mount = mountOf(request.path);
   const path = request.path.replace(mount, () => `${mount}data/`);
   return `${policyLine({ ...request, path })}, or without data/ if ${sanitize(mount)} is not KV version 2`;

@@ -13,7 +13,7 @@ export interface Engine {
 }
 
 /** `generic` is the former name of KV. In a namespace, the cubbyhole's type is `ns_cubbyhole`. */
-export const STORE_TYPE = /\bkv|cubbyhole|^generic$/;
+export const KV_ENGINE_TYPE = /\bkv|cubbyhole|^generic$/;
 
 /**
  * @param described the `data` of `NAMESPACE/sys/internal/ui/mounts/REST`
@@ -28,7 +28,7 @@ export function parseEngine(
   if (typeof type !== 'string' || type === '') return undefined;
   // A KV plugin can be registered under any name.
   const { version } = fields(options);
-  const isStore = STORE_TYPE.test(type) || version !== undefined;
+  const isStore = KV_ENGINE_TYPE.test(type) || version !== undefined;
   const mount = typeof path === 'string' ? mountIn(`${rest}/`, path) : undefined;
   return {
     type: type.replace(/^ns_/, ''),
@@ -70,7 +70,7 @@ export function pathsToRead(path: string, engine: Engine | undefined): [string, 
 }
 
 /** Whether a path of KV version 1 would get an answer about something else after an upgrade to version 2. */
-export function isTakenInVersion2(path: string, engine: Engine | undefined): boolean {
+export function isReservedInKvV2(path: string, engine: Engine | undefined): boolean {
   const endpoint = endpointOf(path, engine) ?? '';
   return endpoint === 'config' || endpoint.startsWith('data/') || ABOUT_A_SECRET.test(endpoint);
 }
@@ -79,7 +79,7 @@ export function isTakenInVersion2(path: string, engine: Engine | undefined): boo
 const PAGE = /^(?:(?:show|edit|metadata)\/(?<plain>.+)|kv\/(?<encoded>[^/]+)\/details(?:\/edit)?)$/;
 
 /** The secret that a path probably stands for, if it was copied from Vault's UI or from a policy for listing. */
-export function pathMeant(path: string, engine?: Engine): string | undefined {
+export function suggestPath(path: string, engine?: Engine): string | undefined {
   if (engine !== undefined && engine.kvVersion === undefined) return undefined;
   const written = engine?.mount
     ? path

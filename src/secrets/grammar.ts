@@ -1,7 +1,12 @@
 import { sanitize } from '../base/sanitize.ts';
 import { cleanText, unexpandedVariable } from '../base/user-text.ts';
 import { isAllowedMode } from '../init/variables.ts';
-import { looksLikeKv, requestProblem, type SecretRequest, type Wanted } from './request.ts';
+import {
+  looksLikeKv,
+  type RequestedSecret,
+  requestProblem,
+  type SecretRequest,
+} from './request.ts';
 
 /** One line of `VAULT_SECRETS`: a file, or a folder of files, and what goes into it. */
 export interface SecretFile {
@@ -13,7 +18,7 @@ export interface SecretFile {
 }
 
 /** Fields of one answer from Vault. The file of a missing optional secret is left out. */
-export interface SecretSource extends Wanted {
+export interface SecretSource extends RequestedSecret {
   readonly kind: 'secret';
   /** A field's name, or a JSON pointer if it begins with `/`; undefined for all fields. */
   readonly field: string | undefined;
@@ -28,7 +33,7 @@ export interface ParsedSecrets {
   readonly problems: readonly string[];
 }
 
-export const MOST_LINES = 100;
+export const MAX_LINES = 100;
 /** Files that the init container writes itself. */
 const RESERVED: readonly string[] = [
   'vault-token',
@@ -85,12 +90,12 @@ export function parseLines(
       if (!(error instanceof LineError)) throw error;
       problems.push(`line ${index + 1}: ${error.message}`);
     }
-    if (files.length + problems.length > MOST_LINES) {
-      problems.push(`line ${index + 1}: there are more than ${MOST_LINES} ${noun}s`);
+    if (files.length + problems.length > MAX_LINES) {
+      problems.push(`line ${index + 1}: there are more than ${MAX_LINES} ${noun}s`);
       break;
     }
   }
-  return { files: files.slice(0, MOST_LINES), problems };
+  return { files: files.slice(0, MAX_LINES), problems };
 }
 
 export class LineError extends Error {}

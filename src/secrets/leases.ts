@@ -101,7 +101,7 @@ function saysLeaseIsGone({ kind, detail }: { kind: string; detail: string }): bo
  * For how long a lease can be renewed at most; undefined if Vault does not answer. Vault tells a max TTL only by
  * cutting a renewal short, so this asks for ten years, and then for the usual TTL again.
  */
-export async function longestLeaseMs(
+export async function maxLeaseTtlMs(
   access: VaultAccess,
   answer: SecretAnswer,
 ): Promise<number | undefined> {
@@ -112,7 +112,7 @@ export async function longestLeaseMs(
 }
 
 /** The same for the token, with which all leases end. Infinity if it has no max TTL, or if Vault does not tell. */
-export async function longestTokenMs({ vault, login }: VaultAccess): Promise<number> {
+export async function maxTokenTtlMs({ vault, login }: VaultAccess): Promise<number> {
   const { token, renewable, leaseDurationSeconds } = login;
   if (!renewable) return leaseDurationSeconds * 1_000 || Infinity;
   const found = await unlessVaultFails(lookupSelf(vault, token));

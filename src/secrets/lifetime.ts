@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type Fields, fields, isObject } from '../base/json.ts';
-import { type Engine, endpointOf, STORE_TYPE } from './engine.ts';
+import { type Engine, endpointOf, KV_ENGINE_TYPE } from './engine.ts';
 import type { SecretRequest } from './request.ts';
 
 /**
@@ -57,7 +57,7 @@ function isStored({ request, engine, json }: Exchange): boolean {
   if (engine !== undefined) return engine.kvVersion !== undefined;
   // Newer versions of HashiCorp's Vault name the type in most answers.
   const { mount_type: type, lease_duration: duration } = json;
-  if (typeof type === 'string' && STORE_TYPE.test(type)) return true;
+  if (typeof type === 'string' && KV_ENGINE_TYPE.test(type)) return true;
   // A duration without a lease marks KV version 1.
   return request.args === undefined && (Boolean(duration) || request.path.startsWith('cubbyhole/'));
 }

@@ -5,8 +5,8 @@ import { KUBELET_ENV_FILE } from './annotations.ts';
 import { fieldsOf, type SecretAnswer } from './answer.ts';
 import type { SecretSource } from './grammar.ts';
 import type { PlannedFile, SecretPlan } from './plan.ts';
+import { didYouMean } from './read-errors.ts';
 import type { SecretReader } from './reader.ts';
-import { didYouMean } from './refusals.ts';
 import {
   kubeletLine,
   MissingFieldError,
@@ -14,11 +14,11 @@ import {
   renderSecret,
   UnusableSecretError,
 } from './render.ts';
-import { keyOf, type SecretRequest, type Wanted } from './request.ts';
+import { type RequestedSecret, requestKey, type SecretRequest } from './request.ts';
 import { renderTemplate, TemplateError } from './template/template.ts';
 
 /** A secret that went into an output. */
-export interface OutputSource extends Wanted {
+export interface OutputSource extends RequestedSecret {
   /** Undefined for an optional secret that does not exist. */
   readonly answer: SecretAnswer | undefined;
 }
@@ -75,10 +75,10 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
     const { name, isVariable } = planned;
     const sources = new Map<string, OutputSource>();
     const read = async (request: SecretRequest, optional: boolean) => {
-      const key = keyOf(request);
+      const key = requestKey(request);
       // A template can ask for more, by what is in another secret, and annotations can change between two runs.
       if (optional ? !reader.answers.has(key) : reader.answers.get(key) === undefined) {
-        await reader.gather([{ request, optional }], deadlineAt);
+        await reader.readAll([{ request, optional }], deadlineAt);
       }
       const answer = answers.get(key) ?? reader.answers.get(key);
       answers.set(key, answer);

@@ -5,9 +5,14 @@ import { sanitize } from '../base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../base/user-text.ts';
 import { hasSidecar, type Settings } from '../init/settings.ts';
 import { EnvironmentReader, type Problem, parseTimeout } from '../init/variables.ts';
-import { agentRootOf, wantsPlainFiles } from './agent-files.ts';
-import { type Complain, KUBELET_ENV_FILE, OWN_FILES, readAnnotations } from './annotations.ts';
-import { parseRestartables, type Restartable } from './app-probe.ts';
+import { agentRootOf, usesPlainFiles } from './agent-files.ts';
+import {
+  KUBELET_ENV_FILE,
+  RESERVED_FILES,
+  type ReportProblem,
+  readAnnotations,
+} from './annotations.ts';
+import { parseRestartableContainers, type RestartableContainer } from './app-probe.ts';
 import {
   fileProblem,
   overlap,
@@ -15,7 +20,7 @@ import {
   type SecretFile,
   type SecretSource,
 } from './grammar.ts';
-import { mergeWanted, type Wanted } from './request.ts';
+import { mergeRequested, type RequestedSecret } from './request.ts';
 import type { Delimiters } from './template/scan.ts';
 import { parseTemplate, type Template } from './template/template.ts';
 
@@ -34,7 +39,7 @@ export interface SecretPlan {
   /** Notified of each change of the files. */
   readonly notifyUrl: URL | undefined;
   /** Restarted after each change. */
-  readonly restartables: readonly Restartable[];
+  readonly restartableContainers: readonly RestartableContainer[];
   /** If there are any, the plan must not be used. */
   readonly problems: readonly Problem[];
 }
@@ -48,26 +53,26 @@ type PlanSettings = Pick<
 /** Reads the variables about secrets, and the templates, and reports all problems at once. */
 export function planSecrets(environment: Environment, settings: PlanSettings): SecretPlan {
   const problems: Problem[] = [];
-  const complain: Complain = (variable, problem) => void problems.push({ variable, problem });
+  const report: ReportProblem = (variable, problem) => void problems.push({ variable, problem });
   const reader = new EnvironmentReader(environment);
   const annotations = reader.text('ANNOTATIONS_PATH');
-  const files = planFiles(annotations, environment, reader, complain);
+  const files = planFiles(annotations, environment, reader, report);
   const isEmpty = !annotations && files.length + problems.length === 0;
-  if (isEmpty) complain('VAULT_SECRETS', 'names no file');
+  if (isEmpty) report('VAULT_SECRETS', 'names no file');
   if (settings.mode !== 'token') {
-    complain('RETRIEVE_TOKEN', 'is false, but reading secrets requires a token');
+    report('RETRIEVE_TOKEN', 'is false, but reading secrets requires a token');
   }
   const clash = files.find(
     ({ path }) => join(settings.credentialsPath, path) === settings.tokenFile,
   );
-  if (clash !== undefined) complain('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
+  if (clash !== undefined) report('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
   // The settings have its value. Only a pod with secrets has ever been refused for a wrong one.
   reader.parsed('SECRETS_REFRESH', parseTimeout);
-  const isPlain = annotations && wantsPlainFiles(annotations, environment, hasSidecar(settings));
+  const isPlain = annotations && usesPlainFiles(annotations, environment, hasSidecar(settings));
   const notifyUrl = reader.parsed('NOTIFY_URL', ownUrl);
-  const restartables = parseRestartables(environment, complain);
+  const restartableContainers = parseRestartableContainers(environment, report);
   const refuse = (variables: readonly string[], but: string) => {
-    for (const one of variables) if (reader.content(one)) complain(one, `is set, but ${but}`);
+    for (const one of variables) if (reader.content(one)) report(one, `is set, but ${but}`);
   };
   // The chart gives SECRETS_REFRESH to all annotated pods, with or without a sidecar.
   if (annotations !== undefined) {
@@ -80,7 +85,7 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
     files,
     agentRoot: isPlain ? agentRootOf(annotations) : undefined,
     notifyUrl,
-    restartables,
+    restartableContainers,
     problems: [...problems, ...reader.problems],
   };
 }
@@ -99,21 +104,25 @@ function planFiles(
   annotations: string | undefined,
   environment: Environment,
   reader: EnvironmentReader,
-  complain: Complain,
+  report: ReportProblem,
 ): PlannedFile[] {
   const delimiters = reader.text('TEMPLATE_DELIMITERS') ?? '{{ }}';
   const [left = '', right = '', ...rest] = delimiters.split(/\s+/);
   if (right === '' || rest.length > 0) {
-    complain('TEMPLATE_DELIMITERS', 'is not two strings with a space between them, such as [[ ]]');
+    report('TEMPLATE_DELIMITERS', 'is not two strings with a space between them, such as [[ ]]');
     return [];
   }
   const planned = annotations
-    ? planAnnotated(annotations, environment, complain)
-    : planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, complain);
+    ? planAnnotated(annotations, environment, report)
+    : planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, report);
   const [lines, templates, reserved] = annotations
-    ? (['vault-secrets', 'TEMPLATES_PATH (the ConfigMap of vault-templates)', OWN_FILES] as const)
+    ? ([
+        'vault-secrets',
+        'TEMPLATES_PATH (the ConfigMap of vault-templates)',
+        RESERVED_FILES,
+      ] as const)
     : (['VAULT_SECRETS', 'TEMPLATES_PATH'] as const);
-  const inFolder = (problem: string) => complain(templates, problem);
+  const inFolder = (problem: string) => report(templates, problem);
   const folder = reader.text('TEMPLATES_PATH');
   const ifEmpty = annotations
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
@@ -127,19 +136,18 @@ function planFiles(
   return planned;
 }
 
-function planLines(text: string, delimiters: Delimiters, complain: Complain): PlannedFile[] {
+function planLines(text: string, delimiters: Delimiters, report: ReportProblem): PlannedFile[] {
   const { files, problems } = parseSecrets(text, delimiters.left);
-  for (const problem of problems) complain('VAULT_SECRETS', problem);
+  for (const problem of problems) report('VAULT_SECRETS', problem);
   // In VAULT_SECRETS, a template has a single line, which has another number there.
-  const inLine = (mistake: string) =>
-    complain('VAULT_SECRETS', mistake.replace(': line 1, ', ': '));
+  const inLine = (mistake: string) => report('VAULT_SECRETS', mistake.replace(': line 1, ', ': '));
   return files.flatMap((file) => planFile(file, inLine, delimiters));
 }
 
 /** A variable is planned like a file of its name. All of them together make the kubelet's file. */
-function planAnnotated(folder: string, environment: Environment, complain: Complain) {
-  const refuse = (mistake: string) => complain('the template', `for ${mistake}`);
-  const annotated = readAnnotations(folder, environment, complain);
+function planAnnotated(folder: string, environment: Environment, report: ReportProblem) {
+  const refuse = (mistake: string) => report('the template', `for ${mistake}`);
+  const annotated = readAnnotations(folder, environment, report);
   const files = annotated.files.flatMap((file) => planFile(file, refuse));
   const variables = annotated.variables.flatMap((file) => planFile(file, refuse));
   const source = { kind: 'variables', variables } as const;
@@ -176,13 +184,13 @@ function templatesIn(folder: string, refuse: Refuse, ifEmpty: string): SecretFil
 }
 
 /** What a file needs whatever the secrets contain. */
-export function wantedBy({ source }: PlannedFile): Wanted[] {
+export function secretsRequestedBy({ source }: PlannedFile): RequestedSecret[] {
   if (source.kind === 'secret') return [source];
-  if (source.kind === 'variables') return source.variables.flatMap(wantedBy);
+  if (source.kind === 'variables') return source.variables.flatMap(secretsRequestedBy);
   return source.template.requests.map((request) => ({ request, optional: false }));
 }
 
 /** Every request of the plan, once. */
-export function requestsOf({ files }: SecretPlan): Wanted[] {
-  return [...mergeWanted(files.flatMap(wantedBy)).values()];
+export function requestedSecrets({ files }: SecretPlan): RequestedSecret[] {
+  return [...mergeRequested(files.flatMap(secretsRequestedBy)).values()];
 }

@@ -8,14 +8,14 @@ import type { RetryParts } from '../init/retry.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
 import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
-import { type Engine, isTakenInVersion2, pathsToRead } from './engine.ts';
+import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
 import { Mounts } from './mounts.ts';
-import { didYouMean, EngineChangedError, explainRefusal, wrongEngine } from './refusals.ts';
+import { didYouMean, EngineChangedError, engineMismatch, explainReadError } from './read-errors.ts';
 import {
-  keyOf,
   looksLikeAction,
+  type RequestedSecret,
+  requestKey,
   type SecretRequest,
-  type Wanted,
   WOULD_OVERWRITE,
 } from './request.ts';
 import { SecretSender } from './sender.ts';
@@ -46,12 +46,12 @@ export class SecretReader {
    * @param deadlineAt until then, requests are repeated while Vault is unavailable; without it, they are sent once
    * @throws EndError if one of them cannot be read
    */
-  async gather(all: readonly Wanted[], deadlineAt?: number): Promise<void> {
+  async readAll(all: readonly RequestedSecret[], deadlineAt?: number): Promise<void> {
     const errors: EndError[] = [];
-    const add = async (wanted: Wanted) => {
+    const add = async (wanted: RequestedSecret) => {
       try {
         const answer = await this.#readWithRetries(wanted, deadlineAt, () => errors.length > 0);
-        this.answers.set(keyOf(wanted.request), answer);
+        this.answers.set(requestKey(wanted.request), answer);
       } catch (error) {
         if (!(error instanceof EndError)) throw error;
         errors.push(error);
@@ -65,7 +65,11 @@ export class SecretReader {
   }
 
   /** Repeats a request while Vault is unavailable, and for a moment while it refuses. */
-  async #readWithRetries(wanted: Wanted, deadlineAt: number | undefined, isGivenUp: () => boolean) {
+  async #readWithRetries(
+    wanted: RequestedSecret,
+    deadlineAt: number | undefined,
+    isGivenUp: () => boolean,
+  ) {
     const { clock, random, log } = this.#parts;
     const { token, uses } = this.access.login;
     let refusedUntil = Number.POSITIVE_INFINITY;
@@ -102,7 +106,7 @@ export class SecretReader {
       const path = sanitize(request.path);
       return new EndError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);
     }
-    return explainRefusal(error, request, this.#mounts.known(request.path), this.access);
+    return explainReadError(error, request, this.#mounts.known(request.path), this.access);
   }
 
   /**
@@ -110,9 +114,9 @@ export class SecretReader {
    * @returns undefined if there is no such secret, and it is optional
    * @throws VaultError, or EndError, which can be an EngineChangedError
    */
-  async read(wanted: Wanted, withinMs?: number): Promise<SecretAnswer | undefined> {
+  async read(wanted: RequestedSecret, withinMs?: number): Promise<SecretAnswer | undefined> {
     const { request, optional } = wanted;
-    const held = this.answers.get(keyOf(request));
+    const held = this.answers.get(requestKey(request));
     const attempt =
       request.args === undefined
         ? this.#read(wanted, held, withinMs)
@@ -120,7 +124,7 @@ export class SecretReader {
     const result = await attempt.catch(vaultFailure);
     if (!isVaultError(result)) return this.#asSuccessor(result, held);
     const engine = this.#mounts.known(request.path);
-    const wrong = wrongEngine(result);
+    const wrong = engineMismatch(result);
     if (wrong !== undefined && (held ?? engine) !== undefined) {
       throw new EngineChangedError(request.path, wrong.change);
     }
@@ -136,7 +140,7 @@ export class SecretReader {
   }
 
   /** Whether the token has no right at all in the engine of this path. */
-  isEngineHidden(path: string): Promise<boolean> {
+  isMountDenied(path: string): Promise<boolean> {
     return this.#mounts.isHidden(path);
   }
 
@@ -148,7 +152,7 @@ export class SecretReader {
   }
 
   async #read(
-    wanted: Wanted,
+    wanted: RequestedSecret,
     held: SecretAnswer | undefined,
     withinMs: number | undefined,
   ): Promise<SecretAnswer> {
@@ -162,7 +166,7 @@ export class SecretReader {
     if (isVaultError(result) && !isAbsent(result)) throw result;
     // After an upgrade of KV, most paths are refused, but a few get an answer about something else.
     const isDoubtful =
-      held !== undefined && assumed?.kvVersion === 1 && isTakenInVersion2(path, assumed);
+      held !== undefined && assumed?.kvVersion === 1 && isReservedInKvV2(path, assumed);
     const asked =
       isVaultError(result) || isDoubtful
         ? this.#mounts.lookUp(path)
@@ -175,7 +179,7 @@ export class SecretReader {
 
   /** The answer from the first of the paths that a request can stand for. */
   async #readFirst(
-    { request, optional }: Wanted,
+    { request, optional }: RequestedSecret,
     engine: Engine | undefined,
     withinMs: number | undefined,
   ): Promise<SecretAnswer> {
@@ -218,7 +222,7 @@ function isAbsent({ kind }: VaultError): boolean {
 
 /** A line follows an upgrade of KV. A template cannot: its `.Data.key` is `.Data.data.key` afterwards. */
 function requireSameMeaning(
-  { request: { path }, inTemplate }: Wanted,
+  { request: { path }, inTemplate }: RequestedSecret,
   held: SecretAnswer,
   engine: Engine | undefined,
 ): void {
@@ -230,10 +234,10 @@ function requireSameMeaning(
     throw new EngineChangedError(path, 'was replaced by another kind');
   }
   // `config` stays a secret, because `data/` is added to it.
-  const isMisread = isTakenInVersion2(path, engine) && pathsToRead(path, engine)[0] === path;
+  const isMisread = isReservedInKvV2(path, engine) && pathsToRead(path, engine)[0] === path;
   if (inTemplate || isMisread) throw new EngineChangedError(path, 'was upgraded to KV version 2');
 }
 
-function makesLease({ request }: Wanted): boolean {
+function makesLease({ request }: RequestedSecret): boolean {
   return request.args !== undefined || looksLikeAction(request.path);
 }

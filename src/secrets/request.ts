@@ -9,7 +9,7 @@ export interface SecretRequest {
   readonly args: Readonly<Record<string, string>> | undefined;
 }
 
-export interface Wanted {
+export interface RequestedSecret {
   readonly request: SecretRequest;
   /** Whether the secret may be missing. */
   readonly optional: boolean;
@@ -17,16 +17,16 @@ export interface Wanted {
   readonly inTemplate?: boolean | undefined;
 }
 
-export function keyOf({ path, query, args }: SecretRequest): string {
+export function requestKey({ path, query, args }: SecretRequest): string {
   const sorted = args && Object.entries(args).sort(([a], [b]) => (a < b ? -1 : 1));
   return JSON.stringify([path, query, sorted]);
 }
 
 /** Every request once, by its `keyOf`. A secret that one file needs is not optional for the others. */
-export function mergeWanted(all: readonly Wanted[]): Map<string, Wanted> {
-  const merged = new Map<string, Wanted>();
+export function mergeRequested(all: readonly RequestedSecret[]): Map<string, RequestedSecret> {
+  const merged = new Map<string, RequestedSecret>();
   for (const { request, optional, inTemplate } of all) {
-    const key = keyOf(request);
+    const key = requestKey(request);
     const known = merged.get(key);
     merged.set(key, {
       request: known?.request ?? request,
@@ -49,7 +49,7 @@ export function looksLikeKv(path: string): boolean {
 }
 
 /** Whether a policy may need the path with `data/` in it. Only Vault knows which mounts are of KV version 2. */
-export function mayLackData({ path, args }: SecretRequest): boolean {
+export function mayNeedDataSegment({ path, args }: SecretRequest): boolean {
   return args === undefined && !/\/(?:data|creds|static-creds?)\//.test(path);
 }
 

@@ -5,7 +5,12 @@ import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
 import type { NoticedProblem } from '../init/problems.ts';
 import type { RetryParts } from '../init/retry.ts';
-import { type AppProbe, appProbe, type ProbeParts, type Restartable } from './app-probe.ts';
+import {
+  type AppProbe,
+  appProbe,
+  type ProbeParts,
+  type RestartableContainer,
+} from './app-probe.ts';
 
 /** The replicas of an app should not be down together, so each restarts at a random time within a spread. */
 const SHORTEST_SPREAD_MS = 60_000;
@@ -29,7 +34,7 @@ interface PendingRestart {
   readonly changes: Map<string, number>;
 }
 
-interface AppContainer extends Restartable {
+interface AppContainer extends RestartableContainer {
   readonly probeApp: AppProbe;
   /** Set while it runs with old secrets, and its probes have not begun to fail. */
   stale?: PendingRestart | undefined;
@@ -48,7 +53,11 @@ export class Restarts {
   readonly #underWay = new Map<AppContainer, NoticedProblem[]>();
 
   /** @param folder gets a marker for each stale container, so that a restart of the sidecar forgets none */
-  constructor(parts: RetryParts & ProbeParts, containers: readonly Restartable[], folder: string) {
+  constructor(
+    parts: RetryParts & ProbeParts,
+    containers: readonly RestartableContainer[],
+    folder: string,
+  ) {
     this.#parts = parts;
     this.#containers = containers.map((one) => {
       return {
@@ -119,7 +128,7 @@ export class Restarts {
     // let it begin when it is due anyway.
     if (container.stale !== undefined && now >= container.stale.dueAt)
       this.#beginFailing(container);
-    const fails = container.isTimed ? now < container.failsUntil : container.failuresLeft > 0;
+    const fails = container.hasProbeTimes ? now < container.failsUntil : container.failuresLeft > 0;
     container.failuresLeft -= 1;
     return fails ? 'a secret has changed' : await container.probeApp(request);
   }
@@ -157,7 +166,10 @@ export class Restarts {
 }
 
 /** The time over which the replicas' restarts begin, and after which an unfinished one gets a warning. */
-function spreadOf(container: Restartable, hasEnd: boolean): { spreadMs: number; limitMs: number } {
+function spreadOf(
+  container: RestartableContainer,
+  hasEnd: boolean,
+): { spreadMs: number; limitMs: number } {
   const fittingMs = Math.max(SHORTEST_SPREAD_MS, SPREAD_PER_START * container.startMs);
   const wholeMs = hasEnd ? fittingMs : Math.min(fittingMs, LONGEST_OUTDATED_SPREAD_MS);
   const limitMs = hasEnd ? wholeMs + AFTER_SPREAD_MS : OUTDATED_MS;
@@ -168,7 +180,7 @@ function spreadOf(container: Restartable, hasEnd: boolean): { spreadMs: number; 
 }
 
 /** Long enough for `threshold` probes whenever they begin, and too short to restart the new container again. */
-function failingMs({ threshold, periodMs }: Restartable): number {
+function failingMs({ threshold, periodMs }: RestartableContainer): number {
   return (threshold + 0.5) * periodMs;
 }
 

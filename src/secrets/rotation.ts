@@ -11,11 +11,10 @@ import type { NoticedProblem } from '../init/problems.ts';
 import { expiresSoon } from '../wire/expiry.ts';
 import { EndError } from '../wire/termination.ts';
 import type { SecretAnswer } from './answer.ts';
+import { AppVariables, emptyVariables, type ReplacedValue } from './app-variables.ts';
 import { ROTATION_GRACE_MS } from './due-time.ts';
 import { pathsToRead } from './engine.ts';
 import { writeFiles } from './file-set.ts';
-import { emptyVariables, type FormerValue, HeldVariables } from './held-variables.ts';
-import { KeptSecret, problemReasonOf } from './keep-secret.ts';
 import { isRevocable } from './leases.ts';
 import { Notifier } from './notifier.ts';
 import {
@@ -28,14 +27,15 @@ import {
   type OutputParts,
   renderOutputs,
 } from './outputs.ts';
-import { keyOf, mergeWanted, type Wanted } from './request.ts';
+import { problemReasonOf, SecretRefresher } from './refresher.ts';
+import { mergeRequested, type RequestedSecret, requestKey } from './request.ts';
 import type { Restarts } from './restarts.ts';
-import type { SecretsFile, SecretsState } from './saved-secrets.ts';
+import type { SecretsState, SecretsStore } from './saved-secrets.ts';
 
 interface RotationParts extends PodSecretsParts, OutputParts {
   readonly restarts: Restarts;
   readonly renewal: TokenState;
-  readonly file: SecretsFile;
+  readonly file: SecretsStore;
   /** Aborts when the sidecar stops. */
   readonly signal: AbortSignal;
 }
@@ -60,10 +60,10 @@ export class Rotation implements SecretRotation {
   readonly #inherited: WeakSet<SecretAnswer>;
   readonly #revoked = new WeakSet<SecretAnswer>();
   readonly #reportedExpired = new WeakSet<SecretAnswer>();
-  readonly #variables: HeldVariables;
+  readonly #variables: AppVariables;
   readonly #notifier: Notifier | undefined;
   /** By the `keyOf` their request. */
-  readonly #kept = new Map<string, { secret: KeptSecret; stop: AbortController }>();
+  readonly #kept = new Map<string, { secret: SecretRefresher; stop: AbortController }>();
   /** What is in the volume. */
   #outputs: readonly Output[];
   /** Why outputs do not have their latest values. */
@@ -75,7 +75,7 @@ export class Rotation implements SecretRotation {
     const { plan, reader, signal } = parts;
     this.#parts = parts;
     this.#inherited = restored.inherited;
-    this.#variables = new HeldVariables(parts, restored.formerValues);
+    this.#variables = new AppVariables(parts, restored.formerValues);
     this.#notifier = plan.notifyUrl && new Notifier(parts, plan.notifyUrl);
     this.#outputs = restored.outputs;
     // Each secret waits on the signal, and Node warns of a leak from 11 on.
@@ -85,14 +85,14 @@ export class Rotation implements SecretRotation {
     this.#adopt(rendered, outputs, restored.outputs.length > 0);
     this.#notify(changed ? outputs.map(({ name }) => name) : restored.untold);
     if (rendered.some(({ error }) => error)) this.#start(this.#writeUntilDone());
-    if (plan.restartables.length === 0)
+    if (plan.restartableContainers.length === 0)
       this.#start(this.#variables.foresee(reader.access, outputs));
   }
 
   problems(): NoticedProblem[] {
     const ofOutputs = this.#outputs.flatMap(({ name, sources }) =>
       sources.flatMap(({ request, answer }) => [
-        ...(this.#kept.get(keyOf(request))?.secret.problems(name) ?? []),
+        ...(this.#kept.get(requestKey(request))?.secret.problems(name) ?? []),
         ...(answer === undefined ? [] : [this.#endAsProblem(name, answer)]),
       ]),
     );
@@ -201,7 +201,7 @@ export class Rotation implements SecretRotation {
   }
 
   /** The values in the volume that differ from these outputs, and when they stop working. */
-  #valuesReplacedBy(outputs: readonly Output[]): (FormerValue & Pick<Output, 'isVariable'>)[] {
+  #valuesReplacedBy(outputs: readonly Output[]): (ReplacedValue & Pick<Output, 'isVariable'>)[] {
     const replacedAt = this.#parts.clock.now();
     return outputs.flatMap((output) => {
       const old = findOutput(this.#outputs, output);
@@ -226,7 +226,7 @@ export class Rotation implements SecretRotation {
   #adopt(rendered: readonly Output[], outputs: readonly Output[], isRestored: boolean): void {
     const { plan, renewal } = this.#parts;
     const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
-    if (plan.restartables.length === 0) this.#variables.noteReplaced(variables);
+    if (plan.restartableContainers.length === 0) this.#variables.noteReplaced(variables);
     this.#outputs = outputs;
     this.#noteUnwritten(rendered);
     this.#keepExactly(
@@ -260,9 +260,9 @@ export class Rotation implements SecretRotation {
   }
 
   /** Keeps these secrets fresh, and no others. */
-  #keepExactly(sources: readonly Wanted[], isRestored: boolean): void {
+  #keepExactly(sources: readonly RequestedSecret[], isRestored: boolean): void {
     const { reader } = this.#parts;
-    const byKey = mergeWanted(sources);
+    const byKey = mergeRequested(sources);
     for (const [key, { stop }] of this.#kept) {
       if (byKey.has(key)) continue;
       stop.abort();
@@ -276,7 +276,7 @@ export class Rotation implements SecretRotation {
     }
   }
 
-  #keep(key: string, wanted: Wanted, isRestored: boolean): void {
+  #keep(key: string, wanted: RequestedSecret, isRestored: boolean): void {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#parts.signal]);
     const onAnswer = (hasChanged: boolean) => {
@@ -286,7 +286,7 @@ export class Rotation implements SecretRotation {
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
     const [revoked, inherited] = [this.#revoked, this.#inherited];
     const parts = { ...this.#parts, revoked, inherited, isInUse, onAnswer };
-    const secret = new KeptSecret(parts, wanted, signal);
+    const secret = new SecretRefresher(parts, wanted, signal);
     this.#kept.set(key, { secret, stop });
     this.#start(secret.run(isRestored), signal);
   }

@@ -4,16 +4,16 @@ import type { Secret } from '../base/secret.ts';
 import type { PodSecretsParts } from '../init/pod-secrets.ts';
 import { fromUnixTime, stateFile, toUnixTime } from '../init/state-file.ts';
 import { keepDigits, type SecretAnswer } from './answer.ts';
-import type { FormerValue } from './held-variables.ts';
+import type { ReplacedValue } from './app-variables.ts';
 import { answersIn, type Output } from './outputs.ts';
-import type { Wanted } from './request.ts';
+import type { RequestedSecret } from './request.ts';
 
 /** What a restarted sidecar needs to go on where its last run ended. */
 export interface SecretsState {
   /** The reader's answers, some of which may not have fit into an output. */
   readonly latest: ReadonlyMap<string, SecretAnswer | undefined>;
   readonly outputs: readonly Output[];
-  readonly formerValues: readonly FormerValue[];
+  readonly formerValues: readonly ReplacedValue[];
   /** The files whose change the app has not confirmed at NOTIFY_URL. */
   readonly untold: readonly string[];
   /** The leases that end with the token of an earlier run. */
@@ -28,14 +28,14 @@ interface SavedState {
   readonly latest: readonly { readonly key: string; readonly answer: number | undefined }[];
   readonly outputs: readonly (Pick<Output, 'name' | 'isVariable'> & {
     readonly files: readonly { path: string; mode: number | undefined; base64: string }[];
-    readonly sources: readonly (Wanted & { readonly answer: number | undefined })[];
+    readonly sources: readonly (RequestedSecret & { readonly answer: number | undefined })[];
   })[];
-  readonly formerValues: readonly FormerValue[];
+  readonly formerValues: readonly ReplacedValue[];
   readonly untold: readonly string[];
 }
 
 /** Takes the secrets from one run of the sidecar to the next, and within a run from one token to the next. */
-export interface SecretsFile {
+export interface SecretsStore {
   /**
    * An empty state before the app has started, and after a restart without STATE_PATH.
    * @param token that reads the secrets from now on
@@ -44,7 +44,7 @@ export interface SecretsFile {
   save(state: SecretsState, token: Secret, tokenEndsAt: number): void;
 }
 
-export function secretsFile(parts: PodSecretsParts): SecretsFile {
+export function secretsStore(parts: PodSecretsParts): SecretsStore {
   const { clock, settings } = parts;
   const file = stateFile(parts, 'secrets.json');
   const hashOf = (token: Secret) => createHash('sha256').update(token.reveal()).digest('hex');

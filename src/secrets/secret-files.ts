@@ -7,35 +7,35 @@ import type {
 } from '../init/pod-secrets.ts';
 import { hasSidecar } from '../init/settings.ts';
 import type { Problem } from '../init/variables.ts';
-import { KUBELET_ENV_FILE, oldKubelet } from './annotations.ts';
+import { checkKubeletVersion, KUBELET_ENV_FILE } from './annotations.ts';
+import { emptyVariables } from './app-variables.ts';
 import { removeLeftovers, writeFiles } from './file-set.ts';
-import { emptyVariables } from './held-variables.ts';
 import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './outputs.ts';
-import { planSecrets, requestsOf, type SecretPlan } from './plan.ts';
+import { planSecrets, requestedSecrets, type SecretPlan } from './plan.ts';
 import { SecretReader } from './reader.ts';
 import { reportVersions } from './report-versions.ts';
 import { Restarts } from './restarts.ts';
 import { Rotation } from './rotation.ts';
-import { type SecretsFile, secretsFile } from './saved-secrets.ts';
+import { type SecretsStore, secretsStore } from './saved-secrets.ts';
 
 /** Reads which files the pod asks for in its variables and annotations, and reports all problems at once. */
 export function planPodSecrets(parts: PodSecretsParts): PodSecrets | readonly Problem[] {
   const plan = planSecrets(parts.environment, parts.settings);
   if (plan.problems.length > 0) return plan.problems;
-  const restarts = new Restarts(parts, plan.restartables, parts.settings.credentialsPath);
+  const restarts = new Restarts(parts, plan.restartableContainers, parts.settings.credentialsPath);
   const hasVariables = plan.files.some(({ path }) => path === KUBELET_ENV_FILE);
-  const all = { ...parts, plan, restarts, file: secretsFile(parts) };
+  const all = { ...parts, plan, restarts, file: secretsStore(parts) };
   return {
     write: (access, deadlineAt) => writeSecrets(all, access, deadlineAt),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
-    kubeletProblem: (userAgent) => (hasVariables ? oldKubelet(userAgent) : undefined),
+    kubeletProblem: (userAgent) => (hasVariables ? checkKubeletVersion(userAgent) : undefined),
   };
 }
 
 interface WriteParts extends PodSecretsParts {
   readonly plan: SecretPlan;
   readonly restarts: Restarts;
-  readonly file: SecretsFile;
+  readonly file: SecretsStore;
 }
 
 /**
@@ -54,7 +54,7 @@ async function writeSecrets(
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 
   const isFirstRun = restored.outputs.length === 0;
-  if (isFirstRun) await reader.gather(requestsOf(plan), deadlineAt);
+  if (isFirstRun) await reader.readAll(requestedSecrets(plan), deadlineAt);
   const rendered = await renderOutputs({ ...parts, reader }, isFirstRun ? deadlineAt : undefined);
   const outputs = keepLastValues(rendered, restored.outputs);
 

@@ -1,4 +1,4 @@
-import { LineError, MOST_LINES, parseLine, type SecretFile } from './grammar.ts';
+import { LineError, MAX_LINES, parseLine, type SecretFile } from './grammar.ts';
 
 const NAME = String.raw`[A-Za-z_][\w.-]*`;
 /** The admission policy takes the names of the app's variables from each line in the same way. */
@@ -21,7 +21,7 @@ export function parseVariableLine(line: string): SecretFile[] {
   const [, list, rest] = LINE.exec(line) ?? [];
   if (list === undefined) throw new LineError(WANTS_ALL.test(line) ? NAME_EACH : WRITE_VARIABLE);
   // One name too many is enough for the refusal.
-  const names = list.split(/[ \t,]+/, MOST_LINES + 1);
+  const names = list.split(/[ \t,]+/, MAX_LINES + 1);
   const isList = names.length > 1;
   return names.map((name) => {
     const variable = parseLine(name + rest, '{{', [], isList ? name : undefined);

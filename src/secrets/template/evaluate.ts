@@ -1,5 +1,5 @@
 import { print } from './format.ts';
-import { functions, LONGEST, loop, requireShort } from './functions.ts';
+import { checkLength, functions, loop, MAX_STRING_LENGTH } from './functions.ts';
 import type { Block, Command, Node, Operand, Pipe } from './parse.ts';
 import {
   inCall,
@@ -60,7 +60,7 @@ class Evaluation {
 
   #write(text: string, at?: number): void {
     this.output += text;
-    if (this.output.length > LONGEST)
+    if (this.output.length > MAX_STRING_LENGTH)
       throw new TemplateProblem('the file would be larger than 1 MiB', at);
   }
 
@@ -128,9 +128,9 @@ class Evaluation {
     const call = functions.get(name) ?? ((...args) => this.#ask(name, args));
     const result = inCall(name, at, () => {
       // Before and after, so that no call can take much memory.
-      requireShort(values);
+      checkLength(values);
       const returned = call(...values);
-      requireShort([returned]);
+      checkLength([returned]);
       return returned;
     });
     return takeFields(result, fields, at);

@@ -18,7 +18,7 @@ import {
 type Call = (...values: Value[]) => Value;
 
 /** The longest string that a template makes. Secrets in Vault are not larger. */
-export const LONGEST = 1024 * 1024;
+export const MAX_STRING_LENGTH = 1024 * 1024;
 
 /** Go's unicode.IsSpace. */
 const SPACE = toBytes(
@@ -133,7 +133,7 @@ function integerOf(value: Value): bigint {
 
 function positionOf(value: Value): number {
   const position = Number(integerOf(value));
-  if (position >= 0 && position <= LONGEST) return position;
+  if (position >= 0 && position <= MAX_STRING_LENGTH) return position;
   throw new TemplateProblem('takes a non-negative number');
 }
 
@@ -259,14 +259,14 @@ function indent(spaces: number, text: string): string {
 
 /** Checks the length before it makes the string. */
 function join(texts: readonly string[], separator: string): string {
-  requireShort(texts, separator.length);
+  checkLength(texts, separator.length);
   return texts.join(separator);
 }
 
-export function requireShort(values: readonly Value[], between = 0): void {
+export function checkLength(values: readonly Value[], between = 0): void {
   const length = values.reduce<number>(
     (sum, value) => sum + between + (typeof value === 'string' ? value.length : 0),
     -between,
   );
-  if (length > LONGEST) throw new TemplateProblem('handles at most 1 MiB');
+  if (length > MAX_STRING_LENGTH) throw new TemplateProblem('handles at most 1 MiB');
 }

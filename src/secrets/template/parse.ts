@@ -1,6 +1,6 @@
 import { unquote } from './format.ts';
 import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
-import { type Action, notExpected, type Token } from './scan.ts';
+import { type Action, type Token, unexpectedToken } from './scan.ts';
 import { TemplateProblem, toBytes, type Value } from './values.ts';
 
 export type Node =
@@ -203,7 +203,7 @@ export class Parser {
     if (kind === 'word') return wordOf(text, at);
     if (kind === 'number') return { kind: 'value', value: literalNumber(text, at) };
     if (kind === 'text') return { kind: 'value', value: unquote(text, at) };
-    if (text !== '(') throw notExpected(text, at);
+    if (text !== '(') throw unexpectedToken(text, at);
     this.#deeper(at);
     const pipe = this.#pipe(false);
     this.#depth--;
@@ -228,7 +228,7 @@ export class Parser {
   }
 
   #requireEnd(): void {
-    if (this.#token !== undefined) throw notExpected(this.#token.text, this.#token.at);
+    if (this.#token !== undefined) throw unexpectedToken(this.#token.text, this.#token.at);
   }
 }
 

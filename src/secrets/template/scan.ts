@@ -120,7 +120,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   '+': 'add A B',
 };
 
-export function notExpected(text: string, at: number): TemplateProblem {
+export function unexpectedToken(text: string, at: number): TemplateProblem {
   const instead = Object.hasOwn(INSTEAD, text) ? `: write ${INSTEAD[text]}` : '';
   return new TemplateProblem(`${sanitize(text)} is not expected here${instead}`, at);
 }
@@ -134,7 +134,7 @@ function unexpected(source: string, opened: number, at: number, right: string): 
   if ('"`'.includes(character)) return new TemplateProblem('this string has no closing quote', at);
   const before = source.slice(Math.max(0, at - 100), at);
   const [, map, start] = /([$.\p{L}\p{Nd}_]*)\.([\p{L}\p{Nd}_]+)$/u.exec(before) ?? [];
-  if (character !== '-' || start === undefined) return notExpected(character, at);
+  if (character !== '-' || start === undefined) return unexpectedToken(character, at);
   const name = `${start}${/^[\w-]+/.exec(source.slice(at, at + 100))?.[0]}`;
   return new TemplateProblem(
     `a name with "-" needs index: write (index ${map || '.'} "${name}")`,

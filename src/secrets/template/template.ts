@@ -1,6 +1,6 @@
 import type { Fields as Json } from '../../base/json.ts';
 import type { Environment } from '../../base/user-text.ts';
-import { keyOf, requestProblem, type SecretRequest } from '../request.ts';
+import { requestKey, requestProblem, type SecretRequest } from '../request.ts';
 import { evaluateTemplate } from './evaluate.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
@@ -84,7 +84,7 @@ export async function renderTemplate(
   const ask = (name: string, args: readonly Value[]): Value => {
     if (name !== 'secret' && name !== 'pkiCert') return variableOf(name, args, environment);
     const request = requestOf(args);
-    const answer = answers.get(keyOf(request));
+    const answer = answers.get(requestKey(request));
     if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
     if (answers.size < MOST_SECRETS) throw new Unanswered(request);
     throw new TemplateProblem(`is used for more than ${MOST_SECRETS} secrets`);
@@ -100,7 +100,7 @@ export async function renderTemplate(
       if (!(error instanceof Unanswered)) throw error;
       const json = await read(error.request);
       const answer = withPlace(source, () => answerOf(json));
-      answers.set(keyOf(error.request), answer);
+      answers.set(requestKey(error.request), answer);
       const data = answer.get('Data');
       if (data instanceof SecretData) secrets.push([error.request, data]);
     }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fieldsOf } from '../../../src/secrets/answer.ts';
 import { isGenerated } from '../../../src/secrets/lifetime.ts';
-import { EngineChangedError } from '../../../src/secrets/refusals.ts';
+import { EngineChangedError } from '../../../src/secrets/read-errors.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { realReader, wanted } from '../../support/secrets/real-reader.ts';
@@ -89,7 +89,7 @@ test('each mount is looked up once, which spends no use of a token', async () =>
   const paths = Array.from({ length: 10 }, (_, index) => `many/${index}`);
   await Promise.all(paths.flatMap((path) => [it.put(path, V), post(`old/${path}`, V)]));
   using pod = await realReader(vault, { uses: 20 });
-  await pod.reader.gather(
+  await pod.reader.readAll(
     paths.flatMap((path) => [wanted(`secret/${path}`), wanted(`old/${path}`)]),
   );
   assert.equal(pod.sent.length, 22);
@@ -118,12 +118,12 @@ test('without the lookup, an upgrade of KV and a missing data/ are still named',
   proxy.insteadOf(({ url }) => (url.includes('/sys/') ? { status: 403, body: '' } : undefined));
   const optional = wanted('hidden/a', { optional: true });
   using running = await realReader(vault, { address: proxy.url });
-  await running.reader.gather([optional]);
+  await running.reader.readAll([optional]);
   await post('sys/mounts/hidden/tune', { options: { version: '2' } });
   await store('hidden/data/b', { data: V });
   await assert.rejects(running.reader.read(optional), /was upgraded to KV version 2/);
   using started = await realReader(vault, { address: proxy.url });
-  await started.reader.gather([optional]);
+  await started.reader.readAll([optional]);
   assert.match(started.logged(), /has no file: .* add data\/ after its mount/);
   assert.match(await started.refusal('hidden/a'), /add data\/ after its mount/);
 });
@@ -197,9 +197,9 @@ test('after an upgrade of KV, a line follows, unless its path now means another 
   const template = wanted('grown/template', { inTemplate: true });
   const all = [line, config, shadowed, template];
   using first = await realReader(vault);
-  await first.reader.gather(all);
+  await first.reader.readAll(all);
   const running = await Promise.all(all.map(() => realReader(vault)));
-  for (const { reader } of running) await reader.gather(all);
+  for (const { reader } of running) await reader.readAll(all);
   await post('sys/mounts/grown/tune', { options: { version: '2' } });
   await store('grown/data/other', { data: V });
   // A restarted sidecar has the answers of its last run.
@@ -224,14 +224,14 @@ test('an optional secret may be deleted, but its engine may not vanish unnoticed
   for (const name of ['a', 'b']) await store(`leaving/${name}`, V);
   const [a, b] = [wanted('leaving/a', { optional: true }), wanted('leaving/b', { optional: true })];
   using running = await realReader(vault);
-  await running.reader.gather([a, b]);
+  await running.reader.readAll([a, b]);
   await vault.request('DELETE', 'leaving/a');
   assert.deepEqual([await running.reader.read(a), running.logged()], [undefined, '']);
   await vault.request('DELETE', 'sys/mounts/leaving');
   await assert.rejects(running.reader.read(b), EngineChangedError);
 
   using started = await realReader(vault);
-  await started.reader.gather([b]);
+  await started.reader.readAll([b]);
   assert.equal(await started.reader.read(b), undefined);
   assert.equal(started.logged().match(/no secrets engine is mounted/g)?.length, 1);
   assert.match(

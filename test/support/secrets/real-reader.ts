@@ -4,7 +4,7 @@ import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
 import { fieldsOf } from '../../../src/secrets/answer.ts';
 import { SecretReader } from '../../../src/secrets/reader.ts';
-import { keyOf, type Wanted } from '../../../src/secrets/request.ts';
+import { type RequestedSecret, requestKey } from '../../../src/secrets/request.ts';
 import { createVaultClient, type VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { EndError } from '../../../src/wire/termination.ts';
 import type { OpenBao } from '../real/openbao.ts';
@@ -19,9 +19,9 @@ interface ReaderOptions {
   readonly address?: string;
 }
 
-type More = Partial<Omit<Wanted, 'request'>> & { readonly args?: Record<string, string> };
+type More = Partial<Omit<RequestedSecret, 'request'>> & { readonly args?: Record<string, string> };
 
-export function wanted(path: string, { args, ...more }: More = {}): Wanted {
+export function wanted(path: string, { args, ...more }: More = {}): RequestedSecret {
   return { request: { path, query: '', args }, optional: false, ...more };
 }
 
@@ -57,8 +57,8 @@ export async function realReader(server: OpenBao, options: ReaderOptions = {}) {
   /** Like a pod's start, without retries. */
   const answer = async (path: string, more?: More) => {
     const one = wanted(path, more);
-    await reader.gather([one]);
-    return reader.answers.get(keyOf(one.request));
+    await reader.readAll([one]);
+    return reader.answers.get(requestKey(one.request));
   };
   return {
     reader,

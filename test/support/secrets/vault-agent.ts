@@ -63,7 +63,7 @@ async function recordingVault(bao: OpenBao) {
       ...(body === '' ? {} : { body }),
     });
     const content = await answer.text();
-    answers.set(keyOf(url, body === '' ? undefined : JSON.parse(body)), content);
+    answers.set(requestKey(url, body === '' ? undefined : JSON.parse(body)), content);
     response.writeHead(answer.status, { 'content-type': 'application/json' }).end(content);
   };
   const server = createServer((request, response) => {
@@ -72,9 +72,9 @@ async function recordingVault(bao: OpenBao) {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const read: ReadSecret = async ({ path: name, query, args }) => {
     const path = query === '' ? name : `${name}?${query}`;
-    const answer = answers.get(keyOf(`/v1/${path}`, args));
+    const answer = answers.get(requestKey(`/v1/${path}`, args));
     // The agent adds `data/` to paths of KV version 2 that lack it.
-    const other = answers.get(keyOf(`/v1/${path.replace('/', '/data/')}`, args));
+    const other = answers.get(requestKey(`/v1/${path.replace('/', '/data/')}`, args));
     return JSON.parse(answer ?? other ?? 'null');
   };
   return {
@@ -87,6 +87,6 @@ async function recordingVault(bao: OpenBao) {
   };
 }
 
-function keyOf(url: string, body: unknown): string {
+function requestKey(url: string, body: unknown): string {
   return JSON.stringify([url, body]);
 }

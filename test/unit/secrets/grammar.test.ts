@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { parseSecrets, type SecretFile } from '../../../src/secrets/grammar.ts';
-import { keyOf } from '../../../src/secrets/request.ts';
+import { requestKey } from '../../../src/secrets/request.ts';
 
 function only(line: string): SecretFile {
   const { files, problems } = parseSecrets(line, '{{');
@@ -84,7 +84,7 @@ test('lines for a certificate and its key share one request', () => {
   const requests = ['a = pki/issue/web#a x=1 y=2', 'b = pki/issue/web#b y=2 x=1'].map((line) => {
     const { source } = only(line);
     assert.ok(source.kind === 'secret');
-    return keyOf(source.request);
+    return requestKey(source.request);
   });
   assert.equal(requests[0], requests[1]);
 });

@@ -3,7 +3,7 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
-import { parseRestartables } from '../../../src/secrets/app-probe.ts';
+import { parseRestartableContainers } from '../../../src/secrets/app-probe.ts';
 import { Restarts } from '../../../src/secrets/restarts.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { answeringServer } from '../../support/servers/answering-server.ts';
@@ -14,14 +14,14 @@ const NEVER = Number.POSITIVE_INFINITY;
 function rig({
   chance = 0.5,
   period = 10,
-  isTimed = true,
+  hasProbeTimes = true,
   containers = 'app 3',
   headers = '',
   startSeconds = 0,
 } = {}) {
   const folder = new ScratchFolder('restarts');
   const clock = virtualClock();
-  const probes = isTimed ? `app ${period} 1 25\n${headers}` : '';
+  const probes = hasProbeTimes ? `app ${period} 1 25\n${headers}` : '';
   const environment = {
     RESTART_CONTAINERS: containers,
     RESTART_PROBES: probes,
@@ -41,7 +41,8 @@ function rig({
         .problems()
         .filter(({ since }) => since <= clock.now())
         .map(({ reason, name }) => `${name} ${reason}`),
-    sidecar: () => new Restarts(parts, parseRestartables(environment, assert.fail), folder.path),
+    sidecar: () =>
+      new Restarts(parts, parseRestartableContainers(environment, assert.fail), folder.path),
     /** Probes like the kubelet up to that second, and returns the seconds at which it has restarted the app. */
     async restartsUntil(restarts: Restarts, second: number, neighbor?: () => Promise<unknown>) {
       const seconds = [];
@@ -187,7 +188,7 @@ test("without RESTART_PROBES, the app gets the headers of the kubelet's request"
   await using app = await answeringServer(() => ({ status: 200 }));
   const { sidecar, probe } = rig({
     containers: `app 3 HTTP ${new URL(app.origin).port} /`,
-    isTimed: false,
+    hasProbeTimes: false,
   });
   await probe(sidecar(), { host: 'shop.test' });
   assert.equal(app.requests[0]?.headers.host, 'shop.test');
@@ -195,7 +196,7 @@ test("without RESTART_PROBES, the app gets the headers of the kubelet's request"
 
 test('without RESTART_PROBES, the app restarts once whatever the period of its probe', async () => {
   for (const period of [1, 30]) {
-    const { sidecar, restartsUntil } = rig({ period, isTimed: false });
+    const { sidecar, restartsUntil } = rig({ period, hasProbeTimes: false });
     const restarts = sidecar();
     restarts.schedule(NEVER, ['A']);
     assert.equal((await restartsUntil(restarts, 600)).length, 1);

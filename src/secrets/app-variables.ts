@@ -3,11 +3,11 @@ import type { Environment } from '../base/user-text.ts';
 import type { PodSecretsParts, VaultAccess } from '../init/pod-secrets.ts';
 import type { NoticedProblem } from '../init/problems.ts';
 import type { SecretAnswer } from './answer.ts';
-import { longestLeaseMs, longestTokenMs } from './leases.ts';
+import { maxLeaseTtlMs, maxTokenTtlMs } from './leases.ts';
 import { answersIn, type Output } from './outputs.ts';
 
 /** A value of a variable that was replaced. The containers that ran at that time still hold it. */
-export interface FormerValue {
+export interface ReplacedValue {
   readonly name: string;
   readonly replacedAt: number;
   /** When it stops working; Infinity if that is not known. */
@@ -20,18 +20,18 @@ export interface FormerValue {
  * What a running app holds in its variables, if nothing restarts it after a change. The sidecar does not see the
  * app's restarts, so each problem names the time since which a new container has the new value.
  */
-export class HeldVariables {
+export class AppVariables {
   readonly #parts: PodSecretsParts;
-  #former: readonly FormerValue[];
+  #former: readonly ReplacedValue[];
   /** When values will stop working, with the answers that they were made from. */
   #foreseen: readonly (NoticedProblem & { readonly answers: readonly SecretAnswer[] })[] = [];
 
-  constructor(parts: PodSecretsParts, former: readonly FormerValue[]) {
+  constructor(parts: PodSecretsParts, former: readonly ReplacedValue[]) {
     this.#parts = parts;
     this.#former = former;
   }
 
-  get former(): readonly FormerValue[] {
+  get former(): readonly ReplacedValue[] {
     return this.#former;
   }
 
@@ -45,9 +45,9 @@ export class HeldVariables {
     const ends = new Map(answers.map((answer) => [answer, answer.endsAt]));
     const leases = answers.filter(({ lifetime }) => lifetime.kind === 'leased');
     if (leases.length > 0 && access.login.uses === 0) {
-      const tokenMs = await longestTokenMs(access);
+      const tokenMs = await maxTokenTtlMs(access);
       for (const lease of leases) {
-        const leaseMs = (await longestLeaseMs(access, lease)) ?? Infinity;
+        const leaseMs = (await maxLeaseTtlMs(access, lease)) ?? Infinity;
         ends.set(lease, clock.now() + Math.min(tokenMs, leaseMs));
       }
     }
@@ -63,11 +63,11 @@ export class HeldVariables {
     warnOf(log, this.#foreseen, warning);
   }
 
-  noteReplaced(values: readonly FormerValue[]): void {
+  noteReplaced(values: readonly ReplacedValue[]): void {
     const { clock, log } = this.#parts;
     const all = [...this.#former, ...values];
     // Of the values that have ended, and of those that never do, only the latest matters.
-    const isSuperseded = (one: FormerValue, at: number) =>
+    const isSuperseded = (one: ReplacedValue, at: number) =>
       all
         .slice(at + 1)
         .some(

@@ -3,8 +3,8 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { VaultError } from '../vault/client/vault-error.ts';
 import { EndError } from '../wire/termination.ts';
-import { type Asker, explainDenial } from './denial.ts';
-import { type Engine, pathMeant, pathsToRead } from './engine.ts';
+import { explainDenial, type LoginInfo } from './denial.ts';
+import { type Engine, pathsToRead, suggestPath } from './engine.ts';
 import { needsArguments, type SecretRequest } from './request.ts';
 
 /** The engine of a secret that a running pod uses was moved, removed or upgraded. */
@@ -31,7 +31,7 @@ const WRONG_ENGINE = [
 ] as const;
 
 /** What is wrong with the engine, as a `change` to a running pod and as a `problem` at the start. */
-export function wrongEngine({ kind, detail }: VaultError) {
+export function engineMismatch({ kind, detail }: VaultError) {
   return WRONG_ENGINE.find(({ words }) => kind === 'missing' && detail.includes(words));
 }
 
@@ -42,7 +42,7 @@ function isOverLeaseQuota({ kind, detail }: VaultError): boolean {
 
 /** A question for the start of a message, if the path looks copied from elsewhere; otherwise ''. */
 export function didYouMean(path: string, engine?: Engine): string {
-  const meant = pathMeant(path, engine);
+  const meant = suggestPath(path, engine);
   return meant === undefined ? '' : `did you mean ${sanitize(meant)}? `;
 }
 
@@ -51,11 +51,11 @@ const ADD_ARGUMENT =
   'takes only writes: add an argument to the line, such as ttl=1h, or an empty one in a template: secret "PATH" ""';
 
 /** @param written the request as the line or the template has it */
-export function explainRefusal(
+export function explainReadError(
   error: VaultError,
   written: SecretRequest,
   engine: Engine | undefined,
-  asker: Asker,
+  asker: LoginInfo,
 ): EndError {
   const { kind, detail } = error;
   const [sent] = written.args === undefined ? pathsToRead(written.path, engine) : [written.path];
@@ -72,7 +72,7 @@ export function explainRefusal(
   }
   if (kind === 'missing') {
     const advice =
-      wrongEngine(error)?.problem ?? 'create it, correct the path, or mark its file [optional]';
+      engineMismatch(error)?.problem ?? 'create it, correct the path, or mark its file [optional]';
     return new EndError('secret-missing', `${question}Vault has no secret at ${path}: ${advice}`);
   }
   if (kind === 'rejected' && detail.startsWith('HTTP 405 ')) {

@@ -8,18 +8,18 @@ import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../init/re
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import type { ProblemReason } from '../wire/secret-problem.ts';
 import { EndError, type EndReason } from '../wire/termination.ts';
-import { type SecretAnswer, valuesOf } from './answer.ts';
+import { comparableValues, type SecretAnswer } from './answer.ts';
 import { createsSecret, dueInMs } from './due-time.ts';
 import { isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
+import { EngineChangedError } from './read-errors.ts';
 import type { SecretReader } from './reader.ts';
-import { EngineChangedError } from './refusals.ts';
-import { keyOf, type Wanted } from './request.ts';
+import { type RequestedSecret, requestKey } from './request.ts';
 
 const RETRY = { baseMs: 1_000, capMs: 30_000 };
 /** A standby that lags refuses a request for a moment, too. */
 const REFUSAL_GRACE_MS = 5_000;
 
-export interface KeptSecretParts extends PodSecretsParts {
+export interface RefresherParts extends PodSecretsParts {
   readonly reader: SecretReader;
   readonly renewal: TokenState;
   /** The answers whose leases someone has revoked. */
@@ -35,16 +35,16 @@ export interface KeptSecretParts extends PodSecretsParts {
 type Trouble = Omit<NoticedProblem, 'name'>;
 
 /** Keeps the reader's answer to one request fresh, until its signal aborts. */
-export class KeptSecret {
-  wanted: Wanted;
-  readonly #parts: KeptSecretParts;
+export class SecretRefresher {
+  wanted: RequestedSecret;
+  readonly #parts: RefresherParts;
   readonly #signal: AbortSignal;
   #failure: Trouble | undefined;
   #renewalDenied: Trouble | undefined;
   /** Whether Vault has served the secret to this run of the sidecar. */
   #hasWorked = false;
 
-  constructor(parts: KeptSecretParts, wanted: Wanted, signal: AbortSignal) {
+  constructor(parts: RefresherParts, wanted: RequestedSecret, signal: AbortSignal) {
     this.#parts = parts;
     this.wanted = wanted;
     this.#signal = signal;
@@ -61,7 +61,7 @@ export class KeptSecret {
    */
   async run(isRestored: boolean): Promise<never> {
     const { clock, reader, onAnswer } = this.#parts;
-    const key = keyOf(this.wanted.request);
+    const key = requestKey(this.wanted.request);
     let changedAt = clock.now();
     this.#hasWorked = !isRestored && reader.answers.has(key);
     for (let checkNow = isRestored; ; checkNow = false) {
@@ -108,7 +108,12 @@ export class KeptSecret {
   async #refresh(held: SecretAnswer | undefined): Promise<SecretAnswer | undefined> {
     if (held !== undefined && (await this.#renewInFull(held))) return held;
     const next = await this.#parts.reader.read(this.wanted);
-    if (held === undefined || next === undefined || valuesOf(next) !== valuesOf(held)) return next;
+    if (
+      held === undefined ||
+      next === undefined ||
+      comparableValues(next) !== comparableValues(held)
+    )
+      return next;
     held.endsAt = next.endsAt;
     return held;
   }
@@ -179,9 +184,9 @@ export class KeptSecret {
   async #hasLostEngine(): Promise<boolean> {
     const { clock, reader } = this.#parts;
     const { path } = this.wanted.request;
-    if (!this.#hasWorked || !(await reader.isEngineHidden(path))) return false;
+    if (!this.#hasWorked || !(await reader.isMountDenied(path))) return false;
     await pause(clock, REFUSAL_GRACE_MS);
-    return await reader.isEngineHidden(path);
+    return await reader.isMountDenied(path);
   }
 
   #noteFailure(reason: ProblemReason, time: number): void {
