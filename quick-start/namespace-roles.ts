@@ -1,5 +1,5 @@
 import { pemsOf } from '../src/kube/signing-keys.ts';
-import { namesInVault, roleIdLogin } from '../src/setup/setup-plan.ts';
+import { namesInVault, roleIdLogin } from '../src/setup/plan.ts';
 import { command, type Kubectl, output } from './kubectl.ts';
 import type { Step } from './steps.ts';
 import type { Vault } from './vault.ts';

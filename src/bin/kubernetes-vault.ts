@@ -8,9 +8,9 @@ import { version } from '../base/version.ts';
 import { type LoadedSettings, loadSettings } from '../config/load-settings.ts';
 import { formatProblems } from '../config/problem.ts';
 import { standardOutput } from '../telemetry/standard-output.ts';
-import { type CommandLine, parseCommandLine } from './command-line/parse-command-line.ts';
+import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
+import { loadRaft } from './controller/election.ts';
 import { startController } from './controller/start-controller.ts';
-import { loadRaft } from './controller/start-election.ts';
 
 const EXIT = { stopped: 0, failed: 1, badConfiguration: 2 } as const;
 

@@ -1,9 +1,9 @@
 import type { Environment, ReadFile } from '../base/user-text.ts';
-import { readConfiguredFiles } from './configured-files.ts';
-import { type ControllerSettings, toSettings } from './controller-settings.ts';
+import { readConfiguredFiles } from './files.ts';
 import { type ConfigProblem, type Flaw, inFileOrder, MISSING } from './problem.ts';
 import { contradictions, TOKEN_SOURCE_KEYS } from './rules.ts';
 import { checkValues } from './schema/check-values.ts';
+import { type ControllerSettings, toSettings } from './settings.ts';
 import { type ConfigWarning, ignoredVariables, settingsWarnings } from './warnings.ts';
 import { expandTree } from './yaml/expand.ts';
 import { foreignComment } from './yaml/syntax-problem.ts';

@@ -1,6 +1,6 @@
 import type { Environment } from '../base/user-text.ts';
 import { endsInApiPath } from '../wire/vault-address.ts';
-import type { ControllerSettings } from './controller-settings.ts';
+import type { ControllerSettings } from './settings.ts';
 import { isSet, type YamlTree } from './yaml/tree.ts';
 
 export interface ConfigWarning {

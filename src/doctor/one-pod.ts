@@ -13,14 +13,11 @@ import { PolicyProbe } from '../kube/policy-probe.ts';
 import { decodeClaimingPod } from '../tokens/claim.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { askApiServer } from './api-server.ts';
-import type { DoctorParts } from './doctor-parts.ts';
-import { checkElectionForPod, examineElection } from './examine-election.ts';
-import { examineKubernetes } from './examine-kubernetes.ts';
-import { examineNamespaceRoles } from './examine-namespace-roles.ts';
-import { examinePodSecrets } from './examine-secrets.ts';
-import { examinePodToken } from './examine-tokens.ts';
-import { examineVault } from './examine-vault.ts';
+import { checkElectionForPod, examineElection } from './election.ts';
 import { about, type Finding } from './finding.ts';
+import { examineKubernetes } from './kubernetes.ts';
+import { examineNamespaceRoles } from './namespace-roles.ts';
+import type { DoctorParts } from './parts.ts';
 import {
   checkSteps,
   eligibilityIfRunning,
@@ -30,6 +27,9 @@ import {
   nativeSidecar,
 } from './pod-steps.ts';
 import { httpProbe, type TlsProbe, tlsProbe } from './probe.ts';
+import { examinePodSecrets } from './secrets.ts';
+import { examinePodToken } from './tokens.ts';
+import { examineVault } from './vault.ts';
 import { examineAppRole } from './vault-policy.ts';
 
 type PodName = Pick<PodFacts, 'namespace' | 'name'>;

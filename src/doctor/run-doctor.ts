@@ -1,7 +1,7 @@
 import { systemClock } from '../base/clock.ts';
 import { type Environment, readTextSync } from '../base/user-text.ts';
-import type { ControllerSettings } from '../config/controller-settings.ts';
 import { type LoadedSettings, loadSettings } from '../config/load-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import { eligibilityOptions } from '../delivery/eligibility.ts';
 import {
   findCredentials,
@@ -14,17 +14,17 @@ import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { PolicyProbe } from '../kube/policy-probe.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { examineKubelets } from './api-server.ts';
-import type { DoctorCommand, DoctorParts } from './doctor-parts.ts';
-import { examineElection, examineRaftDir } from './examine-election.ts';
-import { examineInjection } from './examine-injection.ts';
-import { examineKubernetes } from './examine-kubernetes.ts';
-import { examineNamespaceRoles } from './examine-namespace-roles.ts';
-import { examineRollouts } from './examine-rollouts.ts';
-import { examineTokens } from './examine-tokens.ts';
-import { examineVault } from './examine-vault.ts';
+import { examineElection, examineRaftDir } from './election.ts';
 import { about, type Finding, hasFailed, podHeadline, renderJson, renderTable } from './finding.ts';
+import { examineInjection } from './injection.ts';
+import { examineKubernetes } from './kubernetes.ts';
+import { examineNamespaceRoles } from './namespace-roles.ts';
 import { examinePod } from './one-pod.ts';
+import type { DoctorCommand, DoctorParts } from './parts.ts';
+import { examineRollouts } from './rollouts.ts';
+import { examineTokens } from './tokens.ts';
 import { examineUnwatchedPods } from './unwatched-pods.ts';
+import { examineVault } from './vault.ts';
 import { examineAppRole, examineKeepAlive, examinePki } from './vault-policy.ts';
 import { type ExaminedPods, examinePods } from './waiting-pods.ts';
 

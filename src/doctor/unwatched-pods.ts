@@ -1,4 +1,4 @@
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { listAll } from '../kube/collections.ts';

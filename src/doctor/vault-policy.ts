@@ -1,5 +1,5 @@
 /** Whether the controller's token may do all that it needs to. Nothing is minted or issued. */
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import { ACCESSOR_PATHS } from '../tokens/accessors.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';

@@ -1,6 +1,6 @@
 /** What the checks of namespace roles share. */
 import { type Fields, fields, fieldsIn } from '../base/json.ts';
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 

@@ -14,8 +14,8 @@ import { listAll } from '../kube/collections.ts';
 import type { Collection } from '../kube/list-watch.ts';
 import { type PodFacts, roleOf } from '../kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
-import type { DoctorParts } from './doctor-parts.ts';
 import { about, type Finding } from './finding.ts';
+import type { DoctorParts } from './parts.ts';
 
 /** The running and pending pods in the watched namespaces. */
 interface PodsFacts {

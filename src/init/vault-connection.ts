@@ -7,7 +7,7 @@ import {
 } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
-import { routesOf, vaultAgents } from '../vault/client/vault-agents.ts';
+import { routesOf, vaultAgents } from '../vault/client/http-agents.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { type IssuingVault, rewriteOrWarn, writeCa } from './credential-files.ts';
 import { type Pins, pemFile } from './pins.ts';

@@ -5,7 +5,7 @@ import { hostPort } from '../base/ip.ts';
 import { readText } from '../base/keep-fresh.ts';
 import type { Logger } from '../base/logger.ts';
 import { version } from '../base/version.ts';
-import type { RaftSettings } from '../config/controller-settings.ts';
+import type { RaftSettings } from '../config/settings.ts';
 import type { Election } from '../election/election.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { createLeaseApi, type LeasePlace } from '../kube/lease-api.ts';

@@ -1,5 +1,5 @@
 import { sanitize } from '../base/sanitize.ts';
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import { namespacePath } from '../wire/vault-address.ts';
 import type { HeldVersion, VersionReport } from '../wire/versions.ts';
 

@@ -4,8 +4,8 @@ import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { NoticedProblem } from '../init/problems.ts';
 import type { RetryParts } from '../init/retry.ts';
+import { vaultAgents } from '../vault/client/http-agents.ts';
 import { roundTrip } from '../vault/client/http-round-trip.ts';
-import { vaultAgents } from '../vault/client/vault-agents.ts';
 
 const RETRY = { baseMs: 1_000, capMs: 30_000 };
 const NOTIFY_MS = 10_000;

@@ -10,12 +10,12 @@ import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { contextCluster } from '../kube/api/kubeconfig.ts';
 import { readSigningKeys } from '../kube/signing-keys.ts';
-import { routesOf } from '../vault/client/vault-agents.ts';
+import { routesOf } from '../vault/client/http-agents.ts';
 import { createVaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { parseMountPath, readVaultAddress, type VaultAddress } from '../wire/vault-address.ts';
-import type { SetupPlan } from './setup-plan.ts';
-import { setupScript } from './setup-script.ts';
+import type { SetupPlan } from './plan.ts';
+import { setupScript } from './script.ts';
 
 /** The options of `kubernetes-vault setup`. */
 export interface SetupCommand extends Omit<SetupPlan, 'cluster' | 'vault'> {

@@ -10,7 +10,7 @@ import { type ClaimingPod, isWorthChecking, type TokenClaim } from './claim.ts';
 import {
   CheckRound,
   firstLookDelay,
-  podTokenRenewalDelay,
+  renewalDelay,
   retryBackoff,
   secondLookDelay,
   WorkerPool,
@@ -206,11 +206,11 @@ export class KeepAlive implements Disposable {
     token.endsAt = found.isOwn ? clock.wallClock() + found.leftMs : undefined;
     if (!found.isOwn) return this.#note(token, found.risk);
     const ageMs = Math.max(0, found.ttlMs - found.leftMs);
-    let dueInMs = podTokenRenewalDelay(claim.uid, found.ttlMs, clock.wallClock() - ageMs) - ageMs;
+    let dueInMs = renewalDelay(claim.uid, found.ttlMs, clock.wallClock() - ageMs) - ageMs;
     if (dueInMs < TOLERANCE_MS) {
       const ttlMs = await vault.renew(claim);
       token.endsAt = clock.wallClock() + ttlMs;
-      dueInMs = podTokenRenewalDelay(claim.uid, ttlMs, clock.wallClock());
+      dueInMs = renewalDelay(claim.uid, ttlMs, clock.wallClock());
       metrics.tokens.actions.inc({ action: 'renewed' });
     }
     token.failures = 0;

@@ -13,7 +13,7 @@ function phaseOf(uid: string): number {
  * How long after `renewedAt` (wall clock) the next renewal is due. A pod has three fixed times in each TTL. A clock
  * that is wrong only shifts them.
  */
-export function podTokenRenewalDelay(uid: string, ttlMs: number, renewedAt: number): number {
+export function renewalDelay(uid: string, ttlMs: number, renewedAt: number): number {
   const interval = Math.max(500, ttlMs / 3);
   const delay = interval - ((renewedAt - phaseOf(uid) * interval) % interval);
   // That renewal was this one, a little early.

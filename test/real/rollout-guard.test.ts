@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { systemClock } from '../../src/base/clock.ts';
 import { loadSettings } from '../../src/config/load-settings.ts';
-import { examineRollouts } from '../../src/doctor/examine-rollouts.ts';
+import { examineRollouts } from '../../src/doctor/rollouts.ts';
 import { findCredentials } from '../../src/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';

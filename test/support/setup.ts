@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { parse } from 'yaml';
-import type { SetupPlan } from '../../src/setup/setup-plan.ts';
-import { setupScript } from '../../src/setup/setup-script.ts';
+import type { SetupPlan } from '../../src/setup/plan.ts';
+import { setupScript } from '../../src/setup/script.ts';
 import { execute } from './execute.ts';
 import type { OpenBao } from './real/openbao.ts';
 import { findBinary } from './real/process/binaries.ts';

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { parseCommandLine } from '../../src/bin/command-line/parse-command-line.ts';
+import { parseCommandLine } from '../../src/bin/command-line/parse.ts';
 import { keyPath } from '../../src/config/problem.ts';
 import { knownKeys } from '../../src/config/schema/configuration.ts';
 import { USAGE } from '../../src/init/usage.ts';

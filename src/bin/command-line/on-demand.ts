@@ -21,7 +21,7 @@ import {
 import { runSetup, type SetupCommand } from '../../setup/run-setup.ts';
 
 export { runDoctor } from '../../doctor/run-doctor.ts';
-export { runStatus } from './run-status.ts';
+export { runStatus } from './status.ts';
 
 /** Runs `kubernetes-vault inject` on this machine, and returns the exit code. */
 export async function inject(command: InjectCommand): Promise<number> {

@@ -1,12 +1,12 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import { parsePort } from '../../config/schema/value-types.ts';
-import type { DoctorCommand } from '../../doctor/doctor-parts.ts';
+import type { DoctorCommand } from '../../doctor/parts.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
 import type { SetupCommand } from '../../setup/run-setup.ts';
 import { parseRoleName } from '../../wire/role-name.ts';
 import { parseAuthMount } from '../../wire/vault-address.ts';
-import type { StatusCommand } from './run-status.ts';
+import type { StatusCommand } from './status.ts';
 
 type OutputFormat = 'table' | 'json';
 

@@ -11,7 +11,7 @@ import {
 import type { PodEvent } from '../../kube/pod-facts.ts';
 import { withRolledPod } from '../../rollouts/rolled-pod.ts';
 import { Readiness } from '../../telemetry/health.ts';
-import type { ControllerContext } from './controller-context.ts';
+import type { ControllerContext } from './context.ts';
 
 /** Ready when all pods have been listed and are being watched. */
 export function podReadiness(): Readiness<'list' | 'watch'> {

@@ -1,17 +1,17 @@
 import type { Logger } from '../../base/logger.ts';
 import type { Term } from '../../base/term.ts';
-import type { ControllerSettings } from '../../config/controller-settings.ts';
+import type { ControllerSettings } from '../../config/settings.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
 import { type ReadinessCheck, startHealthServer } from '../../telemetry/health.ts';
-import { type ControllerContext, createControllerContext } from './controller-context.ts';
-import { monitorFreshness } from './monitor-freshness.ts';
-import { openVault } from './open-vault.ts';
+import { type ControllerContext, createControllerContext } from './context.ts';
+import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
+import { startElection } from './election.ts';
+import { monitorFreshness } from './freshness.ts';
+import { serveMetrics } from './metrics.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
-import { serveMetrics } from './serve-metrics.ts';
-import { serveStatus } from './serve-status.ts';
-import { createDelivery, keepTokensAlive, startReporting } from './start-delivery.ts';
-import { startElection } from './start-election.ts';
-import { startRollouts } from './start-rollouts.ts';
+import { startRollouts } from './rollouts.ts';
+import { serveStatus } from './status.ts';
+import { openVault } from './vault.ts';
 
 export interface Controller {
   /** @throws CaFetchError, InvalidTokenError: errors that only a restart can fix */

@@ -2,7 +2,7 @@ import { parseClusterKeys } from '../../base/cluster-keys.ts';
 import { messageOf } from '../../base/errors.ts';
 import { type FileReading, followFile } from '../../base/keep-fresh.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { RaftSettings } from '../../config/controller-settings.ts';
+import type { RaftSettings } from '../../config/settings.ts';
 
 type Keys = NonNullable<RaftSettings['keyFile']>['keys'];
 

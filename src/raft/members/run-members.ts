@@ -5,9 +5,9 @@ import { formatDuration } from '../../base/duration.ts';
 import { messageOf } from '../../base/errors.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { readTextSync } from '../../base/user-text.ts';
-import type { ControllerSettings } from '../../config/controller-settings.ts';
 import { loadSettings } from '../../config/load-settings.ts';
 import { formatProblems } from '../../config/problem.ts';
+import type { ControllerSettings } from '../../config/settings.ts';
 import { decodeView, encodeView, type MembersView, type MemberView } from './members-view.ts';
 import { membersSocket } from './socket-file.ts';
 

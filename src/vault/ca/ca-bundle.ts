@@ -5,8 +5,8 @@ import type { Patience } from '../../base/patience.ts';
 import { parseCertificates } from '../../base/pem.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { apiUrl } from '../../wire/vault-address.ts';
+import { type AgentOptions, type VaultAgents, vaultAgents } from '../client/http-agents.ts';
 import { type HttpAnswer, HttpFailure, isUntrusted, roundTrip } from '../client/http-round-trip.ts';
-import { type AgentOptions, type VaultAgents, vaultAgents } from '../client/vault-agents.ts';
 import { commonHeaders } from '../client/vault-client.ts';
 import { retryAfterOf } from '../client/vault-error.ts';
 

@@ -6,7 +6,7 @@ import { CONNECTION_REMEDY, failedConnection, LateError } from '../../base/conne
 import { codeOf } from '../../base/errors.ts';
 import { followNode } from '../../base/other-node.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import type { VaultAgents } from './vault-agents.ts';
+import type { VaultAgents } from './http-agents.ts';
 
 /** Far above any documented answer: five times a CA bundle of a hundred certificates. */
 const LARGEST_ANSWER_BYTES = 1024 * 1024;

@@ -4,8 +4,8 @@ import { Secret } from '../../base/secret.ts';
 import { StrictFields } from '../../base/strict-fields.ts';
 import { apiUrl, isHeaderText } from '../../wire/vault-address.ts';
 import { failover, leavesNode } from './failover.ts';
+import { type AgentOptions, type VaultAgents, vaultAgents } from './http-agents.ts';
 import { type HttpAnswer, HttpFailure, roundTrip } from './http-round-trip.ts';
-import { type AgentOptions, type VaultAgents, vaultAgents } from './vault-agents.ts';
 import { checkAnswer, errorOfAnswer, FinalVaultError, RetryableVaultError } from './vault-error.ts';
 
 const DEFAULT_DEADLINE_MS = 10_000;

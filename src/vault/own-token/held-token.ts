@@ -7,7 +7,7 @@ import type { Secret } from '../../base/secret.ts';
 import type { VaultClient } from '../client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../client/vault-error.ts';
 import { lookupSelf, renewSelf } from '../token.ts';
-import type { TokenFacts } from './token-requirements.ts';
+import type { TokenFacts } from './requirements.ts';
 
 export interface RenewalParts extends Timing {
   readonly client: VaultClient;

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../src/setup/setup-plan.ts';
+import type { SetupPlan } from '../../../src/setup/plan.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../support/setup.ts';

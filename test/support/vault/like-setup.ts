@@ -1,5 +1,5 @@
-import { namesInVault, roleIdLogin } from '../../../src/setup/setup-plan.ts';
-import { setupPolicies } from '../../../src/setup/setup-policies.ts';
+import { namesInVault, roleIdLogin } from '../../../src/setup/plan.ts';
+import { setupPolicies } from '../../../src/setup/policies.ts';
 import type { OpenBao } from '../real/openbao.ts';
 import { jwtMountOn, type TokenIssuer } from './service-accounts.ts';
 

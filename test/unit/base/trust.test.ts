@@ -5,9 +5,9 @@ import { Secret } from '../../../src/base/secret.ts';
 import { examineApiServer } from '../../../src/doctor/api-server.ts';
 import { createKubeClient } from '../../../src/kube/api/kube-client.ts';
 import { serve } from '../../../src/telemetry/http-server.ts';
-import { TlsMetricsServer } from '../../../src/telemetry/metrics/metrics-server.ts';
+import { TlsMetricsServer } from '../../../src/telemetry/metrics/server.ts';
+import { vaultAgents } from '../../../src/vault/client/http-agents.ts';
 import { roundTrip } from '../../../src/vault/client/http-round-trip.ts';
-import { vaultAgents } from '../../../src/vault/client/vault-agents.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { createTestCa, type TestCa } from '../../support/real/test-ca.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { measureVaultUp } from '../../../src/bin/controller/open-vault.ts';
 import { podReadiness, reportPodWatch } from '../../../src/bin/controller/pod-watch.ts';
+import { measureVaultUp } from '../../../src/bin/controller/vault.ts';
 import type { LeaseReport } from '../../../src/election/lease/messages.ts';
 import { reportLease } from '../../../src/election/lease/reporter.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ControllerSettings } from '../../../src/config/controller-settings.ts';
+import type { ControllerSettings } from '../../../src/config/settings.ts';
 import {
   atTheEnd,
   CONFIG_ENVIRONMENT,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkElectionForPod, examineElection } from '../../../src/doctor/examine-election.ts';
+import { checkElectionForPod, examineElection } from '../../../src/doctor/election.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
 import { answering } from '../../support/doctor/answering-client.ts';
 import { inShort } from '../../support/doctor/findings.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { examineElection } from '../../../src/doctor/examine-election.ts';
+import { examineElection } from '../../../src/doctor/election.ts';
+import type { Finding } from '../../../src/doctor/finding.ts';
 import {
   examineIdentity,
   examineRight,
   rightsOfController,
-} from '../../../src/doctor/examine-kubernetes.ts';
-import type { Finding } from '../../../src/doctor/finding.ts';
+} from '../../../src/doctor/kubernetes.ts';
 import { examineLastEvent, findPod } from '../../../src/doctor/one-pod.ts';
 import { checkSteps } from '../../../src/doctor/pod-steps.ts';
 import { podScope } from '../../../src/kube/follow-pods.ts';

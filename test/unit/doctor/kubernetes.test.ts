@@ -12,7 +12,7 @@ import {
   examineRight,
   rightsOfController,
   rightsOfInstaller,
-} from '../../../src/doctor/examine-kubernetes.ts';
+} from '../../../src/doctor/kubernetes.ts';
 import { impersonating } from '../../../src/kube/api/credentials.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
 import { answering } from '../../support/doctor/answering-client.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { examineRaftDir } from '../../../src/doctor/examine-election.ts';
+import { examineRaftDir } from '../../../src/doctor/election.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 

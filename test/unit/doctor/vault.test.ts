@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { systemClock as clock } from '../../../src/base/clock.ts';
-import { examineVault } from '../../../src/doctor/examine-vault.ts';
+import { examineVault } from '../../../src/doctor/vault.ts';
 import { examineAppRole, examinePki } from '../../../src/doctor/vault-policy.ts';
 import { parseRoleName } from '../../../src/wire/role-name.ts';
 import { inVault } from '../../support/config/config-text.ts';

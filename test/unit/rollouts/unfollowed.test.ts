@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { grantedVersions } from '../../../src/rollouts/granted-paths.ts';
 import { reportVersions } from '../../../src/secrets/report-versions.ts';
 import { groupPods } from '../../../src/status/collect/causes.ts';
-import { listWorkloads } from '../../../src/status/collect/listed-workloads.ts';
+import { listWorkloads } from '../../../src/status/collect/workloads.ts';
 import { renderStatus } from '../../../src/status/command/terminal.ts';
 import { encodeToken, parseToken } from '../../../src/wire/termination.ts';
 import { parseVersions, UNFOLLOWED_REASONS } from '../../../src/wire/versions.ts';

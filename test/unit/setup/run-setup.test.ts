@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { Environment } from '../../../src/base/user-text.ts';
-import { parseCommandLine } from '../../../src/bin/command-line/parse-command-line.ts';
+import { parseCommandLine } from '../../../src/bin/command-line/parse.ts';
 import { FinalKubeError } from '../../../src/kube/api/kube-error.ts';
 import { runSetup, shortClusterName } from '../../../src/setup/run-setup.ts';
 import { answering } from '../../support/doctor/answering-client.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { routesOf } from '../../../src/vault/client/vault-agents.ts';
+import { routesOf } from '../../../src/vault/client/http-agents.ts';
 import {
   createVaultClient,
   type VaultClientOptions,

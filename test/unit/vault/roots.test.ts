@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getCACertificates, rootCertificates, setDefaultCACertificates } from 'node:tls';
-import { routesOf, systemRoots, vaultAgents } from '../../../src/vault/client/vault-agents.ts';
+import { routesOf, systemRoots, vaultAgents } from '../../../src/vault/client/http-agents.ts';
 
 // An image without its own certificates. Node reads these variables when it first needs them.
 Object.assign(process.env, { SSL_CERT_FILE: '/dev/null', SSL_CERT_DIR: '' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../src/base/clock.ts';
-import { routesOf } from '../../../src/vault/client/vault-agents.ts';
+import { routesOf } from '../../../src/vault/client/http-agents.ts';
 import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { answeringServer, json } from '../../support/servers/answering-server.ts';

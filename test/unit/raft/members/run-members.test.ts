@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../../src/base/clock.ts';
-import { parseCommandLine } from '../../../../src/bin/command-line/parse-command-line.ts';
+import { parseCommandLine } from '../../../../src/bin/command-line/parse.ts';
 import { runMembers } from '../../../../src/raft/members/run-members.ts';
 import { serveMembers } from '../../../../src/raft/members/serve-members.ts';
 import { atTheEnd, CONFIG_ENVIRONMENT } from '../../../support/config/config-text.ts';

@@ -6,7 +6,7 @@ import {
   type RoleFacts,
   type TokenFacts,
   type TokenRequirements,
-} from '../../../../src/vault/own-token/token-requirements.ts';
+} from '../../../../src/vault/own-token/requirements.ts';
 import type { OwnToken } from '../../../../src/vault/token.ts';
 
 /** Vault's answer about a new token of one hour from the token role `own`. */

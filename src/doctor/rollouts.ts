@@ -7,9 +7,9 @@ import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { decodePod } from '../kube/pod-facts.ts';
 import { asksForRollouts, type Owner, ownerOf } from '../rollouts/rolled-pod.ts';
 import { canRoll, isGuarded, tryStamp, WORKLOADS_RBAC_RULE } from '../rollouts/workloads-api.ts';
-import type { DoctorParts } from './doctor-parts.ts';
-import { examineRight } from './examine-kubernetes.ts';
 import { about, type Finding } from './finding.ts';
+import { examineRight } from './kubernetes.ts';
+import type { DoctorParts } from './parts.ts';
 
 type RolloutParts = Pick<DoctorParts, 'settings' | 'command' | 'inPod'>;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { examinePodSecrets } from '../../../../src/doctor/examine-secrets.ts';
+import { examinePodSecrets } from '../../../../src/doctor/secrets.ts';
 import { decodeClaimingPod } from '../../../../src/tokens/claim.ts';
 import { encodeToken } from '../../../../src/wire/termination.ts';
 import { inShort } from '../../../support/doctor/findings.ts';

@@ -3,7 +3,7 @@ import { codeOf } from '../../base/errors.ts';
 import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import type { Environment, ReadFile } from '../../base/user-text.ts';
-import { whyUnreadable } from '../../config/configured-files.ts';
+import { whyUnreadable } from '../../config/files.ts';
 import { addSubcommands, type Subcommand } from './subcommands.ts';
 
 /** Print `output`, to standard error if the code is 2, and exit. */

@@ -2,7 +2,7 @@
 import { systemClock } from '../base/clock.ts';
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { readSigningKeys } from '../kube/signing-keys.ts';
@@ -10,8 +10,8 @@ import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError } from '../vault/client/vault-error.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../vault/policy-templates.ts';
 import { examineRights } from './controllers-rights.ts';
-import { examineRoleShapes, type RolesToExamine } from './examine-role-shapes.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
+import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
 import {
   dataPathsOf,
   type NamespaceRoleSettings,

@@ -20,10 +20,10 @@ import {
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { parseToken } from '../wire/termination.ts';
-import type { DoctorParts } from './doctor-parts.ts';
-import { examineVault } from './examine-vault.ts';
 import { about, type Finding } from './finding.ts';
+import type { DoctorParts } from './parts.ts';
 import type { FoundPod } from './pod-steps.ts';
+import { examineVault } from './vault.ts';
 import { examineKeepAlive } from './vault-policy.ts';
 
 /** Enough to notice a restore of Vault. The leader checks all tokens. */

@@ -14,8 +14,8 @@ import {
   SYSTEM_TRUST,
   untrustedCertificateHandler,
   type VaultTrust,
-} from '../../vault/ca/vault-trust.ts';
-import { routesOf, vaultAgents } from '../../vault/client/vault-agents.ts';
+} from '../../vault/ca/trust.ts';
+import { routesOf, vaultAgents } from '../../vault/client/http-agents.ts';
 import {
   createVaultClient,
   type VaultClient,
@@ -23,7 +23,7 @@ import {
 } from '../../vault/client/vault-client.ts';
 import { FinalVaultError, isVaultError, type VaultError } from '../../vault/client/vault-error.ts';
 import { TokenKeeper } from '../../vault/own-token/keeper.ts';
-import type { ControllerContext } from './controller-context.ts';
+import type { ControllerContext } from './context.ts';
 
 /** The controller's access to Vault: the CA certificates that verify it, and a valid token. */
 export interface ControllerVault extends Disposable {

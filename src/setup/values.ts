@@ -4,7 +4,7 @@ import {
   CONTROLLERS_ROLE,
   namesInVault,
   type SetupPlan,
-} from './setup-plan.ts';
+} from './plan.ts';
 
 /** The chart's values, except for `rollouts`: only the script learns whether the KV engine has versions. */
 export function setupValues({ cluster, vault, kv, folder, registry }: SetupPlan) {

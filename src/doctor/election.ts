@@ -5,7 +5,7 @@ import { formatDuration } from '../base/duration.ts';
 import { codeOf } from '../base/errors.ts';
 import { fields, text, time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { askApiServer } from './api-server.ts';

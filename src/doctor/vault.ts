@@ -8,10 +8,10 @@ import { readText as read } from '../base/keep-fresh.ts';
 import { type Patience, patience } from '../base/patience.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import { serviceAccountDir } from '../kube/api/credentials.ts';
 import { CaFetchError, fetchCaBundle } from '../vault/ca/ca-bundle.ts';
-import { type AgentOptions, routesOf, vaultAgents } from '../vault/client/vault-agents.ts';
+import { type AgentOptions, routesOf, vaultAgents } from '../vault/client/http-agents.ts';
 import { createVaultClient, type VaultClient } from '../vault/client/vault-client.ts';
 import {
   isVaultError,
@@ -20,13 +20,13 @@ import {
   type VaultError,
   vaultFailure,
 } from '../vault/client/vault-error.ts';
+import { brokenRules, gatherTokenFacts, limitsOf } from '../vault/own-token/requirements.ts';
 import { loginBy, readCredential } from '../vault/own-token/sources.ts';
-import { brokenRules, gatherTokenFacts, limitsOf } from '../vault/own-token/token-requirements.ts';
 import { RefusedLoginError } from '../vault/refused-login.ts';
 import { revokeSelf } from '../vault/token.ts';
 import { apiUrl } from '../wire/vault-address.ts';
-import type { VaultParts } from './doctor-parts.ts';
 import { about, type Finding } from './finding.ts';
+import type { VaultParts } from './parts.ts';
 import {
   checkCertificate,
   checkClock,

@@ -3,7 +3,7 @@ import { systemClock, systemRandom, type Timing } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Environment } from '../../base/user-text.ts';
 import { version } from '../../base/version.ts';
-import type { ControllerSettings } from '../../config/controller-settings.ts';
+import type { ControllerSettings } from '../../config/settings.ts';
 import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../kube/api/kube-client.ts';
 import { createMetrics, type Metrics } from '../../telemetry/metrics/metrics.ts';

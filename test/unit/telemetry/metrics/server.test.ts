@@ -5,10 +5,7 @@ import { test } from 'node:test';
 import { Secret } from '../../../../src/base/secret.ts';
 import { parseServerIdentity } from '../../../../src/telemetry/certificates.ts';
 import { serve } from '../../../../src/telemetry/http-server.ts';
-import {
-  plainMetricsServer,
-  TlsMetricsServer,
-} from '../../../../src/telemetry/metrics/metrics-server.ts';
+import { plainMetricsServer, TlsMetricsServer } from '../../../../src/telemetry/metrics/server.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import { recordedLog } from '../../../support/telemetry/recorded-log.ts';

@@ -5,7 +5,7 @@ import { followProbeWarnings } from '../../freshness/probe-warnings.ts';
 import type { TokenOutlooks } from '../../freshness/troubles.ts';
 import type { PodNotice } from '../../kube/events/events-api.ts';
 import { podScope } from '../../kube/follow-pods.ts';
-import type { ControllerContext } from './controller-context.ts';
+import type { ControllerContext } from './context.ts';
 
 /** Tells what keeps the secrets of running pods from being current, while this controller leads. */
 export function monitorFreshness(

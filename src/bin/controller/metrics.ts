@@ -10,10 +10,10 @@ import {
   type ServerIdentity,
 } from '../../telemetry/certificates.ts';
 import { serve } from '../../telemetry/http-server.ts';
-import { plainMetricsServer, TlsMetricsServer } from '../../telemetry/metrics/metrics-server.ts';
+import { plainMetricsServer, TlsMetricsServer } from '../../telemetry/metrics/server.ts';
 import type { VaultClient } from '../../vault/client/vault-client.ts';
 import { issueCertificate, readCaCertificate } from '../../vault/pki.ts';
-import type { ControllerContext } from './controller-context.ts';
+import type { ControllerContext } from './context.ts';
 
 type ServeMetricsParts = ControllerContext & { readonly vault: VaultClient };
 

@@ -1,8 +1,8 @@
 import { askSidecar } from '../freshness/ask-sidecar.ts';
 import { runningPodOf } from '../freshness/running-pod.ts';
 import { type Trouble, troublesOfSidecar, troublesWithoutSidecar } from '../freshness/troubles.ts';
-import type { DoctorParts } from './doctor-parts.ts';
 import { about, type Finding } from './finding.ts';
+import type { DoctorParts } from './parts.ts';
 import type { FoundPod } from './pod-steps.ts';
 
 export interface SecretsParts extends Pick<DoctorParts, 'eligibility' | 'inPod' | 'clock'> {

@@ -7,9 +7,9 @@ import {
   namesInVault,
   roleIdLogin,
   type SetupPlan,
-} from './setup-plan.ts';
-import { setupPolicies } from './setup-policies.ts';
-import { setupValues } from './setup-values.ts';
+} from './plan.ts';
+import { setupPolicies } from './policies.ts';
+import { setupValues } from './values.ts';
 
 export function setupScript(plan: SetupPlan): string {
   const parts = [introduction, checks, mounts, policies, roles, clusterKeys, values];

@@ -9,8 +9,8 @@ import type { Rollouts } from '../../rollouts/rollouts.ts';
 import { groupPods, type ListedPod, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
 import type { History } from '../../status/collect/history.ts';
-import { listWorkloads } from '../../status/collect/listed-workloads.ts';
 import { listRunning } from '../../status/collect/running.ts';
+import { listWorkloads } from '../../status/collect/workloads.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
 import {
   type ControllerStatus,
@@ -21,9 +21,9 @@ import {
 import type { ReadinessCheck } from '../../telemetry/health.ts';
 import { serve } from '../../telemetry/http-server.ts';
 import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
-import type { ControllerContext } from './controller-context.ts';
-import type { ControllerVault } from './open-vault.ts';
-import type { Roster } from './start-election.ts';
+import type { ControllerContext } from './context.ts';
+import type { Roster } from './election.ts';
+import type { ControllerVault } from './vault.ts';
 
 interface StatusParts extends ControllerContext {
   readonly vault: ControllerVault;

@@ -14,8 +14,8 @@ import { watchPeer } from '../../election/peer-watch.ts';
 import { LEADER_LEASE, type LeasesApi } from '../../kube/leader-lease.ts';
 import { createLeaseApi } from '../../kube/lease-api.ts';
 import { followPeers, type Peer } from '../../kube/peers.ts';
-import type { ControllerContext } from './controller-context.ts';
-import { KEEP_CONNECTED_MS } from './open-vault.ts';
+import type { ControllerContext } from './context.ts';
+import { KEEP_CONNECTED_MS } from './vault.ts';
 
 type ElectionParts = ControllerContext & { readonly onTerm: (term: Term) => void };
 

@@ -7,7 +7,7 @@ import {
   mountTrust,
   SYSTEM_TRUST,
   untrustedCertificateHandler,
-} from '../../../../src/vault/ca/vault-trust.ts';
+} from '../../../../src/vault/ca/trust.ts';
 import { RetryableVaultError } from '../../../../src/vault/client/vault-error.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import { namingLog } from '../../../support/telemetry/recorded-log.ts';

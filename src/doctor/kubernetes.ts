@@ -3,13 +3,13 @@ import { type Fields, fields, text } from '../base/json.ts';
 import { patience } from '../base/patience.ts';
 import type { WatchedNamespaces } from '../base/pattern.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { ControllerSettings } from '../config/controller-settings.ts';
+import type { ControllerSettings } from '../config/settings.ts';
 import { impersonating, type KubeCredentials } from '../kube/api/credentials.ts';
 import { createKubeClient, type KubeClient, patientKubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../kube/api/kube-error.ts';
 import { askApiServer, examineApiServer } from './api-server.ts';
-import type { DoctorParts } from './doctor-parts.ts';
 import { about, type Finding } from './finding.ts';
+import type { DoctorParts } from './parts.ts';
 import { isUsable } from './probe.ts';
 
 /** Has clients for further checks, unless no further requests are possible. */

@@ -1,7 +1,7 @@
 import { namespaceRoleParameters } from '../delivery/namespace-roles.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../vault/policy-templates.ts';
 import { ROLE_SETTING_PATHS } from '../vault/role-settings.ts';
-import { namesInVault, type SetupPlan } from './setup-plan.ts';
+import { namesInVault, type SetupPlan } from './plan.ts';
 
 /** What only Vault knows. The script passes references to its own variables. */
 export interface KnownToVault {

@@ -1,8 +1,8 @@
 import type { PodNotice } from '../../kube/events/events-api.ts';
 import { measureRollouts } from '../../rollouts/measure-rollouts.ts';
 import { Rollouts } from '../../rollouts/rollouts.ts';
-import type { ControllerContext } from './controller-context.ts';
-import type { ControllerVault } from './open-vault.ts';
+import type { ControllerContext } from './context.ts';
+import type { ControllerVault } from './vault.ts';
 
 /** Rolls out workloads whose secrets have changed, while this controller leads. Undefined without `rollouts.enabled`. */
 export function startRollouts(

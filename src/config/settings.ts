@@ -1,6 +1,6 @@
 import type { AuthorizationRule, WatchedNamespaces } from '../base/pattern.ts';
 import type { OwnTokenSettings } from '../base/secret.ts';
-import type { ConfiguredFiles } from './configured-files.ts';
+import type { ConfiguredFiles } from './files.ts';
 import { defaultMetricsPort } from './rules.ts';
 import type { ValidConfiguration } from './schema/configuration.ts';
 
