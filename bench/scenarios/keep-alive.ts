@@ -156,7 +156,10 @@ async function loginsPerSecond(): Promise<Record<string, number>> {
       const pods = Array.from({ length: LOGINS / TURNS }, (_, at) => newPod(hasSidecar(at)));
       const secretIds: string[] = [];
       await forEachAtOnce(pods, LOGINS_AT_ONCE, async (pod) => {
-        const unwrapped = await unwrapSecretId(client, (await source.mint(ROLE, pod)).secret);
+        const unwrapped = await unwrapSecretId(
+          client,
+          (await source.mint({ kind: 'named', name: ROLE }, pod)).secret,
+        );
         secretIds.push(unwrapped?.secretId.reveal() ?? '');
       });
       const start = monotonicMs();

@@ -14,6 +14,7 @@ import {
 import { PodMintLimit } from './limits.ts';
 import { ManifestWarnings } from './manifest-warnings.ts';
 import { PodReports, type ReportParts } from './pod-reports.ts';
+import { qualifiedName } from './role.ts';
 import { SecretIds } from './secret-ids.ts';
 import { WorkQueue } from './work-queue.ts';
 
@@ -240,5 +241,10 @@ export class DeliveryController {
 }
 
 function isSameTarget(a: EligiblePod, b: EligiblePod): boolean {
-  return sameStart(a.start, b.start) && a.role === b.role && a.ip === b.ip && a.port === b.port;
+  return (
+    sameStart(a.start, b.start) &&
+    qualifiedName(a.role) === qualifiedName(b.role) &&
+    a.ip === b.ip &&
+    a.port === b.port
+  );
 }

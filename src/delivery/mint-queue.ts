@@ -4,10 +4,11 @@ import { TokenBucket } from '../base/token-bucket.ts';
 import type { CredentialSource, VaultFailure } from './credential-source.ts';
 import type { DeliveryReport, RoleProblem, VaultProblem } from './delivery-report.ts';
 import { FairQueue, type Ticket } from './fair-queue.ts';
-import type { Role } from './role.ts';
+import { qualifiedName, type Role } from './role.ts';
 
 export interface MintTicket extends Ticket {
-  readonly role: Role;
+  /** The queues group tickets by `role`, which is the `qualifiedName` of this role. */
+  readonly appRole: Role;
   /** Called with each reason for which Vault does not mint for this pod. */
   readonly onBlocked: (problem: RoleProblem | VaultProblem) => void;
 }
@@ -48,10 +49,10 @@ export class MintQueue<Pod extends MintTicket> {
   readonly #unaccepted = new FairQueue<Pod>();
   readonly #accepted = new FairQueue<Pod>();
   /** The roles that Vault has ever minted for, and whether it still does. */
-  readonly #isAccepted = new Map<Role, boolean>();
-  readonly #rolePauses = new Map<Role, Pause<RoleProblem | undefined>>();
+  readonly #isAccepted = new Map<string, boolean>();
+  readonly #rolePauses = new Map<string, Pause<RoleProblem | undefined>>();
   /** Roles with a 403 whose cause is being looked up, with Vault's words. */
-  readonly #denied = new Map<Role, string>();
+  readonly #denied = new Map<string, RoleProblem>();
   readonly #pauses = new Map<string | typeof ALL, Pause<VaultProblem>>();
   readonly #failedSinceAnswer = new Set<string>();
   readonly #rate = new TokenBucket(UNACCEPTED_PER_SECOND, UNACCEPTED_AT_ONCE);
@@ -66,7 +67,7 @@ export class MintQueue<Pod extends MintTicket> {
 
   add(pod: Pod): void {
     (this.#isAccepted.get(pod.role) ? this.#accepted : this.#unaccepted).add(pod);
-    const problem = this.problemFor(pod.namespace, pod.role);
+    const problem = this.problemFor(pod.namespace, pod.appRole);
     if (problem !== undefined) pod.onBlocked(problem);
   }
 
@@ -104,7 +105,7 @@ export class MintQueue<Pod extends MintTicket> {
     });
   }
 
-  succeeded({ namespace, role }: MintTicket): void {
+  succeeded({ namespace, role, appRole }: MintTicket): void {
     this.#resume(namespace);
     this.#resume(ALL);
     if (this.#isAccepted.get(role)) return;
@@ -113,15 +114,15 @@ export class MintQueue<Pod extends MintTicket> {
     this.#denied.delete(role);
     for (const pod of this.#unaccepted.drain(role)) this.#accepted.add(pod);
     this.#unaccepted.unpark(role);
-    this.#parts.report({ kind: 'role-accepted', role });
+    this.#parts.report({ kind: 'role-accepted', role: appRole });
   }
 
   failed(mint: MintTicket, { kind, detail, retryable, ofRole }: VaultFailure): void {
-    const { namespace, role } = mint;
+    const { namespace, appRole: role } = mint;
     if (retryable)
       return this.#vaultFailed(mint, { kind: 'vault-unavailable', problem: kind, detail });
     this.#resume(namespace);
-    if (kind === 'denied') return void this.#explainDenial(role, detail);
+    if (kind === 'denied') return void this.#explainDenial({ kind: 'role-denied', role, detail });
     this.#resume(ALL);
     const otherwise = kind === 'missing' ? 'role-missing' : 'role-rejected';
     this.#refuse({ kind: ofRole ?? otherwise, role, detail });
@@ -135,18 +136,18 @@ export class MintQueue<Pod extends MintTicket> {
   /** Why no secret_id can be minted for such a pod now; undefined if one can. */
   problemFor(namespace: string, role: Role): RoleProblem | VaultProblem | undefined {
     const pause = this.#pauses.get(ALL) ?? this.#pauses.get(namespace);
-    return problemOf(this.#rolePauses.get(role)) ?? problemOf(pause);
+    return problemOf(this.#rolePauses.get(qualifiedName(role))) ?? problemOf(pause);
   }
 
   /** The same, but it stays until a trial has succeeded. */
   lastProblemFor(namespace: string, role: Role): RoleProblem | VaultProblem | undefined {
     const pause = this.#pauses.get(ALL) ?? this.#pauses.get(namespace);
-    return this.#rolePauses.get(role)?.last ?? pause?.problem;
+    return this.#rolePauses.get(qualifiedName(role))?.last ?? pause?.problem;
   }
 
   /** Whether Vault has ever minted for the role. */
   wasAccepted(role: Role): boolean {
-    return this.#isAccepted.has(role);
+    return this.#isAccepted.has(qualifiedName(role));
   }
 
   get pausedRoles(): number {
@@ -154,18 +155,19 @@ export class MintQueue<Pod extends MintTicket> {
   }
 
   /** A 403 means that the role is denied, or that the controller's token is invalid. One look-up tells which. */
-  async #explainDenial(denied: Role, words: string): Promise<void> {
+  async #explainDenial(denial: RoleProblem): Promise<void> {
+    const denied = qualifiedName(denial.role);
     if (problemOf(this.#rolePauses.get(denied)) !== undefined) return;
     this.#pauseRole(denied);
-    this.#denied.set(denied, words);
+    this.#denied.set(denied, denial);
     if (this.#isLookingUpSelf) return;
     this.#isLookingUpSelf = true;
     const problem = await this.#parts.vault.lookUpSelf();
     this.#isLookingUpSelf = false;
     if (problem === undefined) this.#resume(ALL);
     else this.#pause(ALL, problem);
-    for (const [role, detail] of this.#denied) {
-      if (problem === undefined) this.#refuse({ kind: 'role-denied', role, detail });
+    for (const [role, roleProblem] of this.#denied) {
+      if (problem === undefined) this.#refuse(roleProblem);
       else this.#retryRole(role);
     }
     this.#denied.clear();
@@ -173,7 +175,7 @@ export class MintQueue<Pod extends MintTicket> {
   }
 
   #refuse(problem: RoleProblem): void {
-    const { role } = problem;
+    const role = qualifiedName(problem.role);
     if (problemOf(this.#rolePauses.get(role)) !== undefined) return;
     this.#denied.delete(role);
     const pause = this.#pauseRole(role, problem);
@@ -186,8 +188,8 @@ export class MintQueue<Pod extends MintTicket> {
   }
 
   /** Without a problem, the role's pods wait for an answer that Vault is about to give. */
-  #pauseRole(role: Role, problem?: RoleProblem): Pause<RoleProblem | undefined> {
-    if (this.wasAccepted(role)) this.#isAccepted.set(role, false);
+  #pauseRole(role: string, problem?: RoleProblem): Pause<RoleProblem | undefined> {
+    if (this.#isAccepted.has(role)) this.#isAccepted.set(role, false);
     this.#unaccepted.park(role);
     for (const pod of this.#accepted.drain(role)) this.#unaccepted.add(pod);
     const { failures = 0, last } = this.#rolePauses.get(role) ?? {};
@@ -196,14 +198,14 @@ export class MintQueue<Pod extends MintTicket> {
     return pause;
   }
 
-  #retryRole(role: Role): void {
+  #retryRole(role: string): void {
     const pause = this.#rolePauses.get(role);
     if (pause !== undefined) pause.isOver = true;
     this.#unaccepted.unpark(role);
     this.#forgetIfUnused(role);
   }
 
-  #forgetIfUnused(role: Role): void {
+  #forgetIfUnused(role: string): void {
     const isUnused = this.#rolePauses.get(role)?.isOver && !this.#unaccepted.has(role);
     if (isUnused) this.#rolePauses.delete(role);
   }

@@ -3,7 +3,7 @@ import { FinalVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { allows, readCapabilities } from '../vault/token.ts';
 import type { CredentialSource, VaultFailure } from './credential-source.ts';
 import type { DeliveryReport } from './delivery-report.ts';
-import { type Role, splitRole } from './role.ts';
+import { type NamespaceRole, qualifiedName } from './role.ts';
 
 /**
  * What the role of a namespace is created with. The controller's policy allows exactly these values, and Vault compares
@@ -38,23 +38,22 @@ class RoleError extends FinalVaultError implements VaultFailure {
 /** Adds to `source` that a mint for a namespace's own role creates that role if Vault does not have it. */
 export function creatingRoles(source: CredentialSource, parts: CreationParts): CredentialSource {
   // Of two creations at the same time, Vault accepts both, and the second replaces the role_id.
-  const creations = new Map<Role, Promise<FinalVaultError | undefined>>();
-  const createOnce = (role: Role) => {
-    const creation =
-      creations.get(role) ?? create(parts, role).finally(() => creations.delete(role));
-    creations.set(role, creation);
+  const creations = new Map<string, Promise<FinalVaultError | undefined>>();
+  const createOnce = (role: NamespaceRole) => {
+    const key = qualifiedName(role);
+    const creation = creations.get(key) ?? create(parts, role).finally(() => creations.delete(key));
+    creations.set(key, creation);
     return creation;
   };
   return {
     ...source,
     async mint(role, pod) {
-      const { mount, name } = splitRole(role);
+      if (role.kind === 'named') return await source.mint(role, pod);
       try {
         return await source.mint(role, pod);
       } catch (error) {
-        if (mount === undefined) throw error;
         if (isMountMissing(error)) throw new RoleError('mount-missing', error);
-        if (!isRoleMissing(error) || name !== pod.namespace) throw error;
+        if (!isRoleMissing(error) || role.name !== pod.namespace) throw error;
       }
       // A refusal may only mean that another leader has just created the role, so the mint decides.
       const refusal = await createOnce(role);
@@ -76,8 +75,7 @@ function isMountMissing(error: unknown): error is FinalVaultError {
   return error instanceof FinalVaultError && error.kind === 'missing' && !isRoleMissing(error);
 }
 
-function pathOf(role: Role): string {
-  const { mount, name } = splitRole(role);
+function pathOf({ mount, name }: NamespaceRole): string {
   return `auth/${mount}/role/${name}`;
 }
 
@@ -86,8 +84,9 @@ function pathOf(role: Role): string {
  * @returns Vault's refusal, if any
  * @throws RetryableVaultError
  */
-async function create({ client, policy, report }: CreationParts, role: Role) {
-  const [name, body] = [`create the role ${role}`, namespaceRoleParameters(policy)];
+async function create({ client, policy, report }: CreationParts, role: NamespaceRole) {
+  const name = `create the role ${qualifiedName(role)}`;
+  const body = namespaceRoleParameters(policy);
   try {
     await client.send({ name, method: 'POST', path: pathOf(role), body });
   } catch (error) {
@@ -101,7 +100,7 @@ async function create({ client, policy, report }: CreationParts, role: Role) {
 /** Vault says only "permission denied", whether the policy lacks the path or allows other parameters. */
 async function explainRefusal(
   { client, policy }: CreationParts,
-  role: Role,
+  role: NamespaceRole,
   refusal: FinalVaultError,
 ): Promise<RoleError> {
   if (refusal.kind !== 'denied') return new RoleError('role-not-created', refusal);

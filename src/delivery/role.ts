@@ -1,14 +1,25 @@
 import type { RoleName } from '../wire/role-name.ts';
 
-/**
- * An AppRole that the controller mints for. A named AppRole is its name, such as `shop`. A namespace role has its
- * mount before the name, such as `pods/shop`, so that queues, pauses and logs keep the two apart.
- */
-export type Role = RoleName | `${string}/${string}`;
+/** An AppRole for which the controller mints secret_ids. */
+export type Role = NamedRole | NamespaceRole;
 
-/** `mount` is undefined for a named AppRole. */
-export function splitRole(role: Role): { readonly mount?: string; readonly name: RoleName } {
-  const slash = role.lastIndexOf('/');
-  const name = role.slice(slash + 1) as RoleName;
-  return slash < 0 ? { name } : { mount: role.slice(0, slash), name };
+/** An AppRole that an administrator has created at the configured mount, `vault.appRoleMount`. */
+interface NamedRole {
+  readonly kind: 'named';
+  readonly name: RoleName;
+}
+
+/** An AppRole that belongs to one Kubernetes namespace. These roles have a mount of their own. */
+export interface NamespaceRole {
+  readonly kind: 'namespace';
+  readonly name: RoleName;
+  readonly mount: string;
+}
+
+/**
+ * Identifies a role in logs and maps: `shop` is a named AppRole, and `pods/shop` is a namespace role. The mount is
+ * included because two roles of different kinds can have the same name.
+ */
+export function qualifiedName(role: Role): string {
+  return role.kind === 'namespace' ? `${role.mount}/${role.name}` : role.name;
 }

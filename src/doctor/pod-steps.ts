@@ -13,7 +13,6 @@ import {
 import { linesOfWarnings } from '../delivery/manifest-warnings.ts';
 import { type PolicyStates, withCause } from '../delivery/missing-container.ts';
 import { explainIneligible } from '../delivery/reporters/explain.ts';
-import { splitRole } from '../delivery/role.ts';
 import type { PodScope } from '../kube/follow-pods.ts';
 import { findByName, isStartedSidecar, type RunningContainer } from '../kube/init-facts.ts';
 import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
@@ -229,8 +228,8 @@ function checkAuthorization(result: Eligibility, { authorization }: EligibilityO
     return it.skipped('its role in Vault decides who may log in');
   }
   if (result.kind !== 'eligible') return it.skipped('its annotations are not valid');
-  const { mount, name } = splitRole(result.pod.role);
-  if (mount !== undefined) return it.ok(`its namespace may have the role "${name}"`);
+  const { kind, name } = result.pod.role;
+  if (kind === 'namespace') return it.ok(`its namespace may have the role "${name}"`);
   if (authorization !== undefined) return it.ok(`a rule allows the role "${name}"`);
   return it.warning('without rules, every pod can get every role', 'set authorization.rules');
 }

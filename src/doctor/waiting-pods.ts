@@ -8,7 +8,6 @@ import {
 } from '../delivery/eligibility.ts';
 import { type PolicyStates, withCause } from '../delivery/missing-container.ts';
 import { explainIneligible } from '../delivery/reporters/explain.ts';
-import { splitRole } from '../delivery/role.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { listAll } from '../kube/collections.ts';
 import type { Collection } from '../kube/list-watch.ts';
@@ -127,7 +126,7 @@ function checkWait(pod: PodFacts, target: EligiblePod, now: number): Finding {
   if (mayHaveCredential) {
     return it.warning('its status does not show whether its sidecar has a credential', details);
   }
-  const credential = `for a credential of role "${splitRole(role).name}"`;
+  const credential = `for a credential of role "${role.name}"`;
   if (startedAt === undefined) return it.warning(`it is waiting ${credential}`, details);
   const reason = `it has waited ${formatDuration(Math.max(0, now - startedAt))} ${credential}`;
   return now - startedAt > LATE_MS ? it.failed(reason, details) : it.warning(reason, details);

@@ -14,6 +14,7 @@ import {
   explainInitFailure,
   explainReason,
 } from '../../delivery/reporters/explain.ts';
+import { qualifiedName } from '../../delivery/role.ts';
 import { roleOf } from '../../kube/pod-facts.ts';
 import {
   type PodGroup,
@@ -121,7 +122,8 @@ function causeOf(pod: WaitingPod, role: string): Cause {
     const { problem } = pod;
     const reason = topicOf(problem);
     if (reason === 'busy' || reason === 'done') return BEING_SERVED;
-    const about = GENERAL.includes(problem.kind) ? '' : 'role' in problem ? problem.role : app;
+    const subject = 'role' in problem ? qualifiedName(problem.role) : app;
+    const about = GENERAL.includes(problem.kind) ? '' : subject;
     return { reason, severity, about, ...explainReason(problem, pod.facts) };
   }
   if (pod.facts.failure !== undefined) {

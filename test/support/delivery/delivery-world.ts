@@ -38,7 +38,7 @@ export async function deliveryWorld(vault?: VaultModel) {
     ttlMs: 5_000,
     onCall: {
       mint(call) {
-        const failure = vault?.(call.role);
+        const failure = vault?.(call.role.name);
         askVault(() => call.end(failure === undefined ? rig.tokenFor(call) : vaultError(failure)));
       },
       destroy: (call) => askVault(() => call.end(undefined)),

@@ -56,9 +56,9 @@ export class HistoryRules {
     this.#rule('S42 only the leader mints', !this.rig.term.isOver);
     this.#rule(
       'S6 S9 the pod exists and asks for the role',
-      role === facts?.approle?.toLowerCase(),
+      role.name === facts?.approle?.toLowerCase(),
     );
-    this.#rule('S9 a rule allows the role', isAllowed(pod.namespace, role));
+    this.#rule('S9 a rule allows the role', isAllowed(pod.namespace, role.name));
     this.#rule('S11 the limits of mints', within(60_000) < 6 && within(3_600_000) < 30);
   }
 
@@ -68,7 +68,7 @@ export class HistoryRules {
     this.#rule('S42 only the leader pushes', !this.rig.term.isOver);
     this.#rule('S6 the pod exists and has the address', facts?.ips[0] === ip);
     this.#rule('S12 its init container runs', facts?.container.kind === 'running');
-    this.#rule('S9 it still asks for the role', token.role === facts?.approle?.toLowerCase());
+    this.#rule('S9 it still asks for the role', token.role.name === facts?.approle?.toLowerCase());
     this.#rule('S11 a token is sent once', !this.rig.sent.has(token));
     this.#rule('S11 no destroyed secret_id is pushed', !this.#fateOf(token).isDestroyed);
     this.#rule('S12 one push at a time', live.filter((push) => push.ip === ip).length === 1);

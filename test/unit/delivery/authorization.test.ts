@@ -72,9 +72,9 @@ test('S9 a pod that changes to another allowed role gets that one', async () => 
   const changed = WEB.asking('shop-db');
   const rig = await leading([WEB, changed], { authorization });
   await rig.mints(WEB);
-  const mints = rig.asked('mint').map(({ role }) => role);
+  const mints = rig.asked('mint').map(({ role }) => role.name);
   assert.deepEqual(mints, ['web', 'shop-db']);
-  assert.equal((await rig.mints(changed)).role, 'shop-db');
+  assert.equal((await rig.mints(changed)).role.name, 'shop-db');
 });
 
 test('S9 the same role name in another case is not a change', async () => {

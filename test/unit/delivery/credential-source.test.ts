@@ -6,13 +6,13 @@ import {
 } from '../../../src/delivery/credential-source.ts';
 import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
-import { parseRoleName } from '../../../src/wire/role-name.ts';
 import { aPod } from '../../support/delivery/pods.ts';
 import { TOKEN } from '../../support/delivery/pushing.ts';
+import { namedRole, namespaceRole } from '../../support/delivery/roles.ts';
 import { LOOKED_UP } from '../../support/vault/vault-answers.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
-const WEB = parseRoleName('web') ?? assert.fail();
+const WEB = namedRole('web');
 const POD = aPod().at('10.0.0.1', 'fd00::1').facts();
 const CIDRS = ['10.0.0.1/32', 'fd00::1/128'];
 const OPTIONS: CredentialOptions = {
@@ -65,7 +65,7 @@ test('S11 a mint returns the token, the accessor of its secret_id, and the time 
   const { secret, ...token } = await source.mint(WEB, POD);
   assert.equal(secret.reveal(), 'hvs.minted');
   assert.deepEqual(token, {
-    role: 'web',
+    role: WEB,
     accessor: 'of-the-secret-id',
     creationTime: MINTED.wrap_info.creation_time,
     ttlMs: 45_000,
@@ -128,7 +128,7 @@ test('S14 the role is named as in the annotation, since old roles have case-sens
   const { source, paths } = sourceWith([MINTED, {}]);
   const token = await source.mint(WEB, { ...POD, approle: 'Web' });
   await source.destroy(token);
-  assert.equal(token.role, 'web');
+  assert.equal(token.role.name, 'web');
   assert.deepEqual(paths(), [path('Web'), path('Web', '-accessor/destroy')]);
 });
 
@@ -209,7 +209,7 @@ test('S14 a lookup of the own token tells an invalid token from an unavailable V
 test('a namespace role is minted on its own mount, with the same metadata and addresses', async () => {
   const change = { metadata: ['namespace'], bindToPodIp: 'secret-id' } as const;
   const { source, requests, paths } = sourceWith([MINTED], change);
-  await source.mint('eu/pods/web', POD);
+  await source.mint(namespaceRole('web', 'eu/pods'), POD);
   assert.deepEqual(paths(), ['auth/eu/pods/role/web/secret-id']);
   assert.deepEqual(requests[0]?.body, { metadata: '{"kv_namespace":"shop"}', cidr_list: CIDRS });
 });

@@ -92,7 +92,7 @@ for (const [reason, what, pod] of INELIGIBLE) {
 
 test('S9 a role name in capitals is checked and minted for in lower case, as in Vault', () => {
   const eligibility = checkEligibility(POD.asking('WEB').facts(), OPTIONS);
-  assert.equal(eligibility.kind === 'eligible' && eligibility.pod.role, 'web');
+  assert.equal(eligibility.kind === 'eligible' && eligibility.pod.role.name, 'web');
 });
 
 test('S16 any annotation text leads to a result with a readable detail', () => {
@@ -106,8 +106,8 @@ test('S16 any annotation text leads to a result with a readable detail', () => {
       const facts = { ...POD.facts(), approle, initContainer, initPort };
       const eligibility = checkEligibility(facts, OPTIONS);
       if (eligibility.kind === 'eligible') {
-        assert.match(eligibility.pod.role, /^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/);
-        assert.ok(eligibility.pod.role.length <= 512);
+        assert.match(eligibility.pod.role.name, /^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/);
+        assert.ok(eligibility.pod.role.name.length <= 512);
         assert.equal(eligibility.pod.port, 50_000);
       }
       if (eligibility.kind === 'ineligible') {

@@ -6,6 +6,7 @@ import { creatingRoles } from '../../../src/delivery/namespace-roles.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError } from '../../../src/vault/client/vault-error.ts';
 import { leading, replied, vaultError } from '../../support/delivery/rig.ts';
+import { namespaceRole } from '../../support/delivery/roles.ts';
 import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
 
 const namespaces = ['shop*', 'vault'].map(compileGlob);
@@ -16,14 +17,14 @@ function podIn(namespace: string, name = 'web'): PodBuilder {
 }
 
 for (const [pod, role] of [
-  [podIn('shop').withNamespaceRole(), 'pods/shop'],
-  [podIn('shop').withNamespaceRole('Shop.Ledger'), 'pods/shop.ledger'],
-  [podIn('shop-eu').withNamespaceRole().hostNetwork(), 'pods/shop-eu'],
+  [podIn('shop').withNamespaceRole(), 'shop'],
+  [podIn('shop').withNamespaceRole('Shop.Ledger'), 'shop.ledger'],
+  [podIn('shop-eu').withNamespaceRole().hostNetwork(), 'shop-eu'],
 ] as const) {
-  test(`${role} needs no authorization rule`, async () => {
+  test(`the namespace role ${role} needs no authorization rule`, async () => {
     const rig = await leading([], { ...ON, authorization: [] });
     await rig.reads(pod.build());
-    assert.equal(rig.first('mint').role, role);
+    assert.deepEqual(rig.first('mint').role, namespaceRole(role));
   });
 }
 
@@ -49,7 +50,7 @@ test('a named AppRole that Vault refuses does not hold up the namespace role of 
   await rig.reads(podIn('shop', 'named').build());
   await rig.ends('mint', vaultError('missing'));
   await rig.reads(podIn('shop').withNamespaceRole().build());
-  assert.equal(rig.first('mint').role, 'pods/shop');
+  assert.deepEqual(rig.first('mint').role, namespaceRole('shop'));
   assert.equal(rig.events().length, 1);
 });
 
@@ -76,6 +77,6 @@ test('mints that find the role deleted at the same time create it once', async (
   const parts = { client: { send } as unknown as VaultClient, policy: 'p', report: () => {} };
   const source = creatingRoles({ mint } as unknown as CredentialSource, parts);
   const pod = { uid: 'u', namespace: 'shop', name: 'web', serviceAccount: 'web', ips: [] };
-  await Promise.all([1, 2, 3].map(() => source.mint('pods/shop', pod)));
+  await Promise.all([1, 2, 3].map(() => source.mint(namespaceRole('shop'), pod)));
   assert.deepEqual(sent, ['auth/pods/role/shop']);
 });

@@ -9,6 +9,7 @@ import {
   vaultProblem,
   WEB,
 } from '../../support/delivery/rig.ts';
+import { namedRole } from '../../support/delivery/roles.ts';
 
 const TYPO = aPod().named('typo-1').inNamespace('shop').asking('wbe').at('10.0.0.2');
 
@@ -19,7 +20,7 @@ function strangers(count: number) {
 
 /** Answers every mint of a role that Vault does not have, and counts them. */
 function refuseUnknown(rig: Rig): number {
-  const mints = rig.open('mint').filter(({ role }) => role.startsWith('nothing-'));
+  const mints = rig.open('mint').filter(({ role }) => role.name.startsWith('nothing-'));
   for (const mint of mints) mint.end(vaultError('missing'));
   return mints.length;
 }
@@ -36,7 +37,7 @@ test('S14 a missing role is tried again with backoff; role, pod and Vault’s wo
   assert.equal(told?.pod.name, 'typo-1');
   assert.deepEqual(told?.reason, {
     kind: 'role-missing',
-    role: 'wbe',
+    role: namedRole('wbe'),
     detail: 'Vault says missing',
   });
   assert.equal(rig.reports('waiting').length, 1);
@@ -64,7 +65,7 @@ test('S14 a missing role costs one mint for all its pods, and delays no other ro
   await rig.exchanges(WEB);
   await rig.mintFails(typos[0] ?? TYPO, 'missing');
   await rig.advance(700);
-  assert.equal(rig.asked('mint').filter(({ role }) => role === 'wbe').length, 1);
+  assert.equal(rig.asked('mint').filter(({ role }) => role.name === 'wbe').length, 1);
   assert.equal(new Set(rig.reports('waiting').map(({ pod }) => pod.uid)).size, 100);
 });
 
@@ -165,7 +166,7 @@ test('S16 a role that Vault has never accepted is not named where metrics count 
   await rig.sees(next);
   await rig.mintFails(next, 'unavailable');
   assert.deepEqual(
-    rig.reports('mint-failed').map(({ role }) => role),
+    rig.reports('mint-failed').map(({ role }) => role?.name),
     [undefined, 'web'],
   );
 });

@@ -5,7 +5,7 @@ import { vaultCredentialSource } from '../../../src/delivery/credential-source.t
 import { podRef } from '../../../src/delivery/delivery.ts';
 import { decodeClaimingPod, KEEP_ALIVE } from '../../../src/tokens/claim.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
-import type { RoleName } from '../../../src/wire/role-name.ts';
+import { namedRole } from '../../support/delivery/roles.ts';
 import { aPod } from '../../support/kube/pods.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -31,7 +31,7 @@ async function tagsFor(json: unknown, metadata: readonly 'namespace'[] = []): Pr
   const minting = { appRoleMount: 'approle', wrappingTtlSeconds: 60, bindToPodIp: 'off' } as const;
   const options = { ...minting, metadata, keepAlive: true };
   const ref = podRef(decodeClaimingPod(json) ?? assert.fail());
-  await vaultCredentialSource(client, options, virtualClock()).mint('web' as RoleName, ref);
+  await vaultCredentialSource(client, options, virtualClock()).mint(namedRole('web'), ref);
   return Object.keys(JSON.parse(sent));
 }
 
