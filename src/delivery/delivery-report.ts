@@ -102,7 +102,7 @@ export type WaitingPod = {
 export type WaitReason = 'queued' | 'in-progress' | 'confirmation' | DelayReason['kind'] | Result;
 
 /** An answer is named by its result. */
-export function topicOf(reason: DelayReason): WaitReason {
+export function waitReasonOf(reason: DelayReason): WaitReason {
   return reason.kind === 'answered' ? reason.result : reason.kind;
 }
 

@@ -9,7 +9,7 @@ const RECENT_MS = 15 * 60_000;
 const MOST_LINES = 5;
 
 /** Sanitised, because the pod's owner can write this annotation too. */
-export function linesOfWarnings(text: string): string[] {
+export function warningLines(text: string): string[] {
   return text === '' ? [] : text.split('\n', MOST_LINES).map((line) => sanitize(line));
 }
 
@@ -39,7 +39,7 @@ export class ManifestWarnings {
     if (this.#pods.has(uid) && this.#pods.get(uid) === undefined) return;
     if (!this.#term.isLeading()) return void this.#pods.set(uid, facts);
     this.#pods.set(uid, undefined);
-    const detail = linesOfWarnings(warnings.text).join('; ');
+    const detail = warningLines(warnings.text).join('; ');
     this.#report({ kind: 'manifest-warning', pod: podRef(facts), detail });
   }
 

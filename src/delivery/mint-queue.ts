@@ -117,7 +117,7 @@ export class MintQueue<Pod extends MintTicket> {
     this.#parts.report({ kind: 'role-accepted', role: appRole });
   }
 
-  failed(mint: MintTicket, { kind, detail, retryable, ofRole }: VaultFailure): void {
+  failed(mint: MintTicket, { kind, detail, retryable, roleProblem }: VaultFailure): void {
     const { namespace, appRole: role } = mint;
     if (retryable)
       return this.#vaultFailed(mint, { kind: 'vault-unavailable', problem: kind, detail });
@@ -125,7 +125,7 @@ export class MintQueue<Pod extends MintTicket> {
     if (kind === 'denied') return void this.#explainDenial({ kind: 'role-denied', role, detail });
     this.#resume(ALL);
     const otherwise = kind === 'missing' ? 'role-missing' : 'role-rejected';
-    this.#refuse({ kind: ofRole ?? otherwise, role, detail });
+    this.#refuse({ kind: roleProblem ?? otherwise, role, detail });
   }
 
   /** Without a namespace: whether Vault should get no requests at all. */

@@ -27,16 +27,20 @@ interface CreationParts {
 
 /** A refusal that has an explanation of its own. */
 class RoleError extends FinalVaultError implements VaultFailure {
-  readonly ofRole: 'mount-missing' | 'role-not-created';
+  readonly roleProblem: 'mount-missing' | 'role-not-created';
 
-  constructor(ofRole: RoleError['ofRole'], { request, detail }: FinalVaultError, more = '') {
+  constructor(
+    roleProblem: RoleError['roleProblem'],
+    { request, detail }: FinalVaultError,
+    more = '',
+  ) {
     super('rejected', request, detail + more);
-    this.ofRole = ofRole;
+    this.roleProblem = roleProblem;
   }
 }
 
 /** Adds to `source` that a mint for a namespace's own role creates that role if Vault does not have it. */
-export function creatingRoles(source: CredentialSource, parts: CreationParts): CredentialSource {
+export function withRoleCreation(source: CredentialSource, parts: CreationParts): CredentialSource {
   // Of two creations at the same time, Vault accepts both, and the second replaces the role_id.
   const creations = new Map<string, Promise<FinalVaultError | undefined>>();
   const createOnce = (role: NamespaceRole) => {

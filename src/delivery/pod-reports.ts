@@ -4,7 +4,7 @@ import {
   type DelayReason,
   type DeliveryReport,
   type PodAndRole,
-  topicOf,
+  waitReasonOf,
 } from './delivery-report.ts';
 import { isNormalAtStart } from './eligibility.ts';
 import { type PolicyStates, withCause } from './missing-container.ts';
@@ -84,7 +84,7 @@ export class PodReports {
     if (reason.kind === 'not-listening' && delivery.refusals < REFUSALS_BEFORE_REPORT) return;
     // What holds back a queued pod is the queue's to say.
     if (delivery.step.kind !== 'queued') delivery.problem = reason;
-    const topic = topicOf(reason);
+    const topic = waitReasonOf(reason);
     if (delivery.reported.has(topic)) return;
     delivery.reported.add(topic);
     this.#report({ kind: 'waiting', ...delivery.subject, reason });

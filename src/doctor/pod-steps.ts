@@ -8,9 +8,9 @@ import {
   type Eligibility,
   type EligibilityOptions,
   type IneligibleReason,
-  withoutContainer,
+  ineligibleWithoutContainer,
 } from '../delivery/eligibility.ts';
-import { linesOfWarnings } from '../delivery/manifest-warnings.ts';
+import { warningLines } from '../delivery/manifest-warnings.ts';
 import { type PolicyStates, withCause } from '../delivery/missing-container.ts';
 import { explainIneligible } from '../delivery/reporters/explain.ts';
 import type { PodScope } from '../kube/follow-pods.ts';
@@ -61,7 +61,7 @@ export async function examineUnserved(
   policy: PolicyStates,
 ): Promise<Finding[]> {
   const { pod } = found;
-  const lack = await withCause(withoutContainer(pod, request), pod, policy);
+  const lack = await withCause(ineligibleWithoutContainer(pod, request), pod, policy);
   const { message, remedy } = explainIneligible(lack.reason, lack.detail, lack);
   const check = lack.reason === 'init-container-absent' ? 'pod.init-container' : 'pod.annotations';
   return [checkWatched(found, scope), about(check).failed(message, remedy), ...checkWarnings(pod)];
@@ -136,7 +136,7 @@ function checkAnnotations({ pod, json }: FoundPod, result: Eligibility): Finding
 
 /** The Event about these warnings is gone after an hour. No finding if the admission policy has noted nothing. */
 function checkWarnings({ warnings }: PodFacts): Finding[] {
-  return linesOfWarnings(warnings?.text ?? '').map((line) =>
+  return warningLines(warnings?.text ?? '').map((line) =>
     about('pod.warnings').warning(
       `its annotation ${ANNOTATION.warnings} says: ${line}`,
       "correct the pod's manifest",

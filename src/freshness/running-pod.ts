@@ -2,7 +2,11 @@
 
 import { elements, type Fields, fields, text, time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { addressOf, checkEligibility, type EligibilityOptions } from '../delivery/eligibility.ts';
+import {
+  checkEligibility,
+  type EligibilityOptions,
+  pushTargetOf,
+} from '../delivery/eligibility.ts';
 import type { PushTarget } from '../delivery/pusher.ts';
 import { findByName } from '../kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
@@ -100,7 +104,7 @@ function targetOf(
   const { container } = facts;
   if (container.kind !== 'running' || !container.sidecarStarted) return undefined;
   if (facts.vaultRole !== undefined) {
-    const address = addressOf(facts, container, options);
+    const address = pushTargetOf(facts, container, options);
     return 'reason' in address ? 'unknown' : address;
   }
   const waiting = { ...facts, container: { ...container, sidecarStarted: false } };

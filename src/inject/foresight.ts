@@ -4,7 +4,7 @@ import { elements, type Fields, fields, text } from '../base/json.ts';
 import { agentFiles } from '../secrets/agent-files.ts';
 import { overlap } from '../secrets/grammar.ts';
 import type { App, Reviews } from './policy.ts';
-import { templateMistake } from './template-check.ts';
+import { findTemplateError } from './template-check.ts';
 
 /** An app, and what the policy for the injector's annotations makes of it. */
 export interface ReviewedApp extends App {
@@ -46,7 +46,7 @@ export function foresee(app: ReviewedApp, configMaps: ConfigMaps): Foresight {
   for (const { path, source } of files) {
     if (taken.some((other) => overlap(other, path))) failures.push(`two files claim ${path}`);
     taken.push(path);
-    const mistake = source.kind === 'template' ? templateMistake(source.text) : undefined;
+    const mistake = source.kind === 'template' ? findTemplateError(source.text) : undefined;
     if (mistake !== undefined) failures.push(`the template for ${path}, ${mistake}`);
   }
   const ca = app.review.keepsRole && configMaps.areAll ? app.review.caConfigMap : '';

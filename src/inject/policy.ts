@@ -41,7 +41,10 @@ function asPolicy(spec: Fields): Policy[] {
 }
 
 /** The first of these policies that applies in the namespace. */
-export function watching(policies: readonly Policy[], namespace: string): Policy | undefined {
+export function policyForNamespace(
+  policies: readonly Policy[],
+  namespace: string,
+): Policy | undefined {
   return policies.find(({ watched }) => evaluate(watched, { request: { namespace } }) === true);
 }
 

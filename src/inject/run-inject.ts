@@ -11,9 +11,9 @@ import {
   applyPatch,
   type Policies,
   policiesIn,
+  policyForNamespace,
   review,
   vocabularyOf,
-  watching,
 } from './policy.ts';
 import { migrationReport } from './report.ts';
 import { dropEmptyProbes, uninject } from './uninject.ts';
@@ -97,7 +97,7 @@ async function inject(command: InjectCommand, parts: InjectParts, policies: Poli
 function bringUpToDate(workload: Workload, policies: Policies, agentAnnotations: boolean): Notes {
   const earlier = uninject(workload.pod, vocabularyOf(policies));
   // An app that has moved off the injector must not go back to it because an option was forgotten.
-  if (earlier?.wasAgent && watching(policies.agent, workload.namespace) === undefined) {
+  if (earlier?.wasAgent && policyForNamespace(policies.agent, workload.namespace) === undefined) {
     return { mistakes: [policies.agent.length > 0 ? UNWATCHED : NO_AGENT_POLICY], warnings: [] };
   }
   const hasLabel = agentAnnotations || earlier?.wasAgent === true;
@@ -125,19 +125,19 @@ const UNCHANGED: Admission = { mistakes: [], warnings: [], patch: [] };
 
 /** What the API server would do with the app's pods, except that a warning about our own annotations is a mistake. */
 function admit(app: App, policies: Policies): Admission {
-  const own = watching(policies.own, app.namespace);
+  const own = policyForNamespace(policies.own, app.namespace);
   if (own === undefined) {
     const isAnnotated = policies.own.some((policy) => review<'own'>(policy, app).asksUs);
     return isAnnotated ? { ...UNCHANGED, mistakes: [UNWATCHED] } : UNCHANGED;
   }
   const ours = review<'own'>(own, app);
-  const warning = watching(policies.warning, app.namespace);
+  const warning = policyForNamespace(policies.warning, app.namespace);
   const { warnings, remarks = [] } = warning ? review<'warning'>(warning, app) : {};
   if (ours.asksUs) {
     const mistakes = warnings ?? ours.problems;
     return { mistakes, warnings: remarks, patch: mistakes.length > 0 ? [] : ours.patch };
   }
-  const agent = watching(policies.agent, app.namespace);
+  const agent = policyForNamespace(policies.agent, app.namespace);
   const patch = agent === undefined ? [] : review<'agent'>(agent, app).patch;
   return { ...UNCHANGED, warnings: [...(warnings ?? []), ...remarks], patch };
 }

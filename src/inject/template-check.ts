@@ -22,7 +22,7 @@ const NEED_VALUES = ['index', 'slice'];
 const MOST_TRIES = 3_000;
 
 /** Such as `line 2, column 7: eq cannot compare …`, or undefined if the template can work. */
-export function templateMistake(source: string): string | undefined {
+export function findTemplateError(source: string): string | undefined {
   try {
     const scope: Scope = new Map(['.', '$'].map((name) => [name, 'nothing']));
     // A variable that is assigned again can have several values, depending on the branch.

@@ -4,15 +4,15 @@ import { sanitize } from '../../base/sanitize.ts';
 import {
   type DelayReason,
   type PodRef,
-  topicOf,
   type WaitingPod,
+  waitReasonOf,
 } from '../../delivery/delivery-report.ts';
 import { isNormalAtStart } from '../../delivery/eligibility.ts';
 import {
   type Explanation,
+  explainDelay,
   explainIneligible,
   explainInitFailure,
-  explainReason,
 } from '../../delivery/reporters/explain.ts';
 import { qualifiedName } from '../../delivery/role.ts';
 import { roleOf } from '../../kube/pod-facts.ts';
@@ -120,11 +120,11 @@ function causeOf(pod: WaitingPod, role: string): Cause {
   }
   if (pod.kind === 'waiting' && pod.problem !== undefined) {
     const { problem } = pod;
-    const reason = topicOf(problem);
+    const reason = waitReasonOf(problem);
     if (reason === 'busy' || reason === 'done') return BEING_SERVED;
     const subject = 'role' in problem ? qualifiedName(problem.role) : app;
     const about = GENERAL.includes(problem.kind) ? '' : subject;
-    return { reason, severity, about, ...explainReason(problem, pod.facts) };
+    return { reason, severity, about, ...explainDelay(problem, pod.facts) };
   }
   if (pod.facts.failure !== undefined) {
     const { reason, message } = pod.facts.failure;

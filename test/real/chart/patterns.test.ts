@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { compileGoRegex } from '../../../src/config/go-regex.ts';
-import { policiesIn, watching } from '../../../src/inject/policy.ts';
+import { policiesIn, policyForNamespace } from '../../../src/inject/policy.ts';
 import { CHART, helm } from '../../support/chart/helm.ts';
 import { VALUES_FILES } from '../../support/chart/rendered-chart.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -93,7 +93,7 @@ test('patterns that both understand reach the policy, where `inject` can evaluat
   const { stdout, stderr } = await render(true, patterns);
   assert.equal(stderr, '');
   const { own } = policiesIn(parseAllDocuments(stdout).map((document) => document.toJS()));
-  const isWatched = (namespace: string) => watching(own, namespace) !== undefined;
+  const isWatched = (namespace: string) => policyForNamespace(own, namespace) !== undefined;
   const watched = ['prod', 'ab', 'team-1', 'web-a', '7'];
   assert.deepEqual([...watched, 'nonprod', 'a'].filter(isWatched), watched);
 });

@@ -15,7 +15,7 @@ import type {
   PushOutcome,
   PushTarget,
 } from '../../../src/delivery/pusher.ts';
-import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
+import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
 import type { Role } from '../../../src/delivery/role.ts';
 import { decodePod, type PodEvent } from '../../../src/kube/pod-facts.ts';
 import {
@@ -250,7 +250,7 @@ export class Rig {
     const { ttlMs = 60_000 } = this.#options;
     const accessor = `accessor-${++this.#minted}`;
     const secret = new Secret(`${SECRET_MARK}-${this.#minted}`);
-    return { secret, role, accessor, creationTime: '', ttlMs, askedAt: this.now };
+    return { secret, role, accessor, creationTime: '', ttlMs, requestedAt: this.now };
   }
 
   /** The outcome of a push whose connection breaks now. */
@@ -292,7 +292,7 @@ export class Rig {
 
   /** The messages of the Events so far. */
   events(): string[] {
-    return this.reported.flatMap((report) => noticeOf(report)?.message ?? []);
+    return this.reported.flatMap((report) => eventForReport(report)?.message ?? []);
   }
 
   /** What the controller keeps in memory, apart from the mints of the last hour. */

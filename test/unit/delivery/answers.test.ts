@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
+import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
 import type { Reply, Result } from '../../../src/wire/push-answer.ts';
 import { answered, leading, minted, WEB } from '../../support/delivery/rig.ts';
 
@@ -51,7 +51,7 @@ test('S21 a sidecar that is not native gets one secret_id, raises no alarm, and 
   const rig = await minted({ onCall: { probe: (call) => call.end({ kind: 'ready' }) } });
   await rig.answers(WEB, 'exchanged');
   assert.equal(await rig.until('mint', 'destroy'), undefined);
-  const [event, ...others] = rig.reported.flatMap((report) => noticeOf(report) ?? []);
+  const [event, ...others] = rig.reported.flatMap((report) => eventForReport(report) ?? []);
   assert.match(event?.message ?? '', /restartPolicy: Always/);
   assert.deepEqual(others, []);
   await rig.sees(WEB.ended(1));

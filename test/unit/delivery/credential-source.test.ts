@@ -69,7 +69,7 @@ test('S11 a mint returns the token, the accessor of its secret_id, and the time 
     accessor: 'of-the-secret-id',
     creationTime: MINTED.wrap_info.creation_time,
     ttlMs: 45_000,
-    askedAt: 1_000,
+    requestedAt: 1_000,
   });
   assert.equal(requests[0]?.path, 'auth/team/approle/role/web/secret-id');
   assert.equal(requests[0]?.wrappingTtlSeconds, 60);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { type AuthorizationRule, compileGlob } from '../../../src/base/pattern.ts';
 import { checkEligibility, type IneligibleReason } from '../../../src/delivery/eligibility.ts';
-import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
+import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
 import { ANNOTATION, decodePod, type PodFacts } from '../../../src/kube/pod-facts.ts';
 import { anyCharacter } from '../../support/any-character.ts';
 import { aPod, type PodBuilder } from '../../support/delivery/pods.ts';
@@ -130,7 +130,7 @@ function refusalOf(pod: PodFacts, rules?: readonly Rule[]): string | undefined {
   const result = checkEligibility(pod, { ...OPTIONS, authorization: rules?.map(rule) });
   if (result.kind === 'eligible') return undefined;
   assert.equal(result.kind, 'ineligible');
-  return noticeOf({ ...result, pod })?.message ?? '';
+  return eventForReport({ ...result, pod })?.message ?? '';
 }
 
 interface Rule {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
+import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
 import { ANNOTATION, decodePod } from '../../../src/kube/pod-facts.ts';
 import { leading, Rig } from '../../support/delivery/rig.ts';
 
@@ -13,7 +13,7 @@ function show(rig: Rig, metadata: object, ageMs = 0): Promise<void> {
 }
 
 const noting = (text: string, uid = 'u') => ({ uid, annotations: { [ANNOTATION.warnings]: text } });
-const noticesOf = (rig: Rig) => rig.reported.flatMap((report) => noticeOf(report) ?? []);
+const noticesOf = (rig: Rig) => rig.reported.flatMap((report) => eventForReport(report) ?? []);
 
 test("the policy's warnings become one Event, even for a pod that asks for no credential", async () => {
   const rig = await leading();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileGlob } from '../../../src/base/pattern.ts';
 import type { CredentialSource } from '../../../src/delivery/credential-source.ts';
-import { creatingRoles } from '../../../src/delivery/namespace-roles.ts';
+import { withRoleCreation } from '../../../src/delivery/namespace-roles.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { FinalVaultError } from '../../../src/vault/client/vault-error.ts';
 import { leading, replied, vaultError } from '../../support/delivery/rig.ts';
@@ -75,7 +75,7 @@ test('mints that find the role deleted at the same time create it once', async (
     exists = true;
   };
   const parts = { client: { send } as unknown as VaultClient, policy: 'p', report: () => {} };
-  const source = creatingRoles({ mint } as unknown as CredentialSource, parts);
+  const source = withRoleCreation({ mint } as unknown as CredentialSource, parts);
   const pod = { uid: 'u', namespace: 'shop', name: 'web', serviceAccount: 'web', ips: [] };
   await Promise.all([1, 2, 3].map(() => source.mint(namespaceRole('shop'), pod)));
   assert.deepEqual(sent, ['auth/pods/role/shop']);

@@ -76,7 +76,7 @@ test('S11 after a token expired without a connection, a probe must connect befor
 test('S11 a token whose mint took most of its TTL is not pushed twice', async () => {
   const rig = await leading([WEB]);
   await rig.advance(9_000);
-  await rig.mints(WEB, { ttlMs: 10_000, askedAt: rig.now - 9_000 });
+  await rig.mints(WEB, { ttlMs: 10_000, requestedAt: rig.now - 9_000 });
   await rig.refuses(WEB);
   await rig.advance(20);
   assert.deepEqual(rig.underway(WEB), ['probe']);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { templateMistake } from '../../../src/inject/template-check.ts';
+import { findTemplateError } from '../../../src/inject/template-check.ts';
 import { parseTemplate, renderTemplate } from '../../../src/secrets/template/template.ts';
 import { CASES, inData, SECRETS } from '../../support/secrets/template-cases.ts';
 
@@ -9,7 +9,7 @@ test('no template that Vault Agent and we render is said to fail', () => {
   const branches = `{{$s := ""}}{{if .yes}}{{$s = secret "kv/app"}}{{end}}{{$s.Data.user}}
     {{$n := .port}}{{if .yes}}{{$n = len .list}}{{end}}{{eq $n 5}}`;
   for (const template of [...templates, inData(branches)]) {
-    assert.equal(templateMistake(template), undefined, template);
+    assert.equal(findTemplateError(template), undefined, template);
   }
 });
 
@@ -33,8 +33,8 @@ test('a template that fails with any secret is found without one', async () => {
   const data = { data: SECRETS['secret/data/app'], metadata: { version: 1 } };
   for (const [template, reason] of FAILING) {
     assert.ok(
-      templateMistake(template)?.includes(reason),
-      `${template}: ${templateMistake(template)}`,
+      findTemplateError(template)?.includes(reason),
+      `${template}: ${findTemplateError(template)}`,
     );
     await assert.rejects(async () =>
       renderTemplate(parseTemplate(template), async () => ({ data })),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DeliveryReport } from '../../../src/delivery/delivery-report.ts';
-import { noticeOf } from '../../../src/delivery/reporters/event-reporter.ts';
+import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
 import { groupPods, listWaiting } from '../../../src/status/collect/causes.ts';
 import { History } from '../../../src/status/collect/history.ts';
 import { sentence } from '../../../src/status/describe.ts';
@@ -18,7 +18,7 @@ const causes = (rig: Rig) =>
 function historyOf({ clock }: Rig, reports: readonly DeliveryReport[]) {
   const history = new History(clock);
   for (const report of reports) {
-    const notice = noticeOf(report);
+    const notice = eventForReport(report);
     if (notice) history.record(report, notice);
   }
   return history;
@@ -29,7 +29,7 @@ test('a missing role is shown in the words of its Event, also during the next tr
   await rig.mintFails(WEB, 'missing');
   assert.deepEqual(
     waiting(rig).groups.map(({ message, remedy }) => `${sentence(message)}: ${remedy}`),
-    rig.reports('waiting').map((report) => noticeOf(report)?.message),
+    rig.reports('waiting').map((report) => eventForReport(report)?.message),
   );
   await rig.until('mint');
   assert.deepEqual(causes(rig), ['problem role-missing 1']);
