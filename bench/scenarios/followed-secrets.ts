@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
 import { encodeToken } from '../../src/wire/termination.ts';
-import type { HeldVersion } from '../../src/wire/versions.ts';
+import type { SecretVersion } from '../../src/wire/versions.ts';
 import { createAll } from '../../test/support/real/kube-objects.ts';
 import { addToPolicy } from '../../test/support/real/provision-vault.ts';
 import { faultyProxy } from '../../test/support/servers/faulty-proxy.ts';
@@ -73,11 +73,11 @@ function settleSeconds({ pods, intervalSeconds }: Size): number {
   return Math.max(intervalSeconds, pods / REPLICAS / WORKLOADS_A_SECOND) + 10;
 }
 
-async function writeSecrets({ vault }: Rig, count: number): Promise<HeldVersion[]> {
+async function writeSecrets({ vault }: Rig, count: number): Promise<SecretVersion[]> {
   await vault.request('POST', 'sys/mounts/kv', { type: 'kv', options: { version: '2' } });
   await addToPolicy(vault, 'path "kv/metadata/apps/*" { capabilities = ["read"] }');
   await until('KV is ready', () => vault.request('GET', 'kv/config'));
-  const held: HeldVersion[] = [];
+  const held: SecretVersion[] = [];
   for (let at = 0; at < count; at += 1) {
     type Written = { data: { version: number; created_time: string } };
     const name = `apps/storefront/secret-${at}`;
@@ -88,7 +88,7 @@ async function writeSecrets({ vault }: Rig, count: number): Promise<HeldVersion[
   return held;
 }
 
-async function addPods(rig: Rig, lab: Lab, count: number, secrets: readonly HeldVersion[]) {
+async function addPods(rig: Rig, lab: Lab, count: number, secrets: readonly SecretVersion[]) {
   const rules = [{ apiGroups: ['apps'], resources: ['deployments'], verbs: ['get'] }];
   const subjects = [{ kind: 'Group', name: `system:serviceaccounts:${rig.home.namespace}` }];
   const rbac = { apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name: 'rollouts' } };
@@ -107,7 +107,12 @@ async function addPods(rig: Rig, lab: Lab, count: number, secrets: readonly Held
   );
   const pods = numbers.flatMap((at) => {
     const held = [at, at + 1].flatMap((one) => secrets[one % secrets.length] ?? []);
-    const report = { vaultNamespace: '', replaceAfterSeconds: undefined, unfollowed: [], held };
+    const report = {
+      vaultNamespace: '',
+      replaceAfterSeconds: undefined,
+      unfollowed: [],
+      versions: held,
+    };
     const message = encodeToken({ accessor: 'bench', ttlSeconds: 3_600, use: 'none' }, report);
     return lab
       .pods(REPLICAS)

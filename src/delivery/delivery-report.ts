@@ -1,7 +1,7 @@
 import type { PodFacts } from '../kube/pod-facts.ts';
 import type { VaultErrorKind } from '../vault/client/vault-error.ts';
 import type { Result } from '../wire/push-answer.ts';
-import type { EndReason } from '../wire/termination.ts';
+import type { FailureReason } from '../wire/termination.ts';
 import type { Ineligible } from './eligibility.ts';
 import type { Role } from './role.ts';
 
@@ -49,7 +49,7 @@ export type DeliveryReport =
   | {
       readonly kind: 'init-failed';
       readonly pod: PodRef;
-      readonly reason: EndReason;
+      readonly reason: FailureReason;
       /** Its own words, sanitised. */
       readonly detail: string;
       readonly isReported: boolean;

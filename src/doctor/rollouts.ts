@@ -5,8 +5,13 @@ import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { listAll } from '../kube/collections.ts';
 import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { decodePod } from '../kube/pod-facts.ts';
-import { asksForRollouts, type Owner, ownerOf } from '../rollouts/rolled-pod.ts';
-import { canRoll, isGuarded, tryStamp, WORKLOADS_RBAC_RULE } from '../rollouts/workloads-api.ts';
+import { asksForRollouts, type Owner, ownerOf } from '../rollouts/rollout-pod.ts';
+import {
+  dryRunVersionsPatch,
+  isGuarded,
+  isSupportedKind,
+  WORKLOADS_RBAC_RULE,
+} from '../rollouts/workloads-api.ts';
 import { about, type Finding } from './finding.ts';
 import { examineRight } from './kubernetes.ts';
 import type { DoctorParts } from './parts.ts';
@@ -49,7 +54,7 @@ export async function examineRollouts(
       const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or turn rollouts off and remove their right to patch workloads: ${GUIDE}`;
       return [it.failed(reason, remedy)];
     }
-    if (asks) await tryStamp(client, owner, signal);
+    if (asks) await dryRunVersionsPatch(client, owner, signal);
     const allowed = asks ? ', and accepts vault-versions' : '';
     return [it.ok(`in a dry run on the ${name}, it refuses another annotation${allowed}`)];
   } catch (error) {
@@ -91,7 +96,7 @@ async function sampleOf(
     const [pod, metadata] = [decodePod(json), fields(fields(json)['metadata'])];
     if (pod === undefined || pod.deleting || !scope.includes(pod.namespace)) return undefined;
     const owner = ownerOf(pod, metadata);
-    return canRoll(owner) ? { owner, asks: asksForRollouts(metadata) } : undefined;
+    return isSupportedKind(owner) ? { owner, asks: asksForRollouts(metadata) } : undefined;
   };
   const pods = { ...createPodsApi(client, scope, podSelector), decode };
   const listed = await listAll(pods).catch(asKubeError);

@@ -1,6 +1,10 @@
 import { askSidecar } from '../freshness/ask-sidecar.ts';
-import { runningPodOf } from '../freshness/running-pod.ts';
-import { type Trouble, troublesOfSidecar, troublesWithoutSidecar } from '../freshness/troubles.ts';
+import {
+  problemsWithoutSidecar,
+  problemsWithSidecar,
+  type Trouble,
+} from '../freshness/problems.ts';
+import { decodeRunningPod } from '../freshness/running-pod.ts';
 import { about, type Finding } from './finding.ts';
 import type { DoctorParts } from './parts.ts';
 import type { FoundPod } from './pod-steps.ts';
@@ -19,7 +23,7 @@ export async function examinePodSecrets(
   { pod: facts, json }: Pick<FoundPod, 'pod' | 'json'>,
 ): Promise<Finding[]> {
   const it = about(CHECK);
-  const pod = runningPodOf(facts, json, eligibility);
+  const pod = decodeRunningPod(facts, json, eligibility);
   if (pod === undefined) return [];
   if (pod === 'unknown') {
     return [
@@ -28,12 +32,12 @@ export async function examinePodSecrets(
   }
   if (pod.kind === 'delivered') {
     const tokens = settings.tokens.keepAlive ? KEPT_ALIVE : undefined;
-    const troubles = troublesWithoutSidecar(pod, tokens, clock.wallClock());
+    const troubles = problemsWithoutSidecar(pod, tokens, clock.wallClock());
     return findingsOf(troubles === 'unknown' ? [] : troubles, 'none of them is known to expire');
   }
   if (pod.target === undefined) return [];
   const answer = await askSidecar(pod.target, { clock });
-  if (answer) return findingsOf(troublesOfSidecar(pod, answer), 'the sidecar keeps them current');
+  if (answer) return findingsOf(problemsWithSidecar(pod, answer), 'the sidecar keeps them current');
   if (pod.logsInItself) {
     return [
       it.skipped('its sidecar does not answer here, which a pod with vault-role need not do'),

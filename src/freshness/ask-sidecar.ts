@@ -3,7 +3,7 @@ import { hostPort } from '../base/ip.ts';
 import { type PushTarget, TLS_FOR_PODS } from '../delivery/pusher.ts';
 import { EXPIRY_PATH, parseExpiry } from '../wire/expiry.ts';
 import { LARGEST_ANSWER_BYTES } from '../wire/push-answer.ts';
-import type { SidecarAnswer } from './troubles.ts';
+import type { SidecarAnswer } from './problems.ts';
 
 /** Undefined if the sidecar does not answer. Its certificate is self-signed, and nothing secret travels. */
 export async function askSidecar(

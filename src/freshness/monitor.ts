@@ -1,7 +1,8 @@
 import type { Term } from '../base/term.ts';
+import type { PodFacts } from '../kube/pod-facts.ts';
 import { PodKeeper } from '../kube/pod-keeper.ts';
-import { type CheckParts, Checks, type Findings } from './checks.ts';
-import type { RunningPod, WatchedPod } from './running-pod.ts';
+import { type CheckParts, Checks, type Findings } from './checker.ts';
+import type { RunningPod } from './running-pod.ts';
 
 /**
  * Knows what keeps the secrets of running pods from being current. Every controller keeps track of the pods, and only
@@ -24,7 +25,7 @@ export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checks> 
     return new Checks(this.#parts, this.pods, term);
   }
 
-  protected see({ uid, running }: WatchedPod): void {
+  protected see({ uid, running }: PodFacts & { readonly running?: RunningPod | 'unknown' }): void {
     if (running === undefined) return this.forget(uid);
     const before = this.pods.get(uid);
     if (running === 'unknown') {

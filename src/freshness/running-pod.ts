@@ -10,7 +10,7 @@ import {
 import type { PushTarget } from '../delivery/pusher.ts';
 import { findByName } from '../kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
-import { type ClaimingPod, decodeClaimingPod } from '../tokens/claim.ts';
+import type { ClaimingPod } from '../tokens/claim.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../wire/termination.ts';
 import { hasVersions } from '../wire/versions.ts';
 
@@ -18,7 +18,7 @@ export interface ServedPod extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> 
   /** Sanitised. */
   readonly role: string;
   /** It needs no controller, and its namespace may keep the leader out. */
-  readonly logsInItself?: boolean;
+  readonly usesVaultRole?: boolean;
 }
 
 /** Only a sidecar knows how its renewals are going, so it has to be asked. */
@@ -29,12 +29,12 @@ export interface PodWithSidecar extends ServedPod {
   readonly isReady: boolean;
   readonly restartCount: number;
   /** The earliest start of the running containers that take variables from the sidecar. Infinity if none runs. */
-  readonly variablesSince: number;
+  readonly appStartedAt: number;
 }
 
 /** Its init container has exited, and left all that can be known in its termination message. */
 export interface PodWithoutSidecar extends ServedPod {
-  readonly kind: 'delivered';
+  readonly kind: 'no-sidecar';
   readonly token: Omit<DeliveredToken, 'accessor'>;
   /** Milliseconds since the Unix epoch, by the node's clock. */
   readonly deliveredAt: number;
@@ -45,27 +45,12 @@ export interface PodWithoutSidecar extends ServedPod {
 
 export type RunningPod = PodWithSidecar | PodWithoutSidecar;
 
-export interface WatchedPod extends ClaimingPod {
-  /** `unknown`: there is no way to tell how its secrets are. Undefined: it has none that we know of. */
-  readonly running?: RunningPod | 'unknown' | undefined;
-}
-
-/** Like `decodeClaimingPod`, with what the pod shows about its secrets. */
-export function decodeWatchedPod(
-  json: unknown,
-  options: EligibilityOptions,
-): WatchedPod | undefined {
-  const facts = decodeClaimingPod(json);
-  const running = facts && runningPodOf(facts, fields(json), options);
-  return facts && running ? { ...facts, running } : facts;
-}
-
 /** @param json the `v1` Pod */
-export function runningPodOf(
+export function decodeRunningPod(
   facts: ClaimingPod,
   json: Fields,
   options: EligibilityOptions,
-): WatchedPod['running'] {
+): RunningPod | 'unknown' | undefined {
   const { initContainer, container, uid, namespace, name } = facts;
   const asked = roleOf(facts);
   if (!asked || facts.deleting || hasEnded(facts)) return undefined;
@@ -76,15 +61,15 @@ export function runningPodOf(
     namespace,
     name,
     role: sanitize(asked),
-    ...(facts.vaultRole !== undefined && { logsInItself: true }),
+    ...(facts.vaultRole !== undefined && { usesVaultRole: true }),
   };
   if (spec?.['restartPolicy'] === 'Always') {
     const target = targetOf(facts, options);
     if (target === 'unknown') return target;
     const isReady = status['ready'] === true;
     const restartCount = 'start' in container ? container.start.restartCount : 0;
-    const variablesSince = variablesStart(json, spec);
-    return { kind: 'sidecar', ...pod, target, isReady, restartCount, variablesSince };
+    const appStartedAt = variablesStart(json, spec);
+    return { kind: 'sidecar', ...pod, target, isReady, restartCount, appStartedAt };
   }
   const { message, finishedAt } = fields(fields(status['state'])['terminated']);
   if (container.kind !== 'ended' || container.exitCode !== 0 || message === NO_TOKEN) return;
@@ -93,7 +78,7 @@ export function runningPodOf(
   const { accessor: _accessor, ...token } = delivered;
   const appRenewsToken = facts.claim === 'opted-out';
   const rolled = hasVersions(text(message) ?? '') && { isRolled: true };
-  return { kind: 'delivered', ...pod, token, deliveredAt, appRenewsToken, ...rolled };
+  return { kind: 'no-sidecar', ...pod, token, deliveredAt, appRenewsToken, ...rolled };
 }
 
 /** Of the pods with an AppRole, the controller connects only to those that it would push to if they were waiting. */

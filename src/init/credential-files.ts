@@ -3,7 +3,7 @@ import { codeOf, messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { Secret } from '../base/secret.ts';
 import type { ClientToken } from '../vault/token.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import type { Files } from './files.ts';
 import type { Mode, Settings } from './settings.ts';
 
@@ -56,7 +56,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 
 /**
  * Finds out before a push arrives whether its credential can be written.
- * @throws EndError if a directory is missing or cannot be written to, or if a file cannot be replaced
+ * @throws InitError if a directory is missing or cannot be written to, or if a file cannot be replaced
  */
 export function requireDirectories(files: Files, settings: FileSettings): void {
   const { credentialsPath, tokenFile, mode } = settings;
@@ -76,7 +76,7 @@ export function requireDirectories(files: Files, settings: FileSettings): void {
 /**
  * Writes the CA bundle that verified Vault (or removes one that did not), the token file, and the
  * credential last. All are whole on the disk before the first gets its name.
- * @throws EndError: the credential's own file has not appeared, but the other two may have
+ * @throws InitError: the credential's own file has not appeared, but the other two may have
  */
 export function writeCredential(
   files: Files,
@@ -122,7 +122,7 @@ function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: 
 
 /**
  * Replaces `ca.crt` alone, if that file is ours.
- * @throws EndError
+ * @throws InitError
  */
 export function writeCa(files: Files, settings: FileSettings, ca: string): void {
   if (!settings.writeCa) return;
@@ -134,7 +134,7 @@ export function rewriteOrWarn(log: Logger, warning: string, write: () => void): 
   try {
     write();
   } catch (error) {
-    if (!(error instanceof EndError)) throw error;
+    if (!(error instanceof InitError)) throw error;
     log.warn({ reason: error.message }, warning);
   }
 }
@@ -144,7 +144,7 @@ function inDirectory({ credentialsPath }: FileSettings, name: string, text: stri
   return { variable: 'CREDENTIALS_PATH', path, content: new Secret(text) };
 }
 
-/** @throws EndError that says what to do about an error of Node */
+/** @throws InitError that says what to do about an error of Node */
 export function explainWriteError(
   variable: Content['variable'],
   path: string,
@@ -156,7 +156,7 @@ export function explainWriteError(
     const code = codeOf(cause) || 'no code';
     const advice = ADVICE[code] ?? messageOf(cause);
     const message = `cannot write ${path} (${variable}): ${advice} (${code})`;
-    throw new EndError('write-failed', message);
+    throw new InitError('write-failed', message);
   }
 }
 

@@ -8,7 +8,7 @@ import { messageOf } from '../base/errors.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { vaultFailure } from '../vault/client/vault-error.ts';
 import { allows, type ClientToken, readCapabilities } from '../vault/token.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import type { AccountLogin } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
 import type { RequiredCapability, TokenState } from './pod-secrets.ts';
@@ -158,7 +158,7 @@ export function trialLogins(pod: OwnPod, vault: VaultClient, account: AccountLog
     pauseMs = isNewDenial ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
     nextAt = clock.now() + pauseMs * (0.8 + random() * 0.2);
     const next = await logInWithAccount(pod, vault, account, {}).catch((error: unknown) => {
-      const reason = messageOf(error instanceof EndError ? error : vaultFailure(error));
+      const reason = messageOf(error instanceof InitError ? error : vaultFailure(error));
       log.warn({ reason }, 'could not log in to try a new token: keeping the old one');
     });
     return next && (await keepIfBetter(pod, vault, [token, next], needs)) ? next : undefined;

@@ -2,7 +2,13 @@ import { messageOf } from '../base/errors.ts';
 import { createLog } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { ClientToken } from '../vault/token.ts';
-import { EndError, encodeEnd, encodeToken, HANDED_OVER, NO_TOKEN } from '../wire/termination.ts';
+import {
+  encodeFailure,
+  encodeToken,
+  HANDED_OVER,
+  InitError,
+  NO_TOKEN,
+} from '../wire/termination.ts';
 import { writeCredential } from './credential-files.ts';
 import { type LogIn, type Login, tokenOf } from './login.ts';
 import { BadSettingsError, listen, type Machine, type OwnPod, readOwnPod } from './pod.ts';
@@ -27,7 +33,7 @@ export function run(machine: Machine, logIn: LogIn = logInAsSet): Promise<number
 
 /**
  * All that happens in the pod, in its order.
- * @throws BadSettingsError, or EndError
+ * @throws BadSettingsError, or InitError
  */
 async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   // Read the settings, and open the port for pushes and probes.
@@ -65,10 +71,10 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   }
 
   // The pod ends: revoke the token, and with it the leases of its secrets.
-  const revokes = pod.settings.revokeOnExit || cause instanceof EndError;
+  const revokes = pod.settings.revokeOnExit || cause instanceof InitError;
   sidecar.stop(revokes ? 'revoked' : 'kept');
   const isDone = !revokes || (await sidecar.revoke());
-  if (cause instanceof EndError) throw cause;
+  if (cause instanceof InitError) throw cause;
   return isDone ? EXIT.written : EXIT.failed;
 }
 
@@ -83,7 +89,7 @@ function logInAsSet(pod: OwnPod, port: Server): Promise<Login> {
 /**
  * Writes the secrets and the credential, and reports the result to the credential's sender. Revokes a new token unless
  * all is written, or each restart would leave a database user behind.
- * @throws EndError
+ * @throws InitError
  */
 async function writeFiles(
   pod: OwnPod,
@@ -153,11 +159,11 @@ function explainFailure({ clock, writeLine, writeTermination }: Machine, error: 
     for (const { variable, problem } of error.problems) {
       log.error({ variable }, `${variable} ${problem}`);
     }
-    writeTermination(encodeEnd({ reason: 'bad-settings', message: error.message }));
+    writeTermination(encodeFailure({ reason: 'bad-settings', message: error.message }));
     return EXIT.badSettings;
   }
-  if (!(error instanceof EndError)) throw error;
+  if (!(error instanceof InitError)) throw error;
   log.error({}, error.message);
-  writeTermination(encodeEnd(error));
+  writeTermination(encodeFailure(error));
   return EXIT.failed;
 }

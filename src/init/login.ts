@@ -9,7 +9,7 @@ import type { VaultConnection } from './vault-connection.ts';
 /**
  * One way for the pod to get its token: the controller's push (`push/`), or its service account (`service-account.ts`).
  * The steps that follow do not know which way it was.
- * @throws EndError if the login is refused for good, or there is no credential when TIMEOUT has passed
+ * @throws InitError if the login is refused for good, or there is no credential when TIMEOUT has passed
  */
 export type LogIn = (pod: OwnPod, port: Server) => Promise<Login>;
 

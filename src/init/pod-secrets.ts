@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Environment } from '../base/user-text.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/token.ts';
-import type { EndError } from '../wire/termination.ts';
+import type { InitError } from '../wire/termination.ts';
 import type { VersionReport } from '../wire/versions.ts';
 import type { AccountLogin } from './login-settings.ts';
 import type { NoticedProblem } from './problems.ts';
@@ -27,7 +27,7 @@ export interface PodSecrets {
   /**
    * Reads the secrets and writes their files as one set. Repeats what fails until `deadlineAt` (on the clock).
    * With a later token, it goes on from what the last rotation has saved.
-   * @throws EndError
+   * @throws InitError
    */
   write(access: VaultAccess, deadlineAt: number): Promise<WrittenSecrets>;
   /** Why the liveness probe of a container with `vault-on-change: restart` fails; undefined if it succeeds. */
@@ -36,7 +36,7 @@ export interface PodSecrets {
     request: IncomingMessage,
   ) => Promise<string | undefined>;
   /** Why the kubelet that has sent a probe cannot start the app; undefined if it can. */
-  kubeletProblem(userAgent: string | undefined): EndError | undefined;
+  kubeletProblem(userAgent: string | undefined): InitError | undefined;
 }
 
 /** A Vault to read from, and the token to read with. */

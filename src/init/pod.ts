@@ -55,7 +55,7 @@ export class BadSettingsError extends Error {
 
 /**
  * Reads what the pod asks for, and checks that its files can be written, before anything is asked of Vault.
- * @throws BadSettingsError, or EndError
+ * @throws BadSettingsError, or InitError
  */
 export function readOwnPod(machine: Machine): OwnPod {
   const { clock, environment, files, readFile, writeLine } = machine;
@@ -73,7 +73,7 @@ export function readOwnPod(machine: Machine): OwnPod {
 
 /**
  * Opens the port that the settings name, with a new certificate for the pod's addresses, if pushes or probes will come.
- * @throws EndError
+ * @throws InitError
  */
 export async function listen({
   clock,

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { pause } from '../base/clock.ts';
 import { EXPIRY_PATH, type Expiry } from '../wire/expiry.ts';
 import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../wire/secret-problem.ts';
-import type { EndError } from '../wire/termination.ts';
+import type { InitError } from '../wire/termination.ts';
 import { logsInItself } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
 import { currentProblems, type NoticedProblem, readinessOf } from './problems.ts';
@@ -37,7 +37,7 @@ export interface Probes {
   /** From now on, the sidecar's health decides whether the pod is ready. */
   follow(health: SidecarHealth): void;
   /** Resolves if the kubelet is too old to start the app with its variables. */
-  readonly oldKubelet: Promise<EndError>;
+  readonly oldKubelet: Promise<InitError>;
 }
 
 /** Answers the kubelet (`/readyz`, `/livez/CONTAINER`) and the controller (`/expiry`). The pod is unready at first. */
@@ -99,21 +99,21 @@ function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): En
  * hide the real kubelet: so the kubelet counts as old only if no probe of a newer one ever comes.
  */
 function kubeletCheck({ clock, log, secrets, settings }: ProbedPod) {
-  const oldSeen = Promise.withResolvers<EndError>();
+  const oldSeen = Promise.withResolvers<InitError>();
   let isNewSeen = false;
   const cancelWarning = settings.keepRenewing
     ? clock.callAt(clock.now() + FIRST_PROBE_MS, () => log.warn({}, NOT_PROBED))
     : undefined;
   return {
     /** Notes a probe, and returns why its sender cannot start the app, if that is so. */
-    admit(userAgent: string | undefined): EndError | undefined {
+    admit(userAgent: string | undefined): InitError | undefined {
       cancelWarning?.();
       const problem = secrets?.kubeletProblem(userAgent);
       if (problem === undefined) isNewSeen = true;
       else oldSeen.resolve(problem);
       return problem;
     },
-    async waitForOldOne(): Promise<EndError> {
+    async waitForOldOne(): Promise<InitError> {
       const problem = await oldSeen.promise;
       await pause(clock, KUBELET_SEEN_MS);
       return isNewSeen ? await new Promise<never>(() => {}) : problem;

@@ -2,7 +2,7 @@ import { Secret } from '../base/secret.ts';
 import { vaultFailure } from '../vault/client/vault-error.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { Answer } from '../wire/push-answer.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { keepIfBetter, type Trial, takeTrial } from './denials.ts';
 import { FormerTokens } from './former-tokens.ts';
 import { type LogIn, type Login, loginWithToken, tokenOf } from './login.ts';
@@ -71,7 +71,7 @@ async function tryNewToken(
 ): Promise<Login | undefined> {
   const { clock, log } = pod;
   const fresh = await logIn({ ...pod, until: clock.now() + TRIAL_MS }, port).catch((error) => {
-    if (!(error instanceof EndError)) throw error;
+    if (!(error instanceof InitError)) throw error;
     log.warn({}, 'no push has brought a new token in time: keeping the old one');
   });
   const [token, next] = [tokenOf(old), fresh ? tokenOf(fresh) : undefined];

@@ -6,7 +6,7 @@ import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
 import type { Logger } from '../base/logger.ts';
 import { LARGEST_PUSH_BYTES } from '../wire/push.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { IdleConnectionLimit } from './idle-connection-limit.ts';
 import type { SelfSigned } from './self-signed-certificate.ts';
 
@@ -60,7 +60,7 @@ export interface ServerOptions {
   readonly log: Logger;
 }
 
-/** @throws EndError, if the port is in use, say */
+/** @throws InitError, if the port is in use, say */
 export async function startServer({ host, port, identity, log }: ServerOptions): Promise<Server> {
   const { key, certificate: cert } = identity;
   const server = createServer({
@@ -89,7 +89,7 @@ export async function startServer({ host, port, identity, log }: ServerOptions):
     await once(server.listen({ host, port }), 'listening');
   } catch (cause) {
     const where = hostPort(host ?? '', port);
-    throw new EndError('no-credential', `cannot listen on ${where}: ${messageOf(cause)}`);
+    throw new InitError('no-credential', `cannot listen on ${where}: ${messageOf(cause)}`);
   }
   // Too little memory or too few file descriptors, say. The peer will retry.
   server.on('error', ({ message }) =>

@@ -7,7 +7,7 @@ import { isVaultError, RetryableVaultError } from '../vault/client/vault-error.t
 import { readCredential, UnreadableCredentialError } from '../vault/own-token/sources.ts';
 import { RefusedLoginError } from '../vault/refused-login.ts';
 import { type ClientToken, loginKubernetes } from '../vault/token.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { type Login, loginWithToken } from './login.ts';
 import type { AccountLogin } from './login-settings.ts';
 import type { Pins } from './pins.ts';
@@ -26,7 +26,7 @@ const VAGUE_REFUSALS = 5;
 
 /**
  * Logs in once with the token of the service account. Reads its file each time, since the kubelet replaces it.
- * @throws RetryableVaultError, or EndError for a refusal
+ * @throws RetryableVaultError, or InitError for a refusal
  */
 export async function logInWithAccount(
   { readFile, log }: Pick<OwnPod, 'readFile' | 'log'>,
@@ -40,17 +40,20 @@ export async function logInWithAccount(
   } catch (error) {
     if (error instanceof UnreadableCredentialError) {
       const advice = 'mount one, or correct VAULT_LOGIN_TOKEN_FILE';
-      throw new EndError('login-refused', `no service account token: ${advice} (${error.message})`);
+      throw new InitError(
+        'login-refused',
+        `no service account token: ${advice} (${error.message})`,
+      );
     }
     if (!(error instanceof RefusedLoginError)) throw error;
     log.debug({ reason: error.message }, 'Vault has refused the service account token');
-    throw new EndError('login-refused', error.advice, { cause: error });
+    throw new InitError('login-refused', error.advice, { cause: error });
   }
 }
 
 /**
  * The login of a pod with VAULT_ROLE, which needs no controller. Retries until TIMEOUT while Vault is away.
- * @throws EndError
+ * @throws InitError
  */
 export async function logInByAccount(
   pod: OwnPod,
@@ -68,7 +71,7 @@ export async function logInByAccount(
     connection.vault.close();
     if (!isVaultError(error)) throw error;
     const problem = `could not log in within ${formatDuration(settings.timeoutMs)} (TIMEOUT)`;
-    throw new EndError('vault-unavailable', `${problem}: ${error.detail}`);
+    throw new InitError('vault-unavailable', `${problem}: ${error.detail}`);
   }
 }
 
@@ -101,10 +104,10 @@ async function keepTrying(
     try {
       return await logInWithAccount(pod, vault, account, { ...options, deadlineMs });
     } catch (error) {
-      if (!(error instanceof EndError || error instanceof RetryableVaultError)) throw error;
+      if (!(error instanceof InitError || error instanceof RetryableVaultError)) throw error;
       const isVague = error.cause instanceof RefusedLoginError && error.cause.isVague;
       const goesOn =
-        isRunning || !(error instanceof EndError) || (isVague && ++refusals < VAGUE_REFUSALS);
+        isRunning || !(error instanceof InitError) || (isVague && ++refusals < VAGUE_REFUSALS);
       const delay = backoffDelay(isRunning ? WHILE_RUNNING : AT_START, attempt, random());
       if (!goesOn || clock.now() + delay >= until) throw error;
       const reason = error.message;

@@ -22,7 +22,7 @@ export interface Sidecar extends SidecarHealth {
   /**
    * Resolves when only a new push can help: the token is `spent`, because it is revoked or close to its max TTL,
    * or Vault has `denied` what a new token may be allowed.
-   * Rejects with an EndError if the files cannot be written after a new login.
+   * Rejects with an InitError if the files cannot be written after a new login.
    */
   readonly needsPush: Promise<'spent' | 'denied'>;
   /** Stops renewing, and leaves word for the next run. */

@@ -3,7 +3,7 @@
 import { shortened } from '../base/bounded.ts';
 import { count, elements, type Fields, fields, isPresent, text, time } from '../base/json.ts';
 import { cleanText, parseBoolean } from '../base/user-text.ts';
-import { type EndReason, parseEnd } from '../wire/termination.ts';
+import { type FailureReason, parseFailure } from '../wire/termination.ts';
 
 export interface InitFacts {
   /**
@@ -23,7 +23,7 @@ export interface InitFacts {
 /** Why a start of the init container has failed, in its own words, sanitised. */
 export interface InitFailure {
   readonly containerId: string | undefined;
-  readonly reason: EndReason;
+  readonly reason: FailureReason;
   readonly message: string;
 }
 
@@ -170,7 +170,7 @@ export function settingIn(value: unknown): string | undefined {
 function failureOf(status: Fields): Pick<InitFacts, 'failure'> {
   for (const state of [status['state'], status['lastState']]) {
     const terminated = fields(fields(state)['terminated']);
-    const end = parseEnd(text(terminated['message']) ?? '');
+    const end = parseFailure(text(terminated['message']) ?? '');
     if (end !== undefined && exitCode(terminated) !== 0) {
       return { failure: { containerId: text(terminated['containerID']), ...end } };
     }

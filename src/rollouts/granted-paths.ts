@@ -1,13 +1,13 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { ControllerSettings } from '../config/settings.ts';
 import { namespacePath } from '../wire/vault-address.ts';
-import type { HeldVersion, VersionReport } from '../wire/versions.ts';
+import type { SecretVersion, VersionReport } from '../wire/versions.ts';
 
 export interface GrantSettings extends Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'> {
   readonly vault: Pick<ControllerSettings['vault'], 'namespace'>;
 }
 
-export interface GrantedVersion extends HeldVersion {
+export interface GrantedVersion extends SecretVersion {
   /** What the leader asks Vault for, such as `secret/metadata/shop/api`. */
   readonly metadataPath: string;
 }
@@ -21,12 +21,12 @@ const NOT_NORMAL = /(?:^|\/)\.{0,2}(?:\/|$)/;
 export function grantedVersions(
   settings: GrantSettings,
   namespace: string,
-  { held, vaultNamespace }: VersionReport,
+  { versions, vaultNamespace }: VersionReport,
 ): GrantedVersion[] {
   const child = childNamespace(settings.vault.namespace ?? '', vaultNamespace);
   if (child === undefined) return [];
   const prefixes = prefixesOf(settings, namespace);
-  return held.flatMap((one) => {
+  return versions.flatMap((one) => {
     const mount = child + one.mount;
     const path = mount + one.name;
     const isNormal = mount.endsWith('/') && !NOT_NORMAL.test(path) && sanitize(path) === path;

@@ -1,8 +1,8 @@
 /** Which of the due rollouts may start now. A pure function. */
-import { type Judgement, type Progress, STUCK_AFTER_MS } from './judge.ts';
-import type { Owner } from './rolled-pod.ts';
-import { type Change, marksOf, WAS_UNREADY } from './stamp.ts';
-import { takeTurns } from './turns.ts';
+import { type Judgement, type Progress, STUCK_AFTER_MS } from './evaluate.ts';
+import type { Owner } from './rollout-pod.ts';
+import { takeTurns } from './round-robin.ts';
+import { type Change, marksOf, WAS_UNREADY } from './versions-annotation.ts';
 import type { WorkloadFacts } from './workloads-api.ts';
 
 export interface Judged {

@@ -4,7 +4,7 @@ import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import type { KvVersion } from '../wire/versions.ts';
 import { type LatestVersion, readLatestVersion } from './kv-metadata.ts';
-import { takeTurns } from './turns.ts';
+import { takeTurns } from './round-robin.ts';
 
 export interface PollerParts {
   readonly vault: VaultClient;

@@ -4,8 +4,8 @@ import { parseTenantJson } from '../kube/api/json-stream.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError } from '../kube/api/kube-error.ts';
 import { ANNOTATION } from '../kube/pod-facts.ts';
-import { asksForRollouts, type Owner } from './rolled-pod.ts';
-import { stampIn } from './stamp.ts';
+import { asksForRollouts, type Owner } from './rollout-pod.ts';
+import { stampIn } from './versions-annotation.ts';
 
 /** Why a new template would not replace the pods one by one, or may not be set. */
 export type Obstacle = 'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked';
@@ -33,7 +33,7 @@ const DEADLINE_MS = 10_000;
 export const WORKLOADS_RBAC_RULE =
   '{apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch]}';
 
-export function canRoll({ kind }: Owner): boolean {
+export function isSupportedKind({ kind }: Owner): boolean {
   return ROLLED_KINDS.includes(kind);
 }
 
@@ -64,10 +64,14 @@ export async function isGuarded(kube: Kube, owner: Owner, signal: AbortSignal): 
 }
 
 /**
- * A dry run of `stampWorkload`.
+ * A dry run of `patchVersionsAnnotation`.
  * @throws KubeError if it would be refused; the signal's reason
  */
-export async function tryStamp(kube: Kube, owner: Owner, signal: AbortSignal): Promise<void> {
+export async function dryRunVersionsPatch(
+  kube: Kube,
+  owner: Owner,
+  signal: AbortSignal,
+): Promise<void> {
   await patch(kube, owner, annotating({ [ANNOTATION.versions]: 'dry run' }), DRY_RUN, signal);
 }
 
@@ -75,7 +79,7 @@ export async function tryStamp(kube: Kube, owner: Owner, signal: AbortSignal): P
  * Sets the stamp, unless the workload has changed since it was read.
  * @throws KubeError, `conflict` in that case; the signal's reason
  */
-export async function stampWorkload(
+export async function patchVersionsAnnotation(
   kube: Kube,
   owner: Owner,
   { resourceVersion, stamp }: Pick<WorkloadFacts, 'resourceVersion' | 'stamp'>,

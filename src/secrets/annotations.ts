@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { agentFiles, agentRootOf, templateReader } from './agent-files.ts';
 import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
@@ -79,10 +79,10 @@ function parseAnnotation(
  * A kubelet before 1.35 would start the app with empty variables, and say nothing.
  * @param userAgent of its probe, such as `kube-probe/1.34`
  */
-export function checkKubeletVersion(userAgent: string | undefined): EndError | undefined {
+export function checkKubeletVersion(userAgent: string | undefined): InitError | undefined {
   const minor = Number(/^kube-probe\/1\.(\d{1,2})\b/.exec(userAgent ?? '')?.[1]);
   if (!(minor < 35)) return undefined;
   const problem = `vault-env needs kubelet 1.35, and this node has 1.${minor}`;
   const advice = 'upgrade the node, or ask for files with vault-secrets';
-  return new EndError('bad-settings', `${problem}: ${advice}`);
+  return new InitError('bad-settings', `${problem}: ${advice}`);
 }

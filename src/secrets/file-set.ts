@@ -15,7 +15,7 @@ import type { Logger } from '../base/logger.ts';
 import { explainWriteError } from '../init/credential-files.ts';
 import { createFile, randomName } from '../init/files.ts';
 import type { PodSecretsParts } from '../init/pod-secrets.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import type { SecretPlan } from './plan.ts';
 import type { RenderedFile } from './render.ts';
 
@@ -27,7 +27,7 @@ const KEEP_PREVIOUS_MS = 60_000;
 
 /**
  * Brings the pod's files up to date, and returns whether they have replaced others.
- * @throws EndError
+ * @throws InitError
  */
 export function writeFiles(
   { clock, log, plan, settings }: PodSecretsParts & { readonly plan: SecretPlan },
@@ -48,7 +48,7 @@ export function writeFiles(
  * Replaces all files at once: writes them to a new folder, and then lets one link point there. Leaves everything as it
  * is if no byte differs (undefined), or if the new set cannot be written.
  * @returns the folder of the set before, if there was one, which readers may still use
- * @throws EndError
+ * @throws InitError
  */
 export function replaceFiles(
   root: string,
@@ -70,7 +70,7 @@ export function replaceFiles(
 
 /**
  * Writes the files to a new folder, and returns its name.
- * @throws EndError, and leaves nothing behind
+ * @throws InitError, and leaves nothing behind
  */
 function writeSet(root: string, files: readonly RenderedFile[], defaultMode: number): string {
   const folder = newName();
@@ -114,7 +114,7 @@ function linkNames(root: string, folder: string): void {
  * are complete before the first is replaced.
  * @param agentRoot is put before absolute paths
  * @returns whether a file has replaced another
- * @throws EndError
+ * @throws InitError
  */
 export function writePlainFiles(
   root: string,
@@ -166,7 +166,7 @@ function removeSet(root: string, folder: string, log: Logger): void {
 
 /**
  * Replaces or removes a file. A volume that outlives its pod can hold those of another user.
- * @throws EndError
+ * @throws InitError
  */
 function change(path: string, act: (path: string) => void): void {
   try {
@@ -175,7 +175,7 @@ function change(path: string, act: (path: string) => void): void {
     const owner = lstatSync(path, { throwIfNoEntry: false })?.uid;
     if (owner === undefined || owner === process.geteuid?.()) throw cause;
     const advice = `delete it, set runAsUser: ${owner}, or use an emptyDir volume`;
-    throw new EndError('write-failed', `${path} belongs to user ${owner}: ${advice}`);
+    throw new InitError('write-failed', `${path} belongs to user ${owner}: ${advice}`);
   }
 }
 

@@ -1,6 +1,6 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { KUBELET_ENV_FILE } from './annotations.ts';
 import { fieldsOf, type SecretAnswer } from './answer.ts';
 import type { SecretSource } from './grammar.ts';
@@ -31,7 +31,7 @@ export interface Output {
   readonly files: readonly RenderedFile[];
   readonly sources: readonly OutputSource[];
   /** Why it could not be rendered. Its files are then missing, and some of its sources may be. */
-  readonly error?: EndError;
+  readonly error?: InitError;
 }
 
 export interface OutputParts {
@@ -135,16 +135,16 @@ function fieldAdvice(name: string, { field, request }: SecretSource, error: Erro
 }
 
 /** @throws an error that is a bug */
-function explain(name: string, error: unknown): EndError {
-  if (error instanceof EndError) return error;
+function explain(name: string, error: unknown): InitError {
+  if (error instanceof InitError) return error;
   if (!(error instanceof UnusableSecretError || error instanceof TemplateError)) throw error;
-  return new EndError('secret-unusable', `cannot write ${name}: ${error.message}`);
+  return new InitError('secret-unusable', `cannot write ${name}: ${error.message}`);
 }
 
 /**
  * Gives each output that has failed its last value. If a new credential does not fit, all of its outputs keep theirs:
  * a user without its password, or a certificate without its key, would break an app that still works.
- * @throws EndError of the first output that has failed, if there are no last values
+ * @throws InitError of the first output that has failed, if there are no last values
  */
 export function keepLastValues(rendered: readonly Output[], last: readonly Output[]): Output[] {
   const inUse = new Set(answersIn(last));

@@ -2,13 +2,13 @@
 
 import { sanitize } from '../base/sanitize.ts';
 import type { VaultError } from '../vault/client/vault-error.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { explainDenial, type LoginInfo } from './denial.ts';
 import { type Engine, pathsToRead, suggestPath } from './engine.ts';
 import { needsArguments, type SecretRequest } from './request.ts';
 
 /** The engine of a secret that a running pod uses was moved, removed or upgraded. */
-export class EngineChangedError extends EndError {
+export class EngineChangedError extends InitError {
   constructor(path: string, change: string) {
     const advice = 'adapt the path or the template to the engine, and recreate the pod';
     super('secret-unusable', `the engine of ${sanitize(path)} ${change}: ${advice}`);
@@ -56,7 +56,7 @@ export function explainReadError(
   written: SecretRequest,
   engine: Engine | undefined,
   asker: LoginInfo,
-): EndError {
+): InitError {
   const { kind, detail } = error;
   const [sent] = written.args === undefined ? pathsToRead(written.path, engine) : [written.path];
   const path = sanitize(sent);
@@ -65,7 +65,7 @@ export function explainReadError(
   if (kind === 'denied') {
     const hint = isWriteOnly ? `${path} probably ${ADD_ARGUMENT}. ` : question;
     const otherwise = hint && `${hint}Otherwise, `;
-    return new EndError(
+    return new InitError(
       'secret-denied',
       otherwise + explainDenial({ ...written, path: sent }, engine, asker),
     );
@@ -73,25 +73,25 @@ export function explainReadError(
   if (kind === 'missing') {
     const advice =
       engineMismatch(error)?.problem ?? 'create it, correct the path, or mark its file [optional]';
-    return new EndError('secret-missing', `${question}Vault has no secret at ${path}: ${advice}`);
+    return new InitError('secret-missing', `${question}Vault has no secret at ${path}: ${advice}`);
   }
   if (kind === 'rejected' && detail.startsWith('HTTP 405 ')) {
     const advice =
       written.args === undefined ? ADD_ARGUMENT : 'takes only reads: remove the arguments';
-    return new EndError('secret-rejected', `${path} ${advice}`);
+    return new InitError('secret-rejected', `${path} ${advice}`);
   }
   if (kind === 'rejected') {
-    return new EndError('secret-rejected', `Vault rejected the request for ${path}: ${SEE_LOG}`);
+    return new InitError('secret-rejected', `Vault rejected the request for ${path}: ${SEE_LOG}`);
   }
   if (isOverLeaseQuota(error)) {
     const advice = 'raise the quota (sys/quotas/lease-count), or revoke unused leases';
-    return new EndError(
+    return new InitError(
       'secret-rejected',
       `a lease count quota allows no lease for ${path}: ${advice}`,
     );
   }
   const problem = `Vault did not deliver ${path} in time (${kind})`;
-  return new EndError('vault-unavailable', `${problem}: ${outageAdvice(error)}`);
+  return new InitError('vault-unavailable', `${problem}: ${outageAdvice(error)}`);
 }
 
 function outageAdvice({ detail }: VaultError): string {

@@ -6,7 +6,7 @@ import type { VaultAccess } from '../init/pod-secrets.ts';
 import { tokenRestriction } from '../init/renewal.ts';
 import type { RetryParts } from '../init/retry.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
 import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
 import { Mounts } from './mounts.ts';
@@ -44,16 +44,16 @@ export class SecretReader {
   /**
    * Adds the answers for all secrets. Those that make a lease come last: each can be another user in a database.
    * @param deadlineAt until then, requests are repeated while Vault is unavailable; without it, they are sent once
-   * @throws EndError if one of them cannot be read
+   * @throws InitError if one of them cannot be read
    */
   async readAll(all: readonly RequestedSecret[], deadlineAt?: number): Promise<void> {
-    const errors: EndError[] = [];
+    const errors: InitError[] = [];
     const add = async (wanted: RequestedSecret) => {
       try {
         const answer = await this.#readWithRetries(wanted, deadlineAt, () => errors.length > 0);
         this.answers.set(requestKey(wanted.request), answer);
       } catch (error) {
-        if (!(error instanceof EndError)) throw error;
+        if (!(error instanceof InitError)) throw error;
         errors.push(error);
       }
     };
@@ -61,7 +61,7 @@ export class SecretReader {
     if (errors.length === 0) await Promise.all(all.filter(makesLease).map(add));
     const [first] = errors;
     if (first === undefined) return;
-    throw new EndError(first.reason, [...new Set(errors.map(messageOf))].join('; '));
+    throw new InitError(first.reason, [...new Set(errors.map(messageOf))].join('; '));
   }
 
   /** Repeats a request while Vault is unavailable, and for a moment while it refuses. */
@@ -97,14 +97,14 @@ export class SecretReader {
   }
 
   /** What an operator can do. */
-  explain(error: VaultError, request: SecretRequest): EndError {
+  explain(error: VaultError, request: SecretRequest): InitError {
     const { role, login } = this.access;
     const isUsedUp = login.uses > 0 && this.#sender.sent >= login.uses;
     const limit =
       isUsedUp || error.detail.includes('batch token') ? tokenRestriction(login) : undefined;
     if (limit !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
       const path = sanitize(request.path);
-      return new EndError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);
+      return new InitError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);
     }
     return explainReadError(error, request, this.#mounts.known(request.path), this.access);
   }
@@ -112,7 +112,7 @@ export class SecretReader {
   /**
    * Reads a secret, or writes the arguments and reads the answer.
    * @returns undefined if there is no such secret, and it is optional
-   * @throws VaultError, or EndError, which can be an EngineChangedError
+   * @throws VaultError, or InitError, which can be an EngineChangedError
    */
   async read(wanted: RequestedSecret, withinMs?: number): Promise<SecretAnswer | undefined> {
     const { request, optional } = wanted;
@@ -197,7 +197,7 @@ export class SecretReader {
   async #write(request: SecretRequest, withinMs: number | undefined): Promise<SecretAnswer> {
     const engine = await this.#mounts.require(request.path);
     const refusal = (why: string) =>
-      new EndError('secret-rejected', `${sanitize(request.path)}: ${why}`);
+      new InitError('secret-rejected', `${sanitize(request.path)}: ${why}`);
     if (engine === undefined) {
       throw refusal(
         'its engine is unknown and may be KV, so no arguments are sent: let the pod reach sys/internal/ui/mounts',

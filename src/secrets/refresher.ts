@@ -7,7 +7,7 @@ import { type NoticedProblem, OUTAGE_GRACE_MS } from '../init/problems.ts';
 import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../init/renewal.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import type { ProblemReason } from '../wire/secret-problem.ts';
-import { EndError, type EndReason } from '../wire/termination.ts';
+import { type FailureReason, InitError } from '../wire/termination.ts';
 import { comparableValues, type SecretAnswer } from './answer.ts';
 import { createsSecret, dueInMs } from './due-time.ts';
 import { isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
@@ -200,7 +200,7 @@ export class SecretRefresher {
   }
 }
 
-const PROBLEM_OF: Readonly<Partial<Record<EndReason, ProblemReason>>> = {
+const PROBLEM_OF: Readonly<Partial<Record<FailureReason, ProblemReason>>> = {
   'secret-denied': 'denied',
   'secret-missing': 'missing',
   'secret-rejected': 'rejected',
@@ -211,5 +211,5 @@ const PROBLEM_OF: Readonly<Partial<Record<EndReason, ProblemReason>>> = {
 /** What would end an init container is a problem for a running pod. */
 export function problemReasonOf(error: unknown): ProblemReason {
   if (error instanceof EngineChangedError) return 'engine-changed';
-  return (error instanceof EndError ? PROBLEM_OF[error.reason] : undefined) ?? 'unusable';
+  return (error instanceof InitError ? PROBLEM_OF[error.reason] : undefined) ?? 'unusable';
 }

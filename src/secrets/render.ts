@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { Fields } from '../base/json.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { isFileName, type SecretSource } from './grammar.ts';
 import { unicodeEscape } from './template/format.ts';
 
@@ -151,14 +151,14 @@ function unusable(field: string, problem: string): UnusableSecretError {
 /** The kubelet reads lines of up to 64 KiB, including the name. */
 const LARGEST_VALUE = 63 * 1024;
 
-/** @throws EndError if the kubelet would not read the variable's value as it is */
+/** @throws InitError if the kubelet would not read the variable's value as it is */
 export function kubeletLine({ path: name, content }: RenderedFile): string {
   const bytes = Buffer.from(content);
   const problem = valueProblem(bytes);
   if (problem === undefined) return `${name}='${bytes.toString()}'\n`;
   const advice = 'change the secret, or ask for a file with vault-secrets';
   const message = `the value of ${name} has ${problem}, which the kubelet cannot put into a variable`;
-  throw new EndError('secret-unusable', `${message}: ${advice}`);
+  throw new InitError('secret-unusable', `${message}: ${advice}`);
 }
 
 /** The kubelet's format has no escapes, and drops a carriage return at the end of a line. */

@@ -1,9 +1,9 @@
 import { count, fields, time } from '../base/json.ts';
 import type { Settings } from '../init/settings.ts';
 import {
-  type HeldVersion,
   type KvPath,
   NO_VERSION,
+  type SecretVersion,
   SHORTEST_LIFE_SECONDS,
   UNFOLLOWED_REASONS,
   type Unfollowed,
@@ -23,7 +23,7 @@ export function reportVersions(
   engines: Engines,
   { pins }: Pick<Settings, 'pins'>,
 ): VersionReport {
-  const held = new Map<string, HeldVersion>();
+  const held = new Map<string, SecretVersion>();
   const unfollowed: [Unfollowed['reason'], string][] = [];
   let shortestMs = Infinity;
   for (const source of outputs.flatMap(({ sources }) => sources)) {
@@ -46,7 +46,7 @@ export function reportVersions(
       const paths = new Set(unfollowed.filter(([why]) => why === reason).map(([, path]) => path));
       return paths.size === 0 ? [] : { reason, paths: [...paths] };
     }),
-    held: [...held.values()],
+    versions: [...held.values()],
   };
 }
 
@@ -54,7 +54,7 @@ export function reportVersions(
 function howToFollow(
   { request, answer, optional }: OutputSource,
   engines: Engines,
-): HeldVersion | number | Unfollowed['reason'] | undefined {
+): SecretVersion | number | Unfollowed['reason'] | undefined {
   // For Vault, version 0 is the latest.
   if (Number(new URLSearchParams(request.query).get('version')) > 0) return undefined;
   if (answer === undefined) {

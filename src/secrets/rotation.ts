@@ -9,7 +9,7 @@ import type {
 } from '../init/pod-secrets.ts';
 import type { NoticedProblem } from '../init/problems.ts';
 import { expiresSoon } from '../wire/expiry.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import type { SecretAnswer } from './answer.ts';
 import { AppVariables, emptyVariables, type ReplacedValue } from './app-variables.ts';
 import { ROTATION_GRACE_MS } from './due-time.ts';
@@ -181,7 +181,7 @@ export class Rotation implements SecretRotation {
     try {
       writeFiles(this.#parts, filesOf(outputs));
     } catch (error) {
-      if (!(error instanceof EndError)) throw error;
+      if (!(error instanceof InitError)) throw error;
       const isNew = (output: Output) => replaced.some(({ name }) => name === output.name);
       this.#adopt(
         rendered.map((one) => (isNew(one) ? { ...one, error } : one)),

@@ -7,7 +7,7 @@ import type { RetryParts } from '../init/retry.ts';
 import { OversizeError } from '../vault/client/http-round-trip.ts';
 import { parseFields } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
-import { EndError } from '../wire/termination.ts';
+import { InitError } from '../wire/termination.ts';
 import { keepDigits, namespaceOf, type SecretAnswer } from './answer.ts';
 import type { Engine } from './engine.ts';
 import { isOneTimeCode, lifetimeOf } from './lifetime.ts';
@@ -43,7 +43,7 @@ export class SecretSender {
     this.#access = access;
   }
 
-  /** @throws VaultError, or EndError if the answer cannot become a file */
+  /** @throws VaultError, or InitError if the answer cannot become a file */
   async send(
     request: SecretRequest,
     engine: Engine | undefined,
@@ -52,7 +52,7 @@ export class SecretSender {
     const { vault, login } = this.#access;
     const { path, query, args } = request;
     const name = `${args === undefined ? 'read' : 'write'} ${sanitize(path)}`;
-    const unusable = (why: string) => new EndError('secret-unusable', `${sanitize(path)} ${why}`);
+    const unusable = (why: string) => new InitError('secret-unusable', `${sanitize(path)} ${why}`);
     const read = { name, method: 'GET', path, query, token: login.token } as const;
     const isQuick =
       engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;

@@ -4,7 +4,7 @@ import { fitNames, parseNames, parseProblems, type SecretProblem } from './secre
 import { encodeVersions, type VersionReport } from './versions.ts';
 
 /** Why an init container ended without its files. The values of a metric's label. */
-export const END_REASONS = [
+export const FAILURE_REASONS = [
   'bad-settings',
   'login-refused',
   'no-credential',
@@ -16,14 +16,14 @@ export const END_REASONS = [
   'write-failed',
 ] as const;
 
-export type EndReason = (typeof END_REASONS)[number];
+export type FailureReason = (typeof FAILURE_REASONS)[number];
 
 /** Ends the init container. The message is for people, and contains no secret. */
-export class EndError extends Error {
-  override readonly name = 'EndError';
-  readonly reason: EndReason;
+export class InitError extends Error {
+  override readonly name = 'InitError';
+  readonly reason: FailureReason;
 
-  constructor(reason: EndReason, message: string, options?: ErrorOptions) {
+  constructor(reason: FailureReason, message: string, options?: ErrorOptions) {
     super(message, options);
     this.reason = reason;
   }
@@ -34,7 +34,7 @@ const LONGEST_END_BYTES = 4_096;
 const CUT = "… (the rest is in the container's log)";
 
 /** The container's termination message, which the kubelet copies into the pod's status. */
-export function encodeEnd({ reason, message }: Pick<EndError, 'reason' | 'message'>): string {
+export function encodeFailure({ reason, message }: Pick<InitError, 'reason' | 'message'>): string {
   const text = `${reason}: ${message}`;
   if (Buffer.byteLength(text) <= LONGEST_END_BYTES) return text;
   const room = new Uint8Array(LONGEST_END_BYTES - Buffer.byteLength(CUT));
@@ -42,9 +42,9 @@ export function encodeEnd({ reason, message }: Pick<EndError, 'reason' | 'messag
 }
 
 /** What a termination message says; undefined if another program wrote it. The message is sanitised. */
-export function parseEnd(text: string): Pick<EndError, 'reason' | 'message'> | undefined {
+export function parseFailure(text: string): Pick<InitError, 'reason' | 'message'> | undefined {
   const at = text.indexOf(': ');
-  const reason = END_REASONS.find((known) => known === text.slice(0, at));
+  const reason = FAILURE_REASONS.find((known) => known === text.slice(0, at));
   return reason === undefined ? undefined : { reason, message: sanitize(text.slice(at + 2)) };
 }
 

@@ -20,7 +20,7 @@ export interface KvPath {
   readonly name: string;
 }
 
-export interface HeldVersion extends KvPath, KvVersion {
+export interface SecretVersion extends KvPath, KvVersion {
   /** Whether a new pod would start without the secret. */
   readonly isOptional: boolean;
 }
@@ -39,7 +39,7 @@ export interface VersionReport {
   /** When the first certificate has lived two thirds of its life, counted from the end of the init container. */
   readonly replaceAfterSeconds: number | undefined;
   readonly unfollowed: readonly Unfollowed[];
-  readonly held: readonly HeldVersion[];
+  readonly versions: readonly SecretVersion[];
 }
 
 export interface ReceivedReport extends VersionReport {
@@ -61,11 +61,18 @@ const PATHS_BYTES = 200;
  * @param bytes the room that is left in the termination message
  */
 export function encodeVersions(report: VersionReport, bytes: number): string {
-  const { vaultNamespace, replaceAfterSeconds, unfollowed, held } = report;
+  const { vaultNamespace, replaceAfterSeconds, unfollowed, versions } = report;
   const rows = [
     ['versions', vaultNamespace, replaceAfterSeconds],
     ...unfollowed.map(({ reason, paths }) => [reason, fitNames(paths, PATHS_BYTES)]),
-    ...held.map((one) => ['kv', one.mount, one.name, one.version, one.createdAt, one.isOptional]),
+    ...versions.map((one) => [
+      'kv',
+      one.mount,
+      one.name,
+      one.version,
+      one.createdAt,
+      one.isOptional,
+    ]),
     ['end'],
   ];
   let room = bytes;
@@ -97,7 +104,7 @@ export function parseVersions(message: string): ReceivedReport | undefined {
       const row = rows.find(([kind]) => kind === reason);
       return row === undefined ? [] : { reason, paths: parseNames(row[1]) };
     }),
-    held: rows.flatMap((row) => heldIn(row) ?? []),
+    versions: rows.flatMap((row) => heldIn(row) ?? []),
     isComplete: lines.includes(LAST_LINE),
   };
 }
@@ -110,7 +117,7 @@ function rowIn(line: string): readonly unknown[] {
   }
 }
 
-function heldIn([kind, ...row]: readonly unknown[]): HeldVersion | undefined {
+function heldIn([kind, ...row]: readonly unknown[]): SecretVersion | undefined {
   const [mount, name] = [text(row[0]), text(row[1])];
   const [version, createdAt] = [count(row[2]), count(row[3])];
   if (kind !== 'kv' || !mount || !name || version === undefined || createdAt === undefined) return;
@@ -118,6 +125,6 @@ function heldIn([kind, ...row]: readonly unknown[]): HeldVersion | undefined {
 }
 
 /** The path as people write it, sanitised. */
-export function shownPath({ mount, name }: KvPath): string {
+export function displayPath({ mount, name }: KvPath): string {
   return sanitize(mount + name);
 }

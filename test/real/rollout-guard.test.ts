@@ -8,7 +8,11 @@ import { examineRollouts } from '../../src/doctor/rollouts.ts';
 import { findCredentials } from '../../src/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
-import { getWorkload, isGuarded, stampWorkload } from '../../src/rollouts/workloads-api.ts';
+import {
+  getWorkload,
+  isGuarded,
+  patchVersionsAnnotation,
+} from '../../src/rollouts/workloads-api.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
 import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';
 import { inShort } from '../support/doctor/findings.ts';
@@ -69,7 +73,12 @@ function patch(path: string, value: object, method: 'PATCH' | 'DELETE' = 'PATCH'
 
 async function stamp(kind: string, text: string, name = 'web') {
   const read = await getWorkload(controller, ownerOf(kind, name), signal);
-  return await stampWorkload(controller, ownerOf(kind, name), { ...read, stamp: text }, signal);
+  return await patchVersionsAnnotation(
+    controller,
+    ownerOf(kind, name),
+    { ...read, stamp: text },
+    signal,
+  );
 }
 
 async function doctorSays(enabled = true): Promise<string> {
@@ -119,7 +128,7 @@ test('they cannot touch a workload that has not asked, nor one that has changed 
   await assert.rejects(stamp('Deployment', 'one', 'other'), /only workloads with vault-on-change/);
   const read = await getWorkload(controller, ownerOf('Deployment'), signal);
   await stamp('Deployment', 'newer');
-  await assert.rejects(stampWorkload(controller, ownerOf('Deployment'), read, signal), {
+  await assert.rejects(patchVersionsAnnotation(controller, ownerOf('Deployment'), read, signal), {
     kind: 'conflict',
   });
 });

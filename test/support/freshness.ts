@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { measureFreshness } from '../../src/freshness/measure.ts';
+import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
+import { registerFreshnessMetrics } from '../../src/freshness/metrics.ts';
 import { FreshnessMonitor } from '../../src/freshness/monitor.ts';
-import { decodeWatchedPod } from '../../src/freshness/running-pod.ts';
 import type { PodNotice } from '../../src/kube/events/events-api.ts';
 import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
 import { parseExpiry } from '../../src/wire/expiry.ts';
@@ -65,7 +65,7 @@ export class FreshnessRig {
   });
 
   constructor(pods: readonly (PodBuilder | PodJson)[]) {
-    measureFreshness(this.#metrics, this.monitor);
+    registerFreshnessMetrics(this.#metrics, this.monitor);
     this.lists(pods);
   }
 

@@ -1,8 +1,8 @@
 import { askSidecar } from '../../freshness/ask-sidecar.ts';
-import { measureFreshness } from '../../freshness/measure.ts';
+import { registerFreshnessMetrics } from '../../freshness/metrics.ts';
 import { FreshnessMonitor } from '../../freshness/monitor.ts';
 import { followProbeWarnings } from '../../freshness/probe-warnings.ts';
-import type { TokenOutlooks } from '../../freshness/troubles.ts';
+import type { TokenKeepAlive } from '../../freshness/problems.ts';
 import type { PodNotice } from '../../kube/events/events-api.ts';
 import { podScope } from '../../kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
@@ -10,7 +10,7 @@ import type { ControllerContext } from './context.ts';
 /** Tells what keeps the secrets of running pods from being current, while this controller leads. */
 export function monitorFreshness(
   context: ControllerContext,
-  tokens: TokenOutlooks,
+  tokens: TokenKeepAlive,
   write: (notice: PodNotice) => void,
 ): FreshnessMonitor {
   const { settings, clock, logger, metrics } = context;
@@ -24,6 +24,6 @@ export function monitorFreshness(
     followWarnings: (onWarning, signal) =>
       followProbeWarnings({ ...context, scope }, onWarning, signal),
   });
-  measureFreshness(metrics, monitor);
+  registerFreshnessMetrics(metrics, monitor);
   return monitor;
 }

@@ -1,6 +1,5 @@
 import { formatDuration } from '../../base/duration.ts';
 import { eligibilityOptions } from '../../delivery/eligibility.ts';
-import { decodeWatchedPod } from '../../freshness/running-pod.ts';
 import {
   createPodsApi,
   followPods,
@@ -9,9 +8,10 @@ import {
   podScope,
 } from '../../kube/follow-pods.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
-import { withRolledPod } from '../../rollouts/rolled-pod.ts';
+import { withRolledPod } from '../../rollouts/rollout-pod.ts';
 import { Readiness } from '../../telemetry/health.ts';
 import type { ControllerContext } from './context.ts';
+import { decodeWatchedPod } from './watched-pod.ts';
 
 /** Ready when all pods have been listed and are being watched. */
 export function podReadiness(): Readiness<'list' | 'watch'> {

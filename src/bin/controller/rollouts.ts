@@ -1,6 +1,6 @@
 import type { PodNotice } from '../../kube/events/events-api.ts';
-import { measureRollouts } from '../../rollouts/measure-rollouts.ts';
-import { Rollouts } from '../../rollouts/rollouts.ts';
+import { registerRolloutMetrics } from '../../rollouts/metrics.ts';
+import { RolloutController } from '../../rollouts/rollout-controller.ts';
 import type { ControllerContext } from './context.ts';
 import type { ControllerVault } from './vault.ts';
 
@@ -9,12 +9,12 @@ export function startRollouts(
   context: ControllerContext,
   { client: vault }: ControllerVault,
   write: (notice: PodNotice) => void,
-): Rollouts | undefined {
+): RolloutController | undefined {
   const { settings, metrics } = context;
   const { enabled, intervalMs } = settings.rollouts;
   if (!enabled) return undefined;
   const onStart = (cause: string) => metrics.rollouts.started.inc({ cause });
-  const rollouts = new Rollouts({ ...context, vault, intervalMs, write, onStart });
-  measureRollouts(metrics, rollouts);
+  const rollouts = new RolloutController({ ...context, vault, intervalMs, write, onStart });
+  registerRolloutMetrics(metrics, rollouts);
   return rollouts;
 }

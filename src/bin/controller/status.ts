@@ -5,7 +5,7 @@ import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import type { DeliveryController } from '../../delivery/delivery-controller.ts';
 import type { Election } from '../../election/election.ts';
 import type { FreshnessMonitor } from '../../freshness/monitor.ts';
-import type { Rollouts } from '../../rollouts/rollouts.ts';
+import type { RolloutController } from '../../rollouts/rollout-controller.ts';
 import { groupPods, type ListedPod, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
 import type { History } from '../../status/collect/history.ts';
@@ -29,7 +29,7 @@ interface StatusParts extends ControllerContext {
   readonly vault: ControllerVault;
   readonly delivery: DeliveryController;
   readonly freshness: FreshnessMonitor;
-  readonly rollouts: Rollouts | undefined;
+  readonly rollouts: RolloutController | undefined;
   readonly election: Election;
   readonly roster: Roster;
   readonly checks: readonly ReadinessCheck[];

@@ -7,7 +7,7 @@ import { isVaultError } from '../../vault/client/vault-error.ts';
 import { type Unwrapped, unwrapSecretId } from '../../vault/secret-id.ts';
 import { loginAppRole } from '../../vault/token.ts';
 import type { Answer } from '../../wire/push-answer.ts';
-import { EndError } from '../../wire/termination.ts';
+import { InitError } from '../../wire/termination.ts';
 import type { Credential } from '../credential-files.ts';
 import { type RetryParts, retryUntilDeadline } from '../retry.ts';
 import type { Settings } from '../settings.ts';
@@ -15,7 +15,7 @@ import { type PendingPush, refusal, TOKEN_GONE } from './push-selector.ts';
 import type { Target } from './target.ts';
 
 interface ExchangeSettings extends Pick<Settings, 'mode'> {
-  /** Or how to fetch it. That throws a RetryableVaultError, or an EndError for a refusal. */
+  /** Or how to fetch it. That throws a RetryableVaultError, or an InitError for a refusal. */
   readonly roleId: string | ((target: Target, options: CallOptions) => Promise<Secret>);
 }
 
@@ -88,7 +88,7 @@ async function findRoleId(
   try {
     return { roleId: await retryUntilDeadline(parts, { deadlineAt, secrets }, attempt) };
   } catch (error) {
-    if (error instanceof EndError) return refusal('login-refused', error.message);
+    if (error instanceof InitError) return refusal('login-refused', error.message);
     return answerTo(error, false, secrets);
   }
 }

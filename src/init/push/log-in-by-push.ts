@@ -5,7 +5,7 @@ import type { LogFields } from '../../base/logger.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Push } from '../../wire/push.ts';
 import type { Answer } from '../../wire/push-answer.ts';
-import { EndError } from '../../wire/termination.ts';
+import { InitError } from '../../wire/termination.ts';
 import type { Credential } from '../credential-files.ts';
 import type { Login } from '../login.ts';
 import type { OwnPod } from '../pod.ts';
@@ -31,7 +31,7 @@ const STILL_READING: Answer = {
 /**
  * Waits for the controller to push a wrapped secret_id, and exchanges it at Vault. The push gets its answer only when
  * the files are written, so that the controller learns why they are not.
- * @throws EndError if no push has led to a credential when TIMEOUT has passed
+ * @throws InitError if no push has led to a credential when TIMEOUT has passed
  */
 export async function logInByPush(pod: OwnPod, port: Server): Promise<Login> {
   const { log, settings } = pod;
@@ -68,7 +68,7 @@ export async function logInByPush(pod: OwnPod, port: Server): Promise<Login> {
     accepted.finish(outcome);
   }
   await flushAnswers(pod, port);
-  throw new EndError('no-credential', timeoutMessage(settings, pushes, last));
+  throw new InitError('no-credential', timeoutMessage(settings, pushes, last));
 }
 
 function loginOf(pod: OwnPod, port: Server, accepted: AcceptedPush, credential: Credential): Login {

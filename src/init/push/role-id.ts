@@ -2,7 +2,7 @@ import type { Secret } from '../../base/secret.ts';
 import type { CallOptions } from '../../vault/client/vault-client.ts';
 import { FinalVaultError } from '../../vault/client/vault-error.ts';
 import { readRoleId } from '../../vault/token.ts';
-import { EndError } from '../../wire/termination.ts';
+import { InitError } from '../../wire/termination.ts';
 import type { AccountLogin } from '../login-settings.ts';
 import type { OwnPod } from '../pod.ts';
 import { logInWithAccount } from '../service-account.ts';
@@ -11,7 +11,7 @@ import type { Target } from './target.ts';
 /**
  * Gets the role_id of a namespace's role with the token of the service account. The controllers cannot read it, so
  * neither their token nor the pod's is enough to log in.
- * @throws RetryableVaultError, or EndError for a refusal
+ * @throws RetryableVaultError, or InitError for a refusal
  */
 export async function fetchRoleId(
   pod: Pick<OwnPod, 'readFile' | 'log'>,
@@ -31,6 +31,6 @@ export async function fetchRoleId(
         : error.kind === 'missing'
           ? 'the role was deleted after the push'
           : error.detail;
-    throw new EndError('login-refused', `the service account cannot read ${path}: ${problem}`);
+    throw new InitError('login-refused', `the service account cannot read ${path}: ${problem}`);
   }
 }

@@ -1,6 +1,6 @@
 /** The findings about running pods, as the status shows them. */
-import type { Findings } from '../../freshness/checks.ts';
-import type { Impact } from '../../freshness/troubles.ts';
+import type { Findings } from '../../freshness/checker.ts';
+import type { Impact } from '../../freshness/problems.ts';
 import { counted } from '../describe.ts';
 import { type Severity, type SurveyState, timeText } from '../status.ts';
 import type { ListedPod } from './causes.ts';
@@ -24,10 +24,10 @@ export function listRunning(findings: Findings | undefined, isLeader: boolean): 
     const gap = isLeader ? 'Checking the running pods…' : null;
     return { expiring, stale, survey: { checked: null, gap } };
   }
-  for (const { pod, troubles } of findings.troubled) {
+  for (const { pod, problems } of findings.podsWithProblems) {
     const { namespace, name, role } = pod;
     const podName = { namespace, name, role };
-    for (const { reason, impact, names, message, remedy, time, isOverdue } of troubles) {
+    for (const { reason, impact, names, message, remedy, time, isOverdue } of problems) {
       // An overdue renewal counts as a problem before the end, unless the app may take care of it.
       const isProblem = isOverdue && reason !== 'token-not-renewed';
       const severity = isProblem ? 'problem' : SEVERITY[impact];
@@ -38,9 +38,9 @@ export function listRunning(findings: Findings | undefined, isLeader: boolean): 
   return { expiring, stale, survey: surveyOf(findings) };
 }
 
-function surveyOf({ checkedAt, unasked, unchecked }: Findings): SurveyState {
+function surveyOf({ checkedAt, notYetPolled, unchecked }: Findings): SurveyState {
   if (checkedAt === undefined) {
-    const gap = `Checking the running pods: ${counted(unasked, 'sidecar')} to go…`;
+    const gap = `Checking the running pods: ${counted(notYetPolled, 'sidecar')} to go…`;
     return { checked: null, gap };
   }
   const gap = `${counted(unchecked, 'pod')} could not be checked. The usual causes are an older init image and a network policy.`;

@@ -1,11 +1,11 @@
 /** The verdicts on workloads that ask for rollouts, as the status shows them. */
 import { sanitize } from '../../base/sanitize.ts';
-import type { FollowedWorkload } from '../../rollouts/followed-workload.ts';
-import { type Remark, remarksOn } from '../../rollouts/remarks.ts';
+import { type Condition, conditionsOf } from '../../rollouts/conditions.ts';
+import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { Severity } from '../status.ts';
 import type { ListedPod } from './causes.ts';
 
-const SEVERITY: Readonly<Record<Remark['state'], Severity>> = {
+const SEVERITY: Readonly<Record<Condition['state'], Severity>> = {
   stuck: 'problem',
   outdated: 'problem',
   unfollowed: 'warning',
@@ -13,12 +13,12 @@ const SEVERITY: Readonly<Record<Remark['state'], Severity>> = {
   waiting: 'notice',
 };
 
-export function listWorkloads(all: readonly FollowedWorkload[]): ListedPod[] {
+export function listWorkloads(all: readonly TrackedWorkload[]): ListedPod[] {
   return all.flatMap((one) => {
     const { namespace, kind, name } = one.owner;
     const role = one.pods[0]?.role ?? '';
     const pod = { namespace, name: sanitize(`${kind.toLowerCase()}/${name}`), role };
-    return remarksOn(one).map(({ state, reason, message, remedy }) => {
+    return conditionsOf(one).map(({ state, reason, message, remedy }) => {
       const cause = { reason, severity: SEVERITY[state], about: message, message, remedy };
       return { pod, cause, time: one.since };
     });

@@ -4,7 +4,7 @@ import type {
   RunningContainer,
 } from '../../../src/kube/init-facts.ts';
 import type { PodFacts } from '../../../src/kube/pod-facts.ts';
-import type { EndReason } from '../../../src/wire/termination.ts';
+import type { FailureReason } from '../../../src/wire/termination.ts';
 
 /**
  * The facts of a pod that wants a credential. Every method returns a new builder:
@@ -40,7 +40,7 @@ export class PodBuilder {
   ended = (exitCode = 0) => this.#but({ container: 'ended', exitCode });
 
   /** The last start has explained its failure. */
-  saying(reason: EndReason, message: string): PodBuilder {
+  saying(reason: FailureReason, message: string): PodBuilder {
     const pod = this.#pod;
     const last = pod.container === 'ended' ? pod.starts : pod.starts - 1;
     return this.#but({ failure: { containerId: containerId(pod, last), reason, message } });

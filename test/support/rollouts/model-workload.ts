@@ -138,7 +138,7 @@ export class ModelWorkload {
     if (fails) return;
     const nothing = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };
     const token = { accessor: 'a', ttlSeconds: 3_600, use: 'none' } as const;
-    const message = encodeToken(token, { ...nothing, held, ...this.spec.report });
+    const message = encodeToken(token, { ...nothing, versions: held, ...this.spec.report });
     const values = held.map(({ value }) => value).join() || 'none';
     pod.served = { at: this.#clock.wallClock(), message, values };
   }

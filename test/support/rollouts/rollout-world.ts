@@ -5,11 +5,11 @@ import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { refusalError } from '../../../src/kube/api/kube-error.ts';
 import type { PodNotice } from '../../../src/kube/events/events-api.ts';
 import { ANNOTATION, decodePod } from '../../../src/kube/pod-facts.ts';
+import { conditionsOf } from '../../../src/rollouts/conditions.ts';
 import type { GrantSettings } from '../../../src/rollouts/granted-paths.ts';
-import { measureRollouts } from '../../../src/rollouts/measure-rollouts.ts';
-import { remarksOn } from '../../../src/rollouts/remarks.ts';
-import { withRolledPod } from '../../../src/rollouts/rolled-pod.ts';
-import { Rollouts } from '../../../src/rollouts/rollouts.ts';
+import { registerRolloutMetrics } from '../../../src/rollouts/metrics.ts';
+import { RolloutController } from '../../../src/rollouts/rollout-controller.ts';
+import { withRolledPod } from '../../../src/rollouts/rollout-pod.ts';
 import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
@@ -53,7 +53,7 @@ export class RolloutWorld {
   #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #term = new AbortController();
   #isTermValid = true;
-  #rollouts: Rollouts | undefined;
+  #rollouts: RolloutController | undefined;
 
   constructor(intervalSeconds = 60) {
     this.#intervalMs = intervalSeconds * 1_000;
@@ -89,14 +89,14 @@ export class RolloutWorld {
     this.killLeader();
     const { clock, kv, log } = this;
     const metrics = createMetrics({ version: '', runtime: '' }, USAGE);
-    this.#rollouts = new Rollouts({
+    this.#rollouts = new RolloutController({
       ...{ clock, logger: log.logger, vault: kv.client, intervalMs: this.#intervalMs },
       settings: grants(),
       kube: { json: async (request) => this.#answer(request) },
       write: (notice) => void this.notices.push(notice),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });
-    measureRollouts(metrics, this.#rollouts);
+    registerRolloutMetrics(metrics, this.#rollouts);
     [this.#metrics, this.#term] = [metrics, new AbortController()];
     this.#rollouts.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
     this.relist();
@@ -122,7 +122,7 @@ export class RolloutWorld {
   /** Of each workload: `current`, or its remarks as `STATE REASON`. */
   verdicts(): string[] {
     const words = this.followed().map((one) =>
-      remarksOn(one).map((it) => `${it.state} ${it.reason}`),
+      conditionsOf(one).map((it) => `${it.state} ${it.reason}`),
     );
     return words.map((remarks) => remarks.join(', ') || 'current');
   }

@@ -4,7 +4,7 @@ import { type Clock, every, pause, stoppable } from '../../../src/base/clock.ts'
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { parseExpiry } from '../../../src/wire/expiry.ts';
 import type { SecretProblem } from '../../../src/wire/secret-problem.ts';
-import { EndError } from '../../../src/wire/termination.ts';
+import { InitError } from '../../../src/wire/termination.ts';
 import { virtualPod } from '../init/virtual-pod.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
 import type { ModelVault } from './model-vault.ts';
@@ -109,7 +109,7 @@ export class ModelPod implements Disposable {
     const newToken = async (until: number) => {
       if (!this.hasController) {
         await pause(clock, until - clock.now());
-        throw new EndError('no-credential', 'no push');
+        throw new InitError('no-credential', 'no push');
       }
       for (; this.#vault.isAway; await pause(clock, 1_000)) this.isWaitingForToken = true;
       this.isWaitingForToken = false;

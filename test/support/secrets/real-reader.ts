@@ -6,7 +6,7 @@ import { fieldsOf } from '../../../src/secrets/answer.ts';
 import { SecretReader } from '../../../src/secrets/reader.ts';
 import { type RequestedSecret, requestKey } from '../../../src/secrets/request.ts';
 import { createVaultClient, type VaultClient } from '../../../src/vault/client/vault-client.ts';
-import { EndError } from '../../../src/wire/termination.ts';
+import { InitError } from '../../../src/wire/termination.ts';
 import type { OpenBao } from '../real/openbao.ts';
 
 interface ReaderOptions {
@@ -73,7 +73,7 @@ export async function realReader(server: OpenBao, options: ReaderOptions = {}) {
     /** The reason and the message with which the pod would end. */
     async refusal(path: string, more?: More): Promise<string> {
       const error = await answer(path, more).catch((thrown: unknown) => thrown);
-      assert.ok(error instanceof EndError, `${path} was not refused`);
+      assert.ok(error instanceof InitError, `${path} was not refused`);
       return `${error.reason}: ${error.message}`;
     },
     [Symbol.dispose]: () => client.close(),

@@ -5,10 +5,10 @@ import { fields } from '../../../src/base/json.ts';
 import { podReadiness, watchPods } from '../../../src/bin/controller/pod-watch.ts';
 import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { ANNOTATION, type PodEvent } from '../../../src/kube/pod-facts.ts';
-import type { PodInRollouts } from '../../../src/rollouts/rolled-pod.ts';
+import type { PodInRollouts } from '../../../src/rollouts/rollout-pod.ts';
 import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
 import { KEEP_ALIVE } from '../../../src/tokens/claim.ts';
-import { encodeEnd, encodeToken } from '../../../src/wire/termination.ts';
+import { encodeFailure, encodeToken } from '../../../src/wire/termination.ts';
 import { atTheEnd } from '../../support/config/config-text.ts';
 import { settingsOf } from '../../support/config/load.ts';
 import { hugePartsOf, longList } from '../../support/kube/huge-parts.ts';
@@ -81,9 +81,12 @@ const DELIVERED = encodeToken(
     expiring: ['database-password.json'],
     problems: [{ reason: 'variable-empty', names: ['DATABASE_PASSWORD'], time: 1 }],
   },
-  { vaultNamespace: 'team', replaceAfterSeconds: 1, unfollowed: [], held: [HELD] },
+  { vaultNamespace: 'team', replaceAfterSeconds: 1, unfollowed: [], versions: [HELD] },
 );
-const DENIED = encodeEnd({ reason: 'secret-denied', message: 'Vault denies secret/default/api' });
+const DENIED = encodeFailure({
+  reason: 'secret-denied',
+  message: 'Vault denies secret/default/api',
+});
 
 const ASKING = aPod({ name: 'shop-frontend-web-5d4f-abcde' })
   .annotated('web')
@@ -115,7 +118,7 @@ test('the pods of this file reach every part of the decoder', async () => {
     {
       claim: { ttlMs: 3_600_000 },
       running: { kind: 'delivered' },
-      rolled: { report: { held: [HELD] } },
+      rolled: { report: { versions: [HELD] } },
     },
     { running: { kind: 'sidecar', target: { port: 8_443 } } },
   ]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeWatchedPod } from '../../../src/freshness/running-pod.ts';
-import { troublesWithoutSidecar } from '../../../src/freshness/troubles.ts';
+import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
+import { problemsWithoutSidecar } from '../../../src/freshness/problems.ts';
 import { listWaiting } from '../../../src/status/collect/causes.ts';
 import { leading } from '../../support/delivery/rig.ts';
 import { aSidecarPod, FreshnessRig, saying } from '../../support/freshness.ts';
@@ -55,8 +55,8 @@ test('the controllers do not keep its token alive, so its leases need the sideca
   const options = { authorization: undefined, allowLoopback: false };
   const { claim, running } = decodeWatchedPod(done.build(), options) ?? assert.fail();
   assert.equal(claim, undefined);
-  assert.ok(typeof running === 'object' && running.kind === 'delivered');
+  assert.ok(typeof running === 'object' && running.kind === 'no-sidecar');
   const keepAlive = { outlook: () => undefined };
-  const troubles = troublesWithoutSidecar(running, keepAlive, Date.parse(ENDED) + 50_000);
+  const troubles = problemsWithoutSidecar(running, keepAlive, Date.parse(ENDED) + 50_000);
   assert.match(JSON.stringify(troubles), /"secret-not-renewed".*vault-renew/);
 });

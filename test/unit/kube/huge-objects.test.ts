@@ -6,7 +6,7 @@ import { followProbeWarnings } from '../../../src/freshness/probe-warnings.ts';
 import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { EventRecorder } from '../../../src/kube/events/recorder.ts';
 import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
-import { getWorkload, tryStamp } from '../../../src/rollouts/workloads-api.ts';
+import { dryRunVersionsPatch, getWorkload } from '../../../src/rollouts/workloads-api.ts';
 import { parseExpiry } from '../../../src/wire/expiry.ts';
 import { LARGEST_ANSWER_BYTES } from '../../../src/wire/push-answer.ts';
 import { PROBE_WARNING_PREFIX } from '../../../src/wire/secret-problem.ts';
@@ -42,7 +42,7 @@ test("a workload's list of 100,000 objects is not parsed, whether it is read or 
   const json = async ({ parse }: KubeRequest) => parsed.push(parse?.(bytes));
   const { signal } = new AbortController();
   await getWorkload({ json }, OWNER, signal);
-  await tryStamp({ json }, OWNER, signal);
+  await dryRunVersionsPatch({ json }, OWNER, signal);
   assert.deepEqual(parsed, [{ terms: [] }, { terms: [] }]);
 });
 

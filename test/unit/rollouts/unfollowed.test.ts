@@ -99,7 +99,7 @@ test('the init container reports a static role as such, however long its passwor
   assert.deepEqual(reportVersions([output], { engineOf: () => undefined }, { pins: undefined }), {
     ...NOTHING,
     unfollowed: [{ reason: 'static-role', paths: [request.path] }],
-    held: [],
+    versions: [],
   });
 });
 
@@ -149,7 +149,7 @@ for (const [mount, name, ours, theirs, expected] of [
   ['sec', 'ret/apps/shop/a'],
 ] as const) {
   test(`${JSON.stringify([mount, name.slice(0, 20), ours, theirs])} is ${expected ?? 'not followed'}`, () => {
-    const report = { ...NOTHING, vaultNamespace: theirs, held: [held(mount, name)] };
+    const report = { ...NOTHING, vaultNamespace: theirs, versions: [held(mount, name)] };
     assert.equal(grantedVersions(grants(ours), 'shop', report)[0]?.metadataPath, expected);
   });
 }
@@ -184,13 +184,14 @@ test('a report that does not fit into the termination message says so, and the r
 });
 
 test('wherever the kubelet cuts the message, the leader gets only whole versions, and knows of the cut', () => {
-  const report = { ...NOTHING, held: names(3, 'ü').map((name) => held('kv/', name)) };
+  const report = { ...NOTHING, versions: names(3, 'ü').map((name) => held('kv/', name)) };
   const message = encodeToken({ accessor: 'a', ttlSeconds: 1, expiring: ['tls.crt'] }, report);
   assert.deepEqual(parseVersions(message), { ...report, isComplete: true });
   assert.deepEqual(parseToken(message)?.expiring, ['tls.crt']);
   for (let length = 0; length < message.length; length += 1) {
-    const { held: got = [], isComplete = false } = parseVersions(message.slice(0, length)) ?? {};
-    assert.deepEqual([got, isComplete], [report.held.slice(0, got.length), false]);
+    const { versions: got = [], isComplete = false } =
+      parseVersions(message.slice(0, length)) ?? {};
+    assert.deepEqual([got, isComplete], [report.versions.slice(0, got.length), false]);
   }
 });
 

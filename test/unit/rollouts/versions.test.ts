@@ -185,7 +185,7 @@ test('nothing rolls while Vault is away, not even for a certificate, and all doe
 
 test('pods that always read another version than the leader are replaced once', async () => {
   const held = [{ mount: 'secret/', name: API, version: 7, createdAt: 1, isOptional: false }];
-  const { world, passes } = await aRunningWorkload({ report: { held } });
+  const { world, passes } = await aRunningWorkload({ report: { versions: held } });
   world.newLeader();
   await passes(1_500);
   assert.deepEqual([world.patches.length, world.verdicts()], [1, ['outdated read-again']]);

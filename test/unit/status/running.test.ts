@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type SidecarAnswer, troublesOfSidecar } from '../../../src/freshness/troubles.ts';
+import { problemsWithSidecar, type SidecarAnswer } from '../../../src/freshness/problems.ts';
 import { groupPods } from '../../../src/status/collect/causes.ts';
 import { listRunning } from '../../../src/status/collect/running.ts';
 import { renderStatus } from '../../../src/status/command/terminal.ts';
@@ -11,7 +11,7 @@ import { aStatus, NOW } from '../../support/status.ts';
 
 const at = Date.parse(NOW);
 const POD = { kind: 'sidecar', uid: 'u', namespace: 'shop', name: 'web-0', role: 'web' } as const;
-const STATE = { target: undefined, isReady: true, restartCount: 0, variablesSince: 0 };
+const STATE = { target: undefined, isReady: true, restartCount: 0, appStartedAt: 0 };
 
 /** The status of one pod whose sidecar names these problems. */
 function statusWith(reasons: readonly ProblemReason[], more: Partial<SidecarAnswer> = {}): Status {
@@ -21,9 +21,9 @@ function statusWith(reasons: readonly ProblemReason[], more: Partial<SidecarAnsw
     names: ['db.json'],
     time: at + (reason === 'variable-expires' ? 60_000 : -60_000),
   }));
-  const troubled = [{ pod, troubles: troublesOfSidecar(pod, { problems, at, ...more }) }];
+  const podsWithProblems = [{ pod, problems: problemsWithSidecar(pod, { problems, at, ...more }) }];
   const { stale, expiring, survey } = listRunning(
-    { troubled, unchecked: 0, unasked: 0, checkedAt: at },
+    { podsWithProblems, unchecked: 0, notYetPolled: 0, checkedAt: at },
     true,
   );
   return aStatus('kv-0', 'kv-0', {

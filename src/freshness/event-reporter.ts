@@ -1,8 +1,8 @@
 import type { Logger } from '../base/logger.ts';
 import { FairQueue } from '../delivery/fair-queue.ts';
 import type { PodNotice } from '../kube/events/events-api.ts';
+import { needsAction, type PodProblem } from './problems.ts';
 import type { ServedPod } from './running-pod.ts';
-import { needsAction, type Trouble } from './troubles.ts';
 
 /** Half of what the recorder writes, so that its queue drops none of these and has room for waiting pods. */
 const EVENTS_A_SECOND = 5;
@@ -15,7 +15,7 @@ export interface AnnouncerParts {
 }
 
 interface PodRecord extends ServedPod {
-  troubles: readonly Trouble[];
+  problems: readonly PodProblem[];
   /** When each trouble had its last Event (ms, monotonic), by `keyOf`. */
   readonly said: Map<string, number>;
   hasWarned: boolean;
@@ -28,30 +28,30 @@ interface PodRecord extends ServedPod {
 export class Announcer {
   readonly #parts: AnnouncerParts;
   readonly #pods = new Map<string, PodRecord>();
-  /** The first has new troubles that need action. The second has notices, repetitions and recoveries. */
+  /** The first has new problems that need action. The second has notices, repetitions and recoveries. */
   readonly #queues = [new FairQueue<PodRecord>(), new FairQueue<PodRecord>()] as const;
 
   constructor(parts: AnnouncerParts) {
     this.#parts = parts;
   }
 
-  /** Takes all that troubles the pod now. Call it again from time to time, for the repetitions. */
-  update({ uid, namespace, name, role }: ServedPod, all: readonly Trouble[], now: number): void {
-    const troubles = all.filter(({ isQuiet }) => !isQuiet);
+  /** Takes all that problems the pod now. Call it again from time to time, for the repetitions. */
+  update({ uid, namespace, name, role }: ServedPod, all: readonly PodProblem[], now: number): void {
+    const problems = all.filter(({ isStatusOnly }) => !isStatusOnly);
     const known = this.#pods.get(uid);
-    if (troubles.length === 0 && !known?.hasWarned) return this.forget(uid);
+    if (problems.length === 0 && !known?.hasWarned) return this.forget(uid);
     const pod = known ?? {
       uid,
       namespace,
       name,
       role,
-      troubles,
+      problems,
       said: new Map(),
       hasWarned: false,
     };
     this.#pods.set(uid, pod);
-    pod.troubles = troubles;
-    const keys = troubles.map(keyOf);
+    pod.problems = problems;
+    const keys = problems.map(keyOf);
     for (const key of pod.said.keys()) if (!keys.includes(key)) pod.said.delete(key);
     this.#enqueue(pod, now);
   }
@@ -79,7 +79,7 @@ export class Announcer {
   #enqueue(pod: PodRecord, now: number): void {
     const [first, second] = this.#queues;
     const next = nextOf(pod, now);
-    const isDue = next !== undefined || pod.troubles.length === 0;
+    const isDue = next !== undefined || pod.problems.length === 0;
     const own = next !== undefined && isPressing(pod, next) ? first : second;
     for (const queue of this.#queues) {
       if (isDue && queue === own) queue.add(pod);
@@ -87,7 +87,7 @@ export class Announcer {
     }
   }
 
-  #warn(pod: PodRecord, trouble: Trouble, now: number): void {
+  #warn(pod: PodRecord, trouble: PodProblem, now: number): void {
     const { logger, write } = this.#parts;
     const { reason, impact, message, remedy } = trouble;
     if (!pod.said.has(keyOf(trouble))) {
@@ -112,21 +112,21 @@ export class Announcer {
   }
 }
 
-function keyOf({ reason, impact, names }: Trouble): string {
+function keyOf({ reason, impact, names }: PodProblem): string {
   return `${reason} ${impact} ${names}`;
 }
 
-function isPressing({ said }: PodRecord, trouble: Trouble): boolean {
+function isPressing({ said }: PodRecord, trouble: PodProblem): boolean {
   return needsAction(trouble) && !said.has(keyOf(trouble));
 }
 
 /** The trouble that needs an Event most, if any does. A notice is not repeated. */
-function nextOf(pod: PodRecord, now: number): Trouble | undefined {
-  const isDue = (trouble: Trouble) => {
+function nextOf(pod: PodRecord, now: number): PodProblem | undefined {
+  const isDue = (trouble: PodProblem) => {
     const saidAt = pod.said.get(keyOf(trouble));
     return saidAt === undefined || (needsAction(trouble) && saidAt + REPEAT_MS <= now);
   };
-  return pod.troubles.find((one) => isPressing(pod, one)) ?? pod.troubles.find(isDue);
+  return pod.problems.find((one) => isPressing(pod, one)) ?? pod.problems.find(isDue);
 }
 
 /** With the `sharedId`, a new leader updates the Event of the last one instead of adding its own. */

@@ -1,7 +1,7 @@
 import { TokenBucket } from '../base/token-bucket.ts';
-import type { Attempt, Evidence, FollowedPod, Hindrance, Judgement } from './judge.ts';
-import type { Owner } from './rolled-pod.ts';
-import { canRoll, type WorkloadFacts } from './workloads-api.ts';
+import type { Attempt, Evidence, FollowedPod, Hindrance, Judgement } from './evaluate.ts';
+import type { Owner } from './rollout-pod.ts';
+import { isSupportedKind, type WorkloadFacts } from './workloads-api.ts';
 
 const UNJUDGED: Judgement = {
   progress: { state: 'current' },
@@ -15,7 +15,7 @@ const UNJUDGED: Judgement = {
 const STARTS = { burst: 20, perSecond: 1 / 600 };
 
 /** The pods of one owner, and what the leader has found out about it in this term. */
-export class FollowedWorkload implements Evidence {
+export class TrackedWorkload implements Evidence {
   readonly owner: Owner;
   readonly starts = new TokenBucket(STARTS.perSecond, STARTS.burst);
   pods: readonly FollowedPod[] = [];
@@ -33,7 +33,7 @@ export class FollowedWorkload implements Evidence {
   constructor(owner: Owner, since: number) {
     this.owner = owner;
     this.since = since;
-    if (!canRoll(owner)) this.hindrance = { reason: 'no-workload' };
+    if (!isSupportedKind(owner)) this.hindrance = { reason: 'no-workload' };
   }
 
   setPods(pods: readonly FollowedPod[]): void {
@@ -60,7 +60,7 @@ export class FollowedWorkload implements Evidence {
 
   /** A workload that needs nothing is read once. */
   needsReading(now: number, intervalMs: number): boolean {
-    if (!canRoll(this.owner)) return false;
+    if (!isSupportedKind(this.owner)) return false;
     const isQuiet = this.judgement.progress.state === 'current' && this.hindrance === undefined;
     return this.readAt === undefined || (!isQuiet && this.readAt + intervalMs <= now);
   }

@@ -13,14 +13,14 @@ export class Rounds {
   /** By UID, with the time of the last question, the earliest first. */
   readonly #troubled = new Map<string, number>();
   readonly #healthy = new Map<string, number>();
-  readonly #unasked = new Set<string>();
+  readonly #notYetPolled = new Set<string>();
 
   /** How many sidecars still wait for their first question. */
-  get unasked(): number {
-    return this.#unasked.size;
+  get notYetPolled(): number {
+    return this.#notYetPolled.size;
   }
 
-  /** All sidecars have been asked since then (ms, monotonic), except the `unasked`. */
+  /** All sidecars have been asked since then (ms, monotonic), except the `notYetPolled`. */
   get askedSince(): number {
     const [[troubled = Infinity], [healthy = Infinity]] = [
       this.#troubled.values(),
@@ -30,7 +30,7 @@ export class Rounds {
   }
 
   add({ uid }: ServedPod): void {
-    this.#unasked.add(uid);
+    this.#notYetPolled.add(uid);
   }
 
   /** There is a sign that the sidecar has something new to say. */
@@ -65,13 +65,13 @@ export class Rounds {
       return full - chosen.size;
     };
     choose(BUDGET.troubled, rested(this.#troubled, now));
-    const left = choose(BUDGET.others, this.#unasked);
+    const left = choose(BUDGET.others, this.#notYetPolled);
     choose(left, rested(this.#healthy, now));
     return chosen;
   }
 
   #leave(uid: string): void {
-    for (const round of [this.#troubled, this.#healthy, this.#unasked]) round.delete(uid);
+    for (const round of [this.#troubled, this.#healthy, this.#notYetPolled]) round.delete(uid);
   }
 }
 

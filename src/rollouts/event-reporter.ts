@@ -1,10 +1,10 @@
 import type { Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodNotice } from '../kube/events/events-api.ts';
-import type { FollowedWorkload } from './followed-workload.ts';
-import { describeChanges, type Remark, remarksOn } from './remarks.ts';
-import type { Change } from './stamp.ts';
-import { takeTurns } from './turns.ts';
+import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
+import { takeTurns } from './round-robin.ts';
+import type { TrackedWorkload } from './tracked-workload.ts';
+import type { Change } from './versions-annotation.ts';
 
 export interface HeraldParts {
   readonly logger: Logger;
@@ -16,7 +16,7 @@ const WARNINGS_A_SECOND = 3;
 /** Kubernetes deletes an Event after an hour. */
 const REPEAT_MS = 30 * 60_000;
 
-const EVENT_OF: Readonly<Partial<Record<Remark['state'], string>>> = {
+const EVENT_OF: Readonly<Partial<Record<Condition['state'], string>>> = {
   stuck: 'VaultRolloutStuck',
   outdated: 'VaultRolloutBlocked',
   unfollowed: 'VaultSecretNotFollowed',
@@ -26,27 +26,27 @@ const EVENT_OF: Readonly<Partial<Record<Remark['state'], string>>> = {
 export class Herald {
   readonly #parts: HeraldParts;
   /** When each warning that still holds had its last Event (ms, monotonic), by its state and reason. */
-  readonly #said = new WeakMap<FollowedWorkload, Map<string, number>>();
+  readonly #said = new WeakMap<TrackedWorkload, Map<string, number>>();
 
   constructor(parts: HeraldParts) {
     this.#parts = parts;
   }
 
-  started(one: FollowedWorkload, changes: readonly Change[]): void {
+  started(one: TrackedWorkload, changes: readonly Change[]): void {
     const why = describeChanges(changes);
     this.#parts.logger.info(about(one), `started a rollout, because ${why}`);
     const topic = changes.map(({ mark }) => mark).join();
     this.#write(one, 'Normal', 'VaultRolloutStarted', topic, `Started a rollout, because ${why}`);
   }
 
-  finished(one: FollowedWorkload): void {
+  finished(one: TrackedWorkload): void {
     const message = 'The rollout is complete: all pods are replaced and ready';
     this.#parts.logger.info(about(one), 'the rollout is complete');
     this.#write(one, 'Normal', 'VaultRolloutComplete', one.judgement.stamp, message);
   }
 
   /** Writes the warnings of one second. */
-  warn(all: readonly FollowedWorkload[], now: number): void {
+  warn(all: readonly TrackedWorkload[], now: number): void {
     const due = all.flatMap((one) => this.#unsaid(one, now).map((remark) => ({ one, remark })));
     const chosen = takeTurns(due, ({ one }) => one.owner.namespace, WARNINGS_A_SECOND);
     for (const { one, remark } of chosen) {
@@ -66,8 +66,8 @@ export class Herald {
     }
   }
 
-  #unsaid(one: FollowedWorkload, now: number): Remark[] {
-    const warnings = remarksOn(one).filter(({ state }) => EVENT_OF[state]);
+  #unsaid(one: TrackedWorkload, now: number): Condition[] {
+    const warnings = conditionsOf(one).filter(({ state }) => EVENT_OF[state]);
     const said = this.#said.get(one);
     for (const key of said?.keys() ?? []) if (!warnings.map(keyOf).includes(key)) said?.delete(key);
     return warnings.filter((remark) => (said?.get(keyOf(remark)) ?? -Infinity) + REPEAT_MS <= now);
@@ -75,7 +75,7 @@ export class Herald {
 
   /** With the `sharedId`, a new leader updates the Event of the last one instead of adding its own. */
   #write(
-    { owner, workload, pods: [first] }: FollowedWorkload,
+    { owner, workload, pods: [first] }: TrackedWorkload,
     type: PodNotice['type'],
     reason: string,
     topic: string,
@@ -89,10 +89,10 @@ export class Herald {
   }
 }
 
-function keyOf({ state, reason }: Remark): string {
+function keyOf({ state, reason }: Condition): string {
   return `${state} ${reason}`;
 }
 
-function about({ owner: { namespace, kind, name } }: FollowedWorkload) {
+function about({ owner: { namespace, kind, name } }: TrackedWorkload) {
   return { workload: sanitize(`${namespace}/${name}`), kind: sanitize(kind) };
 }

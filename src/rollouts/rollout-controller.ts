@@ -2,18 +2,18 @@ import { sanitize } from '../base/sanitize.ts';
 import type { Term } from '../base/term.ts';
 import { roleOf } from '../kube/pod-facts.ts';
 import { PodKeeper } from '../kube/pod-keeper.ts';
-import type { FollowedWorkload } from './followed-workload.ts';
+import type { FollowedPod } from './evaluate.ts';
 import { type GrantSettings, grantedVersions } from './granted-paths.ts';
-import type { FollowedPod } from './judge.ts';
-import type { PodInRollouts } from './rolled-pod.ts';
-import { Roller, type RollerParts } from './roller.ts';
+import { Roller, type RollerParts } from './reconciler.ts';
+import type { PodInRollouts } from './rollout-pod.ts';
+import type { TrackedWorkload } from './tracked-workload.ts';
 
 interface RolloutsParts extends RollerParts {
   readonly settings: GrantSettings;
 }
 
 /** Every controller keeps track of the pods that ask for rollouts. Only the leader asks Vault, and patches. */
-export class Rollouts extends PodKeeper<FollowedPod, Roller> {
+export class RolloutController extends PodKeeper<FollowedPod, Roller> {
   readonly #parts: RolloutsParts;
 
   constructor(parts: RolloutsParts) {
@@ -22,7 +22,7 @@ export class Rollouts extends PodKeeper<FollowedPod, Roller> {
   }
 
   /** Undefined unless this controller leads, and has listed all pods. */
-  workloads(): readonly FollowedWorkload[] | undefined {
+  workloads(): readonly TrackedWorkload[] | undefined {
     return this.work?.all();
   }
 

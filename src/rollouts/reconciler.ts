@@ -5,14 +5,14 @@ import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError } from '../kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { lookupSelf } from '../vault/token.ts';
-import { FollowedWorkload } from './followed-workload.ts';
-import { Herald, type HeraldParts } from './herald.ts';
-import { type FollowedPod, type Judgement, judge, type Progress } from './judge.ts';
+import { type FollowedPod, type Judgement, judge, type Progress } from './evaluate.ts';
+import { Herald, type HeraldParts } from './event-reporter.ts';
 import { pace } from './pacing.ts';
-import { type Change, stampOf } from './stamp.ts';
-import { takeTurns } from './turns.ts';
+import { takeTurns } from './round-robin.ts';
+import { TrackedWorkload } from './tracked-workload.ts';
 import { type PollerParts, VersionPoller } from './version-poller.ts';
-import { getWorkload, isGuarded, stampWorkload } from './workloads-api.ts';
+import { type Change, stampOf } from './versions-annotation.ts';
+import { getWorkload, isGuarded, patchVersionsAnnotation } from './workloads-api.ts';
 
 export interface RollerParts extends PollerParts, HeraldParts {
   readonly kube: Pick<KubeClient, 'json'>;
@@ -35,7 +35,7 @@ export class Roller implements Disposable {
   readonly #versions: VersionPoller;
   readonly #herald: Herald;
   readonly #running: Disposable;
-  #followed = new Map<string, FollowedWorkload>();
+  #followed = new Map<string, TrackedWorkload>();
   #hasNewPods = true;
 
   constructor(parts: RollerParts, pods: ReadonlyMap<string, FollowedPod>, term: Term) {
@@ -51,7 +51,7 @@ export class Roller implements Disposable {
     this.#hasNewPods = true;
   }
 
-  all(): FollowedWorkload[] {
+  all(): TrackedWorkload[] {
     return [...this.#followed.values()];
   }
 
@@ -91,7 +91,7 @@ export class Roller implements Disposable {
     for (const [key, own] of byOwner) {
       if (own[0] === undefined) continue;
       const { owner } = own[0];
-      const one = before.get(key) ?? new FollowedWorkload(owner, now);
+      const one = before.get(key) ?? new TrackedWorkload(owner, now);
       one.setPods(own);
       this.#followed.set(key, one);
       const ofNamespace = paths.get(owner.namespace) ?? new Set();
@@ -104,7 +104,7 @@ export class Roller implements Disposable {
   async #readWorkloads(signal: AbortSignal): Promise<void> {
     const { clock, intervalMs } = this.#parts;
     const now = clock.now();
-    const rank = ({ judgement, readAt = 0 }: FollowedWorkload) =>
+    const rank = ({ judgement, readAt = 0 }: TrackedWorkload) =>
       judgement.progress.state === 'current' ? now : readAt;
     const due = this.all().filter((one) => one.needsReading(now, intervalMs));
     due.sort((a, b) => rank(a) - rank(b));
@@ -113,7 +113,7 @@ export class Roller implements Disposable {
   }
 
   /** Returns whether it has read the workload. */
-  async #read(one: FollowedWorkload, signal: AbortSignal): Promise<boolean> {
+  async #read(one: TrackedWorkload, signal: AbortSignal): Promise<boolean> {
     one.readAt = this.#parts.clock.now();
     try {
       one.setWorkload(await getWorkload(this.#parts.kube, one.owner, signal));
@@ -129,7 +129,7 @@ export class Roller implements Disposable {
   }
 
   /** Judges the workloads, and returns those whose rollout may start. */
-  #decide(concerned: readonly FollowedWorkload[]): FollowedWorkload[] {
+  #decide(concerned: readonly TrackedWorkload[]): TrackedWorkload[] {
     const judged = concerned.map((one) => {
       const { owner, workload } = one;
       return { one, owner, workload, judgement: this.#judge(one) };
@@ -142,11 +142,11 @@ export class Roller implements Disposable {
     return concerned.filter(({ judgement }) => judgement.progress.state === 'due');
   }
 
-  #judge(one: FollowedWorkload): Judgement {
+  #judge(one: TrackedWorkload): Judgement {
     return judge(one, (path) => this.#versions.known(path), this.#parts.clock.wallClock());
   }
 
-  #adopt(one: FollowedWorkload, judgement: Judgement): void {
+  #adopt(one: TrackedWorkload, judgement: Judgement): void {
     const [before, { state }] = [one.judgement.progress.state, judgement.progress];
     one.judgement = judgement;
     one.hasNews = false;
@@ -157,7 +157,7 @@ export class Roller implements Disposable {
     if (wasUnderWay && isComplete) this.#herald.finished(one);
   }
 
-  async #startAll(due: readonly FollowedWorkload[], signal: AbortSignal): Promise<void> {
+  async #startAll(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
     if (due.length === 0) return;
     const answer = await lookupSelf(this.#parts.vault, undefined, { signal }).catch(vaultFailure);
     if (isVaultError(answer) && answer.retryable) {
@@ -166,7 +166,7 @@ export class Roller implements Disposable {
     } else await Promise.all(due.map((one) => this.#start(one, signal)));
   }
 
-  async #start(one: FollowedWorkload, signal: AbortSignal): Promise<void> {
+  async #start(one: TrackedWorkload, signal: AbortSignal): Promise<void> {
     const { kube, clock, intervalMs, onStart } = this.#parts;
     if (!(await this.#read(one, signal)) || one.workload === undefined) return;
     this.#adopt(one, this.#judge(one));
@@ -178,7 +178,7 @@ export class Roller implements Disposable {
       }
       if (!this.#term.isValid(clock.now())) return;
       const stamped = { ...one.workload, stamp: stampOf(changes, isReady) };
-      one.setWorkload(await stampWorkload(kube, one.owner, stamped, signal));
+      one.setWorkload(await patchVersionsAnnotation(kube, one.owner, stamped, signal));
     } catch (thrown) {
       const { kind, detail } = asKubeError(thrown);
       // The next round reads the workload again, and sees whether a patch without an answer has arrived.
@@ -190,7 +190,7 @@ export class Roller implements Disposable {
     onStart(changes[0]?.kind ?? 'version');
   }
 
-  #started(one: FollowedWorkload): void {
+  #started(one: TrackedWorkload): void {
     const now = this.#parts.clock.now();
     one.starts.take(now);
     const waitMs = one.starts.allowsAt(now) - now;
@@ -200,7 +200,7 @@ export class Roller implements Disposable {
 
   /** @param holdsFor which changes have to wait */
   #tried(
-    one: FollowedWorkload,
+    one: TrackedWorkload,
     outcome: Progress,
     retryInMs: number,
     holdsFor: 'these' | 'any' = 'these',
@@ -211,7 +211,7 @@ export class Roller implements Disposable {
   }
 
   /** Only about workloads that were read lately: a warning that is untrue would stay for an hour. */
-  #warn(concerned: readonly FollowedWorkload[]): void {
+  #warn(concerned: readonly TrackedWorkload[]): void {
     const { clock, intervalMs } = this.#parts;
     const now = clock.now();
     const known = concerned.filter((one) => !one.needsReading(now, intervalMs));

@@ -1,9 +1,15 @@
 /** What one workload needs, from its pods' reports, Vault's metadata and its template. A pure function. */
-import { shownPath, type Unfollowed } from '../wire/versions.ts';
+import { displayPath, type Unfollowed } from '../wire/versions.ts';
 import type { GrantedVersion } from './granted-paths.ts';
-import type { RolledPod } from './rolled-pod.ts';
-import { type Change, MOST_MARKS, marksOf, newVersion, oldCertificate } from './stamp.ts';
+import type { RolledPod } from './rollout-pod.ts';
 import { isSameVersion, type Known } from './version-poller.ts';
+import {
+  type Change,
+  MOST_MARKS,
+  marksOf,
+  newVersion,
+  oldCertificate,
+} from './versions-annotation.ts';
 import type { Obstacle, WorkloadFacts } from './workloads-api.ts';
 
 export interface FollowedPod extends RolledPod {
@@ -113,7 +119,7 @@ function progressOf(evidence: Evidence, context: Context): Progress {
 
   const needed = pods.flatMap(({ granted }) => granted).filter(({ isOptional }) => !isOptional);
   const gone = needed.find((held) => isGone(knownOf(held.metadataPath)));
-  if (gone) return { state: 'outdated', reason: 'needs-deleted', detail: shownPath(gone) };
+  if (gone) return { state: 'outdated', reason: 'needs-deleted', detail: displayPath(gone) };
   if (!fresh.some(({ isSettled }) => isSettled)) return { state: 'waiting', reason: 'more-writes' };
   const isTried = attempt && fresh.every(({ mark }) => attempt.marks?.includes(mark) ?? true);
   return isTried && now < attempt.retryAt ? attempt.outcome : { state: 'due' };
@@ -169,7 +175,7 @@ function lapsesOf(pods: readonly FollowedPod[], knownOf: KnownOf): Lapse[] {
       continue;
     }
     if (!report.isComplete) note('report-cut');
-    if (granted.length < report.held.length) note('not-granted');
+    if (granted.length < report.versions.length) note('not-granted');
     for (const { reason, paths } of report.unfollowed) note(reason, paths.join(', '));
     for (const held of granted) {
       const known = knownOf(held.metadataPath);
@@ -177,7 +183,7 @@ function lapsesOf(pods: readonly FollowedPod[], knownOf: KnownOf): Lapse[] {
       if (known?.kind === 'unreadable')
         note('unreadable', `${held.metadataPath} (${known.detail})`);
       const wasThere = held.version > 0 && known?.kind === 'read' && seenAt <= known.askedAt;
-      if (wasThere && known.isGone) note('deleted', shownPath(held));
+      if (wasThere && known.isGone) note('deleted', displayPath(held));
     }
   }
   return [...found.values()];

@@ -5,7 +5,7 @@
 import { LONGEST_TEXT } from '../base/bounded.ts';
 import { type Fields, fields, text } from '../base/json.ts';
 import { ANNOTATION } from '../kube/pod-facts.ts';
-import { type KvPath, type KvVersion, shownPath } from '../wire/versions.ts';
+import { displayPath, type KvPath, type KvVersion } from '../wire/versions.ts';
 
 /** Why a pod has to be replaced. */
 export interface Change {
@@ -21,8 +21,8 @@ export interface Change {
 
 export function newVersion(path: KvPath, current: KvVersion, isSettled: boolean): Change {
   const { version, createdAt: time } = current;
-  const mark = `${shownPath(path)} version ${version} of ${new Date(time).toISOString()}`;
-  const words = `${shownPath(path)} has version ${version}`;
+  const mark = `${displayPath(path)} version ${version} of ${new Date(time).toISOString()}`;
+  const words = `${displayPath(path)} has version ${version}`;
   return { kind: 'version', mark, words, time, isSettled };
 }
 

@@ -1,13 +1,13 @@
 /** A judgement in words, for Events, the log and the status page. */
 import type { Explanation } from '../delivery/reporters/explain.ts';
-import type { FollowedWorkload } from './followed-workload.ts';
-import type { Lapse, Progress } from './judge.ts';
+import type { Lapse, Progress } from './evaluate.ts';
 import { NAMESPACES_THAT_HALT, ROLLING_AT_ONCE, ROLLING_IN_A_NAMESPACE } from './pacing.ts';
-import type { Change } from './stamp.ts';
+import type { TrackedWorkload } from './tracked-workload.ts';
 import { MOST_PATHS_OF_A_NAMESPACE } from './version-poller.ts';
+import type { Change } from './versions-annotation.ts';
 import { WORKLOADS_RBAC_RULE } from './workloads-api.ts';
 
-export interface Remark extends Explanation {
+export interface Condition extends Explanation {
   readonly state: Exclude<Progress['state'], 'current' | 'due'> | 'unfollowed';
   readonly reason: string;
 }
@@ -135,7 +135,7 @@ export function describeChanges(changes: readonly Change[]): string {
 }
 
 /** All that there is to say about a workload. Nothing for one that is current and fully followed. */
-export function remarksOn({ judgement, hindrance }: FollowedWorkload): Remark[] {
+export function conditionsOf({ judgement, hindrance }: TrackedWorkload): Condition[] {
   const { progress, changes, lapses } = judgement;
   const news = describeChanges(changes);
   const unfollowed = lapses.map((lapse) => remark('unfollowed', lapse));
@@ -154,10 +154,10 @@ export function remarksOn({ judgement, hindrance }: FollowedWorkload): Remark[] 
 }
 
 function remark(
-  state: Remark['state'],
+  state: Condition['state'],
   { reason, detail = '' }: { readonly reason: Reason; readonly detail?: string },
   lead = '',
-): Remark {
+): Condition {
   const [message, remedy] = WORDS[reason](detail);
   return { state, reason, message: lead + message, remedy };
 }

@@ -23,7 +23,7 @@ export const IMPACTS = ['broken', 'at-risk', 'notice'] as const;
 
 export type Impact = (typeof IMPACTS)[number];
 
-export interface Trouble extends Explanation {
+export interface PodProblem extends Explanation {
   readonly reason: string;
   readonly impact: Impact;
   /** Of the files and variables, as in the message. Empty if the pod does not name them. */
@@ -33,7 +33,7 @@ export interface Trouble extends Explanation {
   /** A renewal is overdue, and `time` is when the secret or token expires. */
   readonly isOverdue?: true;
   /** Worth showing to someone who looks, but not an Event or an alert: it may be untrue, or repeat another one. */
-  readonly isQuiet?: true;
+  readonly isStatusOnly?: true;
 }
 
 /** All other problems put a secret at risk. */
@@ -47,7 +47,7 @@ const IMPACT_OF: Readonly<Partial<Record<ProblemReason, Impact>>> = {
   'variable-empty': 'notice',
 };
 
-export function needsAction({ impact }: Trouble): boolean {
+export function needsAction({ impact }: PodProblem): boolean {
   return impact !== 'notice';
 }
 
@@ -56,13 +56,13 @@ export interface SidecarAnswer extends Expiry {
   readonly at: number;
 }
 
-export function troublesOfSidecar(
-  { variablesSince }: PodWithSidecar,
+export function problemsWithSidecar(
+  { appStartedAt }: PodWithSidecar,
   { problems = [], tokenMs = Infinity, secretMs = Infinity, at }: SidecarAnswer,
-): Trouble[] {
+): PodProblem[] {
   // The sidecar cannot see that the app has restarted, and so has the new values.
   const isOver = ({ reason, time }: SecretProblem) =>
-    (reason === 'variable-expired' || reason === 'variable-outdated') && variablesSince >= time;
+    (reason === 'variable-expired' || reason === 'variable-outdated') && appStartedAt >= time;
   const named = problems.filter((one) => !isOver(one)).map(troubleOf);
   const leftMs = Math.min(tokenMs, secretMs);
   if (leftMs === Infinity) return named;
@@ -73,13 +73,13 @@ export function troublesOfSidecar(
     message: `the sidecar cannot renew ${what}`,
     remedy: "the sidecar's log says why; check Vault, and the policy of the role",
   });
-  return [...named, named.some(needsAction) ? { ...failing, isQuiet: true } : failing];
+  return [...named, named.some(needsAction) ? { ...failing, isStatusOnly: true } : failing];
 }
 
 /** An Event is cut after 1,024 characters, and the remedy is at its end. */
 const NAME_BYTES = 500;
 
-function troubleOf({ reason, names: all, time }: SecretProblem): Trouble {
+function troubleOf({ reason, names: all, time }: SecretProblem): PodProblem {
   const names = fitNames(all, NAME_BYTES);
   const words = describeProblem({ reason, names, time });
   return {
@@ -91,25 +91,25 @@ function troubleOf({ reason, names: all, time }: SecretProblem): Trouble {
   };
 }
 
-function overdue(time: number, now: number, cause: Explanation & { reason: string }): Trouble {
+function overdue(time: number, now: number, cause: Explanation & { reason: string }): PodProblem {
   return { ...cause, impact: time <= now ? 'broken' : 'at-risk', names: '', time, isOverdue: true };
 }
 
 /** Undefined without `tokens.keepAlive`. */
-export type TokenOutlooks = Pick<KeepAlive, 'outlook'> | undefined;
+export type TokenKeepAlive = Pick<KeepAlive, 'outlook'> | undefined;
 
 /**
  * @param now milliseconds since the Unix epoch
  * @returns `unknown` if there is no way to tell
  */
-export function troublesWithoutSidecar(
+export function problemsWithoutSidecar(
   pod: PodWithoutSidecar,
-  tokens: TokenOutlooks,
+  tokens: TokenKeepAlive,
   now: number,
-): Trouble[] | 'unknown' {
+): PodProblem[] | 'unknown' {
   const { problems = [], secretTtlSeconds = Infinity, ttlSeconds, use } = pod.token;
   const outlook = tokens?.outlook(pod.uid);
-  const isLeftAlone = pod.appRenewsToken || pod.logsInItself || outlook?.risk === 'unconfirmed';
+  const isLeftAlone = pod.appRenewsToken || pod.usesVaultRole || outlook?.risk === 'unconfirmed';
   const isKeptAlive = tokens && !isLeftAlone;
   // Leases end with their token.
   const endsWithToken = use === 'leases' && ttlSeconds > 0 && !isKeptAlive;
@@ -135,8 +135,8 @@ export function troublesWithoutSidecar(
 }
 
 /** Quiet, because renewing its own token is what an app without a sidecar is expected to do. */
-function tokenNotRenewed({ logsInItself }: PodWithoutSidecar, time: number): Trouble {
-  const renew = logsInItself ? ADD_SIDECAR : 'set tokens.keepAlive and recreate the pod';
+function tokenNotRenewed({ usesVaultRole }: PodWithoutSidecar, time: number): PodProblem {
+  const renew = usesVaultRole ? ADD_SIDECAR : 'set tokens.keepAlive and recreate the pod';
   return {
     reason: 'token-not-renewed',
     impact: 'at-risk',
@@ -145,7 +145,7 @@ function tokenNotRenewed({ logsInItself }: PodWithoutSidecar, time: number): Tro
     message: "the pod's token and its leases expire unless the app renews the token",
     remedy: `${renew}; if the app does renew it, set the annotation ${KEEP_ALIVE} to "false"`,
     isOverdue: true,
-    isQuiet: true,
+    isStatusOnly: true,
   };
 }
 
@@ -155,7 +155,7 @@ const ADD_SIDECAR =
 const SEE_WORKLOAD =
   "no rollout has replaced the pod: its workload's Events say why, if the controllers have rollouts.enabled";
 
-function unrenewedSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number): Trouble[] {
+function unrenewedSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number): PodProblem[] {
   const time = pod.deliveredAt + lifetimeMs;
   const when = new Date(time).toISOString().replace(/\.\d+/, '');
   const names = fitNames(pod.token.expiring ?? [], NAME_BYTES).join(', ');

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
 import type { EligibilityOptions } from '../../../src/delivery/eligibility.ts';
-import { decodeWatchedPod } from '../../../src/freshness/running-pod.ts';
 import {
-  type TokenOutlooks,
-  troublesOfSidecar,
-  troublesWithoutSidecar,
-} from '../../../src/freshness/troubles.ts';
+  problemsWithoutSidecar,
+  problemsWithSidecar,
+  type TokenKeepAlive,
+} from '../../../src/freshness/problems.ts';
 import { KEEP_ALIVE } from '../../../src/tokens/claim.ts';
 import type { Expiry } from '../../../src/wire/expiry.ts';
 import { PROBLEM_REASONS, type SecretProblem } from '../../../src/wire/secret-problem.ts';
@@ -16,7 +16,7 @@ import { ENDED } from '../../support/kube/pod-json.ts';
 import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
-type Rules = EligibilityOptions & { readonly tokens: TokenOutlooks };
+type Rules = EligibilityOptions & { readonly tokens: TokenKeepAlive };
 
 const RULES: Rules = { authorization: undefined, allowLoopback: false, tokens: undefined };
 const started = (name: string) =>
@@ -32,8 +32,8 @@ function found(builder: PodBuilder, now: number, change: Partial<Rules> = {}) {
   const pod = decodeWatchedPod(builder.build(), rules)?.running;
   if (typeof pod !== 'object') return pod;
   if (pod.kind === 'sidecar') return `ask ${pod.target?.ip}`;
-  const troubles = troublesWithoutSidecar(pod, rules.tokens, now);
-  return troubles === 'unknown' ? troubles : troubles.map((one) => one.reason).join() || undefined;
+  const problems = problemsWithoutSidecar(pod, rules.tokens, now);
+  return problems === 'unknown' ? problems : problems.map((one) => one.reason).join() || undefined;
 }
 
 for (const [what, pod, minutes, expected] of [
@@ -84,7 +84,7 @@ test('with keepAlive, a token is listed only when its renewals have failed for l
 function said(answer: Expiry, json: object = SIDECAR.build()) {
   const pod = decodeWatchedPod(json, RULES)?.running;
   assert.ok(typeof pod === 'object' && pod.kind === 'sidecar');
-  return troublesOfSidecar(pod, { ...answer, at: 0 });
+  return problemsWithSidecar(pod, { ...answer, at: 0 });
 }
 
 const problem = (reason: SecretProblem['reason'], time = 0, names = ['DB_PASSWORD']) => ({
@@ -94,9 +94,9 @@ const problem = (reason: SecretProblem['reason'], time = 0, names = ['DB_PASSWOR
 });
 
 test('only a secret that no longer works counts as broken, and what is set up so as a notice', () => {
-  const troubles = said({ problems: PROBLEM_REASONS.map((reason) => problem(reason, 8e15)) });
+  const problems = said({ problems: PROBLEM_REASONS.map((reason) => problem(reason, 8e15)) });
   const having = (impact: string) =>
-    troubles.filter((one) => one.impact === impact).map((one) => one.reason);
+    problems.filter((one) => one.impact === impact).map((one) => one.reason);
   assert.deepEqual(having('broken'), ['expired', 'revoked', 'variable-expired']);
   assert.deepEqual(having('notice'), [
     'restart-postponed',
@@ -108,7 +108,9 @@ test('only a secret that no longer works counts as broken, and what is set up so
 
 test('an overdue renewal gets an Event only if the sidecar does not name the cause', () => {
   const loud = (answer: Expiry) =>
-    said(answer).flatMap(({ reason, impact, isQuiet }) => (isQuiet ? [] : `${reason} ${impact}`));
+    said(answer).flatMap(({ reason, impact, isStatusOnly }) =>
+      isStatusOnly ? [] : `${reason} ${impact}`,
+    );
   assert.deepEqual(loud({ secretMs: 5_000 }), ['secret-renewal-failing at-risk']);
   assert.deepEqual(loud({ secretMs: 5_000, tokenMs: -1 }), ['token-renewal-failing broken']);
   assert.deepEqual(loud({ secretMs: 5_000, problems: [problem('denied')] }), ['denied at-risk']);
@@ -165,7 +167,7 @@ for (const [what, containers, holdsOldValue] of [
 
 test('a pod that rollouts replace is warned of its certificate only when the rollout is late', () => {
   const token = { accessor: 'a', ttlSeconds: 60, secretTtlSeconds: 3_600, use: 'none' } as const;
-  const report = { vaultNamespace: '', replaceAfterSeconds: 2_400, unfollowed: [], held: [] };
+  const report = { vaultNamespace: '', replaceAfterSeconds: 2_400, unfollowed: [], versions: [] };
   const pod = STARTED.withInitEnded(0, encodeToken(token, report)).running();
   assert.deepEqual(
     [1, 49, 51].map((minutes) => found(pod, Date.parse(ENDED) + minutes * 60_000)),

@@ -4,7 +4,7 @@ import { count, elements, type Fields, fields, text, time } from '../base/json.t
 import { findByName } from '../kube/init-facts.ts';
 import { ANNOTATION, hasEnded, type PodFacts } from '../kube/pod-facts.ts';
 import { parseVersions, type ReceivedReport } from '../wire/versions.ts';
-import { stampIn } from './stamp.ts';
+import { stampIn } from './versions-annotation.ts';
 
 /** A workload, another kind of owner, or a bare pod. */
 export interface Owner {

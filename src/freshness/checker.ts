@@ -3,21 +3,21 @@ import { inBackground } from '../base/background.ts';
 import { type Clock, every } from '../base/clock.ts';
 import type { Term } from '../base/term.ts';
 import type { PushTarget } from '../delivery/pusher.ts';
-import { Announcer, type AnnouncerParts } from './announcer.ts';
-import { Rounds } from './rounds.ts';
-import type { PodWithSidecar, RunningPod, ServedPod } from './running-pod.ts';
+import { Announcer, type AnnouncerParts } from './event-reporter.ts';
+import { Rounds } from './poll-schedule.ts';
 import {
   needsAction,
+  type PodProblem,
+  problemsWithoutSidecar,
+  problemsWithSidecar,
   type SidecarAnswer,
-  type TokenOutlooks,
-  type Trouble,
-  troublesOfSidecar,
-  troublesWithoutSidecar,
-} from './troubles.ts';
+  type TokenKeepAlive,
+} from './problems.ts';
+import type { PodWithSidecar, RunningPod, ServedPod } from './running-pod.ts';
 
 export interface CheckParts extends AnnouncerParts {
   readonly clock: Clock;
-  readonly tokens: TokenOutlooks;
+  readonly tokens: TokenKeepAlive;
   /** Undefined if the sidecar does not answer. */
   readonly ask: (sidecar: PushTarget, signal: AbortSignal) => Promise<SidecarAnswer | undefined>;
   /** Passes on the UIDs of pods whose sidecars have something new to say, until the signal aborts. */
@@ -29,15 +29,15 @@ export interface CheckParts extends AnnouncerParts {
 
 export interface TroubledPod {
   readonly pod: ServedPod;
-  readonly troubles: readonly Trouble[];
+  readonly problems: readonly PodProblem[];
 }
 
 export interface Findings {
-  readonly troubled: readonly TroubledPod[];
+  readonly podsWithProblems: readonly TroubledPod[];
   /** Pods whose sidecar does not answer or may not be asked, or whose init container has not said what it delivered. */
   readonly unchecked: number;
   /** Sidecars that this leader has yet to ask for the first time. */
-  readonly unasked: number;
+  readonly notYetPolled: number;
   /** All pods have been checked since then (ms since the Unix epoch). Undefined during the first round. */
   readonly checkedAt: number | undefined;
 }
@@ -102,12 +102,13 @@ export class Checks implements Disposable {
 
   findings(): Findings {
     const { clock } = this.#parts;
-    const { unasked, askedSince } = this.#rounds;
+    const { notYetPolled, askedSince } = this.#rounds;
     let unchecked = this.#unchecked.size;
     for (const pod of this.#pods.values()) if (pod === 'unknown') unchecked += 1;
     const ageMs = Math.max(0, clock.now() - askedSince);
-    const checkedAt = this.#isFirstRound && unasked > 0 ? undefined : clock.wallClock() - ageMs;
-    return { troubled: [...this.#troubled.values()], unchecked, unasked, checkedAt };
+    const checkedAt =
+      this.#isFirstRound && notYetPolled > 0 ? undefined : clock.wallClock() - ageMs;
+    return { podsWithProblems: [...this.#troubled.values()], unchecked, notYetPolled, checkedAt };
   }
 
   [Symbol.dispose](): void {
@@ -121,7 +122,7 @@ export class Checks implements Disposable {
 
   #askAndAnnounce(): void {
     const now = this.#parts.clock.now();
-    this.#isFirstRound &&= this.#rounds.unasked > 0;
+    this.#isFirstRound &&= this.#rounds.notYetPolled > 0;
     for (const uid of this.#rounds.next(now, (one) => this.#questions.has(one))) {
       const pod = this.#sidecar(uid);
       if (pod?.target !== undefined) void this.#ask(uid, pod.target);
@@ -138,35 +139,35 @@ export class Checks implements Disposable {
     const pod = this.#sidecar(uid);
     if (pod === undefined || this.#questions.get(uid) !== question) return;
     this.#questions.delete(uid);
-    if (answer === undefined && !pod.logsInItself) this.#unchecked.add(uid);
+    if (answer === undefined && !pod.usesVaultRole) this.#unchecked.add(uid);
     else this.#unchecked.delete(uid);
     // A sidecar that has restarted in the meantime knows of no problems yet.
     if (answer !== undefined && pod.target !== undefined) this.#answers.set(uid, answer);
     this.#review(pod);
-    const isTroubled = !pod.isReady || this.#troubled.get(uid)?.troubles.some(needsAction) === true;
+    const isTroubled = !pod.isReady || this.#troubled.get(uid)?.problems.some(needsAction) === true;
     this.#rounds.asked(pod, isTroubled, clock.now());
   }
 
   #reviewAll(): void {
     for (const pod of this.#pods.values()) {
-      if (pod !== 'unknown' && pod.kind === 'delivered') this.#review(pod);
+      if (pod !== 'unknown' && pod.kind === 'no-sidecar') this.#review(pod);
     }
   }
 
   #review(pod: RunningPod): void {
-    const troubles = this.#troublesOf(pod);
-    if (troubles.length > 0) this.#troubled.set(pod.uid, { pod, troubles });
+    const problems = this.#troublesOf(pod);
+    if (problems.length > 0) this.#troubled.set(pod.uid, { pod, problems });
     else if (!this.#troubled.delete(pod.uid)) return;
-    this.#announcer.update(pod, troubles, this.#parts.clock.now());
+    this.#announcer.update(pod, problems, this.#parts.clock.now());
   }
 
-  #troublesOf(pod: RunningPod): Trouble[] {
+  #troublesOf(pod: RunningPod): PodProblem[] {
     const { tokens, clock } = this.#parts;
     if (pod.kind === 'sidecar') {
       const answer = this.#answers.get(pod.uid);
-      return answer === undefined ? [] : troublesOfSidecar(pod, answer);
+      return answer === undefined ? [] : problemsWithSidecar(pod, answer);
     }
-    const found = troublesWithoutSidecar(pod, tokens, clock.wallClock());
+    const found = problemsWithoutSidecar(pod, tokens, clock.wallClock());
     if (found === 'unknown') this.#unchecked.add(pod.uid);
     else this.#unchecked.delete(pod.uid);
     return found === 'unknown' ? [] : found;
