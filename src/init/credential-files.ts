@@ -15,11 +15,11 @@ type FileSettings = Pick<
 /** The Vault that a credential comes from. */
 export interface IssuingVault {
   readonly address: string;
-  /** The PEM bundle that verifies Vault now; undefined if the system's roots do. */
+  /** Returns the PEM bundle that currently verifies Vault, or undefined if the system's root CAs are used. */
   readonly ca: () => string | undefined;
 }
 
-/** What the app gets, by mode. */
+/** The credential that the app gets. RETRIEVE_TOKEN and UNWRAP_SECRET choose its kind. */
 export type Credential =
   | { readonly kind: 'token'; readonly token: ClientToken }
   | { readonly kind: 'secret-id'; readonly secretId: Secret; readonly accessor: string }
@@ -36,14 +36,14 @@ const CREDENTIAL_FILE: Readonly<Record<Mode, string>> = {
 };
 const CA_FILE = 'ca.crt';
 
-/** A file to write, and the variable that says where. */
-interface Content {
+/** A file to write. Error messages name `variable`, the environment variable that sets the file's location. */
+interface FileToWrite {
   readonly variable: 'CREDENTIALS_PATH' | 'TOKEN_FILE';
   readonly path: string;
   readonly content: Secret;
 }
 
-const ADVICE: Readonly<Record<string, string>> = {
+const ADVICE_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   ENOENT: 'the directory is missing: mount a volume there',
   ENOTDIR: 'it is not a directory',
   EISDIR: 'it is a directory: remove it',
@@ -55,17 +55,18 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /**
- * Finds out before a push arrives whether its credential can be written.
- * @throws InitError if a directory is missing or cannot be written to, or if a file cannot be replaced
+ * Checks that the credential can be written, so that a bad volume is reported before a push is used up.
+ * @throws InitError if a directory is missing or not writable, or if a file cannot be replaced
  */
 export function requireDirectories(files: Files, settings: FileSettings): void {
   const { credentialsPath, tokenFile, mode } = settings;
-  const own = [CA_FILE, CREDENTIAL_FILE[mode]].map((name) => join(credentialsPath, name));
+  const paths = [CA_FILE, CREDENTIAL_FILE[mode]].map((name) => join(credentialsPath, name));
   explainWriteError('CREDENTIALS_PATH', credentialsPath, () =>
     files.requireWritable(credentialsPath),
   );
-  for (const path of own)
+  for (const path of paths) {
     explainWriteError('CREDENTIALS_PATH', path, () => files.requireReplaceable(path));
+  }
   if (tokenFile === undefined) return;
   explainWriteError('TOKEN_FILE', tokenFile, () => files.requireReplaceable(tokenFile));
   explainWriteError('TOKEN_FILE', dirname(tokenFile), () =>
@@ -74,9 +75,9 @@ export function requireDirectories(files: Files, settings: FileSettings): void {
 }
 
 /**
- * Writes the CA bundle that verified Vault (or removes one that did not), the token file, and the
- * credential last. All are whole on the disk before the first gets its name.
- * @throws InitError: the credential's own file has not appeared, but the other two may have
+ * Writes `ca.crt`, TOKEN_FILE and the credential's JSON file, in that order. If the system's root CAs verified Vault,
+ * an existing `ca.crt` is removed. All files are complete on disk before the first is renamed into place.
+ * @throws InitError, in which case the JSON file was not written, but the other two files may have been
  */
 export function writeCredential(
   files: Files,
@@ -86,31 +87,33 @@ export function writeCredential(
 ): void {
   const { credentialsPath, credentialsMode, tokenFile, roleId, writeToken, writeCa } = settings;
   const ca = source.ca();
-  const contents: Content[] = [];
-  if (writeCa && ca !== undefined) contents.push(inDirectory(settings, CA_FILE, ca));
+  const toWrite: FileToWrite[] = [];
+  if (writeCa && ca !== undefined) toWrite.push(credentialsFile(settings, CA_FILE, ca));
   if (tokenFile !== undefined && credential.kind === 'token') {
-    contents.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
+    toWrite.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
   }
   if (writeToken) {
-    const content = JSON.stringify(fieldsOf(credential, roleId, source.address));
-    contents.push(inDirectory(settings, CREDENTIAL_FILE[credential.kind], content));
+    const content = JSON.stringify(credentialFields(credential, roleId, source.address));
+    toWrite.push(credentialsFile(settings, CREDENTIAL_FILE[credential.kind], content));
   }
   const obsolete = writeCa && ca === undefined ? join(credentialsPath, CA_FILE) : undefined;
-  replaceAll(files, contents, credentialsMode, obsolete);
+  replaceAll(files, toWrite, credentialsMode, obsolete);
 }
 
-function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: string): void {
-  const written: (Content & { readonly temporary: string })[] = [];
+/** Writes all files under temporary names, removes the `obsolete` file, and then renames the new files into place. */
+function replaceAll(files: Files, toWrite: FileToWrite[], mode: number, obsolete?: string): void {
+  const written: (FileToWrite & { readonly temporary: string })[] = [];
   try {
-    for (const file of contents) {
+    for (const file of toWrite) {
       const temporary = join(dirname(file.path), `.${files.randomName()}`);
       written.push({ ...file, temporary });
       explainWriteError(file.variable, file.path, () =>
         files.create(temporary, file.content.reveal(), mode),
       );
     }
-    if (obsolete !== undefined)
+    if (obsolete !== undefined) {
       explainWriteError('CREDENTIALS_PATH', obsolete, () => files.remove(obsolete));
+    }
     for (const { variable, path, temporary } of written) {
       explainWriteError(variable, path, () => files.rename(temporary, path));
     }
@@ -121,15 +124,15 @@ function replaceAll(files: Files, contents: Content[], mode: number, obsolete?: 
 }
 
 /**
- * Replaces `ca.crt` alone, if that file is ours.
+ * Replaces only `ca.crt`, unless the settings say that this container does not write that file.
  * @throws InitError
  */
 export function writeCa(files: Files, settings: FileSettings, ca: string): void {
   if (!settings.writeCa) return;
-  replaceAll(files, [inDirectory(settings, CA_FILE, ca)], settings.credentialsMode);
+  replaceAll(files, [credentialsFile(settings, CA_FILE, ca)], settings.credentialsMode);
 }
 
-/** Replaces a file that the app already has. A failure does little harm, so it is only logged. */
+/** Replaces a file that the app already has. The app can keep using the old file, so a failure is only logged. */
 export function rewriteOrWarn(log: Logger, warning: string, write: () => void): void {
   try {
     write();
@@ -139,28 +142,32 @@ export function rewriteOrWarn(log: Logger, warning: string, write: () => void): 
   }
 }
 
-function inDirectory({ credentialsPath }: FileSettings, name: string, text: string): Content {
+function credentialsFile(
+  { credentialsPath }: FileSettings,
+  name: string,
+  text: string,
+): FileToWrite {
   const path = join(credentialsPath, name);
   return { variable: 'CREDENTIALS_PATH', path, content: new Secret(text) };
 }
 
-/** @throws InitError that says what to do about an error of Node */
+/** Runs a file operation, and turns its error into an InitError that names the path and says what to do. */
 export function explainWriteError(
-  variable: Content['variable'],
+  variable: FileToWrite['variable'],
   path: string,
-  act: () => void,
+  operation: () => void,
 ): void {
   try {
-    act();
+    operation();
   } catch (cause) {
     const code = codeOf(cause) || 'no code';
-    const advice = ADVICE[code] ?? messageOf(cause);
+    const advice = ADVICE_BY_ERROR_CODE[code] ?? messageOf(cause);
     const message = `cannot write ${path} (${variable}): ${advice} (${code})`;
     throw new InitError('write-failed', message);
   }
 }
 
-/** Ignores errors: the first failure is the one to report. */
+/** Ignores errors, so that the cleanup does not hide the failure that caused it. */
 function removeQuietly(files: Files, path: string): void {
   try {
     files.remove(path);
@@ -170,10 +177,10 @@ function removeQuietly(files: Files, path: string): void {
 }
 
 /**
- * The credential as its file holds it: the original's JSON, in its order of keys.
- * vault-sidekick reads the first (`AUTH_FORMAT=kubernetes-vault`).
+ * Returns the JSON fields of the credential's file, with the same keys and order as the original Go version of
+ * kubernetes-vault. vault-sidekick reads the token's format (`AUTH_FORMAT=kubernetes-vault`).
  */
-function fieldsOf(credential: Credential, roleId: string, vaultAddr: string): object {
+function credentialFields(credential: Credential, roleId: string, vaultAddr: string): object {
   switch (credential.kind) {
     case 'token': {
       const { token, accessor, leaseDurationSeconds: leaseDuration, renewable } = credential.token;

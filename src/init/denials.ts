@@ -1,6 +1,6 @@
 /**
- * A token keeps the list of policies that it was created with. After its role has been given another policy, Vault
- * denies what a new token could read. So a sidecar tries a new login, and keeps the better of the two tokens.
+ * A token keeps the policies that it was created with. If its role is later given another policy, Vault denies secrets
+ * that a new token could read. So after a denial, the sidecar tries a new login and keeps the better of the two tokens.
  */
 
 import { pause } from '../base/clock.ts';
@@ -14,43 +14,46 @@ import type { OwnPod } from './pod.ts';
 import type { RequiredCapability, TokenState } from './pod-secrets.ts';
 import type { Renewal } from './renewal.ts';
 import { revoke } from './retry.ts';
-import { logInWithAccount } from './service-account.ts';
+import { requestToken } from './service-account.ts';
 import { type StateFile, stateFile } from './state-file.ts';
 
-/** While a denial lasts, the pause between logins doubles from the first of these to the second. */
-const FIRST_PAUSE_MS = 60_000;
-const LONGEST_PAUSE_MS = 10 * 60_000;
+/** While a denial lasts, the delay between logins doubles from the minimum up to the maximum. */
+const MIN_LOGIN_DELAY_MS = 60_000;
+const MAX_LOGIN_DELAY_MS = 10 * 60_000;
 
-/** What the comparison of two tokens needs. A sidecar that exits for a push leaves it to its next run. */
-export interface Trial {
+/**
+ * What the pod uses its token for, which is needed to compare that token with a new one. A sidecar that exits to get a
+ * push saves this in `trial.json` for its next run.
+ */
+export interface TokenUsage {
   readonly needs: readonly RequiredCapability[];
-  /** Whether the app holds the old token, or secrets that end with it. */
+  /** Whether the app holds the token, or secrets that expire with the token. */
   readonly isInUse: boolean;
 }
 
-interface DenialParts extends OwnPod {
+interface DenialHandlerParts extends OwnPod {
   readonly vault: VaultClient;
   readonly token: ClientToken;
   readonly renewal: Renewal;
-  /** Undefined for a pod that gets its tokens by push. */
-  readonly tryLogin: TryLogin | undefined;
-  readonly trial: () => Trial;
-  /** Aborts when the sidecar is done with the token. */
+  /** This is undefined for a pod that gets its tokens by push. */
+  readonly tryNewLogin: TryNewLogin | undefined;
+  readonly tokenUsage: () => TokenUsage;
+  /** This aborts when the sidecar stops using the token. */
   readonly signal: AbortSignal;
 }
 
-/** Acts on the denials that one token meets. */
-export class Denials implements TokenState {
-  readonly #parts: DenialParts;
+/** Tries to get a better token when Vault denies a secret to the current one. */
+export class DenialHandler implements TokenState {
+  readonly #parts: DenialHandlerParts;
   readonly #betterToken = Promise.withResolvers<ClientToken>();
   readonly #needsPush = Promise.withResolvers<'denied'>();
-  /** For a pod that logs in by itself. */
+  /** Resolves with a better token. This only happens in a pod that logs in by itself (VAULT_ROLE). */
   readonly betterToken = this.#betterToken.promise;
-  /** For all others. Only a sidecar that restarts gets a push. */
+  /** Resolves when the sidecar should exit, because the controller only pushes a new token after a restart. */
   readonly needsPush = this.#needsPush.promise;
-  #trying: Promise<boolean> | undefined;
+  #attempt: Promise<boolean> | undefined;
 
-  constructor(parts: DenialParts) {
+  constructor(parts: DenialHandlerParts) {
     this.#parts = parts;
   }
 
@@ -60,107 +63,125 @@ export class Denials implements TokenState {
 
   async onDenial(hasLostEngine: () => Promise<boolean>): Promise<void> {
     const { clock, signal } = this.#parts;
-    this.#trying ??= this.#tryNewToken(hasLostEngine);
-    // Advice about a token that is being replaced would mislead, so its secrets wait here until the signal aborts.
-    if (await this.#trying) await pause(clock, LONGEST_PAUSE_MS, signal);
-    this.#trying = undefined;
+    this.#attempt ??= this.#tryNewToken(hasLostEngine);
+    // If the token is being replaced, the caller would log misleading advice about it. So the caller is held here until
+    // the signal aborts.
+    if (await this.#attempt) await pause(clock, MAX_LOGIN_DELAY_MS, signal);
+    this.#attempt = undefined;
   }
 
-  /** Resolves with whether a new token is on its way. */
+  /** Resolves with true if the token is about to be replaced. */
   async #tryNewToken(hasLostEngine: () => Promise<boolean>): Promise<boolean> {
     const parts = this.#parts;
-    const { vault, token, renewal, tryLogin, trial, settings, signal } = parts;
+    const { vault, token, renewal, tryNewLogin, tokenUsage, settings, signal } = parts;
     await renewal.recheck();
-    // Each question would take one of a limited token's uses.
+    // Each capability check would consume one use of a token that has a limited number of uses.
     if (renewal.isSpent || token.uses > 0) return false;
-    if (tryLogin === undefined) {
-      // Without its state, the next run could not go back to the old token.
-      const exits =
-        settings.statePath !== undefined && (await hasLostEngine()) && saveTrial(parts, trial());
-      if (exits) this.#needsPush.resolve('denied');
-      return exits;
+    if (tryNewLogin === undefined) {
+      // Exit only if the state can be saved. Otherwise the next run could not fall back to the old token.
+      const shouldExit =
+        settings.statePath !== undefined &&
+        (await hasLostEngine()) &&
+        saveTokenUsage(parts, tokenUsage());
+      if (shouldExit) this.#needsPush.resolve('denied');
+      return shouldExit;
     }
-    const next = await tryLogin(token, trial().needs);
-    if (next === undefined) return false;
+    const newToken = await tryNewLogin(token, tokenUsage().needs);
+    if (newToken === undefined) return false;
     if (renewal.isSpent || signal.aborted) {
-      await revoke(parts, vault, next);
+      await revoke(parts, vault, newToken);
       return false;
     }
-    this.#betterToken.resolve(next);
+    this.#betterToken.resolve(newToken);
     return true;
   }
 }
 
-/** Returns whether the next run will find the trial. */
-function saveTrial(pod: OwnPod, trial: Trial): boolean {
-  const file = trialFileOf(pod);
-  file.write(() => ({ ...trial }));
+/** Saves the token's usage for the next run, and returns whether that succeeded. */
+function saveTokenUsage(pod: OwnPod, tokenUsage: TokenUsage): boolean {
+  const file = usageFile(pod);
+  file.write(() => ({ ...tokenUsage }));
   return file.read() !== undefined;
 }
 
-export function takeTrial(pod: OwnPod): Trial | undefined {
-  const file = trialFileOf(pod);
-  const trial = file.read() as Trial | undefined;
-  if (trial !== undefined) file.remove();
-  return trial;
+/** Reads and deletes what the previous run saved. It is only there if that run exited to try a new token. */
+export function takeSavedTokenUsage(pod: OwnPod): TokenUsage | undefined {
+  const file = usageFile(pod);
+  const usage = file.read() as TokenUsage | undefined;
+  if (usage !== undefined) file.remove();
+  return usage;
 }
 
-function trialFileOf(pod: OwnPod): StateFile {
+function usageFile(pod: OwnPod): StateFile {
   return stateFile(pod, 'trial.json');
 }
 
 /**
- * Returns whether `next` should replace `token`, and otherwise revokes `next`. A change of token replaces all leases,
- * so the new one must allow more of what the pod needs, and nothing less.
+ * Returns true if `newToken` should replace `oldToken`, and otherwise revokes `newToken`. Changing the token replaces
+ * all leases, so the new token must have every required capability that the old one has, and at least one more.
  */
 export async function keepIfBetter(
   pod: OwnPod,
   vault: VaultClient,
-  [token, next]: readonly [ClientToken, ClientToken],
+  oldToken: ClientToken,
+  newToken: ClientToken,
   needs: readonly RequiredCapability[],
 ): Promise<boolean> {
-  const [before, after] = await Promise.all([token, next].map((one) => granted(vault, one, needs)));
+  const [before, after] = await Promise.all([
+    grantedCapabilities(vault, oldToken, needs),
+    grantedCapabilities(vault, newToken, needs),
+  ]);
   const isBetter =
     before !== undefined &&
     after !== undefined &&
     after.length > before.length &&
-    before.every((right) => after.includes(right));
+    before.every((required) => after.includes(required));
   if (isBetter) return true;
   pod.log.info({}, 'a new login does not help against the denial: revoking its token');
-  await revoke(pod, vault, next);
+  await revoke(pod, vault, newToken);
   return false;
 }
 
-/** Undefined if Vault does not answer. A token without the default policy may not ask, and counts as having no rights. */
-async function granted(
+/**
+ * Returns the required capabilities that the token has, or undefined if Vault does not answer. A token without the
+ * default policy may not query its capabilities, and counts as having none.
+ */
+async function grantedCapabilities(
   vault: VaultClient,
   { token }: ClientToken,
   needs: readonly RequiredCapability[],
 ): Promise<RequiredCapability[] | undefined> {
   const paths = needs.map(({ path }) => path);
-  const found = await readCapabilities(vault, paths, token).catch(vaultFailure);
-  if (!Array.isArray(found)) return found.retryable ? undefined : [];
-  return needs.filter(({ capability }, at) => allows(found[at] ?? [], capability));
+  const capabilities = await readCapabilities(vault, paths, token).catch(vaultFailure);
+  if (!Array.isArray(capabilities)) return capabilities.retryable ? undefined : [];
+  return needs.filter(({ capability }, index) => allows(capabilities[index] ?? [], capability));
 }
 
-/** Resolves with a better token, if a login is due and gives one. */
-export type TryLogin = (
+/** Logs in again, unless the last attempt was too recent. Resolves with the new token if it is better than `token`. */
+export type TryNewLogin = (
   token: ClientToken,
   needs: readonly RequiredCapability[],
 ) => Promise<ClientToken | undefined>;
 
-export function trialLogins(pod: OwnPod, vault: VaultClient, account: AccountLogin): TryLogin {
+/** Returns a function that tries new logins, with a growing delay between them while the denials continue. */
+export function rateLimitedLogins(
+  pod: OwnPod,
+  vault: VaultClient,
+  account: AccountLogin,
+): TryNewLogin {
   const { clock, random, log } = pod;
-  let [nextAt, pauseMs] = [-Infinity, FIRST_PAUSE_MS];
+  let nextLoginAt = -Infinity;
+  let delayMs = MIN_LOGIN_DELAY_MS;
   return async (token, needs) => {
-    if (clock.now() < nextAt) return undefined;
-    const isNewDenial = clock.now() > nextAt + LONGEST_PAUSE_MS;
-    pauseMs = isNewDenial ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
-    nextAt = clock.now() + pauseMs * (0.8 + random() * 0.2);
-    const next = await logInWithAccount(pod, vault, account, {}).catch((error: unknown) => {
+    if (clock.now() < nextLoginAt) return undefined;
+    const isNewDenial = clock.now() > nextLoginAt + MAX_LOGIN_DELAY_MS;
+    delayMs = isNewDenial ? MIN_LOGIN_DELAY_MS : Math.min(2 * delayMs, MAX_LOGIN_DELAY_MS);
+    nextLoginAt = clock.now() + delayMs * (0.8 + random() * 0.2);
+    const newToken = await requestToken(pod, vault, account, {}).catch((error: unknown) => {
       const reason = messageOf(error instanceof InitError ? error : vaultFailure(error));
       log.warn({ reason }, 'could not log in to try a new token: keeping the old one');
     });
-    return next && (await keepIfBetter(pod, vault, [token, next], needs)) ? next : undefined;
+    if (!newToken) return undefined;
+    return (await keepIfBetter(pod, vault, token, newToken, needs)) ? newToken : undefined;
   };
 }

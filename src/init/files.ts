@@ -18,12 +18,14 @@ import { dirname } from 'node:path';
 const CREATE_ONLY =
   constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
 
-/** Creates a file and syncs it. It must not exist yet, and only its owner can read it until it is complete. */
+/**
+ * Creates a new file and syncs it to disk. It fails if the path exists. Only the owner can read the incomplete file.
+ */
 export function createFile(path: string, content: string | Buffer, mode: number): void {
   const file = openSync(path, CREATE_ONLY, 0o600);
   try {
     writeFileSync(file, content);
-    // The umask would change a mode given to open.
+    // The mode is set here because the umask would alter a mode passed to `openSync`.
     fchmodSync(file, mode);
     fsyncSync(file);
   } finally {
@@ -34,8 +36,8 @@ export function createFile(path: string, content: string | Buffer, mode: number)
 export type Files = Readonly<typeof nodeFiles>;
 
 /**
- * The file system, as much of it as writing credentials needs. All calls throw what Node does. They are
- * synchronous, so that no signal handler runs before a file is complete.
+ * The file system operations that are needed to write credentials. They throw Node's own errors. They are synchronous,
+ * so that no signal handler can run while a file is incomplete.
  */
 export const nodeFiles = {
   /** Throws unless `path` is a directory that this process may write to. */
@@ -45,19 +47,21 @@ export const nodeFiles = {
       throw Object.assign(new Error(`not a directory, '${path}'`), { code: 'ENOTDIR' });
     }
   },
-  /** Throws if a directory or a mounted file is there, rather than nothing, a file, or a link. */
+  /** Throws if `path` is a directory or a mount point, because a rename cannot replace either. */
   requireReplaceable(path: string): void {
-    const found = lstatSync(path, { throwIfNoEntry: false });
-    if (found?.isDirectory()) throw Object.assign(new Error('a directory'), { code: 'EISDIR' });
-    // Most single files are mounted from another file system. For the others, `rename` fails.
-    if (found !== undefined && found.dev !== statSync(dirname(path)).dev) {
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    if (stats?.isDirectory()) throw Object.assign(new Error('a directory'), { code: 'EISDIR' });
+    // A file that is mounted on its own (subPath) usually comes from another device. One from the same device is not
+    // detected here, and makes `rename` fail later.
+    if (stats !== undefined && stats.dev !== statSync(dirname(path)).dev) {
       throw Object.assign(new Error('a mount point'), { code: 'EBUSY' });
     }
   },
-  isDirectory: (path: string): boolean => statOf(path)?.isDirectory() ?? false,
-  /** Whether two paths lead to one directory, such as `/run` and `/var/run`. */
+  isDirectory: (path: string): boolean => tryStat(path)?.isDirectory() ?? false,
+  /** Returns whether two paths lead to the same directory, as `/run` and `/var/run` often do. */
   isSameDirectory(one: string, other: string): boolean {
-    const [a, b] = [statOf(one), statOf(other)];
+    const a = tryStat(one);
+    const b = tryStat(other);
     return a !== undefined && a.dev === b?.dev && a.ino === b.ino;
   },
   randomName,
@@ -66,8 +70,8 @@ export const nodeFiles = {
   remove: (path: string): void => rmSync(path, { force: true }),
 };
 
-/** Undefined if there is nothing, or nothing that this process may see. */
-function statOf(path: string): Stats | undefined {
+/** Returns undefined if the path does not exist, or if this process may not access it. */
+function tryStat(path: string): Stats | undefined {
   try {
     return statSync(path);
   } catch {
@@ -75,7 +79,7 @@ function statOf(path: string): Stats | undefined {
   }
 }
 
-/** An unpredictable name. */
+/** Returns a file name that another container on the same volume cannot predict. */
 export function randomName(): string {
   return randomBytes(16).toString('hex');
 }

@@ -5,17 +5,18 @@ import type { OwnPod } from './pod.ts';
 import { revoke } from './retry.ts';
 import { fromUnixTime, type StateFile, stateFile, toUnixTime } from './state-file.ts';
 
-/** What the file holds of a token. */
+/** A token as it is stored in `former-tokens.json`. */
 interface FormerToken extends Omit<ClientToken, 'token'> {
   readonly token: string;
-  /** In Unix time. */
+  /** When the token expires, in milliseconds since the Unix epoch. */
   readonly endsAt: number;
+  /** Whether the app may still hold the token or one of its leases. */
   readonly isInUse: boolean;
 }
 
 /**
- * The tokens that the sidecar has replaced, and that have not expired yet. The app may still hold one, or its leases, so
- * such a token is revoked only when the pod ends.
+ * The tokens that the sidecar has replaced, but that have not expired yet. If the app may still hold such a token or
+ * its leases, the token is revoked only when the pod terminates.
  */
 export class FormerTokens {
   readonly #pod: OwnPod;
@@ -28,31 +29,31 @@ export class FormerTokens {
     this.#tokens = (this.#file.read()?.['tokens'] ?? []) as FormerToken[];
   }
 
-  /** @param endsAt on the clock */
+  /** Remembers a replaced token that expires at `endsAt` on the monotonic clock. */
   add(token: ClientToken, endsAt: number, isInUse: boolean): void {
-    // A batch token cannot be revoked.
+    // A batch token has no accessor, and cannot be revoked.
     if (token.accessor === '') return;
     const saved = { token: token.token.reveal(), endsAt: toUnixTime(this.#pod.clock, endsAt) };
-    this.#keep([...this.#valid(), { ...token, ...saved, isInUse }]);
+    this.#save([...this.#unexpired(), { ...token, ...saved, isInUse }]);
   }
 
-  /** A failure is only logged, because these tokens are no longer renewed. */
+  /** Revokes the tokens. A failure is only logged, because these tokens are no longer renewed and will expire. */
   async revoke(vault: VaultClient, which: 'unused' | 'all'): Promise<void> {
-    const due = this.#valid().filter(({ isInUse }) => which === 'all' || !isInUse);
-    const revokeOne = async (one: FormerToken) => {
-      const token = { ...one, token: new Secret(one.token) };
+    const selected = this.#unexpired().filter(({ isInUse }) => which === 'all' || !isInUse);
+    const revokeOne = async (stored: FormerToken) => {
+      const token = { ...stored, token: new Secret(stored.token) };
       const isRevoked = await revoke(this.#pod, vault, token, { isFormer: true });
-      if (isRevoked) this.#keep(this.#tokens.filter((other) => other !== one));
+      if (isRevoked) this.#save(this.#tokens.filter((other) => other !== stored));
     };
-    await Promise.all(due.map(revokeOne));
+    await Promise.all(selected.map(revokeOne));
   }
 
-  #valid(): FormerToken[] {
+  #unexpired(): FormerToken[] {
     const { clock } = this.#pod;
     return this.#tokens.filter(({ endsAt }) => fromUnixTime(clock, endsAt) > clock.now() + 1_000);
   }
 
-  #keep(tokens: readonly FormerToken[]): void {
+  #save(tokens: readonly FormerToken[]): void {
     this.#tokens = tokens;
     this.#file.write(() => ({ tokens }));
   }

@@ -16,39 +16,40 @@ import type { WrittenSecrets } from './pod-secrets.ts';
 import { serveProbes } from './probes.ts';
 import { currentProblems } from './problems.ts';
 import { logInByPush } from './push/log-in-by-push.ts';
-import { resumeOr } from './resume.ts';
+import { resumeOrLogIn } from './resume.ts';
 import { revoke } from './retry.ts';
 import type { Server } from './server.ts';
-import { logInByAccount } from './service-account.ts';
+import { logInByServiceAccount } from './service-account.ts';
 import { startSidecar } from './sidecar.ts';
 import { EXIT } from './usage.ts';
 
-/** The report of a failure waits no longer than this for the revocation of the token. */
+/** After a failure, the revocation of the token may delay the error report by at most this long. */
 const REVOKE_AFTER_FAILURE_MS = 2_000;
 
-/** Runs the init container. Resolves with the exit code; errors are in the log and in the termination message. */
-export function run(machine: Machine, logIn: LogIn = logInAsSet): Promise<number> {
-  return provideSecrets(machine, logIn).catch((error: unknown) => explainFailure(machine, error));
+/** Runs the init container and resolves with its exit code. Errors go to the log and to the termination message. */
+export function run(machine: Machine, logIn: LogIn = logInAsConfigured): Promise<number> {
+  return provideSecrets(machine, logIn).catch((error: unknown) => reportError(machine, error));
 }
 
 /**
- * All that happens in the pod, in its order.
+ * Runs every step of the init container, in order, and resolves with the exit code.
  * @throws BadSettingsError, or InitError
  */
 async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   // Read the settings, and open the port for pushes and probes.
   const pod = readOwnPod(machine);
-  using port = await listen(pod);
-  const probes = serveProbes(pod, port);
+  using server = await listen(pod);
+  const probes = serveProbes(pod, server);
 
-  // Get a token, unless the last run has left one. From then on, a stop signal must leave time to revoke it.
-  using login = await resumeOr(logIn)(pod, port);
+  // Get a token, or reuse the one that an earlier run saved. Once there is a token, SIGTERM must no longer end the
+  // process at once, because the token has to be revoked first.
+  using login = await resumeOrLogIn(pod, server, logIn);
   const token = tokenOf(login);
   const stopSignal = pod.catchStopSignal();
 
   // Write the secrets, and then the token.
   const written = await writeFiles(pod, login, stopSignal);
-  if ('stoppedWith' in written) return written.stoppedWith;
+  if ('exitCode' in written) return written.exitCode;
   if (token === undefined || !pod.settings.keepRenewing) {
     pod.writeTermination(successMessage(pod, token, written.secrets));
     return EXIT.written;
@@ -56,9 +57,9 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
 
   // As a native sidecar, keep the token and the secrets fresh.
   const sidecar = startSidecar(pod, login, token, written.secrets);
-  probes.follow(sidecar);
+  probes.setSidecar(sidecar);
   pod.keepMemorySmall();
-  const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.oldKubelet]);
+  const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.kubeletTooOld]);
   if (cause === 'spent') {
     sidecar.stop('spent');
     pod.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
@@ -70,44 +71,45 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
     return EXIT.spent;
   }
 
-  // The pod ends: revoke the token, and with it the leases of its secrets.
-  const revokes = pod.settings.revokeOnExit || cause instanceof InitError;
-  sidecar.stop(revokes ? 'revoked' : 'kept');
-  const isDone = !revokes || (await sidecar.revoke());
+  // The pod is terminating, or its kubelet is too old. Revoking the token also revokes the leases of its secrets.
+  const shouldRevoke = pod.settings.revokeOnExit || cause instanceof InitError;
+  sidecar.stop(shouldRevoke ? 'revoked' : 'kept');
+  const revocationFailed = shouldRevoke && !(await sidecar.revoke());
   if (cause instanceof InitError) throw cause;
-  return isDone ? EXIT.written : EXIT.failed;
+  return revocationFailed ? EXIT.failed : EXIT.written;
 }
 
 /** With VAULT_ROLE the pod logs in by itself. Otherwise it waits for the controller's push. */
-function logInAsSet(pod: OwnPod, port: Server): Promise<Login> {
+function logInAsConfigured(pod: OwnPod, server: Server): Promise<Login> {
   const { account, pins } = pod.settings;
   return account?.gets === 'token' && pins !== undefined
-    ? logInByAccount(pod, account, pins)
-    : logInByPush(pod, port);
+    ? logInByServiceAccount(pod, account, pins)
+    : logInByPush(pod, server);
 }
 
 /**
- * Writes the secrets and the credential, and reports the result to the credential's sender. Revokes a new token unless
- * all is written, or each restart would leave a database user behind.
+ * Writes the secrets and the credential, and reports the result to the controller if it pushed the credential. If
+ * writing fails, a new token is revoked, so that restarts don't leave leases behind, such as database users.
+ * @returns the written secrets, or the exit code if a stop signal arrived first
  * @throws InitError
  */
 async function writeFiles(
   pod: OwnPod,
   login: Login,
   stopSignal: Promise<number>,
-): Promise<{ secrets: WrittenSecrets | undefined } | { stoppedWith: number }> {
+): Promise<{ secrets: WrittenSecrets | undefined } | { exitCode: number }> {
   const { vault, role, accessors } = login;
   const token = tokenOf(login);
   let secrets: WrittenSecrets | undefined;
   try {
     if (token !== undefined && pod.secrets !== undefined) {
-      const writing = pod.secrets.write({ vault, login: token, role }, pod.until);
-      const first = await Promise.race([writing, stopSignal]);
-      if (typeof first === 'number') {
+      const writing = pod.secrets.write({ vault, login: token, role }, pod.timeoutAt);
+      const result = await Promise.race([writing, stopSignal]);
+      if (typeof result === 'number') {
         if (pod.settings.revokeOnExit || !login.isResumed) await revoke(pod, vault, token);
-        return { stoppedWith: first };
+        return { exitCode: result };
       }
-      secrets = first;
+      secrets = result;
     }
     writeCredential(pod.files, pod.settings, login.credential, login);
   } catch (error) {
@@ -122,25 +124,26 @@ async function writeFiles(
   return { secrets };
 }
 
-/** Tells the controllers which token to keep alive, and what expires when. */
+/** Builds the termination message that tells the controllers which token to keep alive, and when the secrets expire. */
 function successMessage(
   { clock, settings }: OwnPod,
-  login: ClientToken | undefined,
+  clientToken: ClientToken | undefined,
   secrets?: WrittenSecrets,
 ): string {
-  if (login === undefined) return NO_TOKEN;
+  if (clientToken === undefined) return NO_TOKEN;
   if (settings.statePath !== undefined) return HANDED_OVER;
-  const { token, accessor, leaseDurationSeconds: ttlSeconds } = login;
+  const { token, accessor, leaseDurationSeconds: ttlSeconds } = clientToken;
   const { shortestTtlMs = Infinity, hasLeases = false, expiring, problems = [] } = secrets ?? {};
-  const isWritten = settings.writeToken || settings.tokenFile !== undefined;
+  const appHasToken = settings.writeToken || settings.tokenFile !== undefined;
+  const secretTtlSeconds =
+    shortestTtlMs === Infinity ? undefined : Math.max(0, Math.round(shortestTtlMs / 1_000));
   return encodeToken(
     {
       accessor: sanitize(accessor, [token]),
       ttlSeconds,
-      secretTtlSeconds:
-        shortestTtlMs === Infinity ? undefined : Math.max(0, Math.round(shortestTtlMs / 1_000)),
+      secretTtlSeconds,
       expiring,
-      use: isWritten ? undefined : hasLeases ? 'leases' : 'none',
+      use: appHasToken ? undefined : hasLeases ? 'leases' : 'none',
       problems: currentProblems(problems, clock),
     },
     secrets?.versions,
@@ -148,13 +151,13 @@ function successMessage(
 }
 
 /**
- * Says why the container ends, and returns its exit code.
- * @throws an error that is a bug
+ * Writes the error to the log and to the termination message, and returns the exit code.
+ * @throws the error itself if it is unexpected, which means a bug
  */
-function explainFailure({ clock, writeLine, writeTermination }: Machine, error: unknown): number {
+function reportError({ clock, writeLine, writeTermination }: Machine, error: unknown): number {
   const log = createLog('warn', clock, writeLine);
   if (error instanceof BadSettingsError) {
-    // A misspelt name often explains the problem.
+    // The warnings are logged too, because a misspelled variable name often explains the error.
     for (const warning of error.warnings) log.warn({}, warning);
     for (const { variable, problem } of error.problems) {
       log.error({ variable }, `${variable} ${problem}`);

@@ -4,29 +4,31 @@ import { parseAuthMount, parseMountPath } from '../wire/vault-address.ts';
 import { type Pins, readPins } from './pins.ts';
 import { type EnvironmentReader, parser } from './variables.ts';
 
-/** A login with the token of the pod's service account, at a Kubernetes or JWT mount. */
+/** A login with the pod's service account token, at a Kubernetes or JWT auth method. */
 export interface AccountLogin {
-  /** What it is for: the pod's own token, or the role_id that goes with a pushed secret_id. */
+  /**
+   * The purpose of the login: to get the pod's own token, or to read the role_id that belongs to a pushed secret_id.
+   */
   readonly gets: 'token' | 'role-id';
   readonly mount: string;
   readonly role: string;
   readonly jwtFile: string;
-  /** Where the role of a namespace may read, such as `secret/apps/shop/`. Only for messages. */
+  /** The KV folder that the namespace's role may read, such as `secret/apps/shop/`. It is only used in messages. */
   readonly folder?: string | undefined;
 }
 
 /** How the pod logs in, and at which Vault. */
 export interface LoginSettings {
-  /** Of a named AppRole. Empty if there is an `account`. */
+  /** The value of VAULT_ROLE_ID. It is empty if the pod uses its service account instead. */
   readonly roleId: string;
   readonly account: AccountLogin | undefined;
-  /** What a push cannot choose; undefined if pushes choose everything. */
+  /** The Vault settings that override those in a push. Without VAULT_ADDR this is undefined, and the push decides. */
   readonly pins: Pins | undefined;
 }
 
 const DEFAULT_JWT_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/token';
 
-/** Whether the pod needs no push. */
+/** Returns whether the pod gets its token with its service account alone (VAULT_ROLE), without a push. */
 export function logsInItself({ account }: Pick<LoginSettings, 'account'>): boolean {
   return account?.gets === 'token';
 }
@@ -34,24 +36,27 @@ export function logsInItself({ account }: Pick<LoginSettings, 'account'>): boole
 /** Chooses among the three logins: VAULT_ROLE_ID, VAULT_ROLE_ID_LOGIN and VAULT_ROLE. */
 export function readLogin(reader: EnvironmentReader, readFile: ReadFile): LoginSettings {
   const roleId = reader.text('VAULT_ROLE_ID') ?? '';
-  if (roleId !== '') checkNamedRole(reader, roleId);
+  if (roleId !== '') checkRoleId(reader, roleId);
   const account = roleId === '' ? readAccount(reader) : undefined;
   const pins = readPins(reader, readFile);
   if (account !== undefined && pins === undefined) {
-    reader.complain('VAULT_ADDR', 'is not set: the service account token goes only to that Vault');
+    reader.addProblem(
+      'VAULT_ADDR',
+      'is not set: the service account token goes only to that Vault',
+    );
   }
   return account?.gets === 'role-id' && pins !== undefined
     ? withNamespaceRole(reader, account, pins)
     : { roleId, account, pins };
 }
 
-function checkNamedRole(reader: EnvironmentReader, roleId: string): void {
-  // Only JSON is refused: an AppRole may have any other text as its role_id.
-  if (/^[[{]/.test(roleId)) reader.complain('VAULT_ROLE_ID', credentialProblem(roleId) ?? '');
+function checkRoleId(reader: EnvironmentReader, roleId: string): void {
+  // Only JSON is refused, because an AppRole may have any other text as its role_id.
+  if (/^[[{]/.test(roleId)) reader.addProblem('VAULT_ROLE_ID', credentialProblem(roleId) ?? '');
   if (reader.content('VAULT_ROLE_ID_LOGIN') !== undefined) {
-    reader.complain('VAULT_ROLE_ID', 'is set, but VAULT_ROLE_ID_LOGIN fetches it: remove one');
+    reader.addProblem('VAULT_ROLE_ID', 'is set, but VAULT_ROLE_ID_LOGIN fetches it: remove one');
   }
-  // Earlier versions ignored these, so pods that set them must still start.
+  // Earlier versions ignored these variables, so they only cause a warning and pods that set them still start.
   for (const name of ['VAULT_ROLE', 'VAULT_LOGIN_MOUNT', 'VAULT_LOGIN_TOKEN_FILE']) {
     if (reader.content(name) === undefined) continue;
     const question = name === 'VAULT_ROLE' ? 'did you mean VAULT_APPROLE? ' : '';
@@ -60,20 +65,24 @@ function checkNamedRole(reader: EnvironmentReader, roleId: string): void {
 }
 
 function readAccount(reader: EnvironmentReader): AccountLogin | undefined {
-  const [forRoleId, forToken] = [reader.text('VAULT_ROLE_ID_LOGIN'), reader.text('VAULT_ROLE')];
-  if (forRoleId !== undefined && forToken !== undefined) {
-    reader.complain('VAULT_ROLE', 'and VAULT_ROLE_ID_LOGIN are two ways to log in: remove one');
+  const roleForRoleId = reader.text('VAULT_ROLE_ID_LOGIN');
+  const roleForToken = reader.text('VAULT_ROLE');
+  if (roleForRoleId !== undefined && roleForToken !== undefined) {
+    reader.addProblem('VAULT_ROLE', 'and VAULT_ROLE_ID_LOGIN are two ways to log in: remove one');
   }
-  const mount = reader.parsed('VAULT_LOGIN_MOUNT', loginMount) ?? 'kubernetes';
-  const jwtFile = reader.parsed('VAULT_LOGIN_TOKEN_FILE', pathOfToken) ?? DEFAULT_JWT_FILE;
-  if (forRoleId !== undefined) return { gets: 'role-id', role: forRoleId, mount, jwtFile };
-  if (forToken !== undefined) return { gets: 'token', role: forToken, mount, jwtFile };
-  const ways = 'set it to the role_id of the AppRole, or VAULT_ROLE to a Kubernetes or JWT role';
-  reader.complain('VAULT_ROLE_ID', `is not set: ${ways}`);
+  const mount = reader.parsed('VAULT_LOGIN_MOUNT', parseLoginMount) ?? 'kubernetes';
+  const jwtFile = reader.parsed('VAULT_LOGIN_TOKEN_FILE', parseTokenPath) ?? DEFAULT_JWT_FILE;
+  if (roleForRoleId !== undefined) return { gets: 'role-id', role: roleForRoleId, mount, jwtFile };
+  if (roleForToken !== undefined) return { gets: 'token', role: roleForToken, mount, jwtFile };
+  const advice = 'set it to the role_id of the AppRole, or VAULT_ROLE to a Kubernetes or JWT role';
+  reader.addProblem('VAULT_ROLE_ID', `is not set: ${advice}`);
   return undefined;
 }
 
-/** The role is always pinned, since its name says where its role_id is. */
+/**
+ * Completes the settings for a namespace's AppRole. The role is always pinned, because its name is part of the path
+ * from which the role_id is read.
+ */
 function withNamespaceRole(
   reader: EnvironmentReader,
   account: AccountLogin,
@@ -81,27 +90,27 @@ function withNamespaceRole(
 ): LoginSettings {
   const role = pins.role ?? parseRoleName(reader.text('POD_NAMESPACE') ?? '');
   if (role === undefined) {
-    reader.complain(
+    reader.addProblem(
       'VAULT_APPROLE',
       "is not set: set it, or POD_NAMESPACE, to the pod's namespace",
     );
   }
-  const parent = reader.parsed('VAULT_KV_FOLDER', kvFolder);
-  // A role such as shop.ledger has policies of its own.
+  const parent = reader.parsed('VAULT_KV_FOLDER', parseKvFolder);
+  // A role for a single app, such as shop.ledger, has its own policies and no standard folder.
   const folder = parent && !role?.includes('.') ? `${parent}/${role}/` : undefined;
   return { roleId: '', account: { ...account, folder }, pins: { ...pins, role } };
 }
 
-/** Some other clients want the whole path of the request. */
-const loginMount = parser(
+/** Also accepts a full login path such as `auth/kubernetes/login`, which some other Vault clients expect. */
+const parseLoginMount = parser(
   (text) => parseAuthMount(text.replace(/(?<=auth\/.+)\/login\/?$/, '')),
   'is not the path of an auth method, such as kubernetes',
 );
 
-const kvFolder = parser(parseMountPath, 'is not a folder of a KV engine, such as secret/apps');
+const parseKvFolder = parser(parseMountPath, 'is not a folder of a KV engine, such as secret/apps');
 
-/** A message about a missing file would repeat the token. */
-const pathOfToken = parser(
+/** Rejects a JWT that was given instead of a path, because the error about the missing file would print the JWT. */
+const parseTokenPath = parser(
   (text) => (/^eyJ[\w-]+\./.test(text) ? undefined : text),
   'holds a token: mount it as a file, and write its path',
 );

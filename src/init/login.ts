@@ -7,31 +7,31 @@ import type { Server } from './server.ts';
 import type { VaultConnection } from './vault-connection.ts';
 
 /**
- * One way for the pod to get its token: the controller's push (`push/`), or its service account (`service-account.ts`).
- * The steps that follow do not know which way it was.
- * @throws InitError if the login is refused for good, or there is no credential when TIMEOUT has passed
+ * Gets the pod's credential, either from the controller's push (`push/`) or with the pod's service account
+ * (`service-account.ts`). The later steps are the same for both.
+ * @throws InitError if Vault refuses the login permanently, or if there is still no credential when TIMEOUT expires
  */
-export type LogIn = (pod: OwnPod, port: Server) => Promise<Login>;
+export type LogIn = (pod: OwnPod, server: Server) => Promise<Login>;
 
-/** Disposing of a login closes its connections to Vault. The token stays valid. */
+/** The result of a login. Disposing of it closes the connections to Vault, but leaves the token valid. */
 export interface Login extends VaultConnection, Disposable {
-  /** A token, unless the app wants to log in by itself (RETRIEVE_TOKEN=false). */
+  /** This is a token, unless the app wants to log in by itself (RETRIEVE_TOKEN=false). */
   readonly credential: Credential;
-  /** For messages; sanitised. */
+  /** The name of the role, sanitized for use in messages. */
   readonly role: string;
-  /** For the log: finds the credential in Vault's audit log. */
+  /** Log fields with the credential's accessor, which identifies the credential in Vault's audit log. */
   readonly accessors: LogFields;
-  /** On the clock. The token's TTL counts from then. */
+  /** The time on the monotonic clock from which the token's TTL counts. */
   readonly loggedInAt: number;
-  /** Whether it is the token of an earlier run, whose leases a running app may use. */
+  /** Whether the token was saved by an earlier run. If so, a running app may be using its leases. */
   readonly isResumed?: boolean;
-  /** Tells the sender of the credential, if there is one, that the files are written. */
+  /** Tells the controller that the files are written, if it pushed the credential. */
   reportSuccess(): Promise<void>;
-  /** Tells the sender why they are not. */
+  /** Tells the controller why the files could not be written, if it pushed the credential. */
   reportFailure(reason: string): Promise<void>;
 }
 
-/** A login whose token was not pushed, so that no sender waits for a report. */
+/** Creates the login for a token that was not pushed. No controller waits for its result, so the reports do nothing. */
 export function loginWithToken(
   connection: VaultConnection,
   token: ClientToken,

@@ -13,54 +13,54 @@ import {
 import { type EnvironmentReader, parser } from './variables.ts';
 
 /**
- * The Vault to trust and what to accept from it, set in the pod's manifest. They override every push, since
- * anyone who can reach the port can push.
+ * The Vault settings that are fixed ("pinned") in the pod's manifest. They override what a push says, because anyone
+ * who can reach the pod's port can push.
  */
 export interface Pins {
   readonly address: string;
-  /** The PEM bundle that alone verifies Vault; without it the system's roots do. */
+  /** The PEM bundle of the only CAs that verify Vault. Without it, the system's root CAs are used. */
   readonly ca: string | undefined;
-  /** The file that `ca` was read from at the start. */
+  /** The file that `ca` was read from at startup. */
   readonly caFile: string | undefined;
   /** The name in Vault's certificate, if that is not the host of `address`. */
   readonly serverName: string | undefined;
   readonly namespace: string | undefined;
   readonly mount: string;
-  /** The one role whose secret_ids are accepted. */
+  /** If this is set, only secret_ids of this role are accepted. */
   readonly role: RoleName | undefined;
 }
 
 export const DEFAULT_MOUNT = 'approle';
 
-const mount = parser(parseAuthMount, 'is not the path of an auth method, such as approle');
-const role = parser(parseRoleName, 'is not the name of a role, such as web');
+const parseMount = parser(parseAuthMount, 'is not the path of an auth method, such as approle');
+const parseRole = parser(parseRoleName, 'is not the name of a role, such as web');
 
-/** The pins; undefined without VAULT_ADDR, which the others need. */
+/** Reads the pins. Returns undefined if VAULT_ADDR is not set, since all other pins require it. */
 export function readPins(reader: EnvironmentReader, readFile: ReadFile): Pins | undefined {
   const address = readAddress(reader);
   if (address === undefined) {
-    reportStrayPins(reader);
+    reportPinsWithoutAddress(reader);
     return undefined;
   }
   return {
     address,
     ca: readCa(reader, readFile),
     caFile: reader.text('VAULT_CACERT'),
-    serverName: reader.parsed('VAULT_TLS_SERVER_NAME', hostName),
-    namespace: reader.parsed('VAULT_NAMESPACE', namespace),
-    mount: reader.parsed('VAULT_APPROLE_MOUNT', mount) ?? DEFAULT_MOUNT,
-    role: reader.parsed('VAULT_APPROLE', role),
+    serverName: reader.parsed('VAULT_TLS_SERVER_NAME', parseHostName),
+    namespace: reader.parsed('VAULT_NAMESPACE', parseNamespace),
+    mount: reader.parsed('VAULT_APPROLE_MOUNT', parseMount) ?? DEFAULT_MOUNT,
+    role: reader.parsed('VAULT_APPROLE', parseRole),
   };
 }
 
-/** Empty if it is wrong. */
+/** Returns undefined if VAULT_ADDR is unset, and an empty string if it is invalid. */
 function readAddress(reader: EnvironmentReader): string | undefined {
-  const written = reader.text('VAULT_ADDR');
-  if (written === undefined) return undefined;
-  const address = readVaultAddress(written);
+  const text = reader.text('VAULT_ADDR');
+  if (text === undefined) return undefined;
+  const address = readVaultAddress(text);
   if ('wrong' in address) {
     const meant = address.meant ?? 'https://vault.example:8200';
-    reader.complain('VAULT_ADDR', `${address.wrong}: write it as ${meant}`);
+    reader.addProblem('VAULT_ADDR', `${address.wrong}: write it as ${meant}`);
     return '';
   }
   if (endsInApiPath(address.url)) {
@@ -70,32 +70,32 @@ function readAddress(reader: EnvironmentReader): string | undefined {
   return address.text;
 }
 
-function reportStrayPins(reader: EnvironmentReader): void {
+function reportPinsWithoutAddress(reader: EnvironmentReader): void {
   const problem = 'is set without VAULT_ADDR: pinning a Vault requires its address';
   for (const name of ['VAULT_CACERT', 'VAULT_NAMESPACE', 'VAULT_APPROLE_MOUNT', 'VAULT_APPROLE']) {
-    if (reader.content(name) !== undefined) reader.complain(name, problem);
+    if (reader.content(name) !== undefined) reader.addProblem(name, problem);
   }
-  // Earlier versions ignored these two, so pods that set them must still start.
+  // Earlier versions ignored these two variables, so they only cause a warning and pods that set them still start.
   for (const name of ['VAULT_CACERT_BYTES', 'VAULT_TLS_SERVER_NAME']) {
     if (reader.content(name) !== undefined) reader.warn(name, problem);
   }
 }
 
-/** The file takes precedence, as in Vault's own client. */
+/** VAULT_CACERT takes precedence over VAULT_CACERT_BYTES, as in Vault's own client. */
 function readCa(reader: EnvironmentReader, readFile: ReadFile): string | undefined {
-  const ofFile = reader.parsed('VAULT_CACERT', (path) =>
-    pemFile(path, readFile, certificateBundle),
+  const fromFile = reader.parsed('VAULT_CACERT', (path) =>
+    readPemFile(path, readFile, certificateBundle),
   );
   const pem = reader.content('VAULT_CACERT_BYTES');
-  if (pem === undefined) return ofFile;
-  if (ofFile !== undefined) {
+  if (pem === undefined) return fromFile;
+  if (fromFile !== undefined) {
     reader.warn('VAULT_CACERT_BYTES', 'has no effect when VAULT_CACERT is set: remove one of them');
-    return ofFile;
+    return fromFile;
   }
   try {
     return certificateBundle(pem);
   } catch (error) {
-    reader.complain('VAULT_CACERT_BYTES', messageOf(error));
+    reader.addProblem('VAULT_CACERT_BYTES', messageOf(error));
     return undefined;
   }
 }
@@ -104,43 +104,50 @@ export function readClientCertificate(
   reader: EnvironmentReader,
   readFile: ReadFile,
 ): ClientCertificateFiles | undefined {
-  const [cert, key] = ['VAULT_CLIENT_CERT', 'VAULT_CLIENT_KEY'] as const;
-  const [certFile, keyFile] = [reader.text(cert), reader.text(key)];
-  const chain = reader.parsed(cert, (path) => pemFile(path, readFile, certificateBundle));
-  const privateKey = (pem: string) => {
+  const certFile = reader.text('VAULT_CLIENT_CERT');
+  const keyFile = reader.text('VAULT_CLIENT_KEY');
+  const chain = reader.parsed('VAULT_CLIENT_CERT', (path) =>
+    readPemFile(path, readFile, certificateBundle),
+  );
+  const parsePrivateKey = (pem: string) => {
     checkPrivateKey(pem, chain);
     return new Secret(pem);
   };
-  const secret = reader.parsed(key, (path) => pemFile(path, readFile, privateKey));
+  const key = reader.parsed('VAULT_CLIENT_KEY', (path) =>
+    readPemFile(path, readFile, parsePrivateKey),
+  );
   if (certFile !== undefined && keyFile === undefined) {
-    reader.complain(cert, `is set without ${key}: set both, or neither`);
+    reader.addProblem('VAULT_CLIENT_CERT', 'is set without VAULT_CLIENT_KEY: set both, or neither');
   }
   if (certFile === undefined && keyFile !== undefined) {
-    reader.complain(key, `is set without ${cert}: set both, or neither`);
+    reader.addProblem('VAULT_CLIENT_KEY', 'is set without VAULT_CLIENT_CERT: set both, or neither');
   }
   if (certFile === undefined || keyFile === undefined) return undefined;
-  if (chain === undefined || secret === undefined) return undefined;
-  return { certFile, keyFile, first: { chain, key: secret } };
+  if (chain === undefined || key === undefined) return undefined;
+  return { certFile, keyFile, first: { chain, key } };
 }
 
-/** @param read throws what is wrong with the content, as in "holds no PEM certificate" */
-export function pemFile<T>(path: string, readFile: ReadFile, read: (pem: string) => T): T {
+/**
+ * Reads and parses a PEM file. Its errors continue a sentence that begins with the name of a variable.
+ * @param parse throws what is wrong with the content, such as "holds no PEM certificate"
+ */
+export function readPemFile<T>(path: string, readFile: ReadFile, parse: (pem: string) => T): T {
   let pem: string | undefined;
   try {
     pem = readFile(path);
-    return read(pem);
+    return parse(pem);
   } catch (error) {
     const unreadable = pem === undefined ? 'cannot be read: ' : '';
     throw new Error(`names a file that ${unreadable}${messageOf(error)}`);
   }
 }
 
-function hostName(text: string): string {
+function parseHostName(text: string): string {
   if (/^[\w.-]+$/.test(text) || isIP(text) !== 0) return text.replace(/\.$/, '');
   throw new Error('is not a host name without scheme and port, such as vault.example');
 }
 
-function namespace(text: string): string {
+function parseNamespace(text: string): string {
   if (isHeaderText(text)) return text;
   throw new Error('is not a name of printable ASCII characters');
 }

@@ -12,8 +12,8 @@ import type { StateFileParts } from './state-file.ts';
 import type { Problem } from './variables.ts';
 
 /**
- * What `src/secrets` does for the init container. Only pods that ask for secrets load it, so nothing here
- * imports it.
+ * Parses which secrets the pod asks for, or returns the problems in that request. `src/secrets` implements this
+ * function. It is passed in rather than imported, so that pods without secrets don't load that code.
  */
 export type PlanPodSecrets = (parts: PodSecretsParts) => PodSecrets | readonly Problem[];
 
@@ -25,17 +25,20 @@ export interface PodSecretsParts extends RetryParts, StateFileParts {
 /** The files and variables that the pod asks for. */
 export interface PodSecrets {
   /**
-   * Reads the secrets and writes their files as one set. Repeats what fails until `deadlineAt` (on the clock).
-   * With a later token, it goes on from what the last rotation has saved.
+   * Reads the secrets and writes their files as one set, retrying until `deadlineAt` on the monotonic clock. When it is
+   * called again with a new token, it continues from the state that `SecretRotation.save` stored.
    * @throws InitError
    */
   write(access: VaultAccess, deadlineAt: number): Promise<WrittenSecrets>;
-  /** Why the liveness probe of a container with `vault-on-change: restart` fails; undefined if it succeeds. */
+  /**
+   * Answers the liveness probe of an app container with `vault-on-change: restart`. It resolves with the reason why the
+   * probe fails, or with undefined if the probe succeeds.
+   */
   readonly answerLiveness: (
     container: string,
     request: IncomingMessage,
   ) => Promise<string | undefined>;
-  /** Why the kubelet that has sent a probe cannot start the app; undefined if it can. */
+  /** Returns an error if a probe's User-Agent shows a kubelet that is too old to give the app its variables. */
   kubeletProblem(userAgent: string | undefined): InitError | undefined;
 }
 
@@ -43,51 +46,55 @@ export interface PodSecrets {
 export interface VaultAccess {
   readonly vault: VaultClient;
   readonly login: ClientToken;
-  /** The role of the login, for messages; sanitised. */
+  /** The name of the role that issued the token, sanitized for use in messages. */
   readonly role: string;
-  /** For messages, too. Undefined for a named AppRole. */
+  /** The service account login, which is only used in messages. It is undefined for a pod with VAULT_ROLE_ID. */
   readonly account?: AccountLogin | undefined;
 }
 
 export interface WrittenSecrets {
-  /** The lifetime of the secret that expires first; Infinity if none expires. */
+  /** The TTL of the secret that expires first, or Infinity if no secret expires. */
   readonly shortestTtlMs: number;
   /** The names of the files and variables that expire. */
   readonly expiring: readonly string[];
   readonly hasLeases: boolean;
-  /** What is wrong with them from the start. */
+  /** The problems that were already known when the files were first written. */
   readonly problems: readonly NoticedProblem[];
-  /** Only with REPORT_VERSIONS. */
+  /** The versions of the secrets, which are reported only if REPORT_VERSIONS is true. */
   readonly versions?: VersionReport | undefined;
   /** Renews the secrets, and replaces the files when one of them changes, until the signal aborts. */
   keepFresh(renewal: TokenState, signal: AbortSignal): SecretRotation;
 }
 
-/** What the secrets need to know about the token, with which their leases end. */
+/** The state of the token that reads the secrets. It matters to them because their leases end when the token does. */
 export interface TokenState {
-  /** On the clock. */
+  /** The time on the monotonic clock at which the token expires. */
   readonly endsAt: number;
   /**
-   * To be called when Vault has denied a secret. Resolves once it is clear that no new token is on its way.
-   * @param hasLostEngine whether the token has lost all its rights in the secret's engine
+   * Call this when Vault has denied access to a secret, so that the sidecar can try to get a better token. It resolves
+   * once it is clear that the current token stays in use.
+   * @param hasLostEngine checks whether the token has lost all access to the secret's engine
    */
   onDenial(hasLostEngine: () => Promise<boolean>): Promise<void>;
 }
 
-/** What a policy must allow for one secret. */
+/** The capability that a Vault policy must grant on a path for one secret. */
 export interface RequiredCapability {
   readonly path: string;
   readonly capability: 'read' | 'update';
 }
 
+/** The background work that keeps the secrets of one token fresh. */
 export interface SecretRotation {
-  /** What keeps files and variables from being current, or will when its time has come. */
+  /**
+   * Returns the problems that keep files and variables from being current, including those that begin in the future.
+   */
   problems(): NoticedProblem[];
   requiredCapabilities(): RequiredCapability[];
-  /** Whether a secret would end with the token. */
+  /** Returns whether any secret would become invalid if the token expired or was revoked. */
   dependsOnToken(): boolean;
   /** Saves the secrets for the next token, and for the next run of the sidecar. */
   save(tokenEndsAt: number): void;
-  /** The time left of the first secret to expire, among those whose successor is overdue. */
+  /** Among the secrets whose replacement is overdue, returns the time left until the first one expires. */
   expiringInMs(): number | undefined;
 }

@@ -11,36 +11,39 @@ import { NO_SERVER, type Server, type ServerOptions } from './server.ts';
 import { readSettings, type Settings } from './settings.ts';
 import type { Problem } from './variables.ts';
 
-/** What the init container takes from its process and its machine. Tests replace it. */
+/** Everything that the init container needs from its process and the operating system. Tests supply fakes. */
 export interface Machine extends Timing {
   readonly environment: Environment;
   readonly files: Files;
   readonly readFile: ReadFile;
-  /** The addresses at which the controller may reach this pod. */
+  /** Returns the IP addresses at which the controller may reach this pod. */
   readonly ownAddresses: () => readonly string[];
   readonly startServer: (options: ServerOptions) => Promise<Server>;
   readonly connect: (options: VaultClientOptions, clock: Clock) => VaultClient;
   readonly writeLine: (line: string) => void;
-  /** From this call on, SIGTERM and SIGINT no longer end the process, but resolve the promise with their exit code. */
+  /**
+   * After this call, SIGTERM and SIGINT no longer end the process. They resolve the promise with the signal's exit
+   * code.
+   */
   readonly catchStopSignal: () => Promise<number>;
-  /** From this call on, the process spends a little CPU time on staying small, as a sidecar should. */
+  /** After this call, the process trades a little CPU time for less memory, which suits a long-running sidecar. */
   readonly keepMemorySmall: () => void;
-  /** Undefined in the program that runs where the pod asks for no secrets. */
+  /** This is undefined if the pod asks for no secrets, because the code for secrets is then not loaded. */
   readonly planPodSecrets: PlanPodSecrets | undefined;
-  /** Says in the pod's status why this container ends. */
+  /** Writes the container's termination message, which the kubelet copies into the pod's status. */
   readonly writeTermination: (message: string) => void;
 }
 
-/** The pod as its init container knows it: the machine, and what the pod asks for. */
+/** The pod that this init container runs in: its machine, its settings, and the secrets that it asks for. */
 export interface OwnPod extends Machine {
   readonly settings: Settings;
   readonly secrets: PodSecrets | undefined;
   readonly log: Logger;
-  /** When TIMEOUT has passed, on the clock. */
-  readonly until: number;
+  /** The time on the monotonic clock at which TIMEOUT expires. */
+  readonly timeoutAt: number;
 }
 
-/** The variables or annotations have mistakes. */
+/** Thrown if the environment variables or the pod's annotations are invalid. */
 export class BadSettingsError extends Error {
   override readonly name = 'BadSettingsError';
   readonly problems: readonly Problem[];
@@ -54,34 +57,35 @@ export class BadSettingsError extends Error {
 }
 
 /**
- * Reads what the pod asks for, and checks that its files can be written, before anything is asked of Vault.
+ * Reads the pod's settings and checks that its files can be written, before any request goes to Vault.
  * @throws BadSettingsError, or InitError
  */
 export function readOwnPod(machine: Machine): OwnPod {
   const { clock, environment, files, readFile, writeLine } = machine;
+
+  // The admission policy reports mistakes in the pod's annotations through this variable.
   const problem = environment['INJECTION_PROBLEMS'];
   if (problem) throw new BadSettingsError([{ variable: 'annotations:', problem }], []);
+
   const { settings, problems, warnings } = readSettings(environment, readFile, files);
   if (problems.length > 0) throw new BadSettingsError(problems, warnings);
   const log = createLog(settings.logLevel, clock, writeLine);
   const secrets = machine.planPodSecrets?.({ ...machine, settings, log });
+  // An array is the list of problems in the requested secrets.
   if (secrets !== undefined && 'length' in secrets) throw new BadSettingsError(secrets, warnings);
+
   for (const warning of warnings) log.warn({}, warning);
   requireDirectories(files, settings);
-  return { ...machine, settings, secrets, log, until: clock.now() + settings.timeoutMs };
+  return { ...machine, settings, secrets, log, timeoutAt: clock.now() + settings.timeoutMs };
 }
 
 /**
- * Opens the port that the settings name, with a new certificate for the pod's addresses, if pushes or probes will come.
+ * Starts the HTTPS server with a new self-signed certificate for the pod's addresses. A pod that expects neither pushes
+ * nor probes gets no server.
  * @throws InitError
  */
-export async function listen({
-  clock,
-  log,
-  settings,
-  ownAddresses,
-  startServer,
-}: OwnPod): Promise<Server> {
+export async function listen(pod: OwnPod): Promise<Server> {
+  const { clock, log, settings, ownAddresses, startServer } = pod;
   if (logsInItself(settings) && !settings.keepRenewing) return NO_SERVER;
   const { listenAddress: host, listenPort: port, timeoutMs: validForMs } = settings;
   const addresses = host === undefined ? ownAddresses() : [host];

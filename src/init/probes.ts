@@ -15,55 +15,65 @@ import {
   textReply,
 } from './server.ts';
 
-/** Less than the second that probes wait by default. */
+/** How long a readiness probe is held while the sidecar starts. It is less than the default probe timeout of 1 s. */
 const PROBE_WAIT_MS = 800;
-/** Twice the default period of probes. */
-const FIRST_PROBE_MS = 20_000;
-/** The startup probe comes every second, so a kubelet that can start the app has been seen long before. */
-const KUBELET_SEEN_MS = 10_000;
-/** A container cannot see its own restartPolicy, but of all init containers, only native sidecars can have probes. */
-const NOT_PROBED =
+/** If no probe arrives within this time, which is twice the default probe period, a warning is logged. */
+const FIRST_PROBE_TIMEOUT_MS = 20_000;
+/**
+ * After a probe from an old kubelet, the sidecar waits this long for a probe from a supported one. The startup probe
+ * runs every second, so the real kubelet is seen well within that time.
+ */
+const SUPPORTED_KUBELET_WAIT_MS = 10_000;
+/**
+ * A container cannot see its own restartPolicy. But native sidecars are the only init containers that can have probes,
+ * so the lack of probes suggests that the restartPolicy is missing.
+ */
+const NO_PROBE_WARNING =
   'KEEP_RENEWING is true, but no probe has asked for /readyz: this init container needs restartPolicy: Always (Kubernetes 1.29 or later) and a startupProbe. Without restartPolicy, the pod stays in Init';
 
 type ProbedPod = Pick<OwnPod, 'clock' | 'log' | 'secrets' | 'settings'>;
 
-/** What the probes ask the running sidecar. */
+/** The state of the running sidecar, from which probes are answered. */
 export interface SidecarHealth {
   problems(): NoticedProblem[];
   expiry(): Expiry;
 }
 
 export interface Probes {
-  /** From now on, the sidecar's health decides whether the pod is ready. */
-  follow(health: SidecarHealth): void;
+  /** After this call, the sidecar's health decides whether the pod is ready. */
+  setSidecar(health: SidecarHealth): void;
   /** Resolves if the kubelet is too old to start the app with its variables. */
-  readonly oldKubelet: Promise<InitError>;
+  readonly kubeletTooOld: Promise<InitError>;
 }
 
-/** Answers the kubelet (`/readyz`, `/livez/CONTAINER`) and the controller (`/expiry`). The pod is unready at first. */
-export function serveProbes(pod: ProbedPod, port: Server): Probes {
+/**
+ * Serves `/readyz` and `/livez/CONTAINER` for the kubelet, and `/expiry` for the controller. The pod is unready until
+ * `setSidecar` is called.
+ */
+export function serveProbes(pod: ProbedPod, server: Server): Probes {
   const { clock, secrets, settings } = pod;
   const started = Promise.withResolvers<void>();
-  const kubelet = kubeletCheck(pod);
-  let running: { readonly health: SidecarHealth; readonly since: number } | undefined;
+  const kubelet = watchKubelet(pod);
+  let sidecar: { readonly health: SidecarHealth; readonly since: number } | undefined;
 
   const answerReadiness = async ({ headers }: IncomingMessage): Promise<HttpReply> => {
-    const tooOld = kubelet.admit(headers['user-agent']);
+    const tooOld = kubelet.recordProbe(headers['user-agent']);
     if (tooOld !== undefined) return textReply(503, tooOld.message);
-    // The kubelet would repeat a failed probe only after a second.
-    if (!running) await Promise.race([started.promise, pause(clock, PROBE_WAIT_MS)]);
-    if (!running)
+    // Hold the probe briefly instead of failing it, because the kubelet would wait a second before it probes again.
+    if (!sidecar) await Promise.race([started.promise, pause(clock, PROBE_WAIT_MS)]);
+    if (!sidecar) {
       return textReply(503, logsInItself(settings) ? 'logging in' : 'waiting for a push');
-    const noticed = running.health.problems();
-    const readiness = readinessOf(noticed, running.since, clock.now());
+    }
+    const noticed = sidecar.health.problems();
+    const readiness = readinessOf(noticed, sidecar.since, clock.now());
     if (readiness === 'ready') return textReply(200, 'ok');
     const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
     return textReply(status, encodeProbeWarning(currentProblems(noticed, clock)));
   };
   const answerExpiry = (): HttpReply => {
-    const problems = currentProblems(running?.health.problems() ?? [], clock);
+    const problems = currentProblems(sidecar?.health.problems() ?? [], clock);
     const expiry: Expiry = {
-      ...running?.health.expiry(),
+      ...sidecar?.health.expiry(),
       ...(problems.length > 0 && { problems }),
     };
     return { status: 200, type: 'application/json', body: JSON.stringify(expiry) };
@@ -73,17 +83,17 @@ export function serveProbes(pod: ProbedPod, port: Server): Probes {
     return failure === undefined ? textReply(200, 'ok') : textReply(503, failure);
   };
 
-  if (secrets !== undefined) port.serve('/livez/*', onlyGet(answerLiveness));
+  if (secrets !== undefined) server.serve('/livez/*', onlyGet(answerLiveness));
   if (settings.keepRenewing) {
-    port.serve('/readyz', onlyGet(answerReadiness));
-    port.serve(EXPIRY_PATH, answerExpiry);
+    server.serve('/readyz', onlyGet(answerReadiness));
+    server.serve(EXPIRY_PATH, answerExpiry);
   }
   return {
-    follow(health) {
-      running = { health, since: clock.now() };
+    setSidecar(health) {
+      sidecar = { health, since: clock.now() };
       started.resolve();
     },
-    oldKubelet: started.promise.then(() => kubelet.waitForOldOne()),
+    kubeletTooOld: started.promise.then(() => kubelet.waitUntilTooOld()),
   };
 }
 
@@ -95,28 +105,30 @@ function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): En
 }
 
 /**
- * Finds a kubelet that sends no probes, or that is too old, by its User-Agent. A neighbor can claim any, but cannot
- * hide the real kubelet: so the kubelet counts as old only if no probe of a newer one ever comes.
+ * Detects a kubelet that sends no probes, or whose User-Agent shows that it is too old. Another pod can send any
+ * User-Agent, but it cannot suppress the real kubelet's probes. So the kubelet counts as too old only if no probe from
+ * a supported version arrives.
  */
-function kubeletCheck({ clock, log, secrets, settings }: ProbedPod) {
-  const oldSeen = Promise.withResolvers<InitError>();
-  let isNewSeen = false;
+function watchKubelet({ clock, log, secrets, settings }: ProbedPod) {
+  const oldKubeletSeen = Promise.withResolvers<InitError>();
+  let hasSeenSupportedKubelet = false;
   const cancelWarning = settings.keepRenewing
-    ? clock.callAt(clock.now() + FIRST_PROBE_MS, () => log.warn({}, NOT_PROBED))
+    ? clock.callAt(clock.now() + FIRST_PROBE_TIMEOUT_MS, () => log.warn({}, NO_PROBE_WARNING))
     : undefined;
   return {
-    /** Notes a probe, and returns why its sender cannot start the app, if that is so. */
-    admit(userAgent: string | undefined): InitError | undefined {
+    /** Records a probe, and returns an error if its sender is too old to start the app. */
+    recordProbe(userAgent: string | undefined): InitError | undefined {
       cancelWarning?.();
       const problem = secrets?.kubeletProblem(userAgent);
-      if (problem === undefined) isNewSeen = true;
-      else oldSeen.resolve(problem);
+      if (problem === undefined) hasSeenSupportedKubelet = true;
+      else oldKubeletSeen.resolve(problem);
       return problem;
     },
-    async waitForOldOne(): Promise<InitError> {
-      const problem = await oldSeen.promise;
-      await pause(clock, KUBELET_SEEN_MS);
-      return isNewSeen ? await new Promise<never>(() => {}) : problem;
+    async waitUntilTooOld(): Promise<InitError> {
+      const problem = await oldKubeletSeen.promise;
+      await pause(clock, SUPPORTED_KUBELET_WAIT_MS);
+      // With a supported kubelet there is nothing to report, so the promise never resolves.
+      return hasSeenSupportedKubelet ? await new Promise<never>(() => {}) : problem;
     },
   };
 }

@@ -6,62 +6,72 @@ import {
   type SecretProblem,
 } from '../wire/secret-problem.ts';
 
-/** Something that keeps one file or variable from being current. Its times are on the clock. */
+/** A problem that keeps one file or variable from being current. Its times are on the monotonic clock. */
 export interface NoticedProblem {
   readonly reason: ProblemReason;
   readonly name: string;
-  /** The problem counts only from then on, which can be in the future. */
+  /** The problem is reported only from this time on, which can be in the future. */
   readonly since: number;
-  /** The time in its message, if that is not `since`. */
+  /** The time to show in the problem's message. It defaults to `since`. */
   readonly time?: number;
-  /** Whether the app cannot work, so that the pod must leave its Services. */
+  /** Whether the app cannot work because of the problem. The pod then becomes unready, and leaves its Services. */
   readonly isFatal?: boolean;
 }
 
-/** Vault can be away for this long without a Warning, such as while it elects a leader. */
+/**
+ * Vault may be unavailable for this long, for example during a leader election, before the pod gets a Warning Event.
+ */
 export const OUTAGE_GRACE_MS = 30_000;
 
-/** A little longer than the default period of probes, so that the kubelet sees each warning. */
-const WARNING_MS = 12_000;
-/** The kubelet records 25 Warnings for a pod, and then one in five minutes, so the first one can be lost. */
+/**
+ * How long probes are answered with a warning. It exceeds the default probe period, so the kubelet sees each warning.
+ */
+const WARNING_DURATION_MS = 12_000;
+/**
+ * The first repeat comes early because the first warning can be lost: after 25 Warning Events for a pod, the kubelet
+ * records only one every five minutes.
+ */
 const FIRST_REPEAT_MS = 5 * 60_000;
-/** Events expire after an hour. */
+/** Warnings are repeated at this interval, because Kubernetes deletes Events after an hour. */
 const REPEAT_MS = 30 * 60_000;
 
-/** The problems that count now, one for each reason, as they are told to others. */
+/** Returns the problems that have already begun, merged into one for each reason, in the format that is reported. */
 export function currentProblems(noticed: readonly NoticedProblem[], clock: Clock): SecretProblem[] {
   const now = clock.now();
   const problems = PROBLEM_REASONS.flatMap((reason) => {
-    const all = noticed.filter((one) => one.reason === reason && one.since <= now);
-    if (all.length === 0) return [];
-    const times = all.map(({ since, time = since }) => time);
-    const isChange = reason === 'variable-expired' || reason === 'variable-outdated';
-    const at = clock.wallClock() - now + (isChange ? Math.max(...times) : Math.min(...times));
-    const names = [...new Set(all.map(({ name }) => name))];
-    return { reason, names, time: Math.round(at / 1_000) * 1_000 };
+    const matching = noticed.filter((problem) => problem.reason === reason && problem.since <= now);
+    if (matching.length === 0) return [];
+    const times = matching.map(({ since, time = since }) => time);
+    // An outdated variable is reported with its latest change. Other problems are reported with their earliest time.
+    const useLatest = reason === 'variable-expired' || reason === 'variable-outdated';
+    const unixMs = clock.wallClock() - now + (useLatest ? Math.max(...times) : Math.min(...times));
+    const names = [...new Set(matching.map(({ name }) => name))];
+    return { reason, names, time: Math.round(unixMs / 1_000) * 1_000 };
   });
   return fitProblems(problems);
 }
 
 /**
- * How to answer a readiness probe. It depends on the time alone, since anyone can send one. A failed probe cannot say
- * why it fails, so a fatal problem is a warning first.
- * @param startedAt when this run of the sidecar began to answer
+ * Decides how to answer a readiness probe. The answer depends on the time and not on earlier probes, since anyone can
+ * send a probe. The kubelet does not show why a probe failed, so a fatal problem is first reported as a warning.
+ * @param startedAt the time at which this run of the sidecar began to answer probes
  */
 export function readinessOf(
   noticed: readonly NoticedProblem[],
   startedAt: number,
   now: number,
 ): 'ready' | 'warn' | 'unready' {
-  // A new run begins with the warning, too. It must pass its startup probe, or the kubelet would stop it, and the
-  // leases of all other secrets would be revoked.
+  // A restarted sidecar also begins with the warning, because it must pass its startup probe. Otherwise the kubelet
+  // would stop the sidecar, which would revoke the leases of all other secrets.
   const ageOf = ({ since }: NoticedProblem) => now - Math.max(since, startedAt);
-  if (noticed.some((one) => one.isFatal && ageOf(one) >= WARNING_MS)) return 'unready';
-  const isDue = (problem: NoticedProblem) => {
+  if (noticed.some((problem) => problem.isFatal && ageOf(problem) >= WARNING_DURATION_MS)) {
+    return 'unready';
+  }
+  const isWarningDue = (problem: NoticedProblem) => {
     const ageMs = ageOf(problem);
-    const sinceLastMs =
+    const sinceWarningMs =
       ageMs < REPEAT_MS && ageMs >= FIRST_REPEAT_MS ? ageMs - FIRST_REPEAT_MS : ageMs % REPEAT_MS;
-    return ageMs >= 0 && sinceLastMs < WARNING_MS;
+    return ageMs >= 0 && sinceWarningMs < WARNING_DURATION_MS;
   };
-  return noticed.some(isDue) ? 'warn' : 'ready';
+  return noticed.some(isWarningDue) ? 'warn' : 'ready';
 }

@@ -18,59 +18,63 @@ import type { Settings } from './settings.ts';
 interface RenewalParts extends RetryParts {
   readonly vault: VaultClient;
   readonly token: ClientToken;
-  /** On the clock. */
+  /** The time on the monotonic clock from which the token's TTL counts. */
   readonly loggedInAt: number;
   readonly settings: Pick<Settings, 'refreshMs'>;
-  /** @param hasChanged whether the token has another TTL than before, or is no longer renewable */
+  /**
+   * This is called after each renewal. `hasChanged` is true if the TTL has changed or the token is no longer renewable.
+   */
   readonly onRenewal: (token: ClientToken, hasChanged: boolean) => void;
   readonly signal: AbortSignal;
 }
 
-/** A renewal that gives less than this part of the TTL means that the max TTL is near. */
+/** If a renewal grants less than this fraction of the previous TTL, the token or lease is close to its max TTL. */
 export const FULL_TTL_RATIO = 0.9;
 
-/** After a check for a revocation that Vault has not answered. */
+/** If Vault does not answer a revocation check, the check is repeated after this long. */
 export const RECHECK_MS = 10_000;
 
-/** Not the answer of a proxy that lets only some paths through. */
+/**
+ * Returns whether Vault itself is down or unreachable. A proxy that only blocks some paths does not count as an outage.
+ */
 export function isOutage({ kind }: VaultError): boolean {
   return kind === 'unreachable' || kind === 'unavailable';
 }
 
 /** Keeps an app's token valid for as long as Vault allows. */
 export class Renewal {
-  /** When the token and its leases expire, on the clock. */
+  /** The time on the monotonic clock at which the token and its leases expire. */
   endsAt: number;
-  /** Resolves when only a new login can help: the token is revoked, or close to its max TTL. */
+  /** Resolves when the token is spent: it is revoked or cannot be renewed any further, so only a new login can help. */
   readonly spent: Promise<void>;
-  /** True from the moment that `spent` is certain to resolve. */
+  /** This becomes true as soon as `spent` is certain to resolve, so that callers can check it synchronously. */
   isSpent = false;
   readonly #parts: RenewalParts;
-  readonly #lost = Promise.withResolvers<void>();
+  readonly #invalidated = Promise.withResolvers<void>();
   #renewedAt: number;
-  /** Set while a renewal is under way. */
+  /** This is set while a renewal is in progress. */
   #renewingSince: number | undefined;
-  /** Set while Vault does not answer the checks for a revocation. */
+  /** This is set while Vault does not answer the revocation checks. */
   #unansweredSince: number | undefined;
-  #rechecking: Promise<void> | undefined;
+  #pendingRecheck: Promise<void> | undefined;
 
   constructor(parts: RenewalParts) {
     this.#parts = parts;
     this.#renewedAt = parts.loggedInAt;
     this.endsAt = parts.loggedInAt + parts.token.leaseDurationSeconds * 1_000;
-    this.spent = Promise.race([this.#renewUntilSpent(), this.#lost.promise]);
-    this.#watchForRevocation().catch(this.#lost.reject);
+    this.spent = Promise.race([this.#renewUntilSpent(), this.#invalidated.promise]);
+    this.#watchForRevocation().catch(this.#invalidated.reject);
   }
 
-  /** The token's time left, if its renewal is overdue. */
+  /** Returns the token's remaining TTL if its renewal is overdue, and otherwise undefined. */
   expiringInMs(): number | undefined {
     const leftMs = this.endsAt - this.#parts.clock.now();
     return expiresSoon(leftMs, this.endsAt - this.#renewedAt) ? leftMs : undefined;
   }
 
   /**
-   * The problems of a file that holds the token. An expired token leaves the pod ready: it expires only while Vault is
-   * away, and then no other token would be of more use to the app.
+   * Returns the problems of the file `name`, which holds the token. An expired token does not make the pod unready: it
+   * only expires while Vault is unavailable, and then a new token would be of no use to the app either.
    */
   problems(name: string): NoticedProblem[] {
     const time = this.#unansweredSince ?? this.#renewingSince;
@@ -79,14 +83,14 @@ export class Renewal {
     return [expired, { reason: 'vault-unavailable', name, since: time + OUTAGE_GRACE_MS, time }];
   }
 
-  /** Finds out whether the token is revoked, after Vault has refused a request. */
+  /** Checks whether the token is revoked, after Vault has denied a request. Concurrent calls share one check. */
   recheck(): Promise<void> {
-    this.#rechecking ??= this.#check()
-      .catch(this.#lost.reject)
+    this.#pendingRecheck ??= this.#checkValidity()
+      .catch(this.#invalidated.reject)
       .finally(() => {
-        this.#rechecking = undefined;
+        this.#pendingRecheck = undefined;
       });
-    return this.#rechecking;
+    return this.#pendingRecheck;
   }
 
   async #renewUntilSpent(): Promise<void> {
@@ -94,11 +98,12 @@ export class Renewal {
     let { token } = this.#parts;
     let isNearMaxTtl = false;
     for (;;) {
-      const before = token.leaseDurationSeconds;
-      await pause(clock, this.endsAt - (before * 1_000) / 2 - clock.now(), signal);
+      const previousTtlSeconds = token.leaseDurationSeconds;
+      // The token is renewed when half of its TTL is left.
+      await pause(clock, this.endsAt - (previousTtlSeconds * 1_000) / 2 - clock.now(), signal);
       if (isNearMaxTtl || !token.renewable) break;
       this.#renewingSince = clock.now();
-      const renewed = await this.#ask((options) => renewSelf(vault, token.token, options));
+      const renewed = await this.#retry((options) => renewSelf(vault, token.token, options));
       this.#renewingSince = undefined;
       this.#unansweredSince = undefined;
       if (renewed instanceof FinalVaultError) {
@@ -108,66 +113,72 @@ export class Renewal {
       const { ttlSeconds, renewable } = renewed;
       this.#renewedAt = clock.now();
       this.endsAt = this.#renewedAt + ttlSeconds * 1_000;
-      isNearMaxTtl = ttlSeconds === 0 || ttlSeconds < before * FULL_TTL_RATIO;
+      isNearMaxTtl = ttlSeconds === 0 || ttlSeconds < previousTtlSeconds * FULL_TTL_RATIO;
       const ttl = formatDuration(ttlSeconds * 1_000);
       if (isNearMaxTtl) log.info({ ttl }, 'renewed the token, which is close to its max TTL');
       else log.debug({ ttl }, 'renewed the token');
       token = { ...token, leaseDurationSeconds: ttlSeconds, renewable };
-      onRenewal(token, ttlSeconds !== before || !renewable);
+      onRenewal(token, ttlSeconds !== previousTtlSeconds || !renewable);
     }
-    // Until Vault answers, a restart would only take the pod out of service.
-    await this.#check();
+    // Wait until Vault answers. A restart during an outage would get no new token, and would only make the pod unready.
+    await this.#checkValidity();
     this.isSpent = true;
   }
 
-  /** A batch token cannot be revoked, and a limited token needs its uses for the secrets. */
+  /**
+   * Checks periodically that the token has not been revoked. Batch tokens are skipped because they cannot be revoked,
+   * and tokens with a limited number of uses because each check would consume a use.
+   */
   async #watchForRevocation(): Promise<void> {
     const { vault, token, clock, log, signal } = this.#parts;
     if (tokenRestriction(token) !== undefined) return;
-    const check = (options: CallOptions) => refusalOfToken(vault, token.token, options);
-    if (token.lacksDefaultPolicy && (await this.#ask(check))) {
+    const check = (options: CallOptions) => errorIfTokenInvalid(vault, token.token, options);
+    if (token.lacksDefaultPolicy && (await this.#retry(check))) {
       const advice = 'give its role the default policy';
       return log.warn(
         {},
         `the token may neither look itself up nor renew itself, so a revocation is noticed late: ${advice}`,
       );
     }
-    for (let askedAt = clock.now(); ; ) {
+    let checkedAt = clock.now();
+    for (;;) {
       const waitMs = Math.min(
         refreshDelayMs(this.#parts),
         this.#unansweredSince === undefined ? Infinity : RECHECK_MS,
       );
-      await pause(clock, askedAt + waitMs - clock.now(), signal);
-      // A renewal tells as much as a check.
-      const wasRenewed = this.#renewedAt > askedAt;
-      askedAt = wasRenewed ? this.#renewedAt : clock.now();
+      await pause(clock, checkedAt + waitMs - clock.now(), signal);
+      // A successful renewal has already shown that the token is valid.
+      const wasRenewed = this.#renewedAt > checkedAt;
+      checkedAt = wasRenewed ? this.#renewedAt : clock.now();
       if (wasRenewed) continue;
-      const refusal = await check({ signal }).catch(vaultFailure);
-      if (refusal instanceof FinalVaultError) return this.#lose(refusal);
+      const error = await check({ signal }).catch(vaultFailure);
+      if (error instanceof FinalVaultError) return this.#markInvalid(error);
       this.#unansweredSince =
-        refusal && isOutage(refusal) ? (this.#unansweredSince ?? askedAt) : undefined;
+        error && isOutage(error) ? (this.#unansweredSince ?? checkedAt) : undefined;
     }
   }
 
-  async #check(): Promise<void> {
+  async #checkValidity(): Promise<void> {
     const { vault, token } = this.#parts;
-    const refusal = await this.#ask((options) => refusalOfToken(vault, token.token, options));
-    if (refusal !== undefined) this.#lose(refusal);
+    const error = await this.#retry((options) => errorIfTokenInvalid(vault, token.token, options));
+    if (error !== undefined) this.#markInvalid(error);
   }
 
-  #lose({ detail }: FinalVaultError): void {
+  #markInvalid({ detail }: FinalVaultError): void {
     const { token, clock, log } = this.#parts;
     const revoked = 'it was revoked, or may neither renew nor look itself up';
-    const why =
+    const cause =
       clock.now() >= this.endsAt ? 'it has expired' : (tokenRestriction(token) ?? revoked);
-    log.error({ reason: detail }, `Vault no longer accepts the token: ${why}`);
+    log.error({ reason: detail }, `Vault no longer accepts the token: ${cause}`);
     this.endsAt = Math.min(this.endsAt, clock.now());
     this.isSpent = true;
-    this.#lost.resolve();
+    this.#invalidated.resolve();
   }
 
-  /** Repeats a request until Vault grants or refuses it. The waits scale with the TTL, which can be seconds or days. */
-  async #ask<T>(send: (options: CallOptions) => Promise<T>): Promise<T | FinalVaultError> {
+  /**
+   * Retries a request until Vault grants or refuses it. The delays scale with the TTL, which can be seconds or days.
+   */
+  async #retry<T>(send: (options: CallOptions) => Promise<T>): Promise<T | FinalVaultError> {
     const { token, clock, random, log, signal } = this.#parts;
     const ttlMs = Math.max(5_000, token.leaseDurationSeconds * 1_000);
     const backoff = { baseMs: 500, capMs: Math.min(30_000, ttlMs / 10) };
@@ -178,29 +189,32 @@ export class Renewal {
       } catch (error) {
         if (error instanceof FinalVaultError) return error;
         if (!(error instanceof RetryableVaultError)) throw error;
-        const [reason, leftMs] = [error.detail, this.endsAt - clock.now()];
+        const reason = error.detail;
+        const leftMs = this.endsAt - clock.now();
         if (leftMs > 0) {
           log.warn({ reason, left: formatDuration(leftMs) }, 'could not renew the token');
-        } else if (!hasExpired) log.error({ reason }, 'the token has expired');
+        } else if (!hasExpired) {
+          log.error({ reason }, 'the token has expired');
+        }
         hasExpired = leftMs <= 0;
       }
-      // The last tries before the token's end come more often.
-      const lastChanceMs = hasExpired ? Infinity : Math.max(500, (this.endsAt - clock.now()) / 2);
-      await pause(clock, Math.min(lastChanceMs, backoffDelay(backoff, failures, random())), signal);
+      // Retry more often as the token's expiry approaches.
+      const maxDelayMs = hasExpired ? Infinity : Math.max(500, (this.endsAt - clock.now()) / 2);
+      await pause(clock, Math.min(maxDelayMs, backoffDelay(backoff, failures, random())), signal);
     }
   }
 }
 
 /**
- * Vault's refusal of a token that is revoked or has expired; undefined for a valid token.
+ * Resolves with Vault's error if the token is revoked or expired, and with undefined if the token is valid.
  * @throws RetryableVaultError
  */
-export async function refusalOfToken(
+export async function errorIfTokenInvalid(
   vault: VaultClient,
   token: Secret,
   options: CallOptions,
 ): Promise<FinalVaultError | undefined> {
-  const refusalOf = (request: Promise<unknown>) =>
+  const denialOf = (request: Promise<unknown>) =>
     request.then(
       () => undefined,
       (error: unknown) => {
@@ -208,14 +222,12 @@ export async function refusalOfToken(
         return error.kind === 'denied' ? error : undefined;
       },
     );
-  // Without the default policy, a valid token may be allowed only one of the two.
-  return (
-    (await refusalOf(lookupSelf(vault, token, options))) &&
-    refusalOf(renewSelf(vault, token, options))
-  );
+  // Without the default policy, a valid token may be allowed only one of lookup-self and renew-self, so both are tried.
+  const lookupDenial = await denialOf(lookupSelf(vault, token, options));
+  return lookupDenial && denialOf(renewSelf(vault, token, options));
 }
 
-/** Up to SECRETS_REFRESH, and never more: pods that started together should not ask together. */
+/** Returns 80 to 100 % of SECRETS_REFRESH. The jitter keeps pods that started together from querying Vault together. */
 export function refreshDelayMs({
   settings,
   random,
@@ -223,7 +235,7 @@ export function refreshDelayMs({
   return settings.refreshMs * (0.8 + random() * 0.2);
 }
 
-/** The setting of the role that cuts its tokens short, and how to change it; undefined if there is none. */
+/** If the role issues batch tokens or tokens with limited uses, returns a message that names the setting to change. */
 export function tokenRestriction({ uses, accessor }: ClientToken): string | undefined {
   if (uses > 0) {
     return `the role has token_num_uses=${uses}, and each secret and renewal takes one use: set token_num_uses=0`;

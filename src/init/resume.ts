@@ -3,92 +3,99 @@ import { vaultFailure } from '../vault/client/vault-error.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { Answer } from '../wire/push-answer.ts';
 import { InitError } from '../wire/termination.ts';
-import { keepIfBetter, type Trial, takeTrial } from './denials.ts';
+import { keepIfBetter, type TokenUsage, takeSavedTokenUsage } from './denials.ts';
 import { FormerTokens } from './former-tokens.ts';
 import { type LogIn, type Login, loginWithToken, tokenOf } from './login.ts';
 import { logsInItself } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
 import { declinePushes } from './push/push-endpoint.ts';
 import { DONE, refusal } from './push/push-selector.ts';
-import { refusalOfToken } from './renewal.ts';
+import { errorIfTokenInvalid } from './renewal.ts';
 import type { Server } from './server.ts';
 import { fromUnixTime, type StateFile, stateFile, toUnixTime } from './state-file.ts';
-import { pinnedVault } from './vault-connection.ts';
+import { connectToPinnedVault } from './vault-connection.ts';
 
-/** If Vault takes longer, the sidecar goes on without its answer: the app is running, and its pod is unready. */
-const VERIFY_MS = 2_000;
+/**
+ * If Vault takes longer to verify a saved token, the sidecar uses the token unverified. The app is already running, and
+ * its pod is unready during the wait.
+ */
+const VERIFY_TIMEOUT_MS = 2_000;
 
-/** How long a sidecar whose token still works waits for a push, while its pod is unready. */
-const TRIAL_MS = 30_000;
+/** How long a sidecar waits for a push if its old token still works. The pod is unready during the wait. */
+const NEW_TOKEN_TIMEOUT_MS = 30_000;
 
-const CHECKING = refusal('busy', 'the token of the last run is being checked');
-const NO_PUSHES = refusal(
+const CHECKING_SAVED_TOKEN = refusal('busy', 'the token of the last run is being checked');
+const PUSH_NOT_NEEDED = refusal(
   'pin-mismatch',
   'VAULT_ROLE is set, so this container needs no push: remove the annotation vault-approle',
 );
 
-/** What the file holds. */
+/** The token as it is stored in `token.json`. */
 interface SavedToken extends Omit<ClientToken, 'token'> {
   readonly token: string;
   readonly role: string;
-  /** In Unix time. The TTL counts from then. */
+  /** The time from which the TTL counts, in milliseconds since the Unix epoch. */
   readonly renewedAt: number;
-  /** Whether an ordinary init container has left it. */
+  /** Whether an ordinary init container saved the token for the sidecar that follows it, as in a Job. */
   readonly isHandedOver?: boolean;
 }
 
 /**
- * Lets a sidecar go on with the token of its last run, or of the init container before it, so that the leases which
- * the app uses stay valid.
- * @param logIn for the first run, and when that token is no longer valid
+ * Resumes with the token that the sidecar's previous run or a preceding init container saved, so that the app's leases
+ * stay valid. If there is no valid saved token, it calls `logIn` and saves the new token.
  */
-export function resumeOr(logIn: LogIn): LogIn {
-  return async (pod, port) => {
-    const decline = (answer: Answer) =>
-      declinePushes(port, logsInItself(pod.settings) ? NO_PUSHES : answer, pod.log);
-    decline(CHECKING);
-    const trial = takeTrial(pod);
-    const resumed = pod.settings.keepRenewing ? await resume(pod) : undefined;
-    if (resumed !== undefined) {
-      const better = trial && (await tryNewToken(pod, port, logIn, resumed, trial));
-      if (better === undefined) decline(DONE);
-      return better ?? resumed;
-    }
-    const login = await logIn(pod, port);
-    const { credential, role, loggedInAt } = login;
-    if (credential.kind === 'token') saveToken(pod, credential.token, role, loggedInAt);
-    return login;
-  };
+export async function resumeOrLogIn(pod: OwnPod, server: Server, logIn: LogIn): Promise<Login> {
+  const decline = (answer: Answer) =>
+    declinePushes(server, logsInItself(pod.settings) ? PUSH_NOT_NEEDED : answer, pod.log);
+  decline(CHECKING_SAVED_TOKEN);
+  const tokenUsage = takeSavedTokenUsage(pod);
+  const resumed = pod.settings.keepRenewing ? await resume(pod) : undefined;
+  if (resumed !== undefined) {
+    // A saved usage means that the previous run exited after a denial, in order to try a new token.
+    const better = tokenUsage && (await tryNewToken(pod, server, logIn, resumed, tokenUsage));
+    if (better === undefined) decline(DONE);
+    return better ?? resumed;
+  }
+  const login = await logIn(pod, server);
+  const { credential, role, loggedInAt } = login;
+  if (credential.kind === 'token') saveToken(pod, credential.token, role, loggedInAt);
+  return login;
 }
 
-/** The login with the better of the two tokens. Undefined if no new one has come. */
+/** Waits for a new token, and returns the login with the better token. Returns undefined if none arrives in time. */
 async function tryNewToken(
   pod: OwnPod,
-  port: Server,
+  server: Server,
   logIn: LogIn,
-  old: Login,
-  { needs, isInUse }: Trial,
+  oldLogin: Login,
+  { needs, isInUse }: TokenUsage,
 ): Promise<Login | undefined> {
   const { clock, log } = pod;
-  const fresh = await logIn({ ...pod, until: clock.now() + TRIAL_MS }, port).catch((error) => {
+  const timeoutAt = clock.now() + NEW_TOKEN_TIMEOUT_MS;
+  const newLogin = await logIn({ ...pod, timeoutAt }, server).catch((error) => {
     if (!(error instanceof InitError)) throw error;
     log.warn({}, 'no push has brought a new token in time: keeping the old one');
   });
-  const [token, next] = [tokenOf(old), fresh ? tokenOf(fresh) : undefined];
-  if (!fresh || token === undefined || next === undefined) return undefined;
-  old[Symbol.dispose]();
-  if (!(await keepIfBetter(pod, fresh.vault, [token, next], needs))) {
-    const { credential, accessors, loggedInAt } = old;
-    return { ...fresh, credential, accessors, loggedInAt, isResumed: true };
+  if (!newLogin) return undefined;
+  const oldToken = tokenOf(oldLogin);
+  const newToken = tokenOf(newLogin);
+  if (oldToken === undefined || newToken === undefined) return undefined;
+
+  oldLogin[Symbol.dispose]();
+  if (!(await keepIfBetter(pod, newLogin.vault, oldToken, newToken, needs))) {
+    // Keep the old token, but use the new login's connection and its reply to the push.
+    const { credential, accessors, loggedInAt } = oldLogin;
+    return { ...newLogin, credential, accessors, loggedInAt, isResumed: true };
   }
-  new FormerTokens(pod).add(token, old.loggedInAt + token.leaseDurationSeconds * 1_000, isInUse);
-  saveToken(pod, next, fresh.role, fresh.loggedInAt);
-  log.info(fresh.accessors, 'logged in again, because the last token had lost its rights');
-  return fresh;
+  const oldTokenEndsAt = oldLogin.loggedInAt + oldToken.leaseDurationSeconds * 1_000;
+  new FormerTokens(pod).add(oldToken, oldTokenEndsAt, isInUse);
+  saveToken(pod, newToken, newLogin.role, newLogin.loggedInAt);
+  log.info(newLogin.accessors, 'logged in again, because the last token had lost its rights');
+  return newLogin;
 }
 
 export function saveToken(pod: OwnPod, token: ClientToken, role: string, renewedAt: number): void {
-  tokenFileOf(pod).write(() => ({
+  tokenStateFile(pod).write(() => ({
     ...token,
     token: token.token.reveal(),
     role,
@@ -97,28 +104,29 @@ export function saveToken(pod: OwnPod, token: ClientToken, role: string, renewed
   }));
 }
 
-/** The next run of the sidecar will log in again. */
+/** Deletes the saved token, so that the sidecar's next run logs in again. */
 export function forgetToken(pod: OwnPod): void {
-  tokenFileOf(pod).remove();
+  tokenStateFile(pod).remove();
 }
 
-function tokenFileOf(pod: OwnPod): StateFile {
+function tokenStateFile(pod: OwnPod): StateFile {
   return stateFile(pod, 'token.json');
 }
 
+/** Returns a login with the saved token, or undefined if there is no such token or Vault no longer accepts it. */
 async function resume(pod: OwnPod): Promise<Login | undefined> {
   const { clock, log, settings } = pod;
-  const saved = tokenFileOf(pod).read() as SavedToken | undefined;
+  const saved = tokenStateFile(pod).read() as SavedToken | undefined;
   if (saved === undefined || settings.pins === undefined) return undefined;
   const { role, renewedAt, isHandedOver, ...rest } = saved;
   const token = { ...rest, token: new Secret(saved.token) };
-  const connection = pinnedVault(pod, settings.pins);
+  const connection = connectToPinnedVault(pod, settings.pins);
   const login = loginWithToken(connection, token, role, fromUnixTime(clock, renewedAt));
-  const refused = await refusalOfToken(login.vault, token.token, { deadlineMs: VERIFY_MS }).catch(
-    vaultFailure,
-  );
+  const failure = await errorIfTokenInvalid(login.vault, token.token, {
+    deadlineMs: VERIFY_TIMEOUT_MS,
+  }).catch(vaultFailure);
   const source = isHandedOver ? 'the init container' : 'its last run';
-  if (refused !== undefined && !refused.retryable) {
+  if (failure !== undefined && !failure.retryable) {
     log.info(
       login.accessors,
       `Vault no longer accepts the token that the sidecar has from ${source}: getting a new one`,

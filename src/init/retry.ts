@@ -11,38 +11,38 @@ export interface RetryParts extends Timing {
   readonly log: Logger;
 }
 
-interface Bounds {
-  /** On the clock: no attempt starts or lasts beyond it. */
+interface RetryOptions {
+  /** No attempt starts or continues after this time on the monotonic clock. */
   readonly deadlineAt: number;
-  /** What Vault may repeat in its errors. */
+  /** These secrets are removed from log lines, because Vault may echo them in its errors. */
   readonly secrets: readonly Secret[];
-  /** Called when Vault may have carried out an attempt that failed. Returns whether to go on. */
-  readonly answerLost?: () => boolean;
+  /** This is called after a failed attempt that Vault may still have carried out. It returns whether to retry. */
+  readonly onResponseLost?: () => boolean;
 }
 
-const BETWEEN_ATTEMPTS: Backoff = { baseMs: 100, capMs: 2_000 };
-/** For one request: a Vault that fails in the middle must leave time for a retry. */
-const ATTEMPT_MS = 6_000;
-/** Well within the pod's grace period, 30 s by default. */
-const REVOKE_MS = 5_000;
+const BACKOFF: Backoff = { baseMs: 100, capMs: 2_000 };
+/** The timeout of one attempt, which leaves time for a retry if Vault hangs in the middle of a request. */
+const ATTEMPT_TIMEOUT_MS = 6_000;
+/** The time allowed for a revocation. It is well within the pod's termination grace period, which defaults to 30 s. */
+const REVOKE_TIMEOUT_MS = 5_000;
 
 /**
- * Retries until an attempt succeeds, fails with a final error, or the deadline is too close.
+ * Retries until an attempt succeeds or fails permanently, or until the next attempt would start after the deadline.
  * @throws the error of the last attempt
  */
 export async function retryUntilDeadline<T>(
   { clock, random, log }: RetryParts,
-  { deadlineAt, secrets, answerLost }: Bounds,
+  { deadlineAt, secrets, onResponseLost }: RetryOptions,
   attempt: (options: CallOptions) => Promise<T>,
 ): Promise<T> {
   for (let failures = 1; ; failures += 1) {
     const leftMs = Math.max(0, deadlineAt - clock.now());
     try {
-      return await attempt({ deadlineMs: Math.min(ATTEMPT_MS, leftMs) });
+      return await attempt({ deadlineMs: Math.min(ATTEMPT_TIMEOUT_MS, leftMs) });
     } catch (error) {
       if (!(error instanceof RetryableVaultError)) throw error;
-      if (error.maybeDone && answerLost?.() === false) throw error;
-      const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
+      if (error.maybeDone && onResponseLost?.() === false) throw error;
+      const delay = backoffDelay(BACKOFF, failures, random());
       if (clock.now() + delay >= deadlineAt) throw error;
       log.debug({ reason: sanitize(error.message, secrets) }, 'Vault is unavailable: retrying');
       await pause(clock, delay);
@@ -51,34 +51,37 @@ export async function retryUntilDeadline<T>(
 }
 
 /**
- * Revokes a token that is no longer used. Retries within the time limit while Vault is unavailable.
- * @param about for the log: finds the token in Vault's audit log
- * @returns false if that has failed; the log says why
+ * Revokes a token that is no longer used, and retries for up to `timeoutMs` while Vault is unavailable.
+ * @param logFields identify the token in the log
+ * @returns false if the revocation failed, in which case the reason is logged
  */
 export async function revoke(
   parts: RetryParts,
   vault: VaultClient,
   { token, accessor }: ClientToken,
-  about: LogFields = {},
-  withinMs = REVOKE_MS,
+  logFields: LogFields = {},
+  timeoutMs = REVOKE_TIMEOUT_MS,
 ): Promise<boolean> {
   const { clock, log } = parts;
   if (accessor === '') {
     log.info(
-      about,
+      logFields,
       'the token is a batch token, which cannot be revoked: it stays valid until its TTL ends',
     );
     return true;
   }
-  const bounds = { deadlineAt: clock.now() + withinMs, secrets: [token] };
+  const retryOptions = { deadlineAt: clock.now() + timeoutMs, secrets: [token] };
   try {
-    await retryUntilDeadline(parts, bounds, (options) => revokeSelf(vault, token, options));
-    log.info(about, 'revoked the token');
+    await retryUntilDeadline(parts, retryOptions, (options) => revokeSelf(vault, token, options));
+    log.info(logFields, 'revoked the token');
     return true;
   } catch (error) {
     if (!isVaultError(error)) throw error;
     const reason = error.message;
-    log.warn({ ...about, reason }, 'could not revoke the token: it stays valid until its TTL ends');
+    log.warn(
+      { ...logFields, reason },
+      'could not revoke the token: it stays valid until its TTL ends',
+    );
     return false;
   }
 }

@@ -8,16 +8,15 @@ import type { Logger } from '../base/logger.ts';
 import { LARGEST_PUSH_BYTES } from '../wire/push.ts';
 import { InitError } from '../wire/termination.ts';
 import { IdleConnectionLimit } from './idle-connection-limit.ts';
-import type { SelfSigned } from './self-signed-certificate.ts';
+import type { KeyAndCertificate } from './self-signed-certificate.ts';
 
-/** Limits for the TLS handshake, the request's headers and the whole request. */
-const SLOW = { handshakeTimeout: 5_000, headersTimeout: 5_000, requestTimeout: 10_000 };
-/** How often the server checks these limits. */
-const LOOK_FOR_SLOW_MS = 1_000;
-/** Above this, the connection that has waited longest without a complete request is closed. */
-const MOST_CONNECTIONS = 100;
-/** Keeps reading a body that is too large up to this limit, so that its sender can read the answer. */
-const MOST_DISCARDED_BYTES = 8 * LARGEST_PUSH_BYTES;
+/** Slow clients are disconnected after these timeouts for the TLS handshake, the headers and the whole request. */
+const TIMEOUTS = { handshakeTimeout: 5_000, headersTimeout: 5_000, requestTimeout: 10_000 };
+const TIMEOUT_CHECK_INTERVAL_MS = 1_000;
+/** Above this number of connections, each new one makes the server close another, preferably an idle one. */
+const MAX_CONNECTIONS = 100;
+/** An oversized body is still read and discarded up to this size, so that its sender can receive the error reply. */
+const MAX_DISCARDED_BYTES = 8 * LARGEST_PUSH_BYTES;
 
 export type RequestBody = Buffer | 'too-large';
 
@@ -38,13 +37,13 @@ export type Endpoint = (
 /** The init container's HTTPS server, for the controller's pushes and the kubelet's probes. */
 export interface Server extends Disposable {
   readonly address: Pick<AddressInfo, 'address' | 'port'>;
-  /** A path that ends in `*` also gets the requests for all that begin like it, such as `/livez/*`. */
+  /** Sets the endpoint for a path. A path such as `/livez/*` matches every request below `/livez/`. */
   serve(path: string, endpoint: Endpoint): void;
-  /** Resolves when the replies to all complete requests for that path are handed to the operating system. */
+  /** Resolves when the replies to all fully received requests for the path have been handed to the operating system. */
   drained(path: string): Promise<void>;
 }
 
-/** For a container that gets neither pushes nor probes. */
+/** A server that does nothing, for a container that gets neither pushes nor probes. */
 export const NO_SERVER: Server = {
   address: { address: '', port: 0 },
   serve() {},
@@ -56,42 +55,48 @@ export interface ServerOptions {
   /** Without a host, Node listens on `::` for both families, or on 0.0.0.0 where there is no IPv6. */
   readonly host: string | undefined;
   readonly port: number;
-  readonly identity: SelfSigned;
+  readonly identity: KeyAndCertificate;
   readonly log: Logger;
 }
 
-/** @throws InitError, if the port is in use, say */
+/**
+ * Starts the HTTPS server, and resolves once it listens.
+ * @throws InitError if it cannot listen, for example because the port is in use
+ */
 export async function startServer({ host, port, identity, log }: ServerOptions): Promise<Server> {
   const { key, certificate: cert } = identity;
   const server = createServer({
     key,
     cert,
-    ...SLOW,
-    connectionsCheckingInterval: LOOK_FOR_SLOW_MS,
+    ...TIMEOUTS,
+    connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
   });
-  const limit = new IdleConnectionLimit(MOST_CONNECTIONS);
+  const limit = new IdleConnectionLimit(MAX_CONNECTIONS);
   const endpoints = new Map<string, Endpoint>();
-  const underWay = new Set<{ readonly path: string; readonly sent: Promise<void> }>();
-  const answer = async (request: IncomingMessage, response: ServerResponse) => {
+  const inFlight = new Set<{ readonly path: string; readonly sent: Promise<void> }>();
+  const handleRequest = async (request: IncomingMessage, response: ServerResponse) => {
     const body = await readBody(request);
     if (body === undefined) return;
-    limit.requested(request.socket);
+    limit.onRequest(request.socket);
     const path = pathOf(request);
     const endpoint = endpoints.get(path) ?? endpoints.get(path.replace(/^(\/[^/]+\/).*/, '$1*'));
     const reply = endpoint?.(request, body) ?? textReply(404, 'Pushes go to /');
-    const entry = { path, sent: Promise.resolve(reply).then((it) => send(response, it)) };
-    underWay.add(entry);
-    await entry.sent.finally(() => underWay.delete(entry));
+    const entry = {
+      path,
+      sent: Promise.resolve(reply).then((resolved) => send(response, resolved)),
+    };
+    inFlight.add(entry);
+    await entry.sent.finally(() => inFlight.delete(entry));
   };
-  server.on('request', (request, response) => void answer(request, response));
-  server.on('connection', (socket) => limit.opened(socket));
+  server.on('request', (request, response) => void handleRequest(request, response));
+  server.on('connection', (socket) => limit.onConnection(socket));
   try {
     await once(server.listen({ host, port }), 'listening');
   } catch (cause) {
-    const where = hostPort(host ?? '', port);
-    throw new InitError('no-credential', `cannot listen on ${where}: ${messageOf(cause)}`);
+    const listenAddress = hostPort(host ?? '', port);
+    throw new InitError('no-credential', `cannot listen on ${listenAddress}: ${messageOf(cause)}`);
   }
-  // Too little memory or too few file descriptors, say. The peer will retry.
+  // Accepting a connection can fail for lack of memory or file descriptors. The client will retry.
   server.on('error', ({ message }) =>
     log.warn({ reason: message }, 'could not accept a connection'),
   );
@@ -99,7 +104,9 @@ export async function startServer({ host, port, identity, log }: ServerOptions):
     address: server.address() as AddressInfo,
     serve: (path, endpoint) => void endpoints.set(path, endpoint),
     async drained(path) {
-      await Promise.all([...underWay].filter((one) => one.path === path).map(({ sent }) => sent));
+      await Promise.all(
+        [...inFlight].filter((entry) => entry.path === path).map(({ sent }) => sent),
+      );
     },
     [Symbol.dispose]() {
       server.close();
@@ -136,7 +143,7 @@ function send(response: ServerResponse, { status, type, body, allow }: HttpReply
   return promise;
 }
 
-/** The complete body of a request; undefined if the connection ended early. */
+/** Reads the whole body of a request. Resolves with undefined if the connection ended early. */
 async function readBody(request: IncomingMessage): Promise<RequestBody | undefined> {
   const chunks: Buffer[] = [];
   let size = 0;
@@ -146,7 +153,7 @@ async function readBody(request: IncomingMessage): Promise<RequestBody | undefin
       if (size <= LARGEST_PUSH_BYTES) chunks.push(chunk);
       else chunks.length = 0;
       // Leaving the loop closes the connection.
-      if (size > MOST_DISCARDED_BYTES) return undefined;
+      if (size > MAX_DISCARDED_BYTES) return undefined;
     }
   } catch {
     return undefined;

@@ -12,23 +12,30 @@ import { type Login, loginWithToken } from './login.ts';
 import type { AccountLogin } from './login-settings.ts';
 import type { Pins } from './pins.ts';
 import type { OwnPod } from './pod.ts';
-import { pinnedVault } from './vault-connection.ts';
+import { connectToPinnedVault } from './vault-connection.ts';
 
-/** At its start, a pod should not wait long after Vault is back. A running app still has its files. */
-const AT_START = { baseMs: 200, capMs: 5_000 };
-const WHILE_RUNNING = { baseMs: 500, capMs: 30_000 };
-/** Each attempt may take this much longer than the last: Vault refuses only after its TokenReview has timed out. */
-const ATTEMPT_STEP_MS = 10_000;
-const LONGEST_ATTEMPT_MS = 60_000;
-const SHORTEST_ATTEMPT_MS = 2_000;
-/** One failed TokenReview must not fail a Job. */
-const VAGUE_REFUSALS = 5;
+/** A starting pod should log in soon after Vault is back. A running app still has its files, so it can wait longer. */
+const STARTUP_BACKOFF = { baseMs: 200, capMs: 5_000 };
+const SIDECAR_BACKOFF = { baseMs: 500, capMs: 30_000 };
+/**
+ * Each attempt gets this much more time than the previous one. If the API server hangs, Vault reports that only after
+ * its own TokenReview request has timed out.
+ */
+const ATTEMPT_TIMEOUT_STEP_MS = 10_000;
+const MAX_ATTEMPT_TIMEOUT_MS = 60_000;
+const MIN_ATTEMPT_TIMEOUT_MS = 2_000;
+/**
+ * Vault answers a failed TokenReview with a bare "permission denied". The pod gives up only after this many such
+ * refusals, so that a brief API server failure does not fail a Job.
+ */
+const MAX_UNEXPLAINED_REFUSALS = 5;
 
 /**
- * Logs in once with the token of the service account. Reads its file each time, since the kubelet replaces it.
- * @throws RetryableVaultError, or InitError for a refusal
+ * Makes one login request with the service account token. The token's file is read each time, because the kubelet
+ * rotates it.
+ * @throws RetryableVaultError, or InitError if the login is refused
  */
-export async function logInWithAccount(
+export async function requestToken(
   { readFile, log }: Pick<OwnPod, 'readFile' | 'log'>,
   vault: VaultClient,
   { mount, role, jwtFile }: AccountLogin,
@@ -52,20 +59,21 @@ export async function logInWithAccount(
 }
 
 /**
- * The login of a pod with VAULT_ROLE, which needs no controller. Retries until TIMEOUT while Vault is away.
+ * Logs in a pod with VAULT_ROLE, which needs no controller. While Vault is unavailable, it retries until TIMEOUT.
  * @throws InitError
  */
-export async function logInByAccount(
+export async function logInByServiceAccount(
   pod: OwnPod,
   account: AccountLogin,
   pins: Pins,
 ): Promise<Login> {
-  const { clock, log, settings, until } = pod;
-  const [mount, role] = [account.mount, sanitize(account.role)];
+  const { clock, log, settings, timeoutAt } = pod;
+  const { mount } = account;
+  const role = sanitize(account.role);
   log.info({ mount, role }, 'logging in with the service account');
-  const connection = pinnedVault(pod, pins);
+  const connection = connectToPinnedVault(pod, pins);
   try {
-    const token = await keepTrying(pod, connection.vault, account, { until });
+    const token = await requestTokenWithRetries(pod, connection.vault, account, { timeoutAt });
     return loginWithToken(connection, token, role, clock.now());
   } catch (error) {
     connection.vault.close();
@@ -76,7 +84,8 @@ export async function logInByAccount(
 }
 
 /**
- * The next token of a sidecar. Retries after a refusal, too: an exit would only take the running app out of service.
+ * Gets a new token for a running sidecar. It retries even after a refusal, because exiting would only make the running
+ * app unready.
  * @throws the signal's reason
  */
 export function logInAgain(
@@ -85,34 +94,40 @@ export function logInAgain(
   account: AccountLogin,
   signal: AbortSignal,
 ): Promise<ClientToken> {
-  return keepTrying(pod, vault, account, { until: Infinity, signal });
+  return requestTokenWithRetries(pod, vault, account, { timeoutAt: Infinity, signal });
 }
 
-/** Logs each new reason for a failure. With a time limit, a refusal ends it, unless it may pass. */
-async function keepTrying(
+/**
+ * Retries the login until `timeoutAt`, and logs each new reason for a failure. A starting pod gives up when Vault
+ * refuses the login, unless the refusal may be temporary. A running sidecar passes Infinity, and never gives up.
+ */
+async function requestTokenWithRetries(
   pod: OwnPod,
   vault: VaultClient,
   account: AccountLogin,
-  { until, ...options }: { readonly until: number } & Pick<CallOptions, 'signal'>,
+  { timeoutAt, ...options }: { readonly timeoutAt: number } & Pick<CallOptions, 'signal'>,
 ): Promise<ClientToken> {
   const { clock, random, log } = pod;
-  const isRunning = until === Infinity;
-  let [reported, refusals] = ['', 0];
+  const isRunning = timeoutAt === Infinity;
+  let lastReason = '';
+  let unexplainedRefusals = 0;
   for (let attempt = 1; ; attempt += 1) {
-    const leftMs = Math.max(SHORTEST_ATTEMPT_MS, until - clock.now());
-    const deadlineMs = Math.min(attempt * ATTEMPT_STEP_MS, LONGEST_ATTEMPT_MS, leftMs);
+    const leftMs = Math.max(MIN_ATTEMPT_TIMEOUT_MS, timeoutAt - clock.now());
+    const deadlineMs = Math.min(attempt * ATTEMPT_TIMEOUT_STEP_MS, MAX_ATTEMPT_TIMEOUT_MS, leftMs);
     try {
-      return await logInWithAccount(pod, vault, account, { ...options, deadlineMs });
+      return await requestToken(pod, vault, account, { ...options, deadlineMs });
     } catch (error) {
       if (!(error instanceof InitError || error instanceof RetryableVaultError)) throw error;
       const isVague = error.cause instanceof RefusedLoginError && error.cause.isVague;
-      const goesOn =
-        isRunning || !(error instanceof InitError) || (isVague && ++refusals < VAGUE_REFUSALS);
-      const delay = backoffDelay(isRunning ? WHILE_RUNNING : AT_START, attempt, random());
-      if (!goesOn || clock.now() + delay >= until) throw error;
+      const shouldRetry =
+        isRunning ||
+        !(error instanceof InitError) ||
+        (isVague && ++unexplainedRefusals < MAX_UNEXPLAINED_REFUSALS);
+      const delay = backoffDelay(isRunning ? SIDECAR_BACKOFF : STARTUP_BACKOFF, attempt, random());
+      if (!shouldRetry || clock.now() + delay >= timeoutAt) throw error;
       const reason = error.message;
-      if (reason !== reported) log.warn({ reason }, 'could not log in: retrying');
-      reported = reason;
+      if (reason !== lastReason) log.warn({ reason }, 'could not log in: retrying');
+      lastReason = reason;
       await pause(clock, delay, options.signal);
     }
   }

@@ -23,11 +23,11 @@ export interface Settings extends LoginSettings {
   readonly mode: Mode;
   readonly credentialsPath: string;
   readonly credentialsMode: number;
-  /** A second file, for the bare token. */
+  /** The path of an additional file that holds only the token, without JSON around it. */
   readonly tokenFile: string | undefined;
-  /** Whether to write the credential's own file: anyone who can read it has the whole policy of the role. */
+  /** Whether to write the credential's JSON file. Anyone who can read that file has all permissions of the role. */
   readonly writeToken: boolean;
-  /** Whether `ca.crt` is ours. A pod that asks by annotations gets only the files that it names. */
+  /** Whether to write `ca.crt`. A pod that requests secrets by annotations gets only the files that it names. */
   readonly writeCa: boolean;
   /** Whether to keep running as a native sidecar and renew the token. */
   readonly keepRenewing: boolean;
@@ -37,19 +37,19 @@ export interface Settings extends LoginSettings {
   readonly reportVersions: boolean;
   /** How often the sidecar reads secrets again, and checks that its token and leases are not revoked. */
   readonly refreshMs: number;
-  /** A folder that the app does not mount, from which a sidecar goes on with the token and leases of an earlier run. */
+  /** A directory that the app does not mount. A sidecar saves its token and leases there, to resume after a restart. */
   readonly statePath: string | undefined;
   readonly timeoutMs: number;
   readonly logLevel: LogLevel;
-  /** All addresses where undefined. */
+  /** If this is undefined, the server listens on all addresses. */
   readonly listenAddress: string | undefined;
   readonly listenPort: number;
-  /** For a Vault that requires a client certificate. */
+  /** The client certificate to present, if Vault requires one. */
   readonly clientCertificate: ClientCertificateFiles | undefined;
 }
 
-interface ReadSettings {
-  /** Usable only if there are no problems. */
+interface SettingsResult {
+  /** The settings are only valid if `problems` is empty. */
   readonly settings: Settings;
   readonly problems: readonly Problem[];
   readonly warnings: readonly string[];
@@ -60,26 +60,29 @@ const DEFAULT_CREDENTIALS_MODE = 0o444;
 const DEFAULT_TIMEOUT_MS = 5 * 60_000;
 const DEFAULT_REFRESH_MS = 5 * 60_000;
 const NO_TOKEN = 'no token is retrieved (RETRIEVE_TOKEN is false)';
-const UNPINNED =
+const UNPINNED_WARNING =
   'VAULT_ADDR is not set: anyone who can reach this port can choose the Vault that gets the role_id and gives the app its secrets';
 
-/** Stricter than the original's switches: a typo would otherwise show only when the token has expired. */
-const boolean = parser(parseBoolean, 'is neither true nor false: use one of the two');
+/**
+ * Accepts only recognized boolean values, unlike `isNotFalse`. Otherwise a typo in KEEP_RENEWING, for example, would go
+ * unnoticed until the token expired.
+ */
+const strictBoolean = parser(parseBoolean, 'is neither true nor false: use one of the two');
 
 /** Reads the settings from the environment, and reports all problems at once. */
 export function readSettings(
   environment: Environment,
   readFile: ReadFile,
-  folders: Folders,
-): ReadSettings {
+  directories: DirectoryChecks,
+): SettingsResult {
   const reader = new EnvironmentReader(environment);
   const login = readLogin(reader, readFile);
   const mode = readMode(reader);
   if (login.account !== undefined && mode !== 'token') {
-    reader.complain('RETRIEVE_TOKEN', 'is false, but an app can log in only with VAULT_ROLE_ID');
+    reader.addProblem('RETRIEVE_TOKEN', 'is false, but an app can log in only with VAULT_ROLE_ID');
   }
   const credentialsPath = reader.text('CREDENTIALS_PATH') ?? DEFAULT_CREDENTIALS_PATH;
-  const tokenFile = readTokenFile(reader, mode, credentialsPath, folders);
+  const tokenFile = readTokenFile(reader, mode, credentialsPath, directories);
   const hasSecrets = asksForSecrets(environment);
   const settings: Settings = {
     ...login,
@@ -90,30 +93,33 @@ export function readSettings(
     writeToken: readWriteToken(reader, hasSecrets || tokenFile !== undefined) ?? !hasSecrets,
     writeCa: reader.text('ANNOTATIONS_PATH') === undefined,
     keepRenewing: readKeepRenewing(reader, mode),
-    revokeOnExit: reader.parsed('REVOKE_ON_EXIT', boolean) ?? true,
-    reportVersions: reader.parsed('REPORT_VERSIONS', boolean) ?? false,
-    refreshMs: readRefresh(environment),
+    revokeOnExit: reader.parsed('REVOKE_ON_EXIT', strictBoolean) ?? true,
+    reportVersions: reader.parsed('REPORT_VERSIONS', strictBoolean) ?? false,
+    refreshMs: readRefreshMs(environment),
     statePath: reader.text('STATE_PATH'),
     timeoutMs: reader.parsed('TIMEOUT', parseTimeout) ?? DEFAULT_TIMEOUT_MS,
-    logLevel: reader.parsed('LOG_LEVEL', logLevel) ?? 'debug',
-    listenAddress: reader.parsed('LISTEN_ADDRESS', ipAddress),
-    listenPort: reader.parsed('LISTEN_PORT', port) ?? DEFAULT_INIT_PORT,
+    logLevel: reader.parsed('LOG_LEVEL', parseLogLevel) ?? 'debug',
+    listenAddress: reader.parsed('LISTEN_ADDRESS', parseIpAddress),
+    listenPort: reader.parsed('LISTEN_PORT', parsePort) ?? DEFAULT_INIT_PORT,
     clientCertificate: readClientCertificate(reader, readFile),
   };
-  checkStatePath(reader, settings, folders);
-  reader.warnOfUnknown(['VAULT_SECRETS', 'TEMPLATES_PATH', 'VAULT_PROXY_ADDR']);
+  checkStatePath(reader, settings, directories);
+  reader.warnAboutUnknown(['VAULT_SECRETS', 'TEMPLATES_PATH', 'VAULT_PROXY_ADDR']);
   const { problems, warnings } = reader;
-  if (problems.length === 0) warnings.push(...warningsOf(settings));
+  if (problems.length === 0) warnings.push(...securityWarnings(settings));
   return { settings, problems, warnings };
 }
 
-/** Whether the pod wants secrets as files, which `src/secrets` reads. */
+/** Returns whether the pod asks for secrets, and not just for a credential. */
 export function asksForSecrets(environment: Environment): boolean {
   const variables = ['VAULT_SECRETS', 'TEMPLATES_PATH', 'ANNOTATIONS_PATH'];
   return variables.some((variable) => environment[variable]?.trim());
 }
 
-/** Whether a sidecar keeps the token and the files fresh: this container, or one that follows it, as in a Job. */
+/**
+ * Returns whether a sidecar keeps the token and the files fresh. That can be this container or, as in a Job, a later
+ * one.
+ */
 export function hasSidecar(settings: Pick<Settings, 'keepRenewing' | 'statePath'>): boolean {
   return settings.keepRenewing || settings.statePath !== undefined;
 }
@@ -123,29 +129,29 @@ function readMode(reader: EnvironmentReader): Mode {
   const unwrapSecret = isNotFalse(reader, 'UNWRAP_SECRET');
   if (unwrapSecret) return retrieveToken ? 'token' : 'secret-id';
   if (retrieveToken) {
-    reader.complain('UNWRAP_SECRET', 'is false, so RETRIEVE_TOKEN must be false too');
+    reader.addProblem('UNWRAP_SECRET', 'is false, so RETRIEVE_TOKEN must be false too');
   }
   return 'wrapped-secret-id';
 }
 
-/** As in the original: any other text counts as true, also `no` and `0`. */
+/** Treats any value but `false` as true, even `no` and `0`, as the original Go version of kubernetes-vault does. */
 function isNotFalse(reader: EnvironmentReader, variable: string): boolean {
   const text = reader.text(variable)?.toLowerCase() ?? 'true';
   if (text !== 'true' && text !== 'false') {
-    const write = parseBoolean(text) === false ? 'write false to switch it off' : 'write true';
-    reader.warn(variable, `is neither true nor false, and counts as true: ${write}`);
+    const advice = parseBoolean(text) === false ? 'write false to switch it off' : 'write true';
+    reader.warn(variable, `is neither true nor false, and counts as true: ${advice}`);
   }
   return text !== 'false';
 }
 
-/** What the disk says about the folders that the variables name. */
-type Folders = Pick<Files, 'isDirectory' | 'isSameDirectory'>;
+/** The file system checks that are needed to validate the paths in the variables. */
+type DirectoryChecks = Pick<Files, 'isDirectory' | 'isSameDirectory'>;
 
 function readTokenFile(
   reader: EnvironmentReader,
   mode: Mode,
   credentialsPath: string,
-  { isDirectory, isSameDirectory }: Folders,
+  { isDirectory, isSameDirectory }: DirectoryChecks,
 ): string | undefined {
   const path = reader.text('TOKEN_FILE');
   if (path === undefined) return undefined;
@@ -153,17 +159,20 @@ function readTokenFile(
   const example = join(isFolder ? path : dirname(path), 'token');
   const name = isSameDirectory(dirname(path), credentialsPath) ? basename(path) : undefined;
   if (mode !== 'token') {
-    reader.complain('TOKEN_FILE', `is set, but ${NO_TOKEN}`);
+    reader.addProblem('TOKEN_FILE', `is set, but ${NO_TOKEN}`);
   } else if (isFolder) {
-    reader.complain('TOKEN_FILE', `names a directory: set it to a file's path, such as ${example}`);
+    reader.addProblem(
+      'TOKEN_FILE',
+      `names a directory: set it to a file's path, such as ${example}`,
+    );
   } else if (name === 'ca.crt') {
-    reader.complain('TOKEN_FILE', `names the file of the CA certificates: write ${example}`);
+    reader.addProblem('TOKEN_FILE', `names the file of the CA certificates: write ${example}`);
   } else if (name === 'vault-token') {
     reader.warn(
       'TOKEN_FILE',
       `names vault-token, which holds JSON: no file with the bare token is written; write ${example}`,
     );
-    // Such pods have always got the JSON, so they must still start.
+    // Earlier versions wrote the JSON file for this setting, so it is only a warning and these pods still start.
     return undefined;
   }
   return path;
@@ -171,61 +180,66 @@ function readTokenFile(
 
 function readFileMode(reader: EnvironmentReader): number {
   if (reader.text('CREDENTIALS_MODE') === '420') {
-    // The only decimal form of a usual mode that is also valid as octal.
-    const write = 'write 0644 if you mean the mode that Kubernetes shows as 420';
+    // Kubernetes shows 0644 as 420. That is the only common mode whose decimal form is also an allowed octal mode.
+    const advice = 'write 0644 if you mean the mode that Kubernetes shows as 420';
     reader.warn(
       'CREDENTIALS_MODE',
-      `is read as octal, so other users cannot read the files: ${write}`,
+      `is read as octal, so other users cannot read the files: ${advice}`,
     );
   }
-  return reader.parsed('CREDENTIALS_MODE', fileMode) ?? DEFAULT_CREDENTIALS_MODE;
+  return reader.parsed('CREDENTIALS_MODE', parseFileMode) ?? DEFAULT_CREDENTIALS_MODE;
 }
 
-function readWriteToken(reader: EnvironmentReader, writesOthers: boolean): boolean | undefined {
-  const write = reader.parsed('WRITE_TOKEN', boolean);
-  if (write === false && !writesOthers) {
-    reader.complain('WRITE_TOKEN', 'is false, so nothing is left to write');
+function readWriteToken(reader: EnvironmentReader, writesOtherFiles: boolean): boolean | undefined {
+  const writeToken = reader.parsed('WRITE_TOKEN', strictBoolean);
+  if (writeToken === false && !writesOtherFiles) {
+    reader.addProblem('WRITE_TOKEN', 'is false, so nothing is left to write');
   }
-  return write;
+  return writeToken;
 }
 
 function readKeepRenewing(reader: EnvironmentReader, mode: Mode): boolean {
-  const keep = reader.parsed('KEEP_RENEWING', boolean) ?? false;
-  if (keep && mode !== 'token') {
-    reader.complain('KEEP_RENEWING', `is true, but ${NO_TOKEN}`);
+  const keepRenewing = reader.parsed('KEEP_RENEWING', strictBoolean) ?? false;
+  if (keepRenewing && mode !== 'token') {
+    reader.addProblem('KEEP_RENEWING', `is true, but ${NO_TOKEN}`);
   }
-  return keep;
+  return keepRenewing;
 }
 
-/** A wrong value counts as none here. `src/secrets` refuses it, for the pods that ask for secrets. */
-function readRefresh(environment: Environment): number {
+/** Ignores an invalid value, by using a separate reader. `src/secrets` reports it if the pod asks for secrets. */
+function readRefreshMs(environment: Environment): number {
   const ms = new EnvironmentReader(environment).parsed('SECRETS_REFRESH', parseTimeout);
   return Math.max(1_000, ms ?? DEFAULT_REFRESH_MS);
 }
 
-function checkStatePath(reader: EnvironmentReader, settings: Settings, folders: Folders): void {
+function checkStatePath(
+  reader: EnvironmentReader,
+  settings: Settings,
+  directories: DirectoryChecks,
+): void {
   const { statePath, mode, pins, credentialsPath } = settings;
   if (statePath === undefined) return;
-  const complain = (problem: string) => reader.complain('STATE_PATH', problem);
-  if (mode !== 'token') complain(`is set, but ${NO_TOKEN}`);
-  if (pins === undefined)
-    complain('needs VAULT_ADDR, since a restarted sidecar gets no push that names Vault');
+  const addProblem = (problem: string) => reader.addProblem('STATE_PATH', problem);
+  if (mode !== 'token') addProblem(`is set, but ${NO_TOKEN}`);
+  if (pins === undefined) {
+    addProblem('needs VAULT_ADDR, since a restarted sidecar gets no push that names Vault');
+  }
   const isShared = `${join(statePath)}/`.startsWith(join(credentialsPath, '/'));
-  if (isShared || folders.isSameDirectory(statePath, credentialsPath)) {
-    complain(
+  if (isShared || directories.isSameDirectory(statePath, credentialsPath)) {
+    addProblem(
       'is in CREDENTIALS_PATH, where the app could read the token: mount a volume of its own',
     );
   }
 }
 
-function warningsOf({ pins }: Settings): string[] {
-  if (pins === undefined) return [UNPINNED];
+function securityWarnings({ pins }: Settings): string[] {
+  if (pins === undefined) return [UNPINNED_WARNING];
   if (!/^http:/i.test(pins.address)) return [];
   return ['VAULT_ADDR is http: anyone between this pod and Vault can read the credential'];
 }
 
-/** Octal, as chmod takes it. Kubernetes shows modes as decimal numbers: 0440 as 288. */
-function fileMode(text: string): number {
+/** Parses an octal mode, as chmod does. It falls back to decimal, because Kubernetes shows 0440 as 288. */
+function parseFileMode(text: string): number {
   const octal = /^(?:0o?)?([0-7]{3})$/.exec(text)?.[1] ?? '';
   const decimal = /^[1-9]\d\d$/.test(text) ? Number(text) : Number.NaN;
   const mode = [Number.parseInt(octal, 8), decimal].find(isAllowedMode);
@@ -233,19 +247,19 @@ function fileMode(text: string): number {
   throw new Error('is not an octal mode within 0664 that its owner may read, such as 0440');
 }
 
-function logLevel(text: string): LogLevel {
+function parseLogLevel(text: string): LogLevel {
   const level = LOG_LEVELS.find((known) => known === text.toLowerCase());
   if (level !== undefined) return level;
   throw new Error(`is not one of ${LOG_LEVELS.join(', ')}`);
 }
 
-function ipAddress(text: string): string {
+function parseIpAddress(text: string): string {
   const address = text.replace(/^\[(.*)\]$/, '$1');
   if (isIP(address) !== 0 && !address.includes('%')) return address;
   throw new Error('is not an IP address');
 }
 
-function port(text: string): number {
+function parsePort(text: string): number {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (number >= 1 && number <= 65_535) return number;
   throw new Error('is not a port from 1 to 65535');

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { pause } from '../base/clock.ts';
 import type { ClientToken } from '../vault/token.ts';
 import { rewriteOrWarn, writeCredential } from './credential-files.ts';
-import { Denials, type TryLogin, trialLogins } from './denials.ts';
+import { DenialHandler, rateLimitedLogins, type TryNewLogin } from './denials.ts';
 import { FormerTokens } from './former-tokens.ts';
 import { type Login, loginWithToken } from './login.ts';
 import type { AccountLogin } from './login-settings.ts';
@@ -14,105 +14,132 @@ import { forgetToken, saveToken } from './resume.ts';
 import { revoke } from './retry.ts';
 import { logInAgain } from './service-account.ts';
 
-/** What becomes of a token: it expires soon, is revoked now, or stays good for the next run of the sidecar. */
-type TokenFate = 'spent' | 'revoked' | 'kept';
+/**
+ * What happens to a token when the sidecar stops renewing it. A `spent` token is no longer usable or expires soon, a
+ * `revoked` token is about to be revoked, and a `kept` token stays valid for the sidecar's next run.
+ */
+type TokenOutcome = 'spent' | 'revoked' | 'kept';
 
-/** The init container after it has written its files, if it stays as a native sidecar. */
+/** The init container after it has written its files, if it keeps running as a native sidecar. */
 export interface Sidecar extends SidecarHealth {
   /**
-   * Resolves when only a new push can help: the token is `spent`, because it is revoked or close to its max TTL,
-   * or Vault has `denied` what a new token may be allowed.
-   * Rejects with an InitError if the files cannot be written after a new login.
+   * Resolves when the sidecar needs a new token from the controller. `spent` means that the token is revoked or close
+   * to its max TTL, and `denied` means that Vault has denied a secret that a new token may be able to read. It rejects
+   * with an InitError if the files cannot be written after a new login.
    */
   readonly needsPush: Promise<'spent' | 'denied'>;
-  /** Stops renewing, and leaves word for the next run. */
-  stop(fate: TokenFate): void;
-  /** Revokes the token, and those before it. Resolves with false if the latest one stays valid. */
+  /** Stops renewing, and saves the state for the sidecar's next run. */
+  stop(outcome: TokenOutcome): void;
+  /** Revokes the current token and those that it replaced. Resolves with false if the current token stays valid. */
   revoke(): Promise<boolean>;
 }
 
-/** What lasts from one token to the next. */
+/** The dependencies that all successive tokens of the sidecar share. */
 interface SidecarParts extends OwnPod {
-  readonly former: FormerTokens;
-  /** Undefined for a pod that gets its tokens by push. */
-  readonly tryLogin: TryLogin | undefined;
+  readonly formerTokens: FormerTokens;
+  /** This is undefined for a pod that gets its tokens by push. */
+  readonly tryNewLogin: TryNewLogin | undefined;
 }
 
-/** The pause between logins doubles up to this, while each new token is lost at once. */
-const LONGEST_PAUSE_MS = 5 * 60_000;
+/** While each new token is spent right away, the delay between logins doubles up to this limit. */
+const MAX_LOGIN_DELAY_MS = 5 * 60_000;
 
 /**
- * Renews the token and the secrets in the background, and replaces the app's files when they change. A pod that logs in
- * by itself also gets its next tokens here, since the kubelet delays each restart longer than the last.
+ * Renews the token and the secrets in the background, and replaces the app's files when they change. A pod with
+ * VAULT_ROLE also logs in again here instead of exiting, because the kubelet's restart backoff grows with each exit.
  */
 export function startSidecar(
   pod: OwnPod,
-  first: Login,
+  firstLogin: Login,
   firstToken: ClientToken,
   secrets: WrittenSecrets | undefined,
 ): Sidecar {
-  const { clock, files, settings, log, until } = pod;
-  const { vault, role } = first;
-  const running = new AbortController();
-  const { signal } = running;
+  const { clock, files, settings, log, timeoutAt } = pod;
+  const { vault, role } = firstLogin;
+  const controller = new AbortController();
+  const { signal } = controller;
   const account = settings.account?.gets === 'token' ? settings.account : undefined;
-  const former = new FormerTokens(pod);
-  const parts = { ...pod, former, tryLogin: account && trialLogins(pod, vault, account) };
-  let [login, token] = [first, firstToken];
-  let current = keepToken(parts, login, token, secrets);
+  const formerTokens = new FormerTokens(pod);
+  const parts = {
+    ...pod,
+    formerTokens,
+    tryNewLogin: account && rateLimitedLogins(pod, vault, account),
+  };
+  let login = firstLogin;
+  let token = firstToken;
+  let current = keepTokenFresh(parts, login, token, secrets);
 
-  const logInForever = async (own: AccountLogin): Promise<never> => {
-    for (const replaceSpent = pacedLogins(pod, own, signal); ; ) {
+  const logInForever = async (serviceAccount: AccountLogin): Promise<never> => {
+    const replaceSpent = loginsWithBackoff(pod, serviceAccount, signal);
+    for (;;) {
       const cause = await Promise.race([current.spent, current.denials.betterToken]);
-      // The old token serves until there is a new one. Its leases end with it, so the new rotation replaces them.
+      // The old token stays in use until there is a new one. Its leases expire with it, so the secrets are written
+      // again with the new token.
       token = cause === 'spent' ? await replaceSpent(login, token) : cause;
-      login = loginWithToken(first, token, role, clock.now());
+      login = loginWithToken(firstLogin, token, role, clock.now());
       current.stop('spent');
       saveToken(pod, token, role, login.loggedInAt);
-      const written = await pod.secrets?.write({ vault, login: token, role }, until);
+      const written = await pod.secrets?.write({ vault, login: token, role }, timeoutAt);
       signal.throwIfAborted();
       writeCredential(files, settings, login.credential, login);
-      current = keepToken(parts, login, token, written);
-      const why = cause === 'spent' ? 'was spent' : 'had lost its rights';
-      log.info(login.accessors, `logged in again, because the last token ${why}`);
+      current = keepTokenFresh(parts, login, token, written);
+      const reason = cause === 'spent' ? 'was spent' : 'had lost its rights';
+      log.info(login.accessors, `logged in again, because the last token ${reason}`);
     }
   };
-  const limit = account ? undefined : tokenRestriction(token);
-  if (limit !== undefined) log.warn({}, `the sidecar will keep restarting, because ${limit}`);
+
+  const restriction = account ? undefined : tokenRestriction(token);
+  if (restriction !== undefined) {
+    log.warn({}, `the sidecar will keep restarting, because ${restriction}`);
+  }
   const { spent, denials } = current;
   return {
     needsPush: account ? logInForever(account) : Promise.race([spent, denials.needsPush]),
     problems: () => current.problems(),
     expiry: () => current.expiry(),
-    stop(fate) {
-      running.abort();
-      current.stop(fate);
+    stop(outcome) {
+      controller.abort();
+      current.stop(outcome);
     },
-    revoke: async () =>
-      (await Promise.all([revoke(pod, vault, token), former.revoke(vault, 'all')]))[0],
+    async revoke() {
+      const [isRevoked] = await Promise.all([
+        revoke(pod, vault, token),
+        formerTokens.revoke(vault, 'all'),
+      ]);
+      return isRevoked;
+    },
   };
 }
 
-/** Returns a function that gets the successor of a spent token. */
-function pacedLogins(pod: OwnPod, account: AccountLogin, signal: AbortSignal) {
+/**
+ * Returns a function that replaces a spent token by logging in again. It backs off while tokens keep being spent early,
+ * so that a misconfigured role does not flood Vault with logins.
+ */
+function loginsWithBackoff(pod: OwnPod, account: AccountLogin, signal: AbortSignal) {
   const { clock } = pod;
-  let pauseMs = 1_000;
+  let delayMs = 1_000;
   return async ({ vault, loggedInAt }: Login, spent: ClientToken): Promise<ClientToken> => {
     const halfTtlMs = Math.max(1_000, spent.leaseDurationSeconds * 500);
     const ageMs = clock.now() - loggedInAt;
-    if (ageMs >= Math.min(halfTtlMs, 2 * LONGEST_PAUSE_MS)) pauseMs = 1_000;
-    await pause(clock, Math.min(pauseMs, halfTtlMs) - ageMs, signal);
-    pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+    // A token that lasted for a normal time resets the backoff.
+    if (ageMs >= Math.min(halfTtlMs, 2 * MAX_LOGIN_DELAY_MS)) delayMs = 1_000;
+    await pause(clock, Math.min(delayMs, halfTtlMs) - ageMs, signal);
+    delayMs = Math.min(2 * delayMs, MAX_LOGIN_DELAY_MS);
     return await logInAgain(pod, vault, account, signal);
   };
 }
 
-/** Keeps one token fresh, and the secrets that it reads. */
-function keepToken(pod: SidecarParts, login: Login, token: ClientToken, secrets?: WrittenSecrets) {
-  const { clock, files, settings, log, former } = pod;
+/** Renews one token and the secrets that were read with it, until `stop` is called. */
+function keepTokenFresh(
+  pod: SidecarParts,
+  login: Login,
+  token: ClientToken,
+  secrets?: WrittenSecrets,
+) {
+  const { clock, files, settings, log, formerTokens } = pod;
   const { vault, role, loggedInAt } = login;
-  const running = new AbortController();
-  const { signal } = running;
+  const controller = new AbortController();
+  const { signal } = controller;
   const onRenewal = (renewed: ClientToken, hasChanged: boolean) => {
     saveToken(pod, renewed, role, clock.now());
     if (!hasChanged) return;
@@ -125,11 +152,19 @@ function keepToken(pod: SidecarParts, login: Login, token: ClientToken, secrets?
     ...(settings.tokenFile === undefined ? [] : [basename(settings.tokenFile)]),
   ];
   const isInUse = () => tokenFiles.length > 0 || rotation?.dependsOnToken() === true;
-  const trial = () => ({ needs: rotation?.requiredCapabilities() ?? [], isInUse: isInUse() });
+  const tokenUsage = () => ({ needs: rotation?.requiredCapabilities() ?? [], isInUse: isInUse() });
+
   const renewal = new Renewal({ ...pod, vault, token, loggedInAt, onRenewal, signal });
-  const denials: Denials = new Denials({ ...pod, vault, token, renewal, trial, signal });
+  const denials: DenialHandler = new DenialHandler({
+    ...pod,
+    vault,
+    token,
+    renewal,
+    tokenUsage,
+    signal,
+  });
   const rotation: SecretRotation | undefined = secrets?.keepFresh(denials, signal);
-  void former.revoke(vault, 'unused');
+  void formerTokens.revoke(vault, 'unused');
   return {
     spent: renewal.spent.then(() => 'spent' as const),
     denials,
@@ -138,11 +173,11 @@ function keepToken(pod: SidecarParts, login: Login, token: ClientToken, secrets?
       ...(rotation?.problems() ?? []),
     ],
     expiry: () => ({ tokenMs: renewal.expiringInMs(), secretMs: rotation?.expiringInMs() }),
-    stop(fate: TokenFate): void {
-      running.abort();
-      if (fate === 'spent') former.add(token, renewal.endsAt, isInUse());
-      if (fate !== 'kept') forgetToken(pod);
-      rotation?.save(fate === 'revoked' ? clock.now() : renewal.endsAt);
+    stop(outcome: TokenOutcome): void {
+      controller.abort();
+      if (outcome === 'spent') formerTokens.add(token, renewal.endsAt, isInUse());
+      if (outcome !== 'kept') forgetToken(pod);
+      rotation?.save(outcome === 'revoked' ? clock.now() : renewal.endsAt);
     },
   };
 }

@@ -7,7 +7,7 @@ import type { ReadFile } from '../base/user-text.ts';
 import type { Files } from './files.ts';
 import type { Settings } from './settings.ts';
 
-/** A file of another version counts as missing, which costs the pod only a new token. */
+/** A file with another version is ignored. The only cost is that the pod needs a new token. */
 const VERSION = 1;
 
 export interface StateFileParts {
@@ -18,32 +18,32 @@ export interface StateFileParts {
   readonly log: Logger;
 }
 
-/** A file in STATE_PATH, from which a restarted sidecar goes on. Without STATE_PATH, it stays empty. */
+/** A JSON file in STATE_PATH that lets a restarted sidecar resume. Without STATE_PATH, nothing is read or written. */
 export interface StateFile {
-  /** Undefined if there is no usable file. */
+  /** Returns undefined if the file is missing, damaged, or of another version. */
   read(reviver?: (name: string, value: unknown) => unknown): Fields | undefined;
-  /** @param content is called only if there is a STATE_PATH */
+  /** Replaces the file atomically. `content` is only called if STATE_PATH is set. */
   write(content: () => Fields): void;
   remove(): void;
 }
 
-/** The sidecar works without the file, so its errors are only logged. */
+/** Opens the state file `name`. The sidecar can work without its state, so errors are only logged. */
 export function stateFile(parts: StateFileParts, name: string): StateFile {
   const { settings, files, readFile, log } = parts;
   const path = settings.statePath && join(settings.statePath, name);
-  let reported = '';
-  const attempt = <T>(warning: string, act: (path: string) => T): T | undefined => {
+  let lastReason = '';
+  const tryOrWarn = <T>(warning: string, action: (path: string) => T): T | undefined => {
     try {
-      return path ? act(path) : undefined;
+      return path ? action(path) : undefined;
     } catch (error) {
-      // The error of a parser would quote the file.
+      // The message of a SyntaxError would quote the file, which holds secrets.
       const reason = error instanceof SyntaxError ? 'it is damaged' : messageOf(error);
-      if (reason !== reported) log.warn({ file: path, reason }, warning);
-      reported = reason;
+      if (reason !== lastReason) log.warn({ file: path, reason }, warning);
+      lastReason = reason;
       return undefined;
     }
   };
-  const readIfThere = (file: string) => {
+  const readOrEmpty = (file: string) => {
     try {
       return readFile(file);
     } catch (error) {
@@ -53,15 +53,15 @@ export function stateFile(parts: StateFileParts, name: string): StateFile {
   };
   return {
     read: (reviver) =>
-      attempt(
+      tryOrWarn(
         'could not read the state of the last run (STATE_PATH): starting without it',
         (file) => {
-          const saved = fields(JSON.parse(readIfThere(file), reviver));
+          const saved = fields(JSON.parse(readOrEmpty(file), reviver));
           return saved['version'] === VERSION ? saved : undefined;
         },
       ),
     write: (content) =>
-      attempt(
+      tryOrWarn(
         'could not save the state (STATE_PATH): a restart will need new credentials',
         (file) => {
           files.remove(`${file}.new`);
@@ -69,15 +69,19 @@ export function stateFile(parts: StateFileParts, name: string): StateFile {
           files.rename(`${file}.new`, file);
         },
       ),
-    remove: () => attempt('could not remove a file from STATE_PATH', (file) => files.remove(file)),
+    remove: () =>
+      tryOrWarn('could not remove a file from STATE_PATH', (file) => files.remove(file)),
   };
 }
 
-/** The monotonic clock starts again with each process, so times are saved as Unix time. JSON makes null of Infinity. */
+/** Converts a time on the monotonic clock to Unix time for saving, since that clock restarts with each process. */
 export function toUnixTime(clock: Clock, at: number): number {
   return Math.round(at - clock.now() + clock.wallClock());
 }
 
+/**
+ * Converts a saved time back to the monotonic clock. JSON stores Infinity as null, so any non-number means Infinity.
+ */
 export function fromUnixTime(clock: Clock, saved: unknown): number {
   return typeof saved === 'number' ? saved - clock.wallClock() + clock.now() : Infinity;
 }

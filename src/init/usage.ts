@@ -1,4 +1,4 @@
-/** `spent`: the native sidecar exits, to get another token at its next start. */
+/** The exit codes. With `spent`, a native sidecar exits so that it gets a new token when the kubelet restarts it. */
 export const EXIT = { written: 0, failed: 1, badSettings: 2, spent: 3 } as const;
 
 /** What `kubernetes-vault-init --help` prints. */

@@ -4,10 +4,10 @@ import { nearestName } from '../base/nearest-name.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { cleanText, type Environment, isPem, unexpandedVariable } from '../base/user-text.ts';
 
-/** The longest duration in Go, in which the original is written: 292 years. */
-const LONGEST_TIMEOUT_MS = 2 ** 63 / 1e6;
+/** The longest duration that the original Go version of kubernetes-vault accepts, which is about 292 years. */
+const MAX_TIMEOUT_MS = 2 ** 63 / 1e6;
 
-/** A variable whose value cannot be used, and what it should be. */
+/** An invalid variable. `problem` continues a sentence that begins with the variable's name, as in "is not a port". */
 export interface Problem {
   readonly variable: string;
   readonly problem: string;
@@ -16,8 +16,8 @@ export interface Problem {
 type Parse<T> = (text: string) => T;
 
 /**
- * Reads variables, cleaned, and collects what is wrong with them: one problem for each. An empty
- * variable counts as unset.
+ * Reads environment variables and collects their problems, at most one for each variable. Values are cleaned with
+ * `cleanText`, and an empty variable counts as unset.
  */
 export class EnvironmentReader {
   readonly problems: Problem[] = [];
@@ -29,39 +29,42 @@ export class EnvironmentReader {
     this.#environment = environment;
   }
 
-  /** A value that may be the content of a file. */
+  /** Reads a value that may have several lines, such as a PEM certificate. */
   content(variable: string): string | undefined {
     this.#known.add(variable);
     return cleanText(this.#environment[variable] ?? '') || undefined;
   }
 
-  /** A value of one line. */
+  /** Reads a value that must be a single line. */
   text(variable: string): string | undefined {
     const value = this.content(variable) ?? '';
-    const complain = (problem: string) => this.complain(variable, problem);
+    const addProblem = (problem: string) => this.addProblem(variable, problem);
     const unexpanded = unexpandedVariable(value);
     if (unexpanded !== undefined) {
       const missing = `holds ${unexpanded}, which Kubernetes could not expand`;
-      complain(`${missing}: define that variable before this one in the same env list`);
+      addProblem(`${missing}: define that variable before this one in the same env list`);
     }
-    if (isPem(value)) complain('holds the content of a file: mount the file, and write its path');
-    if (value.includes('\n')) complain('holds several lines: write one value');
+    if (isPem(value)) addProblem('holds the content of a file: mount the file, and write its path');
+    if (value.includes('\n')) addProblem('holds several lines: write one value');
     return value || undefined;
   }
 
-  /** Undefined if the variable is unset, or `parse` throws what follows its name: `is not a port`. */
+  /**
+   * Reads and parses a single-line value. Returns undefined if the variable is unset or if `parse` throws. The error's
+   * message, such as "is not a port", is recorded as the variable's problem.
+   */
   parsed<T>(variable: string, parse: Parse<T>): T | undefined {
     const value = this.text(variable);
     if (value === undefined) return undefined;
     try {
       return parse(value);
     } catch (error) {
-      this.complain(variable, messageOf(error));
+      this.addProblem(variable, messageOf(error));
       return undefined;
     }
   }
 
-  complain(variable: string, problem: string): void {
+  addProblem(variable: string, problem: string): void {
     if (this.problems.some((other) => other.variable === variable)) return;
     this.problems.push({ variable, problem });
   }
@@ -71,10 +74,10 @@ export class EnvironmentReader {
   }
 
   /**
-   * Warns of variables that were never asked for, but seem to be meant for this container, such as `VAULT_APROLE`
-   * or `BAO_ADDR`. They are not errors, because pods share variables between containers (`envFrom`).
+   * Warns about variables that were never read but seem to be meant for this container, such as `VAULT_APROLE` or
+   * `BAO_ADDR`. They are not errors, because pods share variables between containers (`envFrom`).
    */
-  warnOfUnknown(readElsewhere: readonly string[]): void {
+  warnAboutUnknown(readElsewhere: readonly string[]): void {
     const names = Object.keys(this.#environment).filter((name) => this.#environment[name]);
     const known = [...this.#known, ...readElsewhere];
     const unset = known.filter((name) => !names.includes(name));
@@ -86,7 +89,7 @@ export class EnvironmentReader {
   }
 }
 
-/** A `parse` for the reader, from a function that returns undefined for a text with that `problem`. */
+/** Turns a function that returns undefined for invalid text into a parser that throws `problem`. */
 export function parser<T>(read: Parse<T | undefined>, problem: string): Parse<T> {
   return (text) => {
     const value = read(text);
@@ -95,24 +98,24 @@ export function parser<T>(read: Parse<T | undefined>, problem: string): Parse<T>
   };
 }
 
-/** The bits beyond 0664 are executable, writable by all, and set-id. */
+/** Allows modes that the owner can read and that stay within 0664: not executable, world-writable, setuid or setgid. */
 export function isAllowedMode(mode: number): boolean {
   return (mode & 0o400) !== 0 && (mode & ~0o664) === 0;
 }
 
 export function parseTimeout(text: string): number {
   const ms = parseGoDuration(text);
-  if (ms !== undefined && ms > 0 && ms <= LONGEST_TIMEOUT_MS) return ms;
+  if (ms !== undefined && ms > 0 && ms <= MAX_TIMEOUT_MS) return ms;
   throw new Error('is not a positive duration, such as 5m or 1m30s');
 }
 
 const PREFIX = /^(?:VAULT|BAO)_/i;
 
-/** What Kubernetes sets in every container for the Services of its namespace, such as `vault` or `vault-active`. */
+/** Matches the variables that Kubernetes sets for each Service in the namespace, such as VAULT_SERVICE_HOST. */
 const SERVICE_LINK = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)$/;
 
-/** Variables of Vault's own client, and what to use instead. */
-const INSTEAD: Readonly<Record<string, string>> = {
+/** Advice for variables of Vault's own client that this container ignores. The keys omit the prefix VAULT_ or BAO_. */
+const ALTERNATIVES: Readonly<Record<string, string>> = {
   CAPATH: 'put the certificates into one file, and name it in VAULT_CACERT',
   SKIP_VERIFY:
     'Vault is always verified; set VAULT_CACERT to its CA, and VAULT_TLS_SERVER_NAME if its certificate has another name',
@@ -122,15 +125,15 @@ const INSTEAD: Readonly<Record<string, string>> = {
 };
 
 function adviceFor(name: string, unset: readonly string[]): string | undefined {
-  const same = unset.find((known) => letters(known) === letters(name));
-  if (same !== undefined) return `write ${same}`;
+  const equivalent = unset.find((known) => normalizeName(known) === normalizeName(name));
+  if (equivalent !== undefined) return `write ${equivalent}`;
   if (!PREFIX.test(name)) return undefined;
-  const instead = INSTEAD[withoutPrefix(name)];
-  if (instead !== undefined) return instead;
-  // The common prefix would make all short names look alike.
+  const alternative = ALTERNATIVES[withoutPrefix(name)];
+  if (alternative !== undefined) return alternative;
+  // Compare the names without their common prefix, which would make all short names look alike.
   const candidates = unset.filter((known) => PREFIX.test(known)).map(withoutPrefix);
-  const near = nearestName(withoutPrefix(name), candidates);
-  if (near !== undefined) return `did you mean VAULT_${near}?`;
+  const nearest = nearestName(withoutPrefix(name), candidates);
+  if (nearest !== undefined) return `did you mean VAULT_${nearest}?`;
   return '`kubernetes-vault-init --help` lists the variables that this container reads';
 }
 
@@ -138,6 +141,6 @@ function withoutPrefix(name: string): string {
   return name.toUpperCase().replace(PREFIX, '');
 }
 
-function letters(name: string): string {
+function normalizeName(name: string): string {
   return name.toUpperCase().replace(/^BAO/, 'VAULT').replaceAll('_', '');
 }

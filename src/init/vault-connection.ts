@@ -10,7 +10,7 @@ import type { ReadFile } from '../base/user-text.ts';
 import { routesOf, vaultAgents } from '../vault/client/http-agents.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { type IssuingVault, rewriteOrWarn, writeCa } from './credential-files.ts';
-import { type Pins, pemFile } from './pins.ts';
+import { type Pins, readPemFile } from './pins.ts';
 import type { OwnPod } from './pod.ts';
 
 export interface VaultConnection extends IssuingVault {
@@ -22,46 +22,51 @@ export type ConnectionParts = Pick<
   'settings' | 'environment' | 'files' | 'readFile' | 'clock' | 'log' | 'connect'
 >;
 
-type VaultPlace = IssuingVault & Pick<Pins, 'namespace'> & Partial<Pick<Pins, 'serverName'>>;
+type VaultEndpoint = IssuingVault & Pick<Pins, 'namespace'> & Partial<Pick<Pins, 'serverName'>>;
 
-export type Connect = (place: VaultPlace) => VaultClient;
+export type Connect = (endpoint: VaultEndpoint) => VaultClient;
 
 /** Connects to the Vault that VAULT_ADDR names. */
-export function pinnedVault(parts: ConnectionParts, pins: Pins): VaultConnection {
-  const ca = currentCa(pins, parts);
-  return { vault: connector(parts)({ ...pins, ca }), address: pins.address, ca };
+export function connectToPinnedVault(parts: ConnectionParts, pins: Pins): VaultConnection {
+  const ca = caReloader(pins, parts);
+  return { vault: vaultConnector(parts)({ ...pins, ca }), address: pins.address, ca };
 }
 
-/** Connects to a Vault, and logs the first proxy on the way to one. */
-export function connector(parts: ConnectionParts): Connect {
+/** Returns a function that creates Vault clients. The first time that a client goes through a proxy, this is logged. */
+export function vaultConnector(parts: ConnectionParts): Connect {
   const { settings, environment, readFile, clock, log, connect } = parts;
   const routes = routesOf(environment);
   const files = settings.clientCertificate;
-  const certificate = files === undefined ? () => undefined : currentCertificate(files, readFile);
-  let noticed: string | undefined;
+  const certificate = files === undefined ? () => undefined : certificateReloader(files, readFile);
+  let hasLoggedProxy = false;
   return ({ address, ca, serverName, namespace }) => {
     const tls = () => ({ ca: ca(), clientCertificate: certificate() });
     const agents = vaultAgents({ routes, serverName }, tls);
     const client = connect({ address, namespace, agents }, clock);
     const notice = routes(new URL(address))?.notice;
-    if (notice !== undefined && noticed === undefined) log.info({}, notice);
-    noticed ??= notice;
+    if (notice !== undefined && !hasLoggedProxy) {
+      log.info({}, notice);
+      hasLoggedProxy = true;
+    }
     return client;
   };
 }
 
-/** A native sidecar can outlive Vault's CA: it reads VAULT_CACERT again for each request, and lets the app follow. */
-function currentCa({ ca, caFile }: Pins, parts: ConnectionParts): IssuingVault['ca'] {
+/**
+ * Returns a function that gives the current CA bundle. A native sidecar can outlive Vault's CA, so it reads
+ * VAULT_CACERT again for each request, and updates the app's `ca.crt` when the bundle changes.
+ */
+function caReloader({ ca, caFile }: Pins, parts: ConnectionParts): IssuingVault['ca'] {
   const { files, readFile, log, settings } = parts;
   if (caFile === undefined || !settings.keepRenewing) return () => ca;
   let trusted = ca;
   let lastProblem: string | undefined;
   return () => {
     try {
-      const found = pemFile(caFile, readFile, certificateBundle);
+      const bundle = readPemFile(caFile, readFile, certificateBundle);
       lastProblem = undefined;
-      if (found === trusted) return trusted;
-      trusted = found;
+      if (bundle === trusted) return trusted;
+      trusted = bundle;
     } catch (error) {
       const problem = `VAULT_CACERT ${messageOf(error)}; the previous CAs stay in use until the file is corrected`;
       if (problem !== lastProblem) log.warn({ file: caFile }, problem);
@@ -77,20 +82,21 @@ function currentCa({ ca, caFile }: Pins, parts: ConnectionParts): IssuingVault['
   };
 }
 
-/** A native sidecar lives longer than its certificate. */
-function currentCertificate(
+/** Returns a function that reloads the client certificate, because a native sidecar can outlive that certificate. */
+function certificateReloader(
   { certFile, keyFile, first }: ClientCertificateFiles,
   readFile: ReadFile,
 ): () => KeyPair {
   let last = first;
   return () => {
     try {
-      const [chain, key] = [certificateBundle(readFile(certFile)), readFile(keyFile)];
+      const chain = certificateBundle(readFile(certFile));
+      const key = readFile(keyFile);
       if (chain === last.chain && key === last.key.reveal()) return last;
       checkPrivateKey(key, chain);
       last = { chain, key: new Secret(key) };
     } catch {
-      // The files are being replaced. The next request reads them again.
+      // The files are probably being replaced, so the last valid pair stays in use. The next request reads them again.
     }
     return last;
   };

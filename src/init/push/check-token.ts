@@ -20,37 +20,43 @@ export async function checkToken(
   options: CallOptions,
 ): Promise<LookUpOutcome> {
   const { namespace, role, vault } = target;
-  const pushed = push.vaultNamespace;
-  if (pushed !== undefined && namespacePath(pushed) !== namespacePath(namespace ?? '')) {
-    const difference = `VAULT_NAMESPACE is ${namespace ?? 'not set'}, but the controller uses the Vault namespace ${sanitize(pushed)}`;
-    // A parent namespace looks a token up and unwraps it, too, but then refuses the login, and the secret_id is lost.
-    if (namespace === undefined) return mismatch(`${difference}: set VAULT_NAMESPACE to it`);
+  const pushedNamespace = push.vaultNamespace;
+  if (
+    pushedNamespace !== undefined &&
+    namespacePath(pushedNamespace) !== namespacePath(namespace ?? '')
+  ) {
+    const difference = `VAULT_NAMESPACE is ${namespace ?? 'not set'}, but the controller uses the Vault namespace ${sanitize(pushedNamespace)}`;
+    // A parent namespace would look up and unwrap the token too, but then refuse the login. That would waste the
+    // secret_id, so the push is refused first.
+    if (namespace === undefined) return pinMismatch(`${difference}: set VAULT_NAMESPACE to it`);
     log.warn({}, difference);
   }
   try {
-    const found = await lookupWrappingToken(vault, push.token, options);
-    if (found === undefined) return { kind: 'gone' };
-    return checkCreationPath(found.creationPath, target, log);
+    const wrapping = await lookupWrappingToken(vault, push.token, options);
+    if (wrapping === undefined) return { kind: 'gone' };
+    return checkCreationPath(wrapping.creationPath, target, log);
   } catch (error) {
     if (error instanceof RetryableVaultError) return { kind: 'failed', reason: error.message };
     if (!(error instanceof FinalVaultError)) throw error;
-    // Vault before 0.8 has no lookup without a token, so a pinned role cannot be checked.
+    // Vault before 0.8 does not allow an unauthenticated lookup, so the token cannot be checked against VAULT_APPROLE.
     const problem = 'Vault does not support token lookups';
     const reason = error.detail;
-    if (role !== undefined) return mismatch(`VAULT_APPROLE is ${role}, but ${problem}: ${reason}`);
+    if (role !== undefined) {
+      return pinMismatch(`VAULT_APPROLE is ${role}, but ${problem}: ${reason}`);
+    }
     log.warn({ reason }, `${problem}: unwrapping it unchecked`);
     return { kind: 'accepted' };
   }
 }
 
-function mismatch(reason: string): LookUpOutcome {
+function pinMismatch(reason: string): LookUpOutcome {
   return { kind: 'refused', answer: refusal('pin-mismatch', sanitize(reason)) };
 }
 
 /**
- * Whether a wrapping token holds a secret_id that may be exchanged here: one minted at the AppRole
- * mount, and for `role` where one is pinned. The path is in Vault's own spelling.
- * @param creationPath from `sys/wrapping/lookup`; undefined if this version of Vault omits it
+ * Checks that a wrapping token holds a secret_id from the expected AppRole mount and, if VAULT_APPROLE is set, for that
+ * role.
+ * @param creationPath as `sys/wrapping/lookup` spells it, or undefined if this version of Vault omits it
  */
 export function checkCreationPath(
   creationPath: string | undefined,
@@ -59,20 +65,22 @@ export function checkCreationPath(
 ): LookUpOutcome {
   if (creationPath === undefined) {
     if (role !== undefined) {
-      return mismatch(
+      return pinMismatch(
         `this Vault does not report which role a token is for; VAULT_APPROLE is ${role}`,
       );
     }
     log.warn({}, 'Vault does not report which role the token is for: unwrapping it unchecked');
     return { kind: 'accepted' };
   }
-  const made = roleOfCreationPath(mount, creationPath);
-  if (made === undefined) {
-    return mismatch(`the token holds no secret_id of the auth method at ${mount}`);
+  const tokenRole = roleOfCreationPath(mount, creationPath);
+  if (tokenRole === undefined) {
+    return pinMismatch(`the token holds no secret_id of the auth method at ${mount}`);
   }
-  if (role !== undefined && made !== role) {
-    return mismatch(`the token is for ${secretIdPath(mount, made)}, VAULT_APPROLE is ${role}`);
+  if (role !== undefined && tokenRole !== role) {
+    return pinMismatch(
+      `the token is for ${secretIdPath(mount, tokenRole)}, VAULT_APPROLE is ${role}`,
+    );
   }
-  log.debug({ role: made }, 'the token wraps a secret_id for this role');
+  log.debug({ role: tokenRole }, 'the token wraps a secret_id for this role');
   return { kind: 'accepted' };
 }

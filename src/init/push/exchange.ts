@@ -15,17 +15,22 @@ import { type PendingPush, refusal, TOKEN_GONE } from './push-selector.ts';
 import type { Target } from './target.ts';
 
 interface ExchangeSettings extends Pick<Settings, 'mode'> {
-  /** Or how to fetch it. That throws a RetryableVaultError, or an InitError for a refusal. */
+  /**
+   * The role_id, or a function that fetches it. The function throws RetryableVaultError, or InitError if Vault refuses.
+   */
   readonly roleId: string | ((target: Target, options: CallOptions) => Promise<Secret>);
 }
 
-/** The lookup has just found the token, but the standby that unwraps it may not know it yet. */
+/**
+ * An unwrap that does not find the token is repeated after this delay. The lookup has just found the token, but the
+ * unwrap may have reached a Vault standby that does not know it yet.
+ */
 const STANDBY_LAG_MS = 500;
 
 /**
- * Exchanges an accepted wrapping token for the credential that the mode asks for. Retries until the push's
- * deadline while Vault is unavailable.
- * @returns the answer to the push, if there is no credential
+ * Exchanges an accepted wrapping token for the credential that the mode asks for. While Vault is unavailable, it
+ * retries until the push's deadline.
+ * @returns the credential, or the answer to the push if the exchange failed
  */
 export async function exchange(
   parts: RetryParts,
@@ -35,7 +40,7 @@ export async function exchange(
   try {
     return await unwrapAndLogIn(parts, settings, pending);
   } catch (error) {
-    // A bug here must not keep the pod from its next push.
+    // An unexpected error must not crash the container, because the next push may succeed.
     const reason = 'the exchange failed unexpectedly';
     parts.log.error({ reason: messageOf(error) }, reason);
     return { result: 'vault-unreachable', reason, tokenUsed: true };
@@ -50,34 +55,37 @@ async function unwrapAndLogIn(
   const { mode } = settings;
   const { token, ttl } = pending.push;
   if (mode === 'wrapped-secret-id') return { kind: mode, wrappingToken: token, ttlSeconds: ttl };
-  // First, so that a mistake in Vault's setup leaves the push unused. The role may not exist before the push.
-  const found = await findRoleId(parts, settings, pending);
-  if ('result' in found) return found;
+  // The role_id is fetched before the unwrap, so that a mistake in Vault's setup leaves the wrapping token unused. It
+  // cannot be fetched before the push, because the role may not exist until then.
+  const resolved = await resolveRoleId(parts, settings, pending);
+  if ('result' in resolved) return resolved;
   const unwrapped = await unwrap(parts, pending);
   if ('result' in unwrapped) return unwrapped;
   const { secretId, accessor, uses } = unwrapped;
   if (mode === 'secret-id') return { kind: mode, secretId, accessor };
 
-  // A login whose answer was lost may have used up the secret_id. Another login would then fail, and after five
+  // A login whose response was lost may have used up the secret_id. Another login would then fail, and after five
   // failures Vault locks the role for all pods (user lockout).
   let usesLeft = uses === 0 ? Number.POSITIVE_INFINITY : uses;
-  const answerLost = () => {
+  const onResponseLost = () => {
     usesLeft -= 1;
     return usesLeft > 0;
   };
   const { vault, mount } = pending.target;
   const secrets = [token, secretId];
   try {
-    const login = await retryUntilDeadline(parts, { ...pending, secrets, answerLost }, (options) =>
-      loginAppRole(vault, { mount, roleId: found.roleId, secretId }, options),
+    const login = await retryUntilDeadline(
+      parts,
+      { ...pending, secrets, onResponseLost },
+      (options) => loginAppRole(vault, { mount, roleId: resolved.roleId, secretId }, options),
     );
     return { kind: mode, token: login };
   } catch (error) {
-    return answerTo(error, true, secrets);
+    return errorAnswer(error, true, secrets);
   }
 }
 
-async function findRoleId(
+async function resolveRoleId(
   parts: RetryParts,
   { roleId }: ExchangeSettings,
   { push, target, deadlineAt }: PendingPush,
@@ -89,19 +97,19 @@ async function findRoleId(
     return { roleId: await retryUntilDeadline(parts, { deadlineAt, secrets }, attempt) };
   } catch (error) {
     if (error instanceof InitError) return refusal('login-refused', error.message);
-    return answerTo(error, false, secrets);
+    return errorAnswer(error, false, secrets);
   }
 }
 
 async function unwrap(parts: RetryParts, pending: PendingPush): Promise<Unwrapped | Answer> {
   const secrets = [pending.push.token];
   let maybeUsed = false;
-  const answerLost = () => {
+  const onResponseLost = () => {
     maybeUsed = true;
     return true;
   };
   const attempt = () =>
-    retryUntilDeadline(parts, { ...pending, secrets, answerLost }, (options) =>
+    retryUntilDeadline(parts, { ...pending, secrets, onResponseLost }, (options) =>
       unwrapSecretId(pending.target.vault, pending.push.token, options),
     );
   try {
@@ -112,17 +120,17 @@ async function unwrap(parts: RetryParts, pending: PendingPush): Promise<Unwrappe
     }
     if (unwrapped !== undefined) return unwrapped;
   } catch (error) {
-    return answerTo(error, maybeUsed, secrets);
+    return errorAnswer(error, maybeUsed, secrets);
   }
   if (!maybeUsed) return TOKEN_GONE;
   const lost = `the answer to an unwrap was lost, and with it the secret_id (${pending.target.address})`;
   return { result: 'vault-unreachable', reason: sanitize(lost, secrets), tokenUsed: true };
 }
 
-/** @throws an error that is not from Vault */
-function answerTo(error: unknown, tokenUsed: boolean, secrets: readonly Secret[]): Answer {
+/** Turns a Vault error into the answer to the push. Any other error is rethrown. */
+function errorAnswer(error: unknown, tokenUsed: boolean, secrets: readonly Secret[]): Answer {
   if (!isVaultError(error)) throw error;
   const result = error.retryable ? 'vault-unreachable' : 'login-refused';
-  // Vault may repeat the secrets of an earlier request in its errors.
+  // Vault may echo the secrets of an earlier request in its errors.
   return { result, reason: sanitize(error.message, secrets), tokenUsed };
 }

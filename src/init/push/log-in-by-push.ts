@@ -16,12 +16,15 @@ import { exchange } from './exchange.ts';
 import { PUSH_PATH, pushEndpoint } from './push-endpoint.ts';
 import { type AcceptedPush, PushSelector } from './push-selector.ts';
 import { fetchRoleId } from './role-id.ts';
-import { targets } from './target.ts';
+import { targetResolver } from './target.ts';
 
-/** A peer that does not read its answer delays the pod by no more than this. */
-const FLUSH_MS = 2_000;
+/** A client that does not read its answer delays the pod by at most this long. */
+const FLUSH_TIMEOUT_MS = 2_000;
 
-/** The answer if Vault is away for longer than a push can wait. The init container goes on without the controller. */
+/**
+ * A push gets this answer if its deadline passes while the secrets are still being read. The init container then
+ * continues without the controller.
+ */
 const STILL_READING: Answer = {
   result: 'vault-unreachable',
   reason: 'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT',
@@ -29,58 +32,67 @@ const STILL_READING: Answer = {
 };
 
 /**
- * Waits for the controller to push a wrapped secret_id, and exchanges it at Vault. The push gets its answer only when
- * the files are written, so that the controller learns why they are not.
- * @throws InitError if no push has led to a credential when TIMEOUT has passed
+ * Waits for the controller to push a wrapped secret_id, and exchanges it at Vault for the credential. The push is
+ * answered only after the files are written, so that the controller learns about a failure to write them.
+ * @throws InitError if no push has produced a credential when TIMEOUT expires
  */
-export async function logInByPush(pod: OwnPod, port: Server): Promise<Login> {
+export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
   const { log, settings } = pod;
   const { mode, account } = settings;
   const roleId = account === undefined ? settings.roleId : fetchRoleId.bind(null, pod, account);
   const selector = new PushSelector({
     ...pod,
-    targetOf: targets(pod),
+    resolveTarget: targetResolver(pod),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
   });
-  let pushes = 0;
-  let last: Answer | undefined;
+
+  // The number of pushes and the last answer go into the error message if TIMEOUT expires.
+  let pushCount = 0;
+  let lastAnswer: Answer | undefined;
   const submit = async (push: Push) => {
-    pushes += 1;
+    pushCount += 1;
     const answer = await selector.submit(push);
-    if (answer.result !== 'busy' && answer.result !== 'done') last = answer;
+    if (answer.result !== 'busy' && answer.result !== 'done') lastAnswer = answer;
     return answer;
   };
-  port.serve(PUSH_PATH, pushEndpoint(submit, log));
+  server.serve(PUSH_PATH, pushEndpoint(submit, log));
   log.info(
     {
-      address: hostPort(port.address.address, port.address.port),
+      address: hostPort(server.address.address, server.address.port),
       mode,
       timeout: formatDuration(settings.timeoutMs),
       pinned: settings.pins !== undefined,
     },
     'waiting for the controller to push a wrapped secret_id',
   );
+
   for (;;) {
     const accepted = await selector.nextAccepted();
     if (accepted === undefined) break;
     const outcome = await exchange(pod, { mode, roleId }, accepted);
-    if (!('result' in outcome)) return loginOf(pod, port, accepted, outcome);
+    if (!('result' in outcome)) return loginFromPush(pod, server, accepted, outcome);
     accepted.finish(outcome);
   }
-  await flushAnswers(pod, port);
-  throw new InitError('no-credential', timeoutMessage(settings, pushes, last));
+  await flushAnswers(pod, server);
+  throw new InitError('no-credential', timeoutMessage(settings, pushCount, lastAnswer));
 }
 
-function loginOf(pod: OwnPod, port: Server, accepted: AcceptedPush, credential: Credential): Login {
+/** Creates the login for an exchanged push. Reporting its success or failure answers the push. */
+function loginFromPush(
+  pod: OwnPod,
+  server: Server,
+  accepted: AcceptedPush,
+  credential: Credential,
+): Login {
   const { push, target, deadlineAt } = accepted;
   const { vault, address, ca } = target;
   const tokenUsed = credential.kind !== 'wrapped-secret-id';
-  const cancel =
+  const cancelEarlyAnswer =
     pod.secrets && pod.clock.callAt(deadlineAt, () => accepted.answerEarly(STILL_READING));
   const answer = (result: Answer['result'], reason: string) => {
-    cancel?.();
+    cancelEarlyAnswer?.();
     accepted.finish({ result, reason, tokenUsed });
-    return flushAnswers(pod, port);
+    return flushAnswers(pod, server);
   };
   return {
     credential,
@@ -88,7 +100,7 @@ function loginOf(pod: OwnPod, port: Server, accepted: AcceptedPush, credential: 
     address,
     ca,
     role: sanitize(push.role ?? target.role ?? 'of the pod'),
-    accessors: accessorsOf(credential, push),
+    accessors: accessorLogFields(credential, push),
     loggedInAt: pod.clock.now(),
     reportSuccess: () => answer('exchanged', ''),
     reportFailure: (reason) => answer('write-failed', reason),
@@ -96,11 +108,11 @@ function loginOf(pod: OwnPod, port: Server, accepted: AcceptedPush, credential: 
   };
 }
 
-function flushAnswers({ clock }: OwnPod, port: Server): Promise<void> {
-  return Promise.race([port.drained(PUSH_PATH), pause(clock, FLUSH_MS)]);
+function flushAnswers({ clock }: OwnPod, server: Server): Promise<void> {
+  return Promise.race([server.drained(PUSH_PATH), pause(clock, FLUSH_TIMEOUT_MS)]);
 }
 
-function accessorsOf(credential: Credential, push: Push): LogFields {
+function accessorLogFields(credential: Credential, push: Push): LogFields {
   switch (credential.kind) {
     case 'token': {
       const { accessor, token } = credential.token;
@@ -117,12 +129,12 @@ function accessorsOf(credential: Credential, push: Push): LogFields {
 
 function timeoutMessage(
   { timeoutMs, listenPort, account }: Settings,
-  pushes: number,
-  last?: Answer,
+  pushCount: number,
+  lastAnswer?: Answer,
 ): string {
   const time = formatDuration(timeoutMs);
-  if (last !== undefined) {
-    return `no credential after ${time} (TIMEOUT); pushes: ${pushes}, the last answered with ${last.result}: ${last.reason}`;
+  if (lastAnswer !== undefined) {
+    return `no credential after ${time} (TIMEOUT); pushes: ${pushCount}, the last answered with ${lastAnswer.result}: ${lastAnswer.reason}`;
   }
   return [
     `no push after ${time} (TIMEOUT). Check that`,

@@ -13,11 +13,11 @@ import { refusal } from './push-selector.ts';
 
 export const PUSH_PATH = '/';
 
-/** Results that are no reason for a warning. */
-const AS_EXPECTED: readonly Result[] = ['exchanged', 'busy', 'done'];
+/** These results are normal, so they are logged at debug level and not as warnings. */
+const EXPECTED_RESULTS: readonly Result[] = ['exchanged', 'busy', 'done'];
 
 /**
- * Reads a push from a request, and replies with its answer.
+ * Returns the endpoint that parses a push, passes it to `submit`, and replies with the answer.
  * @param submit throws BadPushError if the push names no usable Vault
  */
 export function pushEndpoint(submit: (push: Push) => Promise<Answer>, log: Logger): Endpoint {
@@ -26,7 +26,8 @@ export function pushEndpoint(submit: (push: Push) => Promise<Answer>, log: Logge
     try {
       if (body === 'too-large') throw new BadPushError('the body is larger than 1 MiB');
       const answer = await submit(parsePush(body.toString('utf8')));
-      log[AS_EXPECTED.includes(answer.result) ? 'debug' : 'warn']({ ...answer }, 'answered a push');
+      const level = EXPECTED_RESULTS.includes(answer.result) ? 'debug' : 'warn';
+      log[level]({ ...answer }, 'answered a push');
       return replyWith(answer);
     } catch (error) {
       const reason = messageOf(error);
@@ -34,16 +35,19 @@ export function pushEndpoint(submit: (push: Push) => Promise<Answer>, log: Logge
         log.warn({ reason }, 'refused a push');
         return replyWith(refusal('bad-push', reason));
       }
-      // A bug here must not keep the pod from its next push.
+      // An unexpected error must not crash the container, because the next push may succeed.
       log.error({ reason }, 'could not process a push');
       return textReply(500, 'The push could not be processed');
     }
   };
 }
 
-/** Answers every push alike, while this container needs none or does not know yet. */
-export function declinePushes(port: Server, answer: Answer, log: Logger): void {
-  port.serve(
+/**
+ * Gives every push the same answer. This is used while the container needs no push, or does not know yet whether it
+ * does.
+ */
+export function declinePushes(server: Server, answer: Answer, log: Logger): void {
+  server.serve(
     PUSH_PATH,
     pushEndpoint(async () => answer, log),
   );

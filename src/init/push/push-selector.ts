@@ -7,21 +7,23 @@ import type { Push } from '../../wire/push.ts';
 import { type Answer, EXCHANGE_BUDGET_MS, type Result } from '../../wire/push-answer.ts';
 import type { Target } from './target.ts';
 
-/** How long one lookup of a token may take. */
-const LOOK_UP_MS = 3_000;
-/** Far more than there are controllers, but below the connection limit, which closes no connection of a candidate. */
-const MOST_CANDIDATES = 50;
-/** How many tokens are looked up at the same time. */
-const SLOTS = 4;
+const LOOKUP_TIMEOUT_MS = 3_000;
 /**
- * A lookup that has run for longer gives its slot to a waiting push. Otherwise junk that names a Vault that
- * never answers could block all slots.
+ * This is far more than the number of controllers. It must stay below the server's connection limit, so that the server
+ * has idle connections to close instead of those of waiting pushes.
  */
-const DISPLACE_AFTER_MS = 250;
-/** A standby may not know a new token yet: the delays before each retry. */
-const ASK_AGAIN_AFTER_MS: readonly number[] = [100, 300, 600];
-/** Between lookups that got no answer. */
-const FAILED: Backoff = { baseMs: 200, capMs: 2_000 };
+const MAX_CANDIDATES = 50;
+/** The number of tokens that are looked up at the same time. Each running lookup holds one slot. */
+const LOOKUP_SLOTS = 4;
+/**
+ * A lookup that has run for longer than this loses its slot to a waiting push. Otherwise, bogus pushes that name an
+ * unresponsive Vault could block all slots.
+ */
+const EVICT_AFTER_MS = 250;
+/** A Vault standby may not know a new token yet, so an unknown token is looked up again after each of these delays. */
+const UNKNOWN_TOKEN_DELAYS_MS: readonly number[] = [100, 300, 600];
+/** The backoff between lookups that Vault did not answer. */
+const LOOKUP_BACKOFF: Backoff = { baseMs: 200, capMs: 2_000 };
 
 const BUSY = refusal('busy', 'another push is being exchanged');
 export const DONE = refusal('done', 'the credential is written');
@@ -31,16 +33,16 @@ export const TOKEN_GONE = refusal(
   'Vault does not know the wrapping token: it was already used, has expired, or came from another Vault',
 );
 
-/** The answer to a push whose token stays unused. */
+/** Builds the answer to a push whose wrapping token was not used. */
 export function refusal(result: Result, reason: string): Answer {
   return { result, reason, tokenUsed: false };
 }
 
-/** A push that waits for its answer, and where to exchange it. */
+/** A push that has not been answered yet, and the Vault at which to exchange it. */
 export interface PendingPush {
   readonly push: Push;
   readonly target: Target;
-  /** On the clock: the latest time to answer it. */
+  /** The push must be answered by this time on the monotonic clock. */
   readonly deadlineAt: number;
 }
 
@@ -54,32 +56,32 @@ export type LookUpOutcome =
   | { readonly kind: 'failed'; readonly reason: string };
 
 export interface PushSelectorParts extends Timing {
-  /** On the clock: no push waits longer for its exchange to begin. */
-  readonly until: number;
+  /** The time on the monotonic clock at which TIMEOUT expires. No exchange begins after it. */
+  readonly timeoutAt: number;
   readonly log: Logger;
-  /** @throws BadPushError */
-  readonly targetOf: (push: Push) => Target;
+  /** Returns the Vault to use for a push, or throws BadPushError if the push names no usable Vault. */
+  readonly resolveTarget: (push: Push) => Target;
   lookUp(pending: PendingPush, options: CallOptions): Promise<LookUpOutcome>;
 }
 
 /** The one push that is being exchanged. Until `finish` is called, all others are answered with `busy`. */
 export interface AcceptedPush extends PendingPush {
-  /** Answers the push now, while the exchange goes on. */
+  /** Answers the push now, while the exchange continues. */
   answerEarly(answer: Answer): void;
   /** Answers the push. Unless the answer is `exchanged`, its target is released, and another push can be accepted. */
   finish(answer: Answer): void;
 }
 
-/** A push whose token is not accepted yet. */
+/** A push whose token has not been accepted yet. */
 interface Candidate extends PendingPush {
   readonly reply: (answer: Answer) => void;
-  readonly dismissal: AbortController;
+  readonly abortController: AbortController;
   readonly cancelDeadline: Cancel;
-  /** Set while it waits for a slot. */
+  /** This is set while the candidate waits for a slot. Calling it starts the lookup. */
   takeSlot?: (() => void) | undefined;
-  /** How often Vault did not know the token. */
-  unknown: number;
-  /** How many lookups got no answer, and why the last one failed. */
+  /** The number of lookups in which Vault did not know the token. */
+  misses: number;
+  /** The number of lookups that Vault did not answer. */
   failures: number;
   lastFailure?: string;
 }
@@ -90,67 +92,70 @@ interface Candidate extends PendingPush {
  */
 export class PushSelector {
   readonly #parts: PushSelectorParts;
-  /** In the order of their arrival. */
+  /** The candidates, in the order of their arrival. */
   readonly #candidates = new Set<Candidate>();
-  /** The lookups that run, and since when; the oldest first. */
+  /** Maps each candidate with a running lookup to the lookup's start time, oldest first. */
   readonly #slots = new Map<Candidate, number>();
-  #cancelDisplacement: Cancel | undefined;
-  /** The answer to all pushes during an exchange, and after a success. */
+  #cancelEviction: Cancel | undefined;
+  /** During an exchange and after a successful one, every new push gets this answer. */
   #refusal: Answer | undefined;
   #next = Promise.withResolvers<AcceptedPush>();
   readonly #timeout = Promise.withResolvers<undefined>();
   readonly #cancelTimeout: Cancel;
 
   constructor(parts: PushSelectorParts) {
-    const { clock, log, until } = parts;
+    const { clock, log, timeoutAt } = parts;
     this.#parts = parts;
-    this.#cancelTimeout = clock.callAt(until, () => {
+    this.#cancelTimeout = clock.callAt(timeoutAt, () => {
       log.debug({}, 'TIMEOUT has passed: only an exchange that is under way may still finish');
-      for (const one of this.#candidates) this.#dismiss(one, timeIsUp(one));
+      for (const candidate of this.#candidates) this.#reject(candidate, timeoutAnswer(candidate));
       this.#timeout.resolve(undefined);
     });
   }
 
   /**
-   * Resolves with the answer to the push, at the latest at its deadline.
-   * @throws BadPushError if it names no usable Vault
+   * Resolves with the answer to the push, no later than the push's deadline.
+   * @throws BadPushError if the push names no usable Vault
    */
   async submit(push: Push): Promise<Answer> {
-    const { clock, targetOf, until } = this.#parts;
+    const { clock, resolveTarget, timeoutAt } = this.#parts;
     const deadlineAt = clock.now() + Math.min(EXCHANGE_BUDGET_MS, push.ttl * 1_000);
     const { promise, resolve: reply } = Promise.withResolvers<Answer>();
-    const expire = () => this.#dismiss(candidate, timeIsUp(candidate));
+    const expire = () => this.#reject(candidate, timeoutAnswer(candidate));
     const candidate: Candidate = {
       push,
-      target: targetOf(push),
+      target: resolveTarget(push),
       deadlineAt,
       reply,
-      dismissal: new AbortController(),
-      cancelDeadline: clock.callAt(Math.min(deadlineAt, until), expire),
-      unknown: 0,
+      abortController: new AbortController(),
+      cancelDeadline: clock.callAt(Math.min(deadlineAt, timeoutAt), expire),
+      misses: 0,
       failures: 0,
     };
-    this.#serve(candidate).catch((error: unknown) => {
-      if (!candidate.dismissal.signal.aborted) throw error;
+    this.#evaluate(candidate).catch((error: unknown) => {
+      if (!candidate.abortController.signal.aborted) throw error;
     });
     return await promise;
   }
 
-  /** Waits for the next push whose token Vault accepts. Resolves with undefined once `until` has passed. */
+  /** Waits for the next push whose token Vault accepts. Resolves with undefined once TIMEOUT has expired. */
   async nextAccepted(): Promise<AcceptedPush | undefined> {
     const accepted = await Promise.race([this.#next.promise, this.#timeout.promise]);
     this.#next = Promise.withResolvers();
     return accepted;
   }
 
-  /** @throws the reason of its signal, if the candidate is dismissed meanwhile */
-  async #serve(candidate: Candidate): Promise<void> {
-    const { clock, random, until } = this.#parts;
-    const { signal } = candidate.dismissal;
-    if (this.#refusal !== undefined) return this.#dismiss(candidate, this.#refusal);
-    const isLate = clock.now() >= Math.min(candidate.deadlineAt, until);
-    if (isLate) return this.#dismiss(candidate, TOO_MANY_PUSHES);
-    this.#admit(candidate);
+  /**
+   * Looks up the candidate's token, with retries, until the candidate is accepted or rejected.
+   * @throws the abort reason if the candidate is rejected from elsewhere in the meantime
+   */
+  async #evaluate(candidate: Candidate): Promise<void> {
+    const { clock, random, timeoutAt } = this.#parts;
+    const { signal } = candidate.abortController;
+    if (this.#refusal !== undefined) return this.#reject(candidate, this.#refusal);
+    const isLate = clock.now() >= Math.min(candidate.deadlineAt, timeoutAt);
+    if (isLate) return this.#reject(candidate, TOO_MANY_PUSHES);
+    this.#add(candidate);
     for (;;) {
       await new Promise<void>((resolve) => {
         candidate.takeSlot = resolve;
@@ -158,32 +163,33 @@ export class PushSelector {
       });
       signal.throwIfAborted();
       candidate.takeSlot = undefined;
-      const outcome = await lookUp(this.#parts, candidate);
+      const outcome = await tryLookUp(this.#parts, candidate);
       signal.throwIfAborted();
       if (outcome.kind === 'accepted') return this.#accept(candidate);
-      if (outcome.kind === 'refused') return this.#dismiss(candidate, outcome.answer);
+      if (outcome.kind === 'refused') return this.#reject(candidate, outcome.answer);
       if (outcome.kind === 'failed') candidate.lastFailure = outcome.reason;
       const delay =
         outcome.kind === 'gone'
-          ? ASK_AGAIN_AFTER_MS[candidate.unknown++]
-          : backoffDelay(FAILED, ++candidate.failures, random());
-      if (delay === undefined) return this.#dismiss(candidate, TOKEN_GONE);
+          ? UNKNOWN_TOKEN_DELAYS_MS[candidate.misses++]
+          : backoffDelay(LOOKUP_BACKOFF, ++candidate.failures, random());
+      if (delay === undefined) return this.#reject(candidate, TOKEN_GONE);
       this.#freeSlot(candidate);
       await pause(clock, delay, signal);
     }
   }
 
-  #admit(candidate: Candidate): void {
+  /** Adds a candidate. Above the limit, it rejects the waiting candidate that has had the most attempts. */
+  #add(candidate: Candidate): void {
     this.#candidates.add(candidate);
-    if (this.#candidates.size <= MOST_CANDIDATES) return;
-    const [dropped] = this.#withoutSlot().sort((a, b) => triesOf(b) - triesOf(a));
-    if (dropped !== undefined) this.#dismiss(dropped, TOO_MANY_PUSHES);
+    if (this.#candidates.size <= MAX_CANDIDATES) return;
+    const [dropped] = this.#withoutSlot().sort((a, b) => attemptCount(b) - attemptCount(a));
+    if (dropped !== undefined) this.#reject(dropped, TOO_MANY_PUSHES);
   }
 
   #accept(candidate: Candidate): void {
     this.#refusal = BUSY;
     this.#remove(candidate);
-    for (const other of this.#candidates) this.#dismiss(other, BUSY);
+    for (const other of this.#candidates) this.#reject(other, BUSY);
     const { push, target, deadlineAt, reply } = candidate;
     const finish = (answer: Answer) => {
       this.#refusal = answer.result === 'exchanged' ? DONE : undefined;
@@ -194,8 +200,8 @@ export class PushSelector {
     this.#next.resolve({ push, target, deadlineAt, answerEarly: reply, finish });
   }
 
-  #dismiss(candidate: Candidate, answer: Answer): void {
-    candidate.dismissal.abort();
+  #reject(candidate: Candidate, answer: Answer): void {
+    candidate.abortController.abort();
     candidate.target.release();
     candidate.reply(answer);
     this.#remove(candidate);
@@ -212,49 +218,54 @@ export class PushSelector {
     this.#fillSlots();
   }
 
-  /** Gives slots to the waiting tokens with the fewest tries, so that new ones come before retries. */
+  /**
+   * Gives free slots to the waiting candidates with the fewest attempts, so that new pushes come before retries. If
+   * candidates are still waiting after that, the oldest lookup is evicted once it has run for too long.
+   */
   #fillSlots(): void {
     const { clock } = this.#parts;
     const queue = this.#withoutSlot()
       .filter(({ takeSlot }) => takeSlot !== undefined)
-      .sort((a, b) => triesOf(a) - triesOf(b));
-    for (const next of queue.splice(0, SLOTS - this.#slots.size)) {
+      .sort((a, b) => attemptCount(a) - attemptCount(b));
+    for (const next of queue.splice(0, LOOKUP_SLOTS - this.#slots.size)) {
       this.#slots.set(next, clock.now());
       next.takeSlot?.();
     }
-    this.#cancelDisplacement?.();
+    this.#cancelEviction?.();
     const [oldest] = this.#slots;
     if (oldest === undefined || queue.length === 0) return;
-    const [holder, since] = oldest;
-    const displace = () => this.#dismiss(holder, TOO_MANY_PUSHES);
-    if (clock.now() >= since + DISPLACE_AFTER_MS) return displace();
-    this.#cancelDisplacement = clock.callAt(since + DISPLACE_AFTER_MS, displace);
+    const [holder, startedAt] = oldest;
+    const evict = () => this.#reject(holder, TOO_MANY_PUSHES);
+    if (clock.now() >= startedAt + EVICT_AFTER_MS) return evict();
+    this.#cancelEviction = clock.callAt(startedAt + EVICT_AFTER_MS, evict);
   }
 
   #withoutSlot(): Candidate[] {
-    return [...this.#candidates].filter((one) => !this.#slots.has(one));
+    return [...this.#candidates].filter((candidate) => !this.#slots.has(candidate));
   }
 }
 
-function triesOf({ unknown, failures }: Candidate): number {
-  return unknown + failures;
+function attemptCount({ misses, failures }: Candidate): number {
+  return misses + failures;
 }
 
-function timeIsUp({ takeSlot, unknown, lastFailure }: Candidate): Answer {
+/** Chooses the answer for a candidate whose deadline has passed, according to what it was waiting for. */
+function timeoutAnswer({ takeSlot, misses, lastFailure }: Candidate): Answer {
   if (lastFailure !== undefined) return refusal('vault-unreachable', lastFailure);
-  if (unknown > 0) return TOKEN_GONE;
+  if (misses > 0) return TOKEN_GONE;
   if (takeSlot !== undefined) return TOO_MANY_PUSHES;
   return refusal('vault-unreachable', 'timed out waiting for an answer');
 }
 
-async function lookUp(parts: PushSelectorParts, candidate: Candidate): Promise<LookUpOutcome> {
+async function tryLookUp(parts: PushSelectorParts, candidate: Candidate): Promise<LookUpOutcome> {
   const { clock, log } = parts;
-  const { signal } = candidate.dismissal;
-  const deadlineMs = Math.max(0, Math.min(LOOK_UP_MS, candidate.deadlineAt - clock.now()));
+  const { signal } = candidate.abortController;
+  const deadlineMs = Math.max(0, Math.min(LOOKUP_TIMEOUT_MS, candidate.deadlineAt - clock.now()));
   try {
     const outcome = await parts.lookUp(candidate, { deadlineMs, signal });
-    if (outcome.kind === 'failed' && !signal.aborted)
+    if (outcome.kind === 'failed' && !signal.aborted) {
       log.debug({ reason: outcome.reason }, 'could not look up a token');
+    }
     return outcome;
   } catch (error) {
     if (!signal.aborted) log.error({ reason: messageOf(error) }, 'a lookup failed unexpectedly');

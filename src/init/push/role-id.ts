@@ -5,13 +5,13 @@ import { readRoleId } from '../../vault/token.ts';
 import { InitError } from '../../wire/termination.ts';
 import type { AccountLogin } from '../login-settings.ts';
 import type { OwnPod } from '../pod.ts';
-import { logInWithAccount } from '../service-account.ts';
+import { requestToken } from '../service-account.ts';
 import type { Target } from './target.ts';
 
 /**
- * Gets the role_id of a namespace's role with the token of the service account. The controllers cannot read it, so
- * neither their token nor the pod's is enough to log in.
- * @throws RetryableVaultError, or InitError for a refusal
+ * Reads the role_id of a namespace's AppRole, after logging in with the pod's service account. The controllers cannot
+ * read the role_id, so neither their token nor the service account alone is enough to log in to the AppRole.
+ * @throws RetryableVaultError, or InitError if Vault refuses
  */
 export async function fetchRoleId(
   pod: Pick<OwnPod, 'readFile' | 'log'>,
@@ -20,17 +20,17 @@ export async function fetchRoleId(
   options: CallOptions,
 ): Promise<Secret> {
   const path = `auth/${mount}/role/${role}/role-id`;
-  const { token } = await logInWithAccount(pod, vault, account, options);
+  const { token } = await requestToken(pod, vault, account, options);
   try {
     return await readRoleId(vault, path, token, options);
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
-    const problem =
-      error.kind === 'denied'
-        ? `the policy of auth/${account.mount}/role/${account.role} is missing or was changed, or ${role} is another namespace's role`
-        : error.kind === 'missing'
-          ? 'the role was deleted after the push'
-          : error.detail;
+    let problem = error.detail;
+    if (error.kind === 'denied') {
+      problem = `the policy of auth/${account.mount}/role/${account.role} is missing or was changed, or ${role} is another namespace's role`;
+    } else if (error.kind === 'missing') {
+      problem = 'the role was deleted after the push';
+    }
     throw new InitError('login-refused', `the service account cannot read ${path}: ${problem}`);
   }
 }

@@ -5,38 +5,41 @@ import { DEFAULT_MOUNT, type Pins } from '../pins.ts';
 import {
   type Connect,
   type ConnectionParts,
-  connector,
-  pinnedVault,
+  connectToPinnedVault,
   type VaultConnection,
+  vaultConnector,
 } from '../vault-connection.ts';
 
-/** The Vault that a push is exchanged at. */
+/** The Vault at which a pushed token is exchanged. */
 export interface Target extends VaultConnection, Pick<Pins, 'namespace' | 'mount' | 'role'> {
   /** Closes the connections that only this push has used. */
   release(): void;
 }
 
 /**
- * Returns the function that finds the target of a push: the pinned Vault if there is one, or the one in the push.
- * That function throws BadPushError if the push names no usable Vault.
+ * Returns a function that gives the target of a push: the Vault in VAULT_ADDR if that is set, or else the Vault that
+ * the push names. The function throws BadPushError if the push names no usable Vault.
  */
-export function targets(parts: ConnectionParts): (push: Push) => Target {
+export function targetResolver(parts: ConnectionParts): (push: Push) => Target {
   const { pins } = parts.settings;
   if (pins === undefined) {
-    const connect = connector(parts);
-    return (push) => pushedTarget(push, connect);
+    const connect = vaultConnector(parts);
+    return (push) => targetFromPush(push, connect);
   }
-  const target = { ...pins, ...pinnedVault(parts, pins), release: () => {} };
+  const target = { ...pins, ...connectToPinnedVault(parts, pins), release: () => {} };
   return () => target;
 }
 
-function pushedTarget(push: Push, connect: Connect): Target {
+function targetFromPush(push: Push, connect: Connect): Target {
   const mount = parseMountPath(push.appRoleMount ?? DEFAULT_MOUNT);
   if (mount === undefined) throw new BadPushError('appRoleMount is not the path of an auth method');
-  // The original's controller pushes what its configuration says, and the app reads it in vault-token.
+  // The address is normalized because the app reads it from `vault-token`, and the original Go controller pushes it
+  // exactly as it was written in its configuration.
   const vaultAddress = readVaultAddress(push.vaultAddr);
   if ('wrong' in vaultAddress) throw new BadPushError(`vaultAddr ${vaultAddress.wrong}`);
-  const [address, ca, namespace] = [vaultAddress.text, () => push.vaultCas, push.vaultNamespace];
+  const address = vaultAddress.text;
+  const ca = () => push.vaultCas;
+  const namespace = push.vaultNamespace;
   if (namespace !== undefined && !isHeaderText(namespace)) {
     throw new BadPushError('vaultNamespace is not a name of printable ASCII characters');
   }

@@ -9,7 +9,7 @@ import {
 } from '../../support/init/typical-sidecar.ts';
 import { shared } from '../../support/installation/shared.ts';
 
-/** Left to itself, V8 lets the sidecar grow by half with that many. */
+/** With V8's default settings, this many probes make the sidecar's memory grow by half. */
 const PROBES = 300;
 
 const vault = await shared(typicalVault());

@@ -21,7 +21,7 @@ const issuer = await namespaceRolesOn(vault);
 const SHOP = { namespace: 'shop' };
 await it.put('apps/shop/db', { password: 'swordfish' });
 
-/** What the controller does: it creates the role, and mints for it. */
+/** Creates the role and mints a secret_id for it, as the controller does. */
 async function pushFor(role: string, settings: object = {}): Promise<Push> {
   const path = `auth/pods/role/${role}`;
   await vault.request('POST', path, { ...NAMESPACE_ROLE, ...settings });
@@ -82,7 +82,7 @@ test('a refused service account leaves the push unused, and the token file is re
   assert.match(await answerOf(container, push), /^exchanged/);
 });
 
-test('each mistake before the login has its sentence in the answer', async () => {
+test('each mistake before the login is explained in the answer', async () => {
   for (const [environment, jwt, expected] of [
     [{}, issuer.token({ ...SHOP, audience: 'api' }), /does not accept the token's audience, api/],
     [{ VAULT_ROLE_ID_LOGIN: 'other' }, undefined, /auth\/accounts has no role other/],

@@ -73,7 +73,7 @@ test('names that begin like an endpoint, and mounts with several parts, are read
     assert.deepEqual(await pod.fields(path), V);
 });
 
-test('a password that is new at each read is told from what is stored', async () => {
+test('a password that is new at each read is distinguished from a stored one', async () => {
   await post('sys/policies/password/p', {
     policy: 'length = 9\nrule "charset" { charset = "ab" }',
   });
@@ -240,7 +240,7 @@ test('an optional secret may be deleted, but its engine may not vanish unnoticed
   );
 });
 
-test('a path from the UI gets a question', async () => {
+test('a path copied from the UI gets a suggestion', async () => {
   using narrow = await realReader(vault, { allowed: ['secret/data/shop/*'] });
   using wide = await realReader(vault);
   for (const path of ['secret/show/shop/app', 'secret/kv/shop%2Fapp/details']) {

@@ -85,7 +85,7 @@ test("a Job's sidecar goes on with the token of its init container, and revokes 
   assert.deepEqual([await sidecar.ended(), await it.tokens()], [0, before]);
 });
 
-test('each refusal of a JWT mount has its sentence', async () => {
+test('each refusal of a JWT mount gets its own explanation', async () => {
   const role = await jwtRole();
   const withToken = (jwt: string) => refusal(role, {}, jwt);
   assert.match(await refusal('nobody'), /^auth\/jwt\/east has no role nobody: create it/);

@@ -27,8 +27,8 @@ export class SimInitContainer {
     const { files } = this.#volume;
     this.#selector = new PushSelector({
       ...parts,
-      until: clock.now() + TIMEOUT_MS,
-      targetOf: () => target,
+      timeoutAt: clock.now() + TIMEOUT_MS,
+      resolveTarget: () => target,
       lookUp: (job, options) => checkToken(job.push, job.target, SILENT, options),
     });
     const after = (ms: number, run: () => void) => clock.callAt(clock.now() + ms, run);

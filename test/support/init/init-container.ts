@@ -23,7 +23,7 @@ export interface InitOptions {
 export class InitContainer implements AsyncDisposable {
   readonly host: string;
   readonly port: number;
-  /** The folder of its credential files. */
+  /** The directory of the container's credential files. */
   readonly credentials: string;
   readonly #folder = new ScratchFolder('init');
   readonly #program: Program;
@@ -47,7 +47,7 @@ export class InitContainer implements AsyncDisposable {
     });
   }
 
-  /** Starts one, and waits until it listens. */
+  /** Starts an init container, and waits until it listens. */
   static async listening(options?: InitOptions): Promise<InitContainer> {
     const container = new InitContainer(options);
     await using starting = new AsyncDisposableStack();
@@ -69,12 +69,12 @@ export class InitContainer implements AsyncDisposable {
     return this.#program.printed;
   }
 
-  /** The lines that it has logged so far. */
+  /** The lines that the container has logged so far. */
   get log(): LogLine[] {
     return linesOf(this.printed);
   }
 
-  /** The exit code. */
+  /** Waits for the container to exit, and resolves with its exit code. */
   ended(): Promise<number> {
     return within('the init container has ended', this.#program.ended, 30_000);
   }
@@ -97,7 +97,7 @@ export class InitContainer implements AsyncDisposable {
     return parseReply(reply.status, reply.body);
   }
 
-  /** The names of the files in its credentials directory. */
+  /** Returns the names of the files in the credentials directory. */
   files(): string[] {
     return readdirSync(this.credentials).sort();
   }

@@ -36,7 +36,7 @@ export function aPush(ttl = 60): Push {
 
 type Exchange = (accepted: AcceptedPush) => Promise<Answer>;
 
-/** An selector whose Vault behaves as in `parts`. By default it accepts and exchanges at once. */
+/** Creates a selector whose Vault behaves as `parts` says. By default, every push is accepted and exchanged at once. */
 export function aPushSelector(parts: Partial<PushSelectorParts> & { exchange?: Exchange } = {}) {
   const clock = virtualClock();
   const released: number[] = [];
@@ -44,10 +44,10 @@ export function aPushSelector(parts: Partial<PushSelectorParts> & { exchange?: E
   const target = { ...aTarget(vault), release: () => released.push(clock.now()) };
   const selector = new PushSelector({
     clock,
-    until: Number.POSITIVE_INFINITY,
+    timeoutAt: Number.POSITIVE_INFINITY,
     random: () => 0,
     log: createLog('error', clock, () => {}),
-    targetOf: () => target,
+    resolveTarget: () => target,
     lookUp: async () => ({ kind: 'accepted' }),
     ...parts,
   });
@@ -57,7 +57,7 @@ export function aPushSelector(parts: Partial<PushSelectorParts> & { exchange?: E
     }
   };
   void exchangeAll(parts.exchange ?? (async () => EXCHANGED));
-  /** The next timer, apart from that of a TIMEOUT that never comes. */
+  /** Returns the time of the next timer, ignoring the timer of an infinite TIMEOUT. */
   const nextWake = () => (Number.isFinite(clock.nextWake()) ? clock.nextWake() : undefined);
   return { selector, clock, released, nextWake };
 }

@@ -15,7 +15,7 @@ export interface Post {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** One request to an init container, whose certificate cannot be verified. */
+/** Sends one request to an init container, without verifying its self-signed certificate. */
 export function post({
   host,
   port,

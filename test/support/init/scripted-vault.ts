@@ -18,12 +18,14 @@ const UNWRAPPED = { data: { secret_id: '9f1c-secret-id', secret_id_accessor: 'b'
 export interface ScriptedVault extends AnsweringServer {
   /** From now on, logins wait for `release`. */
   holdLogins(): void;
-  /** How many logins wait. */
+  /** Returns the number of logins that are being held. */
   held(): number;
   release(): void;
 }
 
-/** A Vault that knows one wrapping token of the role web. All other tokens are of another role. */
+/**
+ * Starts a fake Vault that knows one wrapping token for the role `web`, and assigns all other tokens to another role.
+ */
 export async function scriptedVault(): Promise<ScriptedVault> {
   const held: Socket[] = [];
   let holding = false;

@@ -16,7 +16,7 @@ export const TYPICAL_TEMPLATES = {
 
 export type TypicalVault = Awaited<ReturnType<typeof typicalVault>>;
 
-/** A real Vault at an https:// address that has those secrets. */
+/** Starts a real Vault with TLS that has the secrets of `TYPICAL_TEMPLATES`. */
 export async function typicalVault() {
   const it = await secretsVault({ tls: true });
   await it.put('shop/api', { key: 'a-key' });
@@ -24,7 +24,7 @@ export async function typicalVault() {
   return it;
 }
 
-/** A sidecar that has written those secrets. */
+/** Starts a sidecar, and waits until it has written the files of `TYPICAL_TEMPLATES`. */
 export async function typicalSidecar(
   { vault, approle }: TypicalVault,
   variables: Readonly<Record<string, string>>,

@@ -21,11 +21,13 @@ interface VirtualPodOptions {
   readonly environment: Environment;
   readonly files?: Files;
   readonly onExit?: () => void;
-  /** Gets the token, in place of the test's call of `logIn`. */
-  readonly newToken?: (until: number) => Promise<ClientToken>;
+  /** If this is set, it supplies the token, and the test does not need to call `logIn`. */
+  readonly newToken?: (timeoutAt: number) => Promise<ClientToken>;
 }
 
-/** One run of the whole init container on virtual time. Without VAULT_ROLE, the test hands it a token, in place of a push. */
+/**
+ * Runs the whole init container once on virtual time. Without VAULT_ROLE, the test supplies a token instead of a push.
+ */
 export function virtualPod(options: VirtualPodOptions) {
   const { clock, vault, environment, files = nodeFiles, newToken } = options;
   const lines: { level: string; msg: string }[] = [];
@@ -57,8 +59,8 @@ export function virtualPod(options: VirtualPodOptions) {
     planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
     writeTermination: (message) => void terminations.push(message),
   };
-  const logIn: LogIn = async ({ until }) => ({
-    credential: { kind: 'token', token: await (newToken?.(until) ?? token.promise) },
+  const logIn: LogIn = async ({ timeoutAt }) => ({
+    credential: { kind: 'token', token: await (newToken?.(timeoutAt) ?? token.promise) },
     vault,
     address: 'https://vault:8200',
     ca: () => undefined,
@@ -88,7 +90,7 @@ export function virtualPod(options: VirtualPodOptions) {
     logIn: token.resolve,
     get,
     lines,
-    /** The result of a push, or the status if nothing takes pushes. */
+    /** Sends a push and returns its result, or 404 if no endpoint accepts pushes. */
     async push() {
       const body = Buffer.from('{"token":"hvs.wrapping","ttl":60,"vaultAddr":"https://vault"}');
       const request = Object.assign(new IncomingMessage(new Socket()), { method: 'POST' });
@@ -96,9 +98,9 @@ export function virtualPod(options: VirtualPodOptions) {
       return reply === undefined ? 404 : JSON.parse(reply.body).result;
     },
     termination: () => terminations.at(-1),
-    /** SIGTERM. */
+    /** Simulates SIGTERM. */
     stop: () => sigterm.resolve(143),
-    /** Its exit code, once it has ended. */
+    /** Returns the exit code, or undefined while the container is running. */
     end: () => exitCode,
     saidAt: (level: string) =>
       lines

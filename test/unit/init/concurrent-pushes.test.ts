@@ -12,7 +12,10 @@ const failed = (reason: string): LookUpOutcome => ({ kind: 'failed', reason });
 const answerOf = (result: Result): Answer => ({ result, reason: 'because', tokenUsed: false });
 const REFUSED: LookUpOutcome = { kind: 'refused', answer: answerOf('pin-mismatch') };
 
-/** An selector whose lookups and exchanges the test ends. Every input returns what follows from it, as short texts. */
+/**
+ * Creates a selector whose lookups and exchanges are completed by the test. Each input returns its effects as short
+ * strings.
+ */
 function anAdmission() {
   const seen: string[] = [];
   const pending = new Set<number>();
@@ -25,7 +28,7 @@ function anAdmission() {
       signal?.addEventListener('abort', () => lookUps.delete(id) && seen.push(`cancel ${id}`));
       return new Promise((resolve) => {
         lookUps.set(id, resolve);
-        // The answer of Vault may be on its way already.
+        // Vault's answer may already be on its way.
         signal?.addEventListener('abort', () => resolve(ACCEPTED));
       });
     },
@@ -55,7 +58,7 @@ function anAdmission() {
     },
     lookedUp: (id: number, outcome: LookUpOutcome) => end(lookUps, id, outcome),
     exchanged: (id: number, answer: Answer) => end(exchanges, id, answer),
-    /** Advances to the next wake, and returns its time. */
+    /** Advances the clock to the next timer, and returns that time. */
     async sleep() {
       const at = nextWake() ?? assert.fail('it sleeps forever');
       return { at, actions: await advance(at - clock.now()) };

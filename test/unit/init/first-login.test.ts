@@ -37,12 +37,12 @@ async function endAfter(...replies: readonly Reply[]): Promise<string> {
   return pod.termination() ?? 'it has not ended';
 }
 
-test('a few failed TokenReviews cost the pod nothing, but the fifth ends it', async () => {
+test('failed TokenReviews are retried, and the container exits at the fifth', async () => {
   assert.match(await endAfter(...Array(4).fill(DENIED)), /^delivered: token/);
   assert.match(await endAfter(...Array(5).fill(DENIED)), /^login-refused: .*TokenReview fails/);
 });
 
-test('a Vault that waits 30 s for the API server gets the time to say so', async () => {
+test('an attempt lasts long enough for Vault to report a 30 s timeout of the API server', async () => {
   const slow: Reply = [403, 'permission denied', 30];
   assert.match(await endAfter(...Array(99).fill(slow)), /^login-refused: .*TokenReview fails/);
 });
@@ -57,7 +57,7 @@ test('the refusals of older versions, with other statuses and words, end the pod
   }
 });
 
-test('other errors of Vault are waited out', async () => {
+test('other errors of Vault are retried', async () => {
   const errors: Reply[] = [
     [500, 'internal error'],
     [503, 'Vault is sealed'],

@@ -40,7 +40,7 @@ for (const [ttl, at] of [
 
 test('S22 a lookup can take 3 s, but no longer than its push has left', async () => {
   const deadlines: unknown[] = [];
-  const lookUp: PushSelectorParts['lookUp'] = async (_job, { deadlineMs }) => {
+  const lookUp: PushSelectorParts['lookUp'] = async (_pending, { deadlineMs }) => {
     deadlines.push(deadlineMs);
     return { kind: 'gone' };
   };
@@ -52,7 +52,7 @@ test('S22 a lookup can take 3 s, but no longer than its push has left', async ()
 
 test('S22 the lookup of a push that has lost is aborted', async () => {
   const signals: (AbortSignal | undefined)[] = [];
-  const lookUp: PushSelectorParts['lookUp'] = async (_job, { signal }) => {
+  const lookUp: PushSelectorParts['lookUp'] = async (_pending, { signal }) => {
     signals.push(signal);
     if (signals.length === 1) await new Promise(() => {});
     return { kind: 'accepted' };
@@ -69,7 +69,7 @@ test('S22 the lookup of a push that has lost is aborted', async () => {
 
 test('S20 a push without a usable Vault is refused, and leaves nothing behind', async () => {
   const { selector, nextWake } = aPushSelector({
-    targetOf() {
+    resolveTarget() {
       throw new BadPushError('vaultAddr is none');
     },
   });
@@ -88,7 +88,7 @@ test('S20 a lookup is repeated after an internal error', async () => {
 
 test('S28 a push that waits when the container’s time is over is answered with its last failure', async () => {
   const { selector, clock } = aPushSelector({
-    until: 5_000,
+    timeoutAt: 5_000,
     lookUp: async () => ({ kind: 'failed', reason: 'the certificate has expired' }),
   });
   const answers: Answer[] = [];

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import {
-  type SelfSigned,
+  type KeyAndCertificate,
   selfSignedCertificate,
 } from '../../../src/init/self-signed-certificate.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -14,7 +14,11 @@ import { x509 } from '../../support/x509.ts';
 const NOW = Date.parse('2026-03-01T12:00:00.500Z');
 const FIVE_MINUTES = 300_000;
 
-function certificateFor(addresses: string[], now = NOW, validForMs = FIVE_MINUTES): SelfSigned {
+function certificateFor(
+  addresses: string[],
+  now = NOW,
+  validForMs = FIVE_MINUTES,
+): KeyAndCertificate {
   return selfSignedCertificate({ addresses, now, validForMs });
 }
 

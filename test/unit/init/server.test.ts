@@ -19,7 +19,9 @@ const HOST = '127.0.0.1';
 const PUSH = '{"token":"hvs.x","ttl":60,"vaultAddr":"https://vault"}';
 const REFUSED: Answer = { result: 'login-refused', reason: 'invalid role', tokenUsed: true };
 
-/** @param problems makes it the port of a running sidecar */
+/**
+ * Starts the init container's server. With `problems`, it answers probes as a running sidecar with those problems does.
+ */
 async function aPort(take: () => Promise<Answer>, problems?: () => NoticedProblem[]) {
   const clock = virtualClock();
   const lines: string[] = [];
@@ -29,7 +31,7 @@ async function aPort(take: () => Promise<Answer>, problems?: () => NoticedProble
   server.serve(PUSH_PATH, pushEndpoint(take, log));
   const settings = initSettings({ KEEP_RENEWING: String(problems !== undefined) });
   const probes = serveProbes({ clock, log, settings, secrets: undefined }, server);
-  if (problems) probes.follow({ problems, expiry: () => ({}) });
+  if (problems) probes.setSidecar({ problems, expiry: () => ({}) });
   const { port } = server.address;
   return { server, port, identity, clock, lines, [Symbol.dispose]: server[Symbol.dispose] };
 }
@@ -112,10 +114,12 @@ test('only a sidecar that gets no probe warns that it needs restartPolicy: Alway
   assert.match(unprobed.lines.join(), /needs restartPolicy: Always/);
 });
 
-/** A server's connections, at most `most`, identified by their clients' ports. Those from 100 on are of another client. */
-function connections(most: number, closesAtOnce = true) {
+/**
+ * Tracks at most `max` connections, each identified by its client's port. Ports from 100 on belong to a second client.
+ */
+function connections(max: number, closesAtOnce = true) {
   const closed: number[] = [];
-  const limit = new IdleConnectionLimit(most);
+  const limit = new IdleConnectionLimit(max);
   const closers = new Map<number, () => void>();
   const connection = (port: number): Connection => ({
     localAddress: '10.0.0.1',
@@ -130,9 +134,9 @@ function connections(most: number, closesAtOnce = true) {
   return {
     closed,
     open: (...ports: number[]) => {
-      for (const port of ports) limit.opened(connection(port));
+      for (const port of ports) limit.onConnection(connection(port));
     },
-    request: (port: number) => limit.requested(connection(port)),
+    request: (port: number) => limit.onRequest(connection(port)),
     close: (port: number) => closers.get(port)?.(),
   };
 }

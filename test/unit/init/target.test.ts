@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
 import { Secret } from '../../../src/base/secret.ts';
-import { targets } from '../../../src/init/push/target.ts';
+import { targetResolver } from '../../../src/init/push/target.ts';
 import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
 import { unwrapSecretId } from '../../../src/vault/secret-id.ts';
 import { loginAppRole } from '../../../src/vault/token.ts';
@@ -12,7 +12,7 @@ import { virtualClock } from '../../support/virtual-clock.ts';
 
 /** The target of a push with this address, without pins. */
 function targetOf(vaultAddr: string, clock = virtualClock()) {
-  const find = targets({
+  const find = targetResolver({
     settings: initSettings({}),
     environment: {},
     connect: createVaultClient,
