@@ -20,7 +20,7 @@ import { WorkQueue } from './work-queue.ts';
 
 /**
  * Follows the pods, and runs `deliver` for each start of an init container that needs a credential. A standby
- * does the same, but its queue gives no turns.
+ * controller does the same, so that it can take over at once, but its deliveries wait in the queue until it leads.
  */
 export class DeliveryController {
   readonly #options: EligibilityOptions;
@@ -29,21 +29,21 @@ export class DeliveryController {
   readonly #running = new Set<Delivery>();
   readonly #warnings: ManifestWarnings;
   readonly #stopTimers: Cancel;
-  /** During a sync: the pods that it has not shown yet. */
+  /** While the watch lists all pods again, these are the known pods that the list has not included yet. */
   #unlisted = new Set<string>();
-  /** While leading, or while stopping. */
+  /** The leadership term. It is set while this controller leads, and during the grace period of `stop`. */
   #term: Pick<Term, 'isValid'> | undefined;
   #isStopping = false;
 
-  constructor(given: DeliveryParts & ReportParts & EligibilityOptions) {
-    const { stop, ...clock } = stoppable(given.clock);
-    const parts = { ...given, clock };
+  constructor(dependencies: DeliveryParts & ReportParts & EligibilityOptions) {
+    const { stop, ...clock } = stoppable(dependencies.clock);
+    const parts = { ...dependencies, clock };
     const term: TermGuard = {
       isLeading: () => this.#isLeading(),
       stepDownIfExpired: () => this.stepDownIfExpired(),
     };
     const queue = new WorkQueue(parts, term);
-    this.#options = given;
+    this.#options = dependencies;
     this.#warnings = new ManifestWarnings(parts.report, clock, term);
     this.#stopTimers = stop;
     this.#parts = {
@@ -58,7 +58,7 @@ export class DeliveryController {
     };
   }
 
-  /** Takes what the watch reports. */
+  /** Handles one event from the pod watch. */
   take(event: PodEvent): void {
     switch (event.kind) {
       case 'pod':
@@ -66,53 +66,54 @@ export class DeliveryController {
         this.#warnings.update(event.facts);
         return this.#update(event.facts);
       case 'gone':
-        return this.#gone(event.uid);
+        return this.#podDeleted(event.uid);
       case 'sync-started':
         this.#unlisted = new Set([
           ...this.#pods.keys(),
-          ...this.#parts.secretIds.borrowers,
+          ...this.#parts.secretIds.podUids,
           ...this.#warnings.uids,
         ]);
         return;
       case 'sync-finished':
-        for (const uid of this.#unlisted) this.#gone(uid);
+        for (const uid of this.#unlisted) this.#podDeleted(uid);
         return this.#unlisted.clear();
       case 'pending-listed':
         return;
     }
   }
 
-  /** Starts, continues or ends the pod's delivery, by what the pod looks like now. */
-  #update(seen: PodFacts): void {
+  /** Starts, continues or ends the pod's delivery according to the pod's current state. */
+  #update(observed: PodFacts): void {
     const { reports, secretIds } = this.#parts;
     this.stepDownIfExpired();
-    const delivery = this.#pods.get(seen.uid)?.delivery;
-    const facts = delivery?.withAnswer(seen, this.#isLeading()) ?? seen;
+    const delivery = this.#pods.get(observed.uid)?.delivery;
+    const facts = delivery?.withSidecarDoubt(observed, this.#isLeading()) ?? observed;
     if (delivery !== undefined) {
       delivery.pod.facts = facts;
-      // Exit code 0 is what proves a delivery. A sidecar that has started counts as such an exit.
+      // Only exit code 0 proves a delivery. For a sidecar that has started, `exitCodeOf` returns 0 too.
       const exitCode = exitCodeOf(delivery.target.start, facts);
       if (exitCode === 0) this.#succeeded(delivery);
       else if (exitCode !== undefined) reports.notFinished(delivery, exitCode);
     }
     secretIds.update(facts, delivery?.usesKnownToken ?? false);
     const eligibility = checkEligibility(facts, this.#options);
+    // A delivery gives up only after an answer that explains the failure, and that answer has been reported.
     const isReported = delivery?.step.kind === 'given-up';
     if (eligibility.kind === 'not-needed') {
       const known = this.#pods.get(facts.uid);
       // With restartPolicy Never, the pod ends with the first failure of its init container.
       if (known && facts.phase === 'Failed') reports.initFailed({ ...known, facts }, isReported);
-      return this.#drop(facts.uid);
+      return this.#cancelAndForget(facts.uid);
     }
     const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#parts.clock.now() };
     this.#pods.set(facts.uid, pod);
     pod.facts = facts;
-    if (eligibility.kind === 'eligible') this.#serve(pod, eligibility.pod);
-    else this.#refuse(pod, eligibility);
+    if (eligibility.kind === 'eligible') this.#ensureDelivery(pod, eligibility.pod);
+    else this.#markIneligible(pod, eligibility);
     reports.initFailed(pod, isReported);
   }
 
-  #serve(pod: KnownPod, target: EligiblePod): void {
+  #ensureDelivery(pod: KnownPod, target: EligiblePod): void {
     if (pod.delivery !== undefined && isSameTarget(pod.delivery.target, target)) {
       pod.delivery.target = target;
       pod.delivery.mustProbe ||= target.mayHaveCredential;
@@ -123,15 +124,15 @@ export class DeliveryController {
     pod.delivery = delivery;
     pod.ineligible = undefined;
     this.#running.add(delivery);
-    // If `deliver` throws, that is a bug, and the unhandled rejection ends the process.
+    // `deliver` throws only if it has a bug. The unhandled rejection then ends the process, as intended.
     void deliver(delivery, this.#parts).then(() => this.#running.delete(delivery));
   }
 
-  #refuse(pod: KnownPod, ineligible: Ineligible): void {
-    const before = pod.ineligible;
+  #markIneligible(pod: KnownPod, ineligible: Ineligible): void {
+    const previous = pod.ineligible;
     pod.delivery?.finish('cancelled');
     pod.delivery = undefined;
-    if (before?.reason === ineligible.reason && before.detail === ineligible.detail) return;
+    if (previous?.reason === ineligible.reason && previous.detail === ineligible.detail) return;
     pod.ineligible = ineligible;
     this.#parts.reports.ineligible(pod);
   }
@@ -142,19 +143,19 @@ export class DeliveryController {
     this.#parts.reports.succeeded(delivery);
   }
 
-  #gone(uid: string): void {
-    this.#drop(uid);
+  #podDeleted(uid: string): void {
+    this.#cancelAndForget(uid);
     this.#warnings.forget(uid);
     this.#parts.mintLimit.forget(uid);
-    this.#parts.secretIds.gone(uid);
+    this.#parts.secretIds.podDeleted(uid);
   }
 
-  #drop(uid: string): void {
+  #cancelAndForget(uid: string): void {
     this.#pods.get(uid)?.delivery?.finish('cancelled');
     this.#pods.delete(uid);
   }
 
-  /** Leads until the term is over or another one starts. Has no effect after `stop`. */
+  /** Acts as the leader until the term ends or another term starts. Has no effect after `stop`. */
   lead(term: Term): void {
     const { clock, queue, reports } = this.#parts;
     if (this.#isStopping) return;
@@ -166,18 +167,18 @@ export class DeliveryController {
     });
     reports.takeOver(this.#pods);
     this.#warnings.takeOver();
-    // Pods that wait are tried at once, and their reasons are reported again.
+    // A new leader retries the waiting pods at once, and reports again why they are waiting.
     for (const delivery of this.#running) {
-      delivery.reported.clear();
-      if (delivery.step.kind === 'waiting' || this.#blockerOf(delivery)) delivery.interrupt();
+      delivery.reportedReasons.clear();
+      if (delivery.step.kind === 'waiting' || this.#mintProblemOf(delivery)) delivery.interrupt();
     }
-    queue.changed();
+    queue.scheduleDispatch();
   }
 
   /**
-   * Starts nothing more. Resolves when everything in flight has ended and its secret_ids are destroyed,
-   * or aborts the rest after `withinMs`. Call it once, before giving up the leadership: afterwards, the end
-   * of the term has no effect.
+   * Shuts down gracefully: no new work starts, and the promise resolves when the work in flight has ended and its
+   * unused secret_ids are destroyed. Whatever remains after `withinMs` is aborted. Call it once, before giving up the
+   * leadership; from then on, the end of the term has no effect.
    */
   async stop(withinMs: number): Promise<void> {
     const { clock, queue } = this.#parts;
@@ -186,7 +187,7 @@ export class DeliveryController {
     this.#isStopping = true;
     this.#stepDown(({ step }) => step.kind === 'connecting');
     this.#term = { isValid: (now) => now <= endsAt };
-    // The interrupted deliveries need a moment to hand in their unsent tokens.
+    // The pause lets the interrupted deliveries queue their unsent tokens for cleanup first.
     await Promise.race([pause(clock, 0).then(() => queue.waitUntilIdle()), pause(clock, withinMs)]);
     for (const delivery of this.#running) delivery.finish('cancelled');
     this.#stopTimers();
@@ -196,45 +197,51 @@ export class DeliveryController {
     return !this.#isStopping && this.#term?.isValid(this.#parts.clock.now()) === true;
   }
 
-  /** Interrupts all deliveries if the term has ended unnoticed, as it can while the process is paused (S44). */
+  /** Interrupts all deliveries if the term has expired without a signal, which happens when the process is paused. */
   stepDownIfExpired(): void {
     if (this.#term?.isValid(this.#parts.clock.now()) === false) this.#stepDown();
   }
 
-  /** Another controller may be leading: no mint or push starts, and tokens that were not sent are destroyed. */
+  /** Another controller may be leading by now, so no further mint or push starts, and unsent tokens are destroyed. */
   #stepDown(mayFinish?: (delivery: Delivery) => boolean): void {
     this.#term = undefined;
     for (const delivery of this.#running) if (!mayFinish?.(delivery)) delivery.interrupt();
   }
 
-  /** Every pod that asks for a credential and has none. Empty unless leading: only the leader knows. */
+  /**
+   * Yields every pod that asks for a credential and has none. A standby yields nothing, because only the leader knows
+   * why pods wait.
+   */
   *waitingPods(): Generator<WaitingPod> {
     if (!this.#isLeading()) return;
     for (const { facts, seenAt, ineligible, delivery } of this.#pods.values()) {
       if (ineligible !== undefined) yield { ...ineligible, facts, sinceMs: seenAt };
       if (delivery === undefined) continue;
-      const reason = this.#blockerOf(delivery)?.kind ?? delivery.waitsFor;
+      const reason = this.#mintProblemOf(delivery)?.kind ?? delivery.waitReason;
       const needsMint = delivery.step.kind === 'queued' || delivery.step.kind === 'minting';
-      const ofVault = this.#parts.queue.mints.lastProblemFor(facts.namespace, delivery.target.role);
-      const problem = (needsMint && ofVault) || delivery.problem;
+      const mintProblem = this.#parts.queue.mints.lastProblemFor(
+        facts.namespace,
+        delivery.target.role,
+      );
+      const problem = (needsMint && mintProblem) || delivery.problem;
       yield { kind: 'waiting', reason, problem, facts, sinceMs: delivery.seenAt };
     }
   }
 
-  /** Why Vault does not mint for a pod that is queued for a mint. */
-  #blockerOf({ step, unsent, pod, target }: Delivery): DelayReason | undefined {
-    if (step.kind !== 'queued' || unsent !== undefined) return undefined;
+  /** If the pod is queued for a secret_id, returns the problem with Vault or with its role that holds it up. */
+  #mintProblemOf({ step, unsentToken, pod, target }: Delivery): DelayReason | undefined {
+    if (step.kind !== 'queued' || unsentToken !== undefined) return undefined;
     return this.#parts.queue.mints.problemFor(pod.facts.namespace, target.role);
   }
 
-  /** How many entries of each kind there are, to detect leaks. */
+  /** Returns the sizes of the internal collections, so that tests can detect leaks. */
   counts(): Record<string, number> {
     const { queue, secretIds, mintLimit } = this.#parts;
-    const own = { pods: this.#pods.size, deliveries: this.#running.size };
     return {
-      ...own,
+      pods: this.#pods.size,
+      deliveries: this.#running.size,
       ...queue.counts(),
-      loans: secretIds.borrowers.length,
+      sentSecretIds: secretIds.podUids.length,
       mintedFor: mintLimit.size,
     };
   }

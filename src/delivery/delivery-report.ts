@@ -11,16 +11,21 @@ export interface PodAndRole {
   readonly role: Role;
 }
 
-/** How sure it is that someone else has used a pod's token. The values of a metric's label. */
+/**
+ * How certain it is that someone other than the init container has used its token. These are values of a metric label.
+ */
 export const CERTAINTIES = ['suspected', 'possible', 'delivered-but-not-seen-to-finish'] as const;
 export type Certainty = (typeof CERTAINTIES)[number];
 
-/** What logs, Events and metrics are made of. Contains no secrets; texts from outside are sanitised. */
+/**
+ * Something that happened during a delivery. The reporters turn it into log lines, Events and metrics. A report
+ * contains no secrets, and any text from pods or from Vault is already sanitised.
+ */
 export type DeliveryReport =
   | (Ineligible & { readonly pod: PodRef })
   | (PodAndRole & { readonly kind: 'waiting'; readonly reason: DelayReason })
   | (PodAndRole & { readonly kind: 'minted'; readonly accessor: string | undefined })
-  /** `role` only if Vault has accepted it before. */
+  /** `role` is set only if Vault has accepted the role before, so that made-up names do not become metric labels. */
   | {
       readonly kind: 'mint-failed';
       readonly pod: PodRef;
@@ -34,7 +39,7 @@ export type DeliveryReport =
   | (PodAndRole & {
       readonly kind: 'delivered';
       readonly accessor: string | undefined;
-      /** Milliseconds since the Unix epoch, by the node's clock. */
+      /** When the init container started, in milliseconds since the Unix epoch, by the node's clock. */
       readonly containerStartedAt: number | undefined;
       readonly times: Readonly<StepTimes & { delivered: number }>;
     })
@@ -43,14 +48,17 @@ export type DeliveryReport =
       readonly kind: 'delivered-by-another';
       readonly containerStartedAt: number | undefined;
     })
-  /** The init container failed (`exitCode`), or did not succeed in time (undefined). */
+  /** The init container failed. If `exitCode` is undefined, it did not succeed in time. */
   | (PodAndRole & { readonly kind: 'not-finished'; readonly exitCode: number | undefined })
-  /** The init container failed, and says why. `isReported`: its answer to a push has said it already. */
+  /**
+   * The init container failed with a termination message. `isReported` is true if its answer to a push has already
+   * given the same reason.
+   */
   | {
       readonly kind: 'init-failed';
       readonly pod: PodRef;
       readonly reason: FailureReason;
-      /** Its own words, sanitised. */
+      /** The init container's own message. */
       readonly detail: string;
       readonly isReported: boolean;
     }
@@ -59,11 +67,13 @@ export type DeliveryReport =
       readonly certainty: Certainty;
       readonly accessor: string | undefined;
     })
-  /** What the admission policy has noted on the pod. `detail` is the pod's own text, sanitised. */
+  /** The admission policy has written warnings into an annotation of the pod. `detail` is that annotation's text. */
   | { readonly kind: 'manifest-warning'; readonly pod: PodRef; readonly detail: string }
   | { readonly kind: 'role-problem'; readonly problem: RoleProblem; readonly retryInMs: number }
   | { readonly kind: 'role-accepted' | 'role-created'; readonly role: Role }
-  /** `namespace` is undefined if the pods of all namespaces wait. */
+  /**
+   * Requests for secret_ids are paused because Vault is failing. `namespace` is undefined if all namespaces are paused.
+   */
   | {
       readonly kind: 'vault-paused';
       readonly namespace: string | undefined;
@@ -78,16 +88,20 @@ export type DeliveryReport =
       readonly detail: string;
     };
 
+/** The fields of a pod that reports and requests to Vault need. */
 export type PodRef = Pick<PodFacts, 'uid' | 'namespace' | 'name' | 'serviceAccount' | 'ips'> &
   Partial<Pick<PodFacts, 'approle' | 'vaultRole' | 'usesNamespaceRole' | 'skipsKeepAlive'>>;
 
-/** Milliseconds since the controller saw the init container run. */
+/** When each step was reached, in milliseconds after the controller saw the init container running. */
 export type StepTimes = Record<'minted' | 'pushed' | 'answered', number | undefined>;
 
 /** A pod that asks for a credential and has none yet. */
 export type WaitingPod = {
   readonly facts: PodFacts;
-  /** When the controller saw the init container run, or else the pod (monotonic). */
+  /**
+   * When the controller saw the init container running (ms, monotonic). For an ineligible pod, it is when the
+   * controller saw the pod.
+   */
   readonly sinceMs: number;
 } & (
   | {
@@ -98,10 +112,10 @@ export type WaitingPod = {
   | Ineligible
 );
 
-/** For the metrics' label `reason`. */
+/** The values of the label `reason` in the metrics about waiting pods. */
 export type WaitReason = 'queued' | 'in-progress' | 'confirmation' | DelayReason['kind'] | Result;
 
-/** An answer is named by its result. */
+/** An answer from the init container is labelled with its result, such as `login-refused`. */
 export function waitReasonOf(reason: DelayReason): WaitReason {
   return reason.kind === 'answered' ? reason.result : reason.kind;
 }
@@ -111,8 +125,9 @@ export type DelayReason =
   | VaultProblem
   | RoleProblem
   | { readonly kind: 'not-listening'; readonly address: string; readonly detail: string }
-  /** The init container answered. `detail` is its own, sanitised. */
+  /** The init container answered with something other than success. `detail` is its own message. */
   | { readonly kind: 'answered'; readonly result: Result; readonly detail: string }
+  /** The answer did not come from kubernetes-vault-init, but from another program at that address. */
   | { readonly kind: 'foreign-answer'; readonly status: number; readonly detail: string }
   | { readonly kind: 'no-answer'; readonly address: string; readonly detail: string }
   | { readonly kind: 'not-finished' }
@@ -121,24 +136,24 @@ export type DelayReason =
   | { readonly kind: 'mint-limit' }
   | { readonly kind: 'address-shared'; readonly address: string };
 
-/** Why Vault does not mint for a role. */
+/** Why Vault does not issue secret_ids for a role. */
 export interface RoleProblem {
   readonly kind:
     | 'role-missing'
     | 'role-denied'
     | 'role-rejected'
-    /** These two only for namespace roles. */
+    /** The last two occur only for namespace roles. */
     | 'mount-missing'
     | 'role-not-created';
   readonly role: Role;
-  /** Vault's own words, sanitised. */
+  /** Vault's error message, already sanitised. */
   readonly detail: string;
 }
 
-/** Why mints are paused, for one namespace or for all. */
+/** Why requests for secret_ids are paused, for one namespace or for all. */
 export interface VaultProblem {
   readonly kind: 'vault-unavailable';
   readonly problem: VaultErrorKind | 'token-invalid';
-  /** Sanitised. */
+  /** The error message, already sanitised. */
   readonly detail: string;
 }

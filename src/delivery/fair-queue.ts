@@ -1,4 +1,4 @@
-/** One pod in the queue. */
+/** One pod's entry in the queue. */
 export interface Ticket {
   readonly namespace: string;
   readonly role: string;
@@ -9,40 +9,46 @@ export interface Ticket {
 type Lane<Pod> = Map<string, Pod>;
 
 /**
- * Namespaces take turns, then the roles of a namespace, then the pods of a role by arrival. A parked
- * role keeps its pods, but gets no turns. Maps keep insertion order: the first key is next.
- * `add` and `remove` are O(1). `take` is linear in the namespaces that it skips, `park` and `unpark`
- * in the namespaces of the role, and `drain` in its pods.
+ * A round-robin queue of pods: the namespaces take turns, then the roles within a namespace, and the pods of one role
+ * are served in order of arrival. A role can be parked, which keeps its pods in the queue but skips them.
+ * `add` and `remove` are O(1). `take` is linear in the number of namespaces that it skips, `park` and `unpark` in the
+ * role's namespaces, and `drain` in the role's pods.
  */
 export class FairQueue<Pod extends Ticket = Ticket> {
-  /** Lanes that get turns, by namespace and role. */
-  readonly #turns = new Map<string, Map<string, Lane<Pod>>>();
-  /** All lanes, by role and namespace. */
-  readonly #lanes = new Map<string, Map<string, Lane<Pod>>>();
-  readonly #parked = new Set<string>();
+  /**
+   * The lanes that are not parked, by namespace and then role. A Map keeps its insertion order, so the first key is
+   * next.
+   */
+  readonly #activeLanes = new Map<string, Map<string, Lane<Pod>>>();
+  /** All lanes, including the parked ones, by role and then namespace. */
+  readonly #allLanes = new Map<string, Map<string, Lane<Pod>>>();
+  readonly #parkedRoles = new Set<string>();
 
   add(pod: Pod): void {
     const { namespace, role, uid } = pod;
-    const lane = ensureInner(ensureInner(this.#lanes, role), namespace).set(uid, pod);
-    if (!this.#parked.has(role)) ensureInner(this.#turns, namespace).set(role, lane);
+    const lane = ensureInner(ensureInner(this.#allLanes, role), namespace).set(uid, pod);
+    if (!this.#parkedRoles.has(role)) ensureInner(this.#activeLanes, namespace).set(role, lane);
   }
 
   remove({ namespace, role, uid }: Ticket): void {
-    const lane = this.#lanes.get(role)?.get(namespace);
+    const lane = this.#allLanes.get(role)?.get(namespace);
     if (!lane?.delete(uid) || lane.size > 0) return;
-    deleteInner(this.#turns, namespace, role);
-    deleteInner(this.#lanes, role, namespace);
+    deleteInner(this.#activeLanes, namespace, role);
+    deleteInner(this.#allLanes, role, namespace);
   }
 
-  /** The namespace and the role of the returned pod then go last. */
+  /**
+   * Removes and returns the next pod of a namespace that `mayServe` accepts. Its namespace and role move to the back of
+   * the queue.
+   */
   take(mayServe: (namespace: string) => boolean): Pod | undefined {
-    for (const [namespace, roles] of this.#turns) {
+    for (const [namespace, roles] of this.#activeLanes) {
       if (!mayServe(namespace)) continue;
       const [lane] = roles.values();
       const [pod] = lane?.values() ?? [];
       if (pod === undefined) throw new Error(`the lane of ${namespace} is empty`);
       moveToEnd(roles, pod.role);
-      moveToEnd(this.#turns, namespace);
+      moveToEnd(this.#activeLanes, namespace);
       this.remove(pod);
       return pod;
     }
@@ -50,31 +56,32 @@ export class FairQueue<Pod extends Ticket = Ticket> {
   }
 
   park(role: string): void {
-    this.#parked.add(role);
-    for (const [namespace] of this.#lanes.get(role) ?? [])
-      deleteInner(this.#turns, namespace, role);
+    this.#parkedRoles.add(role);
+    for (const [namespace] of this.#allLanes.get(role) ?? []) {
+      deleteInner(this.#activeLanes, namespace, role);
+    }
   }
 
   unpark(role: string): void {
-    if (!this.#parked.delete(role)) return;
-    for (const [namespace, lane] of this.#lanes.get(role) ?? []) {
-      ensureInner(this.#turns, namespace).set(role, lane);
+    if (!this.#parkedRoles.delete(role)) return;
+    for (const [namespace, lane] of this.#allLanes.get(role) ?? []) {
+      ensureInner(this.#activeLanes, namespace).set(role, lane);
     }
   }
 
   has(role: string): boolean {
-    return this.#lanes.has(role);
+    return this.#allLanes.has(role);
   }
 
   *waitingFor(role: string): Iterable<Pod> {
-    for (const lane of this.#lanes.get(role)?.values() ?? []) yield* lane.values();
+    for (const lane of this.#allLanes.get(role)?.values() ?? []) yield* lane.values();
   }
 
   *[Symbol.iterator](): Iterator<Pod> {
-    for (const role of this.#lanes.keys()) yield* this.waitingFor(role);
+    for (const role of this.#allLanes.keys()) yield* this.waitingFor(role);
   }
 
-  /** Removes all pods of a role and returns them, in each namespace by arrival. */
+  /** Removes and returns all pods of a role. Within each namespace, they are in order of arrival. */
   drain(role: string): Pod[] {
     const pods = [...this.waitingFor(role)];
     for (const pod of pods) this.remove(pod);
@@ -82,7 +89,7 @@ export class FairQueue<Pod extends Ticket = Ticket> {
   }
 }
 
-/** The map under `key`, which is created if it is missing. */
+/** Returns the inner map at `key`, and creates it if it is missing. */
 function ensureInner<Value>(
   maps: Map<string, Map<string, Value>>,
   key: string,

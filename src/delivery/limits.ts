@@ -1,10 +1,10 @@
 const HELD_PER_FREE_SLOT = 3;
 
 /**
- * A semaphore that no namespace can exhaust: each may acquire a slot only while it holds fewer than
- * three times the free ones. One busy namespace gets three quarters, two get three sevenths each, and
- * another one still finds a slot, if there are four or more. (Choudhury and Hahne, "Dynamic queue
- * length thresholds for shared-memory packet switches", 1998.)
+ * A semaphore that no single namespace can exhaust. A namespace may acquire a slot only while it holds fewer than three
+ * times as many as are free. One busy namespace thus gets three quarters of the slots, two get three sevenths each, and
+ * another namespace still finds a slot if the limit is at least four. (Choudhury and Hahne, "Dynamic queue length
+ * thresholds for shared-memory packet switches", 1998.)
  */
 export class FairSemaphore {
   readonly #limit: number;
@@ -29,10 +29,10 @@ export class FairSemaphore {
   }
 
   release(namespace: string): void {
-    const left = (this.#heldBy.get(namespace) ?? 0) - 1;
-    if (left < 0) throw new RangeError(`namespace ${namespace} holds no slot`);
-    if (left === 0) this.#heldBy.delete(namespace);
-    else this.#heldBy.set(namespace, left);
+    const remaining = (this.#heldBy.get(namespace) ?? 0) - 1;
+    if (remaining < 0) throw new RangeError(`namespace ${namespace} holds no slot`);
+    if (remaining === 0) this.#heldBy.delete(namespace);
+    else this.#heldBy.set(namespace, remaining);
     this.#held -= 1;
   }
 }
@@ -40,63 +40,69 @@ export class FairSemaphore {
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** `count` of them came with less than 15 minutes between two. */
+/** A series of logins that Vault has rejected, with at most 15 minutes between one and the next. */
 export interface RejectedLogins {
   readonly count: number;
   readonly lastAt: number;
 }
 
 /**
- * A pod with the role_id of another AppRole must not lock that role: Vault does so after five rejected logins,
- * unless 15 minutes pass between two of them (user lockout).
+ * Vault's user lockout locks an AppRole after five rejected logins, unless 15 minutes pass between two of them. The
+ * controller stops earlier, so that a pod with the role_id of another AppRole cannot lock that role.
  */
-const MOST_REJECTED = 3;
-const COUNTED_FOR_MS = 15 * MINUTE_MS;
+const MAX_REJECTED_LOGINS = 3;
+const LOCKOUT_WINDOW_MS = 15 * MINUTE_MS;
 
-export function withRejectedLogin(before: RejectedLogins | undefined, now: number): RejectedLogins {
-  const isCounted = before !== undefined && now - before.lastAt <= COUNTED_FOR_MS;
-  return { count: isCounted ? before.count + 1 : 1, lastAt: now };
+export function withRejectedLogin(
+  previous: RejectedLogins | undefined,
+  now: number,
+): RejectedLogins {
+  const continuesSeries = previous !== undefined && now - previous.lastAt <= LOCKOUT_WINDOW_MS;
+  return { count: continuesSeries ? previous.count + 1 : 1, lastAt: now };
 }
 
-/** When (ms, monotonic) the pod may log in again: `now` or later. */
+/** Returns the earliest time (ms, monotonic) at which the pod may log in again, which is `now` or later. */
 export function mayLogInAt(rejected: RejectedLogins | undefined, now: number): number {
-  if (rejected === undefined || rejected.count < MOST_REJECTED) return now;
-  return Math.max(now, rejected.lastAt + COUNTED_FOR_MS + MINUTE_MS);
+  if (rejected === undefined || rejected.count < MAX_REJECTED_LOGINS) return now;
+  return Math.max(now, rejected.lastAt + LOCKOUT_WINDOW_MS + MINUTE_MS);
 }
 
-const PER_MINUTE = 6;
-const PER_HOUR = 30;
+const MAX_MINTS_PER_MINUTE = 6;
+const MAX_MINTS_PER_HOUR = 30;
 
-/** Limits the mints for each pod, so that one that keeps failing does not burden Vault. */
+/**
+ * Limits how often a secret_id is minted (requested from Vault) for each pod, so that a pod that keeps failing does not
+ * overload Vault.
+ */
 export class PodMintLimit {
-  /** Oldest last mint first. */
+  /** The times of each pod's recent mints, by UID. The pod that has gone longest without a mint comes first. */
   readonly #mints = new Map<string, readonly number[]>();
 
   get size(): number {
     return this.#mints.size;
   }
 
-  /** When (ms, monotonic) the next mint for the pod may start: `now` or later. */
+  /** Returns the earliest time (ms, monotonic) at which the pod's next mint may start, which is `now` or later. */
   mayMintAt(uid: string, now: number): number {
     const mints = this.#mints.get(uid) ?? [];
-    const minute = mints.at(-PER_MINUTE);
-    const hour = mints.at(-PER_HOUR);
+    const minuteStart = mints.at(-MAX_MINTS_PER_MINUTE);
+    const hourStart = mints.at(-MAX_MINTS_PER_HOUR);
     return Math.max(
       now,
-      minute === undefined ? now : minute + MINUTE_MS,
-      hour === undefined ? now : hour + HOUR_MS,
+      minuteStart === undefined ? now : minuteStart + MINUTE_MS,
+      hourStart === undefined ? now : hourStart + HOUR_MS,
     );
   }
 
   record(uid: string, now: number): void {
-    const mints = [...(this.#mints.get(uid) ?? []), now].slice(-PER_HOUR);
+    const mints = [...(this.#mints.get(uid) ?? []), now].slice(-MAX_MINTS_PER_HOUR);
     this.#mints.delete(uid);
     this.#mints.set(uid, mints);
     this.#dropOlderThan(now - HOUR_MS);
   }
 
-  /** Failed mints do not count. */
-  takeBack(uid: string, recordedAt: number): void {
+  /** Removes a mint that has failed, because failed mints do not count towards the limit. */
+  undoRecord(uid: string, recordedAt: number): void {
     const all = this.#mints.get(uid) ?? [];
     const mints = all.filter((_, index) => index !== all.indexOf(recordedAt));
     if (mints.length === 0) this.#mints.delete(uid);

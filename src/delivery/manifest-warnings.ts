@@ -4,22 +4,28 @@ import type { PodFacts } from '../kube/pod-facts.ts';
 import { podRef, type TermGuard } from './delivery.ts';
 import type { DeliveryReport } from './delivery-report.ts';
 
-/** Older pods are left alone, or each new leader would repeat the warnings of all pods. */
-const RECENT_MS = 15 * 60_000;
-const MOST_LINES = 5;
+/** Only pods younger than this are reported. Otherwise each new leader would repeat the warnings of all pods. */
+const MAX_POD_AGE_MS = 15 * 60_000;
+const MAX_LINES = 5;
 
-/** Sanitised, because the pod's owner can write this annotation too. */
+/**
+ * Splits the annotation with the warnings into lines. They are sanitised, because the pod's owner can write this
+ * annotation too.
+ */
 export function warningLines(text: string): string[] {
-  return text === '' ? [] : text.split('\n', MOST_LINES).map((line) => sanitize(line));
+  return text === '' ? [] : text.split('\n', MAX_LINES).map((line) => sanitize(line));
 }
 
-/** Reports what the admission policy has noted on a new pod: once for each leader, whether or not we serve the pod. */
+/**
+ * Reports the warnings that the admission policy has written into an annotation of a new pod. Each leader reports them
+ * once, whether or not the pod gets a credential.
+ */
 export class ManifestWarnings {
   readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
   readonly #term: TermGuard;
-  /** The facts of a pod are kept only until it is reported. */
-  readonly #pods = new Map<string, PodFacts | undefined>();
+  /** The pods with warnings, by UID. A pod's facts are kept only until its warnings are reported. */
+  readonly #pods = new Map<string, PodFacts | 'reported'>();
 
   constructor(report: (report: DeliveryReport) => void, clock: Clock, term: TermGuard) {
     this.#report = report;
@@ -33,20 +39,25 @@ export class ManifestWarnings {
 
   update(facts: PodFacts): void {
     const { uid, warnings } = facts;
-    if (warnings === undefined || this.#clock.wallClock() - warnings.createdAt > RECENT_MS) {
+    if (warnings === undefined || this.#clock.wallClock() - warnings.createdAt > MAX_POD_AGE_MS) {
       return this.forget(uid);
     }
-    if (this.#pods.has(uid) && this.#pods.get(uid) === undefined) return;
-    if (!this.#term.isLeading()) return void this.#pods.set(uid, facts);
-    this.#pods.set(uid, undefined);
+    if (this.#pods.get(uid) === 'reported') return;
+    if (!this.#term.isLeading()) {
+      this.#pods.set(uid, facts);
+      return;
+    }
+    this.#pods.set(uid, 'reported');
     const detail = warningLines(warnings.text).join('; ');
     this.#report({ kind: 'manifest-warning', pod: podRef(facts), detail });
   }
 
-  /** The previous leader may have had no time for these. They come after the first mints. */
+  /**
+   * Reports the warnings that the previous leader may have missed. The timer lets the waiting deliveries start first.
+   */
   takeOver(): void {
     this.#clock.callAt(this.#clock.now(), () => {
-      for (const facts of this.#pods.values()) if (facts !== undefined) this.update(facts);
+      for (const facts of this.#pods.values()) if (facts !== 'reported') this.update(facts);
     });
   }
 

@@ -9,7 +9,7 @@ import { qualifiedName, type Role } from './role.ts';
 export interface MintTicket extends Ticket {
   /** The queues group tickets by `role`, which is the `qualifiedName` of this role. */
   readonly appRole: Role;
-  /** Called with each reason for which Vault does not mint for this pod. */
+  /** Called whenever a problem with Vault or with the role holds up this pod. */
   readonly onBlocked: (problem: RoleProblem | VaultProblem) => void;
 }
 
@@ -18,48 +18,55 @@ export interface QueueParts extends Timing {
   readonly report: (report: DeliveryReport) => void;
 }
 
-/** No mints for a while. Then a single mint, the trial, shows whether the problem is gone. */
+/**
+ * An open circuit breaker. No mints start until the backoff has elapsed. Then a single mint, the trial, shows whether
+ * the problem is gone.
+ */
 interface Pause<Problem> {
   readonly failures: number;
   readonly problem: Problem;
-  /** A role's latest problem, which stays during a trial. */
-  readonly last?: Problem;
-  isOver?: boolean;
+  /** A role's most recent problem. Unlike `problem`, it is kept during a trial. */
+  readonly lastProblem?: Problem;
+  hasElapsed?: boolean;
   trial?: MintTicket;
 }
 
-/** In place of a namespace: a pause for all of them. */
-const ALL = undefined;
+/** The key of the pause that applies to all namespaces. */
+const ALL_NAMESPACES = undefined;
 const VAULT_BACKOFF: Backoff = { baseMs: 500, capMs: 5_000 };
 const ROLE_BACKOFF: Backoff = { baseMs: 1_000, capMs: 30_000 };
-/** A namespace's pause that ended this long ago is forgotten, and with it the length of its backoff. */
-const MEMORY_MS = 60_000;
-/** Limits mints for roles that Vault has not accepted yet: any pod can name any number of them. */
+/** A namespace's pause is forgotten this long after it has elapsed, which resets its backoff. */
+const FORGET_PAUSE_AFTER_MS = 60_000;
+/**
+ * Mints for roles that Vault has not accepted yet are rate-limited, because pods can name any number of made-up roles.
+ */
 const UNACCEPTED_PER_SECOND = 50;
-const UNACCEPTED_AT_ONCE = 200;
+const UNACCEPTED_BURST = 200;
 
 /**
- * Pods that wait for a mint, behind circuit breakers: a role that Vault refuses waits alone (S14), and
- * while Vault fails, it gets one mint at a time (S15).
+ * The queue of pods that wait for a mint, which is a request to Vault for a secret_id. It has circuit breakers at three
+ * levels: for a role that Vault refuses, for a namespace whose requests fail, and for all of Vault. A role counts as
+ * accepted once Vault has minted for it.
  */
 export class MintQueue<Pod extends MintTicket> {
   readonly #parts: QueueParts;
   readonly #onChange: () => void;
-  /** The pods of a role move from the first queue to the second when Vault has minted for the role. */
+  /** A role's pods move from `#unaccepted` to `#accepted` when Vault has minted for the role. */
   readonly #unaccepted = new FairQueue<Pod>();
   readonly #accepted = new FairQueue<Pod>();
-  /** The roles that Vault has ever minted for, and whether it still does. */
+  /** Has an entry for each role that Vault has ever minted for. The value says whether Vault still does. */
   readonly #isAccepted = new Map<string, boolean>();
   readonly #rolePauses = new Map<string, Pause<RoleProblem | undefined>>();
-  /** Roles with a 403 whose cause is being looked up, with Vault's words. */
+  /** The roles that got a 403 whose cause is still being looked up. */
   readonly #denied = new Map<string, RoleProblem>();
-  readonly #pauses = new Map<string | typeof ALL, Pause<VaultProblem>>();
-  readonly #failedSinceAnswer = new Set<string>();
-  readonly #rate = new TokenBucket(UNACCEPTED_PER_SECOND, UNACCEPTED_AT_ONCE);
+  readonly #vaultPauses = new Map<string | typeof ALL_NAMESPACES, Pause<VaultProblem>>();
+  /** The namespaces whose mints have failed since Vault last worked. */
+  readonly #failingNamespaces = new Set<string>();
+  readonly #unacceptedRate = new TokenBucket(UNACCEPTED_PER_SECOND, UNACCEPTED_BURST);
   #isRateExceeded = false;
   #isLookingUpSelf = false;
 
-  /** @param onChange called when `take` may have a pod again */
+  /** @param onChange is called whenever `take` may be able to return a pod again */
   constructor(parts: QueueParts, onChange: () => void) {
     this.#parts = parts;
     this.#onChange = onChange;
@@ -78,36 +85,39 @@ export class MintQueue<Pod extends MintTicket> {
   }
 
   /**
-   * The next pod, for which `started` or `remove` must be called. Roles that Vault has not accepted yet
-   * go first: one quick mint shows whether Vault has the role.
+   * Returns the next pod. The caller must then call `started` or `remove` for it. Roles that Vault has not accepted yet
+   * go first, because one quick mint shows whether Vault has the role.
    */
   take(hasSlots: (namespace: string) => boolean): Pod | undefined {
-    if (this.isPaused(ALL)) return undefined;
+    if (this.isPaused(ALL_NAMESPACES)) return undefined;
     const mayServe = (namespace: string) => !this.isPaused(namespace) && hasSlots(namespace);
     const first = this.#isRateExceeded ? undefined : this.#unaccepted.take(mayServe);
     return first ?? this.#accepted.take(mayServe);
   }
 
-  /** The mint is the trial of whatever pause there is. `succeeded` or `failed` must follow. */
+  /**
+   * Records that a mint has started, as the trial of any pause that applies to it. The caller must later call
+   * `succeeded` or `failed`.
+   */
   started(trial: MintTicket): void {
     const { namespace, role } = trial;
-    const pause = this.#pauses.get(ALL) ?? this.#pauses.get(namespace);
+    const pause = this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
     if (pause !== undefined) pause.trial = trial;
     if (this.#isAccepted.get(role)) return;
     this.#pauseRole(role).trial = trial;
     const now = this.#parts.clock.now();
-    this.#rate.take(now);
-    const waitMs = this.#rate.allowsAt(now) - now;
+    this.#unacceptedRate.take(now);
+    const waitMs = this.#unacceptedRate.allowsAt(now) - now;
     if (waitMs <= 0) return;
     this.#isRateExceeded = true;
-    this.#after(waitMs, () => {
+    this.#schedule(waitMs, () => {
       this.#isRateExceeded = false;
     });
   }
 
   succeeded({ namespace, role, appRole }: MintTicket): void {
-    this.#resume(namespace);
-    this.#resume(ALL);
+    this.#resumeVault(namespace);
+    this.#resumeVault(ALL_NAMESPACES);
     if (this.#isAccepted.get(role)) return;
     this.#isAccepted.set(role, true);
     this.#rolePauses.delete(role);
@@ -119,30 +129,31 @@ export class MintQueue<Pod extends MintTicket> {
 
   failed(mint: MintTicket, { kind, detail, retryable, roleProblem }: VaultFailure): void {
     const { namespace, appRole: role } = mint;
-    if (retryable)
+    if (retryable) {
       return this.#vaultFailed(mint, { kind: 'vault-unavailable', problem: kind, detail });
-    this.#resume(namespace);
-    if (kind === 'denied') return void this.#explainDenial({ kind: 'role-denied', role, detail });
-    this.#resume(ALL);
-    const otherwise = kind === 'missing' ? 'role-missing' : 'role-rejected';
-    this.#refuse({ kind: roleProblem ?? otherwise, role, detail });
+    }
+    this.#resumeVault(namespace);
+    if (kind === 'denied') return void this.#diagnoseDenial({ kind: 'role-denied', role, detail });
+    this.#resumeVault(ALL_NAMESPACES);
+    const defaultKind = kind === 'missing' ? 'role-missing' : 'role-rejected';
+    this.#roleRefused({ kind: roleProblem ?? defaultKind, role, detail });
   }
 
-  /** Without a namespace: whether Vault should get no requests at all. */
+  /** Whether the namespace is paused. Without a namespace, it says whether all requests to Vault are paused. */
   isPaused(namespace?: string): boolean {
-    return problemOf(this.#pauses.get(namespace)) !== undefined;
+    return blockingProblem(this.#vaultPauses.get(namespace)) !== undefined;
   }
 
-  /** Why no secret_id can be minted for such a pod now; undefined if one can. */
+  /** Returns the problem that currently blocks mints for this namespace and role, if there is one. */
   problemFor(namespace: string, role: Role): RoleProblem | VaultProblem | undefined {
-    const pause = this.#pauses.get(ALL) ?? this.#pauses.get(namespace);
-    return problemOf(this.#rolePauses.get(qualifiedName(role))) ?? problemOf(pause);
+    const pause = this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
+    return blockingProblem(this.#rolePauses.get(qualifiedName(role))) ?? blockingProblem(pause);
   }
 
-  /** The same, but it stays until a trial has succeeded. */
+  /** Works like `problemFor`, but keeps returning the problem until a trial has succeeded. */
   lastProblemFor(namespace: string, role: Role): RoleProblem | VaultProblem | undefined {
-    const pause = this.#pauses.get(ALL) ?? this.#pauses.get(namespace);
-    return this.#rolePauses.get(qualifiedName(role))?.last ?? pause?.problem;
+    const pause = this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
+    return this.#rolePauses.get(qualifiedName(role))?.lastProblem ?? pause?.problem;
   }
 
   /** Whether Vault has ever minted for the role. */
@@ -154,100 +165,114 @@ export class MintQueue<Pod extends MintTicket> {
     return this.#rolePauses.size;
   }
 
-  /** A 403 means that the role is denied, or that the controller's token is invalid. One look-up tells which. */
-  async #explainDenial(denial: RoleProblem): Promise<void> {
+  /**
+   * A 403 means either that the controller may not use the role, or that its own token is invalid. One lookup of the
+   * token decides that for all denied roles.
+   */
+  async #diagnoseDenial(denial: RoleProblem): Promise<void> {
     const denied = qualifiedName(denial.role);
-    if (problemOf(this.#rolePauses.get(denied)) !== undefined) return;
+    if (blockingProblem(this.#rolePauses.get(denied)) !== undefined) return;
     this.#pauseRole(denied);
     this.#denied.set(denied, denial);
     if (this.#isLookingUpSelf) return;
     this.#isLookingUpSelf = true;
     const problem = await this.#parts.vault.lookUpSelf();
     this.#isLookingUpSelf = false;
-    if (problem === undefined) this.#resume(ALL);
-    else this.#pause(ALL, problem);
+    if (problem === undefined) this.#resumeVault(ALL_NAMESPACES);
+    else this.#pauseVault(ALL_NAMESPACES, problem);
     for (const [role, roleProblem] of this.#denied) {
-      if (problem === undefined) this.#refuse(roleProblem);
+      if (problem === undefined) this.#roleRefused(roleProblem);
       else this.#retryRole(role);
     }
     this.#denied.clear();
     this.#onChange();
   }
 
-  #refuse(problem: RoleProblem): void {
+  #roleRefused(problem: RoleProblem): void {
     const role = qualifiedName(problem.role);
-    if (problemOf(this.#rolePauses.get(role)) !== undefined) return;
+    if (blockingProblem(this.#rolePauses.get(role)) !== undefined) return;
     this.#denied.delete(role);
     const pause = this.#pauseRole(role, problem);
     const retryInMs = backoffDelay(ROLE_BACKOFF, pause.failures, this.#parts.random());
     this.#parts.report({ kind: 'role-problem', problem, retryInMs });
     for (const pod of this.#unaccepted.waitingFor(role)) pod.onBlocked(problem);
-    this.#after(retryInMs, () => {
+    this.#schedule(retryInMs, () => {
       if (this.#rolePauses.get(role) === pause) this.#retryRole(role);
     });
   }
 
-  /** Without a problem, the role's pods wait for an answer that Vault is about to give. */
+  /** Holds back the role's pods. Without a `problem`, they only wait for the result of a request that is in flight. */
   #pauseRole(role: string, problem?: RoleProblem): Pause<RoleProblem | undefined> {
     if (this.#isAccepted.has(role)) this.#isAccepted.set(role, false);
     this.#unaccepted.park(role);
     for (const pod of this.#accepted.drain(role)) this.#unaccepted.add(pod);
-    const { failures = 0, last } = this.#rolePauses.get(role) ?? {};
-    const pause = { failures: problem ? failures + 1 : failures, problem, last: problem ?? last };
+    const { failures = 0, lastProblem } = this.#rolePauses.get(role) ?? {};
+    const pause = {
+      failures: problem ? failures + 1 : failures,
+      problem,
+      lastProblem: problem ?? lastProblem,
+    };
     this.#rolePauses.set(role, pause);
     return pause;
   }
 
   #retryRole(role: string): void {
     const pause = this.#rolePauses.get(role);
-    if (pause !== undefined) pause.isOver = true;
+    if (pause !== undefined) pause.hasElapsed = true;
     this.#unaccepted.unpark(role);
     this.#forgetIfUnused(role);
   }
 
   #forgetIfUnused(role: string): void {
-    const isUnused = this.#rolePauses.get(role)?.isOver && !this.#unaccepted.has(role);
+    const isUnused = this.#rolePauses.get(role)?.hasElapsed && !this.#unaccepted.has(role);
     if (isUnused) this.#rolePauses.delete(role);
   }
 
   /**
-   * Some requests fail by themselves, for example because the pod's address is outside of the role's CIDR
-   * blocks. So failures of one namespace pause only that one. Failures of two in a row pause all (S17).
+   * Vault can fail because of the request itself, for example if the pod's address is outside the role's CIDR blocks.
+   * So the failures of one namespace pause only that namespace. If two namespaces fail in a row, all are paused.
    */
   #vaultFailed(mint: MintTicket, problem: VaultProblem): void {
     if (this.#rolePauses.get(mint.role)?.trial === mint) this.#retryRole(mint.role);
-    this.#failedSinceAnswer.add(mint.namespace);
-    const scope = this.#pauses.has(ALL) || this.#failedSinceAnswer.size > 1 ? ALL : mint.namespace;
-    const pause = this.#pauses.get(scope);
+    this.#failingNamespaces.add(mint.namespace);
+    const scope =
+      this.#vaultPauses.has(ALL_NAMESPACES) || this.#failingNamespaces.size > 1
+        ? ALL_NAMESPACES
+        : mint.namespace;
+    const pause = this.#vaultPauses.get(scope);
     // Mints that were in flight when a pause began do not extend it.
-    if (pause === undefined || pause.trial === mint) this.#pause(scope, problem);
+    if (pause === undefined || pause.trial === mint) this.#pauseVault(scope, problem);
   }
 
-  #pause(namespace: string | typeof ALL, problem: VaultProblem): void {
-    const failures = (this.#pauses.get(namespace)?.failures ?? 0) + 1;
+  #pauseVault(namespace: string | typeof ALL_NAMESPACES, problem: VaultProblem): void {
+    const failures = (this.#vaultPauses.get(namespace)?.failures ?? 0) + 1;
     const pause: Pause<VaultProblem> = { failures, problem };
-    if (namespace === ALL) this.#pauses.clear();
-    this.#pauses.set(namespace, pause);
+    if (namespace === ALL_NAMESPACES) this.#vaultPauses.clear();
+    this.#vaultPauses.set(namespace, pause);
     const retryInMs = backoffDelay(VAULT_BACKOFF, failures, this.#parts.random());
     if (failures === 1) this.#parts.report({ kind: 'vault-paused', namespace, problem, retryInMs });
     for (const pod of [...this.#unaccepted, ...this.#accepted]) {
-      if (namespace === ALL || pod.namespace === namespace) pod.onBlocked(problem);
+      if (namespace === ALL_NAMESPACES || pod.namespace === namespace) pod.onBlocked(problem);
     }
-    this.#after(retryInMs, () => {
-      pause.isOver = true;
+    this.#schedule(retryInMs, () => {
+      pause.hasElapsed = true;
     });
-    if (namespace === ALL) return;
-    this.#after(retryInMs + MEMORY_MS, () => {
-      if (this.#pauses.get(namespace) === pause && !pause.trial) this.#pauses.delete(namespace);
+    if (namespace === ALL_NAMESPACES) return;
+    this.#schedule(retryInMs + FORGET_PAUSE_AFTER_MS, () => {
+      if (this.#vaultPauses.get(namespace) === pause && !pause.trial) {
+        this.#vaultPauses.delete(namespace);
+      }
     });
   }
 
-  #resume(namespace: string | typeof ALL): void {
-    if (namespace === ALL) this.#failedSinceAnswer.clear();
-    if (this.#pauses.delete(namespace)) this.#parts.report({ kind: 'vault-resumed', namespace });
+  #resumeVault(namespace: string | typeof ALL_NAMESPACES): void {
+    if (namespace === ALL_NAMESPACES) this.#failingNamespaces.clear();
+    if (this.#vaultPauses.delete(namespace)) {
+      this.#parts.report({ kind: 'vault-resumed', namespace });
+    }
   }
 
-  #after(ms: number, change: () => void): void {
+  #schedule(ms: number, change: () => void): void {
     const { clock } = this.#parts;
     clock.callAt(clock.now() + ms, () => {
       change();
@@ -256,7 +281,7 @@ export class MintQueue<Pod extends MintTicket> {
   }
 }
 
-/** Undefined if the pause lets a mint through. */
-function problemOf<Problem>(pause: Pause<Problem> | undefined): Problem | undefined {
-  return pause?.isOver && pause.trial === undefined ? undefined : pause?.problem;
+/** Returns the pause's problem, or undefined if the pause has elapsed and a trial may start. */
+function blockingProblem<Problem>(pause: Pause<Problem> | undefined): Problem | undefined {
+  return pause?.hasElapsed && pause.trial === undefined ? undefined : pause?.problem;
 }

@@ -1,11 +1,14 @@
-/** Why a pod that asks for secrets did not get our init container, and what to do about it in this cluster. */
+/** Explains why a pod that asks for secrets did not get our init container, and what to do about it in this cluster. */
 
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { ANNOTATION, type PodFacts } from '../kube/pod-facts.ts';
 import type { PolicyProbe, PolicyState } from '../kube/policy-probe.ts';
 import type { Ineligible } from './eligibility.ts';
 
-/** `unknown` until the API server has been asked, or if it does not say. */
+/**
+ * The cause is `unknown` until the API server has been asked, or if that request fails. `serves` means that the
+ * admission policy would add the container to a new pod.
+ */
 export type MissingCause =
   | Exclude<PolicyState, 'login-off'>
   | 'vault-role-off'
@@ -14,7 +17,9 @@ export type MissingCause =
 
 export type PolicyStates = Pick<PolicyProbe, 'stateFor'>;
 
-/** Asks the cluster for the `cause`, if the reason has one. */
+/**
+ * Fills in `cause` by asking the cluster about the admission policy. A reason without a `cause` is returned unchanged.
+ */
 export async function withCause(
   ineligible: Ineligible,
   { namespace, unserved }: PodFacts,
@@ -28,28 +33,28 @@ export async function withCause(
   return { ...ineligible, cause: hasRole ? 'vault-role-off' : 'no-role' };
 }
 
-const REPLACE = 'replace the pod';
-const INJECT = 'pass its manifest through kubernetes-vault inject';
+const REPLACE_POD = 'replace the pod';
+const RUN_INJECT = 'pass its manifest through kubernetes-vault inject';
 
-/** The second half of a sentence that says that the pod has no init container, and the remedy. */
+/** For each cause, `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
 export const MISSING_CAUSES: Readonly<
   Record<MissingCause, readonly [why: string, remedy: string]>
 > = {
   serves: [
     'because it was created before the admission policy took effect, or annotated afterwards',
-    `the policy is in effect now, so ${REPLACE}, for example with kubectl rollout restart. The annotations must be in the pod template`,
+    `the policy is in effect now, so ${REPLACE_POD}, for example with kubectl rollout restart. The annotations must be in the pod template`,
   ],
   'not-in-effect': [
     'because the admission policy is not in effect in its namespace',
-    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, check that the policy covers this namespace, and ${REPLACE}`,
+    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, check that the policy covers this namespace, and ${REPLACE_POD}`,
   ],
   'not-installed': [
     'because the admission policy is not installed',
-    `set injection.enabled in the chart, add the component injection to the overlay, or ${INJECT}; then ${REPLACE}`,
+    `set injection.enabled in the chart, add the component injection to the overlay, or ${RUN_INJECT}; then ${REPLACE_POD}`,
   ],
   unsupported: [
     'because the admission policy needs Kubernetes 1.36, and this cluster is older',
-    `${INJECT} (docs/guide/annotations.md#older-clusters), and ${REPLACE}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
+    `${RUN_INJECT} (docs/guide/annotations.md#older-clusters), and ${REPLACE_POD}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
   ],
   'namespace-excluded': [
     "because the admission policy never changes pods in kube-system or in the controllers' namespace",
@@ -57,7 +62,7 @@ export const MISSING_CAUSES: Readonly<
   ],
   'vault-role-off': [
     'because vault-role is not switched on in this cluster',
-    `set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then ${REPLACE}`,
+    `set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then ${REPLACE_POD}`,
   ],
   'no-role': [
     'because it names no role, and this cluster has no namespace roles',
@@ -65,6 +70,6 @@ export const MISSING_CAUSES: Readonly<
   ],
   unknown: [
     'for a reason that the API server did not tell',
-    `unless the admission policy is installed, ${INJECT}; then ${REPLACE}`,
+    `unless the admission policy is installed, ${RUN_INJECT}; then ${REPLACE_POD}`,
   ],
 };

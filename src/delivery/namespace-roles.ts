@@ -6,8 +6,8 @@ import type { DeliveryReport } from './delivery-report.ts';
 import { type NamespaceRole, qualifiedName } from './role.ts';
 
 /**
- * What the role of a namespace is created with. The controller's policy allows exactly these values, and Vault compares
- * them as they are written: `86400` in place of `24h` would be refused.
+ * Returns the parameters with which a namespace's role is created. The controller's Vault policy allows exactly these
+ * values, and Vault compares them as text, so it would refuse `86400` in place of `24h`.
  */
 export function namespaceRoleParameters(policy: string): Readonly<Record<string, string>> {
   return {
@@ -18,34 +18,42 @@ export function namespaceRoleParameters(policy: string): Readonly<Record<string,
   };
 }
 
-interface CreationParts {
+interface RoleCreationParts {
   readonly client: VaultClient;
-  /** The setting `namespaceRoles.policy`. */
+  /** The Vault policy that the new roles get, from the setting `namespaceRoles.policy`. */
   readonly policy: string;
   readonly report: (report: DeliveryReport) => void;
 }
 
-/** A refusal that has an explanation of its own. */
+/** An error from Vault, together with the specific problem of the namespace role that caused it. */
 class RoleError extends FinalVaultError implements VaultFailure {
   readonly roleProblem: 'mount-missing' | 'role-not-created';
 
   constructor(
     roleProblem: RoleError['roleProblem'],
     { request, detail }: FinalVaultError,
-    more = '',
+    explanation = '',
   ) {
-    super('rejected', request, detail + more);
+    super('rejected', request, detail + explanation);
     this.roleProblem = roleProblem;
   }
 }
 
-/** Adds to `source` that a mint for a namespace's own role creates that role if Vault does not have it. */
-export function withRoleCreation(source: CredentialSource, parts: CreationParts): CredentialSource {
-  // Of two creations at the same time, Vault accepts both, and the second replaces the role_id.
+/**
+ * Wraps `source`, so that a namespace's role is created when a pod needs it and Vault does not have it. Only the role
+ * that is named exactly like the namespace is created.
+ */
+export function withRoleCreation(
+  source: CredentialSource,
+  parts: RoleCreationParts,
+): CredentialSource {
+  // Pods share one request for each role. Vault would accept two concurrent creations, and the second would replace the
+  // role_id.
   const creations = new Map<string, Promise<FinalVaultError | undefined>>();
   const createOnce = (role: NamespaceRole) => {
     const key = qualifiedName(role);
-    const creation = creations.get(key) ?? create(parts, role).finally(() => creations.delete(key));
+    const creation =
+      creations.get(key) ?? createRole(parts, role).finally(() => creations.delete(key));
     creations.set(key, creation);
     return creation;
   };
@@ -59,7 +67,7 @@ export function withRoleCreation(source: CredentialSource, parts: CreationParts)
         if (isMountMissing(error)) throw new RoleError('mount-missing', error);
         if (!isRoleMissing(error) || role.name !== pod.namespace) throw error;
       }
-      // A refusal may only mean that another leader has just created the role, so the mint decides.
+      // Vault may refuse only because another leader has just created the role, so try to mint in any case.
       const refusal = await createOnce(role);
       try {
         return await source.mint(role, pod);
@@ -74,25 +82,28 @@ function isRoleMissing(error: unknown): boolean {
   return error instanceof FinalVaultError && /role ".*" does not exist/.test(error.detail);
 }
 
-/** Nothing is mounted there, or a method of another type. */
+/** Whether the role's path has no auth method mounted, or one that is not AppRole. */
 function isMountMissing(error: unknown): error is FinalVaultError {
   return error instanceof FinalVaultError && error.kind === 'missing' && !isRoleMissing(error);
 }
 
-function pathOf({ mount, name }: NamespaceRole): string {
+function rolePath({ mount, name }: NamespaceRole): string {
   return `auth/${mount}/role/${name}`;
 }
 
 /**
- * Vault API: AppRole, "Create/Update AppRole".
- * @returns Vault's refusal, if any
+ * Creates the role (Vault API: AppRole, "Create/Update AppRole").
+ * @returns Vault's error if it refuses, or else undefined
  * @throws RetryableVaultError
  */
-async function create({ client, policy, report }: CreationParts, role: NamespaceRole) {
+async function createRole(
+  { client, policy, report }: RoleCreationParts,
+  role: NamespaceRole,
+): Promise<FinalVaultError | undefined> {
   const name = `create the role ${qualifiedName(role)}`;
   const body = namespaceRoleParameters(policy);
   try {
-    await client.send({ name, method: 'POST', path: pathOf(role), body });
+    await client.send({ name, method: 'POST', path: rolePath(role), body });
   } catch (error) {
     if (error instanceof FinalVaultError) return error;
     throw error;
@@ -101,18 +112,21 @@ async function create({ client, policy, report }: CreationParts, role: Namespace
   return undefined;
 }
 
-/** Vault says only "permission denied", whether the policy lacks the path or allows other parameters. */
+/**
+ * Finds out why Vault refused to create the role. It answers "permission denied" both if the controller's policy lacks
+ * the path and if the policy allows only other parameters.
+ */
 async function explainRefusal(
-  { client, policy }: CreationParts,
+  { client, policy }: RoleCreationParts,
   role: NamespaceRole,
   refusal: FinalVaultError,
 ): Promise<RoleError> {
   if (refusal.kind !== 'denied') return new RoleError('role-not-created', refusal);
-  const granted = await readCapabilities(client, [pathOf(role)]).catch(vaultFailure);
+  const granted = await readCapabilities(client, [rolePath(role)]).catch(vaultFailure);
   if (granted instanceof Error) return new RoleError('role-not-created', refusal);
   const parameters = Object.entries(namespaceRoleParameters(policy)).map((pair) => pair.join('='));
   const cause = allows(granted[0] ?? [], 'create')
     ? `the controller's policy allows this path, but not the parameters ${parameters.join(' ')}`
-    : `the controller's policy lacks "create" on ${pathOf(role)}`;
+    : `the controller's policy lacks "create" on ${rolePath(role)}`;
   return new RoleError('role-not-created', refusal, `; ${cause}`);
 }

@@ -15,22 +15,31 @@ export interface ReportParts {
   readonly policy: PolicyStates;
 }
 
-/** About 5 s: on a busy node a container takes seconds until it listens. */
-const REFUSALS_BEFORE_REPORT = 9;
-/** Longer than a change of leaders takes. */
+/**
+ * With the backoff, this many failed connections take about 5 s. On a busy node, a healthy container needs seconds to
+ * start listening.
+ */
+const FAILED_CONNECTIONS_BEFORE_REPORT = 9;
+/** A change of leader takes less time than this. */
 const TAKEOVER_MS = 15_000;
-/** The pace and the length of a leader's queue of Events (docs/adr/0007). */
-const EVENT_MS = 100;
-const MOST_EVENTS = 1_000;
+/** The leader writes one Event in this interval, and queues at most `EVENT_QUEUE_LENGTH` of them (docs/adr/0007). */
+const EVENT_INTERVAL_MS = 100;
+const EVENT_QUEUE_LENGTH = 1_000;
 
-/** Decides what is reported about a pod, and by which controller: each problem once, and each success. */
+/**
+ * Decides what is reported about a pod, and by which controller, so that each problem and each success is reported
+ * once.
+ */
 export class PodReports {
   readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
   readonly #policy: PolicyStates;
   readonly #term: TermGuard;
   #leadingSince = 0;
-  /** Pods that the leader has served, and by when it should have written their Events. */
+  /**
+   * On a standby, these are the pods that the leader has served, each with the time by which the leader should have
+   * written its Event. If this controller takes over around that time or earlier, it reports them itself.
+   */
   readonly #servedByLeader: {
     readonly report: DeliveryReport & PodAndRole;
     readonly dueAt: number;
@@ -43,7 +52,7 @@ export class PodReports {
     this.#term = term;
   }
 
-  /** Reports what the previous leader may have had no time to report: later, so that it does not delay the first mints. */
+  /** Reports what the previous leader may have missed. The timer lets the waiting deliveries start first. */
   takeOver(pods: ReadonlyMap<string, KnownPod>): void {
     this.#leadingSince = this.#clock.now();
     this.#clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
@@ -55,8 +64,9 @@ export class PodReports {
     for (const pod of pods.values()) {
       this.initFailed(pod, false);
       if (pod.ineligible && !isNormalAtStart(pod.ineligible.reason)) this.ineligible(pod);
-      if (pod.delivery?.step.kind === 'given-up')
+      if (pod.delivery?.step.kind === 'given-up') {
         this.waiting(pod.delivery, pod.delivery.step.reason);
+      }
     }
     for (const { report, dueAt } of this.#servedByLeader.splice(0).reverse()) {
       const waitsAgain = pods.has(report.pod.uid);
@@ -69,7 +79,7 @@ export class PodReports {
     this.#term.stepDownIfExpired();
     if (!this.#term.isLeading() || ineligible === undefined) return;
     if (ineligible.cause === undefined) return this.#report({ ...ineligible, pod: podRef(facts) });
-    // A short Job may have ended by the time the cause is known, and still gets its Event.
+    // A short Job may have ended by the time the cause is known. Its pod still gets the Event.
     void withCause(ineligible, facts, this.#policy).then((explained) => {
       if (pod.ineligible !== ineligible || !this.#term.isLeading()) return;
       pod.ineligible = explained;
@@ -77,75 +87,89 @@ export class PodReports {
     });
   }
 
-  /** Once for each kind of reason, start of the init container, and leader. */
+  /**
+   * Reports why a pod is waiting. Each leader reports each kind of reason once for each start of the init container.
+   */
   waiting(delivery: Delivery, reason: DelayReason): void {
     this.#term.stepDownIfExpired();
     if (!this.#term.isLeading()) return;
-    if (reason.kind === 'not-listening' && delivery.refusals < REFUSALS_BEFORE_REPORT) return;
-    // What holds back a queued pod is the queue's to say.
+    if (
+      reason.kind === 'not-listening' &&
+      delivery.failedConnections < FAILED_CONNECTIONS_BEFORE_REPORT
+    )
+      return;
+    // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
     if (delivery.step.kind !== 'queued') delivery.problem = reason;
-    const topic = waitReasonOf(reason);
-    if (delivery.reported.has(topic)) return;
-    delivery.reported.add(topic);
-    this.#report({ kind: 'waiting', ...delivery.subject, reason });
+    const waitReason = waitReasonOf(reason);
+    if (delivery.reportedReasons.has(waitReason)) return;
+    delivery.reportedReasons.add(waitReason);
+    this.#report({ kind: 'waiting', ...delivery.podAndRole, reason });
   }
 
-  /** Once for each failure that the init container explains. `isReported`: its answer to a push has said it. */
+  /**
+   * Reports each failure for which the init container has left a termination message, once.
+   * @param isReported whether its answer to a push has already given the same reason
+   */
   initFailed(pod: KnownPod, isReported: boolean): void {
     const { failure } = pod.facts;
     this.#term.stepDownIfExpired();
     if (!this.#term.isLeading() || failure === undefined) return;
-    if (pod.failure?.containerId === failure.containerId) return;
-    pod.failure = failure;
+    if (pod.reportedFailure?.containerId === failure.containerId) return;
+    pod.reportedFailure = failure;
     const { reason, message: detail } = failure;
     this.#report({ kind: 'init-failed', pod: podRef(pod.facts), reason, detail, isReported });
   }
 
-  /** The init container failed, or (without an exit code) did not succeed in time. */
-  notFinished({ pod, target, step, subject }: Delivery, exitCode?: number): void {
-    // While another controller leads, most containers were served by that one.
-    const isOurs = step.kind === 'sent' || step.kind === 'connecting';
+  /** Reports that the init container failed. Without an exit code, it did not succeed in time. */
+  notFinished({ pod, target, step, podAndRole }: Delivery, exitCode?: number): void {
+    // A standby reports only the containers that it pushed to itself. The leader reports the others.
+    const hasPushed = step.kind === 'sent' || step.kind === 'connecting';
     this.#term.stepDownIfExpired();
-    if (!this.#term.isLeading() && !isOurs) return;
+    if (!this.#term.isLeading() && !hasPushed) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
-    if (!isExplained) this.#report({ kind: 'not-finished', ...subject, exitCode });
+    if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode });
     if (step.kind !== 'sent' || step.answer !== 'exchanged') return;
-    // The answer may have come from someone else, who exchanged the token.
+    // The answer claimed success, but the container did not succeed. Someone else may have used the token and sent that
+    // answer.
     const certainty = 'delivered-but-not-seen-to-finish';
-    this.#report({ kind: 'interception', certainty, ...subject, accessor: step.token.accessor });
+    this.#report({ kind: 'interception', certainty, ...podAndRole, accessor: step.token.accessor });
   }
 
   succeeded(delivery: Delivery): void {
-    const { subject, accessor, target, times, seenAt } = delivery;
+    const { podAndRole, accessor, target, times, seenAt } = delivery;
     const now = this.#clock.now();
     if (times.pushed === undefined) return this.#servedByAnother(delivery, now);
     this.#report({
       kind: 'delivered',
-      ...subject,
+      ...podAndRole,
       accessor,
       containerStartedAt: target.startedAt,
       times: { ...times, delivered: now - seenAt },
     });
   }
 
-  /** The controller that pushed may end before it writes the Event. Then a warning would be the pod's last word. */
+  /**
+   * Handles a pod that succeeded without a push from this controller. The controller that pushed may exit before it
+   * writes the Event, and a warning would then remain the pod's last Event.
+   */
   #servedByAnother(delivery: Delivery, now: number): void {
-    const { subject, target, seenAt, reported, wasWaiting } = delivery;
-    const hasWarned = reported.size > 0;
-    if (!wasWaiting && !hasWarned) return;
+    const { podAndRole, target, seenAt, reportedReasons, hadNoCredential } = delivery;
+    const hasWarned = reportedReasons.size > 0;
+    if (!hadNoCredential && !hasWarned) return;
     this.#term.stepDownIfExpired();
-    // No other controller can have pushed, so this container succeeded without a credential.
-    if (wasWaiting && this.#term.isLeading() && seenAt > this.#leadingSince + TAKEOVER_MS) return;
+    // This controller has led all along, so no other one can have pushed. The container succeeded without a credential.
+    if (hadNoCredential && this.#term.isLeading() && seenAt > this.#leadingSince + TAKEOVER_MS)
+      return;
     const report: DeliveryReport = {
       kind: 'delivered-by-another',
-      ...subject,
+      ...podAndRole,
       containerStartedAt: target.startedAt,
     };
     if (this.#term.isLeading() || hasWarned) return this.#report(report);
     const served = this.#servedByLeader;
-    const next = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_MS;
-    served.push({ report, dueAt: Math.min(next, now + MOST_EVENTS * EVENT_MS) });
-    if (served.length > MOST_EVENTS) served.shift();
+    const next = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;
+    served.push({ report, dueAt: Math.min(next, now + EVENT_QUEUE_LENGTH * EVENT_INTERVAL_MS) });
+    if (served.length > EVENT_QUEUE_LENGTH) served.shift();
   }
 }

@@ -7,125 +7,138 @@ import type { QueueParts } from './mint-queue.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 const RETRY_MS = 10_000;
-const TRIES = 5;
+const MAX_ATTEMPTS = 5;
 
-/** A secret_id that one start of an init container may be using. */
-interface Loan {
+/** A secret_id that was sent to one start of an init container, which may be using it. */
+interface SentSecretId {
   readonly token: WrappingToken;
   readonly start: ContainerStart;
-  /** The last time (ms, monotonic) at which it may have arrived. */
-  since: number;
-  /** Whether it will be destroyed, unless the init container turns out to use it. */
-  isEnding: boolean;
+  /** The latest time (ms, monotonic) at which the token may have reached the pod. */
+  arrivedBy: number;
+  /** Whether the secret_id is due to be destroyed. That is cancelled if the init container turns out to use it. */
+  isScheduled: boolean;
 }
 
 type SecretIdsParts = QueueParts & { readonly queue: WorkQueue };
 
 /**
- * Destroys the secret_ids that no one will use. One that was sent is kept until no init container can be
- * using it: the fault that lost an answer may delay the watch, too.
+ * Destroys unused secret_ids in Vault. A secret_id that was sent to a pod is kept until no init container can be using
+ * it. Even without an answer the push may have worked, and the fault that lost the answer may also delay the pod watch.
  */
 export class SecretIds {
   readonly #parts: SecretIdsParts;
-  /** By the pod's UID. */
-  readonly #loans = new Map<string, readonly Loan[]>();
+  /** The secret_ids that were sent to each pod, by the pod's UID. */
+  readonly #sentByPod = new Map<string, readonly SentSecretId[]>();
 
   constructor(parts: SecretIdsParts) {
     this.#parts = parts;
   }
 
-  get borrowers(): string[] {
-    return [...this.#loans.keys()];
+  get podUids(): string[] {
+    return [...this.#sentByPod.keys()];
   }
 
-  /** The token is being sent to this start of the pod's init container. */
-  lend(token: WrappingToken, uid: string, start: ContainerStart): void {
+  /** Records that the token is being sent to this start of the pod's init container. */
+  track(token: WrappingToken, uid: string, start: ContainerStart): void {
     const now = this.#parts.clock.now();
-    // An init container that still listens long after an earlier push did not succeed with that token.
-    const isOld = (loan: Loan) => loan.since + PUSH_DEADLINE_MS <= now;
-    this.#endLoans(uid, (loan) => isOld(loan) && sameStart(loan.start, start));
-    this.#loans.set(uid, [...this.#loansOf(uid), { token, start, since: now, isEnding: false }]);
+    // If the init container is still listening long after an earlier push, it did not succeed with that push's token.
+    const isOld = (sent: SentSecretId) => sent.arrivedBy + PUSH_DEADLINE_MS <= now;
+    this.#scheduleDestruction(uid, (sent) => isOld(sent) && sameStart(sent.start, start));
+    this.#sentByPod.set(uid, [
+      ...this.#sentTo(uid),
+      { token, start, arrivedBy: now, isScheduled: false },
+    ]);
   }
 
-  /** The push got no answer, so the token may have arrived only now. */
-  extend(token: WrappingToken, uid: string): void {
-    const loan = this.#loansOf(uid).find((one) => one.token === token);
-    if (loan !== undefined) loan.since = this.#parts.clock.now();
+  /** Records that the push got no answer, which means that the token may have arrived as late as now. */
+  markUnanswered(token: WrappingToken, uid: string): void {
+    const sent = this.#sentTo(uid).find((entry) => entry.token === token);
+    if (sent !== undefined) sent.arrivedBy = this.#parts.clock.now();
   }
 
-  /** What becomes of the secret_id no longer depends on the pod. */
+  /** Stops tracking the secret_id, without destroying it. */
   forget(token: WrappingToken, uid: string): void {
-    this.#take(uid, (loan) => loan.token === token);
+    this.#remove(uid, (sent) => sent.token === token);
   }
 
   /**
-   * The watch shows the pod. Pushes that were meant for an earlier start may have reached one that succeeded,
-   * so their secret_ids are destroyed only if that start is known to use another one.
+   * Handles a change of the pod. A push that was meant for an earlier start of the init container may have reached the
+   * start that succeeded. So the earlier secret_ids are destroyed only if `isTokenKnown` says that the pod uses another
+   * one.
    */
   update(facts: PodFacts, isTokenKnown: boolean): void {
-    if (!this.#loans.has(facts.uid)) return;
-    const good = successfulStart(facts);
-    if (good !== undefined) {
-      const loans = this.#take(facts.uid, ({ start }) => start.restartCount <= good.restartCount);
-      const unused = loans.filter(({ start }) => isTokenKnown && !sameStart(start, good));
+    if (!this.#sentByPod.has(facts.uid)) return;
+    const succeeded = successfulStart(facts);
+    if (succeeded !== undefined) {
+      const entries = this.#remove(
+        facts.uid,
+        ({ start }) => start.restartCount <= succeeded.restartCount,
+      );
+      const unused = entries.filter(({ start }) => isTokenKnown && !sameStart(start, succeeded));
       for (const { token } of unused) void this.destroy(token);
     }
-    this.#endLoans(facts.uid, ({ start }) => isOver(start, facts));
+    this.#scheduleDestruction(facts.uid, ({ start }) => hasEnded(start, facts));
   }
 
-  gone(uid: string): void {
-    this.#endLoans(uid, () => true);
+  podDeleted(uid: string): void {
+    this.#scheduleDestruction(uid, () => true);
   }
 
-  /** `isUnused` is asked just before each request, since the watch may have shown more by then. */
+  /**
+   * Destroys the secret_id, with retries. `isUnused` is called just before each request, because the pod may have
+   * succeeded in the meantime.
+   */
   async destroy(token: WrappingToken, isUnused = () => true): Promise<void> {
     const { queue, vault, clock, report } = this.#parts;
     const { role, accessor } = token;
     if (accessor === undefined) return;
-    for (let tries = 1; ; tries += 1) {
+    for (let attempt = 1; ; attempt += 1) {
       try {
         return await queue.cleanUp(async () => {
           if (isUnused()) await vault.destroy(token);
         });
       } catch (error) {
         const { retryable, detail } = toVaultFailure(error);
-        if (retryable && tries < TRIES) await pause(clock, RETRY_MS * tries);
+        if (retryable && attempt < MAX_ATTEMPTS) await pause(clock, RETRY_MS * attempt);
         else return report({ kind: 'clean-up-failed', role, accessor, detail });
       }
     }
   }
 
-  #endLoans(uid: string, cannotUse: (loan: Loan) => boolean): void {
-    for (const loan of this.#loansOf(uid)) {
-      if (!loan.isEnding && cannotUse(loan)) void this.#endLoan(uid, loan);
+  #scheduleDestruction(uid: string, isUnusable: (sent: SentSecretId) => boolean): void {
+    for (const sent of this.#sentTo(uid)) {
+      if (!sent.isScheduled && isUnusable(sent)) void this.#destroyAfterExpiry(uid, sent);
     }
   }
 
-  /** A restarted init container may have received a push to the start before it, so the wait covers its exchange. */
-  async #endLoan(uid: string, loan: Loan): Promise<void> {
+  /**
+   * Destroys the secret_id once its wrapping token has expired and any login with it has finished. The wait is needed
+   * because a restarted init container may have received a push that was meant for its previous start.
+   */
+  async #destroyAfterExpiry(uid: string, sent: SentSecretId): Promise<void> {
     const { clock } = this.#parts;
-    loan.isEnding = true;
-    const expiresInMs = Math.max(0, loan.since + loan.token.ttlMs - clock.now());
+    sent.isScheduled = true;
+    const expiresInMs = Math.max(0, sent.arrivedBy + sent.token.ttlMs - clock.now());
     await pause(clock, expiresInMs + PUSH_DEADLINE_MS);
-    await this.destroy(loan.token, () => this.#loansOf(uid).includes(loan));
-    this.forget(loan.token, uid);
+    await this.destroy(sent.token, () => this.#sentTo(uid).includes(sent));
+    this.forget(sent.token, uid);
   }
 
-  #take(uid: string, which: (loan: Loan) => boolean): Loan[] {
-    const loans = this.#loansOf(uid);
-    const rest = loans.filter((loan) => !which(loan));
-    if (rest.length === 0) this.#loans.delete(uid);
-    else this.#loans.set(uid, rest);
-    return loans.filter(which);
+  #remove(uid: string, matches: (sent: SentSecretId) => boolean): SentSecretId[] {
+    const entries = this.#sentTo(uid);
+    const rest = entries.filter((sent) => !matches(sent));
+    if (rest.length === 0) this.#sentByPod.delete(uid);
+    else this.#sentByPod.set(uid, rest);
+    return entries.filter(matches);
   }
 
-  #loansOf(uid: string): readonly Loan[] {
-    return this.#loans.get(uid) ?? [];
+  #sentTo(uid: string): readonly SentSecretId[] {
+    return this.#sentByPod.get(uid) ?? [];
   }
 }
 
-/** Whether that start of the init container is over, successfully or not. */
-function isOver(start: ContainerStart, { container }: PodFacts): boolean {
+/** Whether this start of the init container has ended, successfully or not. */
+function hasEnded(start: ContainerStart, { container }: PodFacts): boolean {
   if (container.kind === 'ended') return container.start.restartCount >= start.restartCount;
   return container.kind === 'running' && container.start.restartCount > start.restartCount;
 }

@@ -73,6 +73,6 @@ test('S7 S41 controllers that are killed and stopped many times during faults lo
     assertNoneTwice(cluster);
     assertNoneMissing(cluster);
     await cluster.clock.advanceAsync(300 * SECOND);
-    assert.partialDeepStrictEqual(last.delivery.counts(), { loans: 0, inFlight: 0 });
+    assert.partialDeepStrictEqual(last.delivery.counts(), { sentSecretIds: 0, inFlight: 0 });
   });
 });

@@ -100,7 +100,7 @@ test('S15 a failed mint does not count', () => {
   const limit = new PodMintLimit();
   for (let n = 0; n < 100; n += 1) {
     limit.record('pod', n);
-    limit.takeBack('pod', n);
+    limit.undoRecord('pod', n);
   }
   assert.equal(limit.mayMintAt('pod', 100), 100);
 });
