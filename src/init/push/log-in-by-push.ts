@@ -56,9 +56,10 @@ export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
     return answer;
   };
   server.serve(PUSH_PATH, pushEndpoint(submit, log));
+  const { address, port } = server.address;
   log.info(
     {
-      address: hostPort(server.address.address, server.address.port),
+      address: hostPort(address, port),
       mode,
       timeout: formatDuration(settings.timeoutMs),
       pinned: settings.pins !== undefined,
