@@ -1,8 +1,5 @@
 import { execFile } from 'node:child_process';
-import { copyFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { filesOfScript, SCRIPTS } from '../../src/bin/init/scripts.ts';
 import { encodePush } from '../../src/wire/push.ts';
 import { appRoleOn } from '../../test/support/init/app-role.ts';
 import { initImage } from '../../test/support/init/init-image.ts';
@@ -22,14 +19,13 @@ const LABELS = {
   image: 'as in the image',
   roots: `without \`${NO_ROOTS}\``,
   memory: 'without the settings that save memory',
-  cache: 'without the code cache',
   server: 'Node with a bare https server',
   empty: 'Node with an empty program',
 };
 
 type Variables = Readonly<Record<string, string>>;
 
-/** What the settings and the code cache of the init image save or cost. */
+/** What the settings of the init image save or cost. */
 export const initCpu: Scenario = {
   name: 'init-cpu',
   title: 'CPU time of the init container',
@@ -44,8 +40,8 @@ export const initCpu: Scenario = {
   async prepare(lab) {
     const vault = await startOpenBao({ tls: true });
     const approle = await appRoleOn(vault, { roles: ['web'] });
-    const built = builtProgram('kubernetes-vault-init');
-    const deliver = async (options: readonly string[], variables: Variables, program = built) => {
+    const program = builtProgram('kubernetes-vault-init');
+    const deliver = async (options: readonly string[], variables: Variables) => {
       const port = await freePort(HOST);
       const body = encodePush(await approle.push('web'));
       const { cpuMs, listening } = runNode([...options, program], {
@@ -65,13 +61,11 @@ export const initCpu: Scenario = {
     const { options, variables: ofImage } = initImage();
     const withRoots = without(options, new RegExp(`^${NO_ROOTS}$`));
     const withLargeHeap = without(options, FOR_MEMORY);
-    const evaluate = (program: string) => runNode([...options, '--eval', program], ofImage).cpuMs;
-    const uncompiled = withoutCodeCache(built, lab.folder());
+    const evaluate = (source: string) => runNode([...options, '--eval', source], ofImage).cpuMs;
     const starts: Record<keyof typeof LABELS, () => Promise<number>> = {
       image: () => deliver(options, ofImage),
       roots: () => deliver(withRoots, ofImage),
       memory: () => deliver(withLargeHeap, {}),
-      cache: () => deliver(options, ofImage, uncompiled),
       server: () => evaluate(`require('node:https').createServer().listen(0, '${HOST}').unref()`),
       empty: () => evaluate('0'),
     };
@@ -81,14 +75,6 @@ export const initCpu: Scenario = {
     };
   },
 };
-
-/** Copies the program and its scripts, and returns the copy. */
-function withoutCodeCache(program: string, folder: string): string {
-  for (const file of [basename(program), ...SCRIPTS.map((name) => filesOfScript(name).source)]) {
-    copyFileSync(join(dirname(program), file), join(folder, file));
-  }
-  return join(folder, basename(program));
-}
 
 function without(options: readonly string[], unwanted: RegExp): string[] {
   const left = options.filter((option) => !unwanted.test(option));

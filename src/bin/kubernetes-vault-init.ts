@@ -3,12 +3,17 @@ import { writeSync } from 'node:fs';
 import { version } from '../base/version.ts';
 import { asksForSecrets } from '../init/settings.ts';
 import { EXIT, USAGE } from '../init/usage.ts';
-import { loadScript } from './init/scripts.ts';
+import { runInit } from './init/run-init.ts';
 
 const [command, ...rest] = process.argv.slice(2);
-if (command === undefined || (rest.length === 0 && command === 'check')) {
-  const needsSecrets = command === 'check' || asksForSecrets(process.env);
-  loadScript(import.meta.dirname, needsSecrets ? 'with-secrets' : 'token-only').runInThisContext();
+if (command === undefined) {
+  const secrets = asksForSecrets(process.env) ? await import('./init/with-secrets.ts') : undefined;
+  await runInit(secrets?.planPodSecrets);
+} else if (rest.length === 0 && command === 'check') {
+  const { checkSecrets } = await import('./init/with-secrets.ts');
+  const { text, isGood } = checkSecrets(process.env);
+  writeSync(isGood ? 1 : 2, text);
+  process.exitCode = isGood ? 0 : EXIT.badSettings;
 } else if (rest.length === 0 && ['version', '--version', '-version'].includes(command)) {
   console.log(version());
 } else if (rest.length === 0 && ['help', '--help', '-help', '-h'].includes(command)) {

@@ -48,7 +48,7 @@ export interface ImageParts {
  */
 export async function writeImageFiles(folder: string, parts: ImageParts): Promise<System> {
   const system = await writeRuntime(join(folder, 'runtime'), parts);
-  for (const image of IMAGES) writeProgram(join(folder, image.target), image, parts);
+  for (const image of IMAGES) writeProgram(join(folder, image.target), image, parts.checkout);
   levelFiles(folder, FILE_TIME);
   return system;
 }
@@ -90,20 +90,15 @@ function listPackages(root: string): System {
 }
 
 /** The bundles in /app, the program's name as a command, and the licences of the bundled packages. */
-function writeProgram(root: string, { name, bundles }: ImageOfProgram, parts: ImageParts): void {
-  const { checkout, platform } = parts;
+function writeProgram(root: string, { name, bundles }: ImageOfProgram, checkout: string): void {
   const [program] = bundles;
   const dist = join(checkout, 'dist');
   // Parts that are loaded on demand have the name PROGRAM.PART-HASH.mjs.
-  const files = bundles.flatMap((bundle) => globSync(`${bundle}{,.*}.{mjs,js}`, { cwd: dist }));
+  const files = bundles.flatMap((bundle) => globSync(`${bundle}{,.*}.mjs`, { cwd: dist }));
   for (const file of files) {
     const text = readFileSync(join(dist, file), 'utf8');
     const mode = file === `${program}.mjs` ? 0o755 : 0o644;
     writeFileSync(place(root, 'app', file), withFirstLine(text), { mode });
-  }
-  // There are none if the image is for another architecture than this machine's.
-  for (const file of globSync(`${program}.*-linux-${platform.node}.code-cache`, { cwd: dist })) {
-    copyFileSync(join(dist, file), place(root, 'app', file));
   }
   symlinkSync(`../../app/${program}.mjs`, place(root, 'usr/bin', name));
   const own = readFileSync(join(checkout, 'LICENSE'), 'utf8');

@@ -1,14 +1,6 @@
-/** The script for a pod that asks for secrets, and for `kubernetes-vault-init check`. */
-import { writeSync } from 'node:fs';
-import { EXIT } from '../../init/usage.ts';
-import { checkSecrets } from '../../secrets/check.ts';
-import { planPodSecrets } from '../../secrets/secret-files.ts';
-import { runInit } from './run-init.ts';
-
-if (process.argv[2] === 'check') {
-  const { text, isGood } = checkSecrets(process.env);
-  writeSync(isGood ? 1 : 2, text);
-  process.exitCode = isGood ? 0 : EXIT.badSettings;
-} else {
-  void runInit(planPodSecrets);
-}
+/**
+ * Everything that the init container uses of src/secrets. The entry point imports this file on demand, so that the
+ * sidecar of a pod without secrets does not keep that code in memory.
+ */
+export { checkSecrets } from '../../secrets/check.ts';
+export { planPodSecrets } from '../../secrets/secret-files.ts';

@@ -3,7 +3,6 @@ import { chmodSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import lock from '../../../package-lock.json' with { type: 'json' };
-import { filesOfScript, SCRIPTS } from '../../../src/bin/init/scripts.ts';
 import { encodePush } from '../../../src/wire/push.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
 import { joinArchives } from '../../../tools/release/images.ts';
@@ -71,12 +70,11 @@ test('an image contains Node, its libraries, and one program: no shell, and noth
     const files = filesOf(image).filter(
       (name) => !/^usr\/share\/doc\/|^var\/lib\/dpkg\//.test(name),
     );
-    const isPart = (name: string) => /^app\/kubernetes-vault\.[a-z-]+-\w+\.mjs$/.test(name);
+    const isPart = (name: string) =>
+      new RegExp(`^app/${image.name}\\.[a-z-]+-\\w+\\.mjs$`).test(name);
     const parts: Readonly<Record<string, readonly string[]>> = {
       'kubernetes-vault': [...files.filter(isPart), 'app/kubernetes-vault.page.mjs'],
-      'kubernetes-vault-init': SCRIPTS.flatMap((name) =>
-        Object.values(filesOfScript(name)).map((file) => `app/${file}`),
-      ),
+      'kubernetes-vault-init': files.filter(isPart),
     };
     const libraries = files.filter((name) => /^lib\/(?:ld-linux|lib)[\w+-]+\.so\.\d+$/.test(name));
     assert.equal(libraries.length, 7, libraries.join());
