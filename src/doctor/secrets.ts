@@ -1,8 +1,8 @@
 import { askSidecar } from '../freshness/ask-sidecar.ts';
 import {
+  type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
-  type Trouble,
 } from '../freshness/problems.ts';
 import { decodeRunningPod } from '../freshness/running-pod.ts';
 import { about, type Finding } from './finding.ts';
@@ -30,15 +30,15 @@ export async function examinePodSecrets(
       it.skipped('its init image is too old to say, or the controller may not connect to it'),
     ];
   }
-  if (pod.kind === 'delivered') {
+  if (pod.kind === 'no-sidecar') {
     const tokens = settings.tokens.keepAlive ? KEPT_ALIVE : undefined;
-    const troubles = problemsWithoutSidecar(pod, tokens, clock.wallClock());
-    return findingsOf(troubles === 'unknown' ? [] : troubles, 'none of them is known to expire');
+    const problems = problemsWithoutSidecar(pod, tokens, clock.wallClock());
+    return findingsOf(problems === 'unknown' ? [] : problems, 'none of them is known to expire');
   }
   if (pod.target === undefined) return [];
   const answer = await askSidecar(pod.target, { clock });
   if (answer) return findingsOf(problemsWithSidecar(pod, answer), 'the sidecar keeps them current');
-  if (pod.logsInItself) {
+  if (pod.usesVaultRole) {
     return [
       it.skipped('its sidecar does not answer here, which a pod with vault-role need not do'),
     ];
@@ -50,9 +50,9 @@ export async function examinePodSecrets(
   return [it.warning('its sidecar does not answer, so a stale secret raises no alert', remedy)];
 }
 
-function findingsOf(troubles: readonly Trouble[], ifNone: string): Finding[] {
-  if (troubles.length === 0) return [about(CHECK).ok(ifNone)];
-  return troubles.map(({ reason, impact, message, remedy }) => {
+function findingsOf(problems: readonly PodProblem[], ifNone: string): Finding[] {
+  if (problems.length === 0) return [about(CHECK).ok(ifNone)];
+  return problems.map(({ reason, impact, message, remedy }) => {
     const { failed, warning } = about(CHECK, reason);
     return (impact === 'broken' ? failed : warning)(message, remedy);
   });
