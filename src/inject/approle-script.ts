@@ -1,35 +1,39 @@
 /**
- * The part of the report that moves apps to AppRoles: a shell script that creates them, and prints the rules for the
- * chart's values. An administrator runs it, and tenants have written the manifests. So their text reaches a command
- * only as a valid name.
+ * Generates the part of the migration report that moves apps to AppRoles: a shell script that creates the AppRoles and
+ * prints the authorization rules for the chart's values. An administrator runs the script, but tenants wrote the
+ * manifests, so text from a manifest reaches a command only if it is a valid name.
  */
 import { fields, text } from '../base/json.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { parseAuthMount } from '../wire/vault-address.ts';
-import type { ReviewedApp } from './foresight.ts';
 import type { App } from './policy.ts';
+import type { ReviewedApp } from './predict-failures.ts';
 
-/** Names go into the rules, where `*` would be a pattern, and a quote would end the text. */
-const NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/;
+/**
+ * A valid Kubernetes name. Names end up in the authorization rules, where `*` would be a wildcard and a quote would end
+ * the string.
+ */
+const VALID_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/;
 
-/** Why the script leaves the app out. */
-export function scriptObstacles(app: ReviewedApp, mount: string): string[] {
+/** Returns the reasons why the script cannot move this app, if there are any. */
+export function scriptBlockers(app: ReviewedApp, mount: string): string[] {
   const { agent, role } = app.review;
-  const asked = agent['auth-path'];
-  const names = { namespace: app.namespace, 'service account': accountOf(app) };
+  const authPath = agent['auth-path'];
+  const names = { namespace: app.namespace, 'service account': serviceAccountOf(app) };
   return [
     ...(parseRoleName(role) === undefined ? ['vault.hashicorp.com/role names no role'] : []),
     ...Object.entries(names)
-      .filter(([, name]) => !NAME.test(name))
-      .map(([what]) => `the name of its ${what} is not valid`),
-    // The role of that name at another cluster's mount has the policies of that cluster's apps.
-    ...(asked && parseAuthMount(asked) !== mount
-      ? [`it logs in at ${asked}, but this cluster's mount (--auth-path) is auth/${mount}`]
+      .filter(([, name]) => !VALID_NAME.test(name))
+      .map(([field]) => `the name of its ${field} is not valid`),
+    // An app that logs in at another mount has another role. The role of the same name at this mount may have the
+    // policies of a different app.
+    ...(authPath && parseAuthMount(authPath) !== mount
+      ? [`it logs in at ${authPath}, but this cluster's mount (--auth-path) is auth/${mount}`]
       : []),
   ];
 }
 
-function accountOf({ pod }: App): string {
+function serviceAccountOf({ pod }: App): string {
   const spec = fields(pod['spec']);
   return text(spec['serviceAccountName']) ?? text(spec['serviceAccount']) ?? 'default';
 }
@@ -38,8 +42,11 @@ export function isOnHostNetwork({ pod }: App): boolean {
   return fields(pod['spec'])['hostNetwork'] === true;
 }
 
-/** Anyone can name any role in a manifest, so the script gives a pod only what it can get today. */
-const SCRIPT = String.raw`
+/**
+ * A manifest can name any role. So the script checks that the Kubernetes auth role already admits the pod's service
+ * account, and grants only the access that the pod has today.
+ */
+const SCRIPT_HEADER = String.raw`
 # Run this file with sh, logged in to Vault. It creates an AppRole with the policies and CIDR limits of each
 # Kubernetes auth role, changes nothing that exists, and prints the rules to add to the chart's values.
 set -euf
@@ -72,24 +79,25 @@ move() {
 
 printf 'authorization:\n  rules:\n'`;
 
-/** @param mount of this cluster's Kubernetes auth method */
+/** @param mount the mount of this cluster's Kubernetes auth method */
 export function approleScript(apps: readonly ReviewedApp[], mount: string): string[] {
-  return [SCRIPT, ...new Set(apps.map((app) => move(app, mount)))];
+  return [SCRIPT_HEADER, ...new Set(apps.map((app) => moveCommand(app, mount)))];
 }
 
-function move(app: ReviewedApp, mount: string): string {
+function moveCommand(app: ReviewedApp, mount: string): string {
   const { env, role } = app.review;
-  return shell(
+  return shellCommand(
     'move',
     `auth/${mount}/role/${role}`,
     `auth/${env['VAULT_APPROLE_MOUNT'] ?? 'approle'}/role/${role}`,
     app.namespace,
-    accountOf(app),
+    serviceAccountOf(app),
     String(isOnHostNetwork(app)),
   );
 }
 
-export function shell(...words: readonly string[]): string {
+/** Joins words into a shell command, with quotes where they are needed. */
+export function shellCommand(...words: readonly string[]): string {
   const quoted = (word: string) => `'${word.replaceAll("'", String.raw`'\''`)}'`;
   return words.map((word) => (/^[\w./-]+$/.test(word) ? word : quoted(word))).join(' ');
 }

@@ -3,17 +3,17 @@ import { messageOf } from '../base/errors.ts';
 import type { Fields } from '../base/json.ts';
 import { InputError } from './input-error.ts';
 
-const compiled = new Map<string, (activation: Fields) => unknown>();
+const compiledPrograms = new Map<string, (activation: Fields) => unknown>();
 
 /**
- * Evaluates an expression of our admission policies as the API server does.
- * @param activation the names that it can use, such as `object`. Integers are bigints.
- * @throws InputError: the policy does not fail on valid objects, but nothing has validated a manifest yet
+ * Evaluates a CEL expression of our admission policies as the API server does.
+ * @param activation the variables that the expression can use, such as `object`. Integers must be bigints.
+ * @throws InputError if the expression fails. The policies do not fail on valid objects, so the manifest is at fault.
  */
 export function evaluate(expression: string, activation: Fields): unknown {
   try {
-    const program = compiled.get(expression) ?? environment.parse(expression);
-    compiled.set(expression, program);
+    const program = compiledPrograms.get(expression) ?? environment.parse(expression);
+    compiledPrograms.set(expression, program);
     return program(activation);
   } catch (cause) {
     if (cause instanceof InputError) throw cause;
@@ -23,7 +23,7 @@ export function evaluate(expression: string, activation: Fields): unknown {
   }
 }
 
-/** What the library passes to a macro. */
+/** This and the next two interfaces describe what cel-js passes to a macro. */
 interface Scope {
   forkWithVariable(name: unknown, type: unknown): Scope;
   setIterValue(value: unknown, evaluator: Evaluator): Scope;
@@ -38,8 +38,11 @@ interface Evaluator {
   run(node: ASTNode, scope: Scope): unknown;
 }
 
-/** A macro of the form `list.NAME(index, element, expression)`. `collect` gets the values of the expression. */
-function withIndex(collect: (values: unknown[]) => unknown) {
+/**
+ * Defines a macro of the form `list.NAME(index, element, expression)`. It evaluates the expression for each element,
+ * and `collect` combines the values into the result.
+ */
+function indexedMacro(collect: (values: unknown[]) => unknown) {
   return (call: { receiver: ASTNode; args: [ASTNode, ASTNode, ASTNode] }) => {
     const [index, element, body] = call.args;
     let dyn: unknown;
@@ -56,16 +59,21 @@ function withIndex(collect: (values: unknown[]) => unknown) {
         const bind = (outer: Scope, name: ASTNode, value: unknown) =>
           outer.forkWithVariable(name.args, dyn).setIterValue(value, evaluator);
         const list = evaluator.run(call.receiver, scope) as unknown[];
-        const scopes = list.map((one, at) => bind(bind(scope, index, BigInt(at)), element, one));
+        const scopes = list.map((item, position) =>
+          bind(bind(scope, index, BigInt(position)), element, item),
+        );
         return collect(scopes.map((inner) => evaluator.run(body, inner)));
       },
     };
   };
 }
 
+/** The suffixes from nano to exa, each 1,000 times the one before. The space stands for no suffix. */
 const DECIMAL_SUFFIXES = 'num kMGTPE';
 
-/** A quantity such as `500m` or `1.5Gi`. Equal amounts give the same number, however they are written. */
+/**
+ * Parses a Kubernetes quantity such as `500m` or `1.5Gi`. Equal amounts give the same number, however they are written.
+ */
 export function quantity(text: string): number {
   const [, digits, suffix = ' ', binary] = /^(.*?[\d.])([numkKMGTPE])?(i)?$/.exec(text) ?? [];
   const power = DECIMAL_SUFFIXES.indexOf(suffix.replace('K', 'k')) - DECIMAL_SUFFIXES.indexOf(' ');
@@ -76,19 +84,19 @@ export function quantity(text: string): number {
   return amount;
 }
 
-/** The part of Kubernetes' CEL libraries that the policies use. */
+/** The functions from Kubernetes' CEL libraries that our policies use and cel-js lacks. */
 const FUNCTIONS = {
-  'list.transformList(ast, ast, ast): dyn': withIndex((values) => values),
-  'list.transformMapEntry(ast, ast, ast): dyn': withIndex((maps) => Object.assign({}, ...maps)),
+  'list.transformList(ast, ast, ast): dyn': indexedMacro((values) => values),
+  'list.transformMapEntry(ast, ast, ast): dyn': indexedMacro((maps) => Object.assign({}, ...maps)),
   'list.flatten(): list': (list: unknown[]) => list.flat(),
   'list.distinct(): list': (list: unknown[]) => [...new Set(list)],
   'list.sort(): list': (list: string[]) => list.toSorted(),
-  'list.max(): int': (list: bigint[]) => list.reduce((most, one) => (one > most ? one : most)),
+  'list.max(): int': (list: bigint[]) => list.reduce((max, item) => (item > max ? item : max)),
   'quantity(string): double': quantity,
-  'double.isGreaterThan(double): bool': (one: number, other: number) => one > other,
+  'double.isGreaterThan(double): bool': (a: number, b: number) => a > b,
   'map.quote(string): string': (_: unknown, text: string) => JSON.stringify(text),
-  'string.findAll(string, int): list<string>': (text: string, regex: string, most: bigint) =>
-    (text.match(new RegExp(regex, 'g')) ?? []).slice(0, Number(most)),
+  'string.findAll(string, int): list<string>': (text: string, regex: string, limit: bigint) =>
+    (text.match(new RegExp(regex, 'g')) ?? []).slice(0, Number(limit)),
 };
 
 const environment = new Environment({

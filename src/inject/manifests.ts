@@ -1,14 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, fields, fieldsIn, text } from '../base/json.ts';
 import { editDocument } from './yaml/edit.ts';
-import { parseDocuments, Values } from './yaml/kubectl-values.ts';
+import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
 import { jsonAsYaml } from './yaml/write.ts';
 
 /** A YAML or JSON file. */
 export interface Manifest {
-  /** Its objects, with the items of Lists in the place of those. What is inside them can be changed. */
+  /** The file's objects, with each List replaced by its items. Callers change their nested fields in place. */
   readonly objects: readonly Fields[];
-  /** The file as it was written, except for what has changed. It begins with `---`, so that files can be joined. */
+  /**
+   * Returns the file's original text with the changes applied. It begins with `---`, so that files can be concatenated.
+   */
   print(): string;
 }
 
@@ -16,33 +18,38 @@ export interface Manifest {
  * Reads a file as kubectl does.
  * @throws InputError
  */
-export function parseManifest(written: string, file: string): Manifest {
-  const lineEnd = written.includes('\r\n') && !/(?<!\r)\n/.test(written) ? '\r\n' : '\n';
-  const source = asYaml(written.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
+export function parseManifest(content: string, file: string): Manifest {
+  const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
+  const source = toYamlDocuments(content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
   const documents = parseDocuments(source).map((document) => {
-    const read = () => new Values(document, file).of(document.contents);
-    return { document, read, root: read() };
+    const readValue = () => new DocumentValues(document, file).toJson(document.contents);
+    return { document, readValue, root: readValue() };
   });
   return {
-    objects: documents.flatMap(({ root }) => objectsIn(fields(root))),
+    objects: documents.flatMap(({ root }) => flattenLists(fields(root))),
     print() {
       let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
-      let copied = 0;
-      for (const { document, read, root } of documents) {
-        if (isDeepStrictEqual(root, read())) continue;
-        printed += source.slice(copied, document.range[0]) + editDocument(source, document, root);
-        copied = document.range[2];
+      let copiedUpTo = 0;
+      for (const { document, readValue, root } of documents) {
+        if (isDeepStrictEqual(root, readValue())) continue;
+        printed +=
+          source.slice(copiedUpTo, document.range[0]) + editDocument(source, document, root);
+        copiedUpTo = document.range[2];
       }
-      return (printed + source.slice(copied)).replaceAll('\n', lineEnd);
+      return (printed + source.slice(copiedUpTo)).replaceAll('\n', lineEnd);
     },
   };
 }
 
-/** A file of JSON can have one object after the other, as `jq` prints them. Each becomes a document. */
-function asYaml(source: string): string {
+/**
+ * A JSON file can hold several objects in a row, as `jq` prints them. This turns each into a YAML document. Any other
+ * text is returned unchanged.
+ */
+function toYamlDocuments(source: string): string {
   if (!/^\s*\{/.test(source)) return source;
   const objects: string[] = [];
-  let [depth, start] = [0, 0];
+  let depth = 0;
+  let start = 0;
   for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
     if (token === '{') depth += 1;
     if (token !== '}' || --depth > 0) continue;
@@ -54,12 +61,14 @@ function asYaml(source: string): string {
   return objects.map((json) => `---\n${jsonAsYaml(json)}\n`).join('');
 }
 
-/** kubectl takes everything with `items` for a list. The items of a PodList and the like need not name their kind. */
-function objectsIn(object: Fields): Fields[] {
+/**
+ * kubectl treats any object with `items` as a list. The items of a typed list, such as a PodList, may omit their kind.
+ */
+function flattenLists(object: Fields): Fields[] {
   const { items, apiVersion } = object;
   if (!Array.isArray(items)) return [object];
   const kind = text(object['kind'])?.replace(/List$/, '');
   return items
     .map(fields)
-    .flatMap((item) => objectsIn('kind' in item ? item : { apiVersion, kind, ...item }));
+    .flatMap((item) => flattenLists('kind' in item ? item : { apiVersion, kind, ...item }));
 }

@@ -2,45 +2,55 @@ import { elements, type Fields, fields, text } from '../base/json.ts';
 import { evaluate } from './cel.ts';
 import type { Workload } from './workloads.ts';
 
-/** One of our admission policies (deploy/policies), as expressions. */
+/** The CEL expressions of one of our admission policies (deploy/policies). */
 export interface Policy {
-  /** Whether a controller watches `request.namespace`. */
+  /** The expression which says whether a controller watches `request.namespace`. */
   readonly watched: string;
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** Our policies by their job. Each list has one policy for each installation that has such a policy. */
+/**
+ * Our policies, by what they do. Each list has one policy for each installation of kubernetes-vault that includes it.
+ */
 export interface Policies {
+  /** The mutating policies for our own annotations, pod.boostport.com/vault-*. */
   readonly own: readonly Policy[];
+  /** The mutating policies for the annotations of the Vault Agent Injector. */
   readonly agent: readonly Policy[];
+  /** The policies that warn about mistakes in the annotations. */
   readonly warning: readonly Policy[];
 }
 
 /**
- * Finds our policies among these objects. Their names are up to the installation, so each is known by a variable.
- * An older release has one mutating policy for all three jobs, which is then in all three lists.
+ * Finds our policies among these objects. An installation can give them any name, so they are recognized by their
+ * variables. Older releases have a single mutating policy for everything, which then appears in all three lists.
  */
 export function policiesIn(objects: readonly unknown[]): Policies {
   const specs = objects.map((object) => fields(fields(object)['spec']));
-  const mutating = specs.filter((spec) => 'mutations' in spec).flatMap(asPolicy);
-  const validating = specs.filter((spec) => 'validations' in spec).flatMap(asPolicy);
+  const mutating = specs.filter((spec) => 'mutations' in spec).flatMap(parsePolicy);
+  const validating = specs.filter((spec) => 'validations' in spec).flatMap(parsePolicy);
   const own = mutating.filter(({ variables }) => 'asksUs' in variables && 'patch' in variables);
   const agent = mutating.filter(({ variables }) => 'unsupported' in variables);
-  return { own, agent, warning: [...own.filter((one) => agent.includes(one)), ...validating] };
+  return {
+    own,
+    agent,
+    warning: [...own.filter((policy) => agent.includes(policy)), ...validating],
+  };
 }
 
-/** None, if the policy is someone else's. */
-function asPolicy(spec: Fields): Policy[] {
-  const byName = (list: unknown): Record<string, string> =>
+/** Returns an empty list if the policy is not one of ours. */
+function parsePolicy(spec: Fields): Policy[] {
+  const expressionsByName = (list: unknown): Record<string, string> =>
     Object.fromEntries(
-      elements(list).map((one) => [fields(one)['name'], fields(one)['expression']]),
+      elements(list).map((entry) => [fields(entry)['name'], fields(entry)['expression']]),
     );
-  const [conditions, variables] = [byName(spec['matchConditions']), byName(spec['variables'])];
+  const conditions = expressionsByName(spec['matchConditions']);
+  const variables = expressionsByName(spec['variables']);
   const watched = conditions['watched'] ?? conditions['watched-namespace'];
   return watched !== undefined && 'roleIds' in variables ? [{ watched, variables }] : [];
 }
 
-/** The first of these policies that applies in the namespace. */
+/** Returns the first of these policies that applies in the namespace. */
 export function policyForNamespace(
   policies: readonly Policy[],
   namespace: string,
@@ -52,12 +62,12 @@ export function policyForNamespace(
 export const AGENT_LABEL = 'pod.boostport.com/vault-agent-annotations';
 
 export interface App extends Workload {
-  /** Whether the namespace has AGENT_LABEL. */
+  /** Whether the policies should see the app's namespace as labelled with AGENT_LABEL. */
   readonly hasLabel: boolean;
 }
 
-/** What the policies can add to a pod, as far as their text tells. */
-export function vocabularyOf({ own, agent }: Policies): Vocabulary {
+/** Finds out what the policies can add to a pod by searching the text of their expressions. */
+export function possibleAdditions({ own, agent }: Policies): PossibleAdditions {
   const textOf = (policies: readonly Policy[]) =>
     policies.flatMap(({ variables }) => Object.values(variables)).join();
   const paths = textOf(own).matchAll(/\/metadata\/annotations\/([\w.~-]+)/g);
@@ -67,16 +77,17 @@ export function vocabularyOf({ own, agent }: Policies): Vocabulary {
   };
 }
 
-export interface Vocabulary {
-  /** Those that the policy for our own annotations adds. */
+export interface PossibleAdditions {
+  /** The annotations that the policy for our own annotations adds. */
   readonly annotations: readonly string[];
-  /** Among them is the name of every variable that our container can get. */
+  /** Every word in the expressions. That includes the name of each environment variable that our container can get. */
   readonly words: ReadonlySet<string>;
 }
 
-/** The variables that this program reads from the policy of each job. The policies explain them. */
+/** The CEL variables that this program reads from each kind of policy. The files in deploy/policies define them. */
 export interface Reviews {
   readonly own: {
+    /** Whether the pod asks for secrets with our own annotations. */
     readonly asksUs: boolean;
     readonly problems: readonly string[];
     readonly patch: readonly Fields[];
@@ -84,37 +95,45 @@ export interface Reviews {
   readonly agent: {
     readonly env: Readonly<Record<string, string>>;
     readonly pod: Fields;
+    /** The pod's annotations for the injector, without their prefix. */
     readonly agent: Readonly<Record<string, string>>;
+    /** Whether the pod asks for secrets with the injector's annotations. */
     readonly asksAgent: boolean;
     readonly role: string;
     readonly problems: readonly string[];
     readonly unsupported: readonly string[];
-    /** The policies of older releases lack these three. */
+    /** The policies of older releases lack `sizes`, `login` and `keepsRole`. */
     readonly sizes?: Readonly<Record<string, string>>;
     readonly login?: { readonly mount?: string };
+    /** Whether the app keeps logging in with its Kubernetes auth role, instead of moving to an AppRole. */
     readonly keepsRole?: boolean;
-    /** The others are read only for an app that keeps its role. */
+    /** The fields from here to `borrowed` are read only for an app that keeps its role. */
     readonly agentFlags: readonly string[];
     readonly address: string;
     readonly isOtherVault: boolean;
     readonly tls: readonly string[];
     readonly account: { readonly mount: string };
     readonly caConfigMap: string;
+    /** The app's volumes that our container also mounts, because they hold files such as templates. */
     readonly borrowed: readonly { name: string; folder: string; subPath: string }[];
     readonly patch: readonly Fields[];
   };
+  /** `inject` refuses a pod with our own annotations if it has `warnings`. `remarks` are only printed. */
   readonly warning: { readonly warnings: readonly string[]; readonly remarks?: readonly string[] };
 }
 
-/** What a policy makes of an app. As in the API server, a variable is evaluated when it is first read. */
-export function review<Job extends keyof Reviews>(
+/**
+ * Evaluates a policy for an app, and returns its variables. As in the API server, each variable is evaluated only when
+ * it is first read.
+ */
+export function review<Kind extends keyof Reviews>(
   policy: Policy,
   { object, namespace, hasLabel }: App,
-): Reviews[Job] {
+): Reviews[Kind] {
   const variables = {};
   const activation = {
     variables,
-    object: JSON.parse(JSON.stringify(object), asDecoded),
+    object: JSON.parse(JSON.stringify(object), toCelValue),
     request: { kind: { kind: text(object['kind']) }, namespace, dryRun: true },
     namespaceObject: { metadata: { labels: hasLabel ? { [AGENT_LABEL]: 'enabled' } : {} } },
   };
@@ -123,17 +142,20 @@ export function review<Job extends keyof Reviews>(
     const get = () => (value ??= evaluate(expression, activation));
     Object.defineProperty(variables, name, { get, enumerable: true });
   }
-  return variables as Reviews[Job];
+  return variables as Reviews[Kind];
 }
 
-/** The API server drops fields that are null, and CEL's integers are not floating-point numbers. */
-function asDecoded(_: string, value: unknown): unknown {
+/** A JSON reviver that mimics the API server: it drops null fields, and turns whole numbers into CEL integers. */
+function toCelValue(_: string, value: unknown): unknown {
   return typeof value === 'number' && Number.isInteger(value)
     ? BigInt(value)
     : (value ?? undefined);
 }
 
-/** Applies the steps of the policy's patch: each value is added at its JSON pointer, and null removes a field. */
+/**
+ * Applies the policy's patch in place. Each step maps JSON pointers to the values to add there, and null removes a
+ * field.
+ */
 export function applyPatch(pod: Fields, patch: readonly Fields[]): void {
   const asJson = (_: string, value: unknown) => (typeof value === 'bigint' ? Number(value) : value);
   for (const [pointer, added] of patch.flatMap((step) => Object.entries(step))) {

@@ -3,7 +3,6 @@ import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
-import { type ConfigMaps, usesConfigMaps } from './foresight.ts';
 import { InputError } from './input-error.ts';
 import { type Manifest, parseManifest } from './manifests.ts';
 import {
@@ -12,31 +11,32 @@ import {
   type Policies,
   policiesIn,
   policyForNamespace,
+  possibleAdditions,
   review,
-  vocabularyOf,
 } from './policy.ts';
+import { type ConfigMaps, usesConfigMaps } from './predict-failures.ts';
 import { migrationReport } from './report.ts';
 import { dropEmptyProbes, uninject } from './uninject.ts';
 import { findWorkloads, listApps, type Workload } from './workloads.ts';
 
 export interface InjectCommand {
-  /** `-` is the standard input. */
+  /** The manifests to read. `-` means the standard input. */
   readonly filename?: readonly string[];
-  /** A file with the policies, instead of the cluster's. */
+  /** A file from which to read the policies, instead of from the cluster. */
   readonly policy?: string;
-  /** For objects that name none, or the namespace to report on. */
+  /** The namespace of objects that do not name one. For a report on a cluster, it is the namespace to report on. */
   readonly namespace?: string;
   readonly agentAnnotations?: boolean;
   readonly report?: boolean;
-  /** For the report: the mount of this cluster's Kubernetes auth method, without `auth/`. */
+  /** The mount of this cluster's Kubernetes auth method, without `auth/`. Only the report uses it. */
   readonly authPath?: string;
 }
 
 interface InjectParts {
   readonly read: (file: string) => Promise<string>;
-  /** Called only if the cluster has to be asked. */
+  /** Connects to the cluster. It is called only if needed, so that `inject` also works without one. */
   readonly connect: () => KubeClient;
-  /** The namespace that kubectl would use. Called only if it is needed. */
+  /** Returns the namespace that kubectl would use. It is called only if needed. */
   readonly currentNamespace: () => string;
   readonly print: (text: string) => void;
   readonly complain: (text: string) => void;
@@ -44,25 +44,29 @@ interface InjectParts {
 
 const EXIT = { done: 0, noCluster: 1, badInput: 2 } as const;
 
-const ASKS_US = ['approle', 'role', 'env', 'secrets', 'templates'].map(
+const OWN_REQUEST_ANNOTATIONS = ['approle', 'role', 'env', 'secrets', 'templates'].map(
   (key) => `pod.boostport.com/vault-${key}`,
 );
-const ASKS_AGENT = 'vault.hashicorp.com/agent-inject';
+const AGENT_REQUEST_ANNOTATION = 'vault.hashicorp.com/agent-inject';
 
-const ADVICE =
+const POLICY_FILE_ADVICE =
   'Save the output of `helm template` with your values and injection.enabled=true, and name that file with --policy';
-const UNWATCHED =
+const NAMESPACE_NOT_WATCHED =
   'no controller watches its namespace: name the right one with --namespace, or add it to watchNamespace';
 const NO_AGENT_POLICY =
   "the policy for the Vault Agent Injector's annotations is switched off: set injection.agentAnnotations=true in the chart, or remove the component without-agent-annotations";
 const NO_WARNING_POLICY =
   'the ValidatingAdmissionPolicy of kubernetes-vault was not found, so some mistakes in the annotations go unreported: get the right to list validatingadmissionpolicies, or name the whole output of `helm template` with --policy';
 
-/** `kubernetes-vault inject`: runs the admission policies on manifests. Prints all of them or none. */
+/**
+ * Runs `kubernetes-vault inject`, and returns its exit code. It prints either all the manifests, or none if there is an
+ * error.
+ */
 export async function runInject(command: InjectCommand, parts: InjectParts): Promise<number> {
   try {
-    const policies = await findPolicies(command.policy, parts);
-    parts.print(await (command.report ? report : inject)(command, parts, policies));
+    const policies = await loadPolicies(command.policy, parts);
+    const run = command.report ? buildReport : injectManifests;
+    parts.print(await run(command, parts, policies));
     return EXIT.done;
   } catch (error) {
     if (!(error instanceof InputError || isKubeError(error))) throw error;
@@ -71,7 +75,11 @@ export async function runInject(command: InjectCommand, parts: InjectParts): Pro
   }
 }
 
-async function inject(command: InjectCommand, parts: InjectParts, policies: Policies) {
+async function injectManifests(
+  command: InjectCommand,
+  parts: InjectParts,
+  policies: Policies,
+): Promise<string> {
   const { filename = ['-'], agentAnnotations = false } = command;
   const warn = (warning: string) => parts.complain(`warning: ${warning}\n`);
   if (agentAnnotations && policies.agent.length === 0) throw new InputError(NO_AGENT_POLICY);
@@ -80,101 +88,118 @@ async function inject(command: InjectCommand, parts: InjectParts, policies: Poli
   const { workloads, misplaced } = findWorkloads(
     manifests.flatMap(({ objects }) => objects),
     defaultNamespace(command, parts),
-    agentAnnotations ? [...ASKS_US, ASKS_AGENT] : ASKS_US,
+    agentAnnotations
+      ? [...OWN_REQUEST_ANNOTATIONS, AGENT_REQUEST_ANNOTATION]
+      : OWN_REQUEST_ANNOTATIONS,
   );
-  for (const sentence of misplaced) warn(`${sentence}, so nothing is added there`);
-  const mistakes: string[] = [];
+  for (const message of misplaced) warn(`${message}, so nothing is added there`);
+  const errors: string[] = [];
   for (const workload of workloads) {
-    const notes = bringUpToDate(workload, policies, agentAnnotations);
-    mistakes.push(...notes.mistakes.map((mistake) => `${workload.title}: ${mistake}`));
-    for (const warning of notes.warnings) warn(`${workload.title}: ${warning}`);
+    const diagnostics = reinject(workload, policies, agentAnnotations);
+    errors.push(...diagnostics.errors.map((error) => `${workload.title}: ${error}`));
+    for (const warning of diagnostics.warnings) warn(`${workload.title}: ${warning}`);
   }
-  if (mistakes.length > 0) throw new InputError(mistakes.join('\n'));
+  if (errors.length > 0) throw new InputError(errors.join('\n'));
   return manifests.map((manifest) => manifest.print()).join('');
 }
 
-/** Gives the pod what the policies add today, in place of what an earlier run has added. */
-function bringUpToDate(workload: Workload, policies: Policies, agentAnnotations: boolean): Notes {
-  const earlier = uninject(workload.pod, vocabularyOf(policies));
-  // An app that has moved off the injector must not go back to it because an option was forgotten.
-  if (earlier?.wasAgent && policyForNamespace(policies.agent, workload.namespace) === undefined) {
-    return { mistakes: [policies.agent.length > 0 ? UNWATCHED : NO_AGENT_POLICY], warnings: [] };
+/** Removes what an earlier run has added to the pod, and adds what the current policies add. */
+function reinject(workload: Workload, policies: Policies, agentAnnotations: boolean): Diagnostics {
+  const previousRun = uninject(workload.pod, possibleAdditions(policies));
+  // An app that has moved off the injector must not go back to it only because someone forgot --agent-annotations.
+  if (
+    previousRun?.usedAgentAnnotations &&
+    policyForNamespace(policies.agent, workload.namespace) === undefined
+  ) {
+    return {
+      errors: [policies.agent.length > 0 ? NAMESPACE_NOT_WATCHED : NO_AGENT_POLICY],
+      warnings: [],
+    };
   }
-  const hasLabel = agentAnnotations || earlier?.wasAgent === true;
+  const hasLabel = agentAnnotations || previousRun?.usedAgentAnnotations === true;
   const admission = admit({ ...workload, hasLabel }, policies);
   applyPatch(workload.pod, admission.patch);
-  if (earlier === undefined) return admission;
+  if (previousRun === undefined) return admission;
   dropEmptyProbes(workload.pod);
   return {
-    mistakes: [...earlier.mistakes, ...admission.mistakes],
-    warnings: [...earlier.warnings, ...admission.warnings],
+    errors: [...previousRun.errors, ...admission.errors],
+    warnings: [...previousRun.warnings, ...admission.warnings],
   };
 }
 
-interface Notes {
-  /** Reasons to print no manifest at all. */
-  readonly mistakes: readonly string[];
+interface Diagnostics {
+  /** If there is any error, no manifest is printed. */
+  readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
 
-interface Admission extends Notes {
+interface Admission extends Diagnostics {
   readonly patch: readonly Fields[];
 }
 
-const UNCHANGED: Admission = { mistakes: [], warnings: [], patch: [] };
+const UNCHANGED: Admission = { errors: [], warnings: [], patch: [] };
 
-/** What the API server would do with the app's pods, except that a warning about our own annotations is a mistake. */
+/**
+ * Works out what the API server would do with the app's pods. Unlike the API server, it treats a warning about our own
+ * annotations as an error.
+ */
 function admit(app: App, policies: Policies): Admission {
   const own = policyForNamespace(policies.own, app.namespace);
   if (own === undefined) {
     const isAnnotated = policies.own.some((policy) => review<'own'>(policy, app).asksUs);
-    return isAnnotated ? { ...UNCHANGED, mistakes: [UNWATCHED] } : UNCHANGED;
+    return isAnnotated ? { ...UNCHANGED, errors: [NAMESPACE_NOT_WATCHED] } : UNCHANGED;
   }
-  const ours = review<'own'>(own, app);
+  const ownReview = review<'own'>(own, app);
   const warning = policyForNamespace(policies.warning, app.namespace);
   const { warnings, remarks = [] } = warning ? review<'warning'>(warning, app) : {};
-  if (ours.asksUs) {
-    const mistakes = warnings ?? ours.problems;
-    return { mistakes, warnings: remarks, patch: mistakes.length > 0 ? [] : ours.patch };
+  if (ownReview.asksUs) {
+    const errors = warnings ?? ownReview.problems;
+    return { errors, warnings: remarks, patch: errors.length > 0 ? [] : ownReview.patch };
   }
   const agent = policyForNamespace(policies.agent, app.namespace);
   const patch = agent === undefined ? [] : review<'agent'>(agent, app).patch;
   return { ...UNCHANGED, warnings: [...(warnings ?? []), ...remarks], patch };
 }
 
-async function report(command: InjectCommand, parts: InjectParts, { agent: [policy] }: Policies) {
+async function buildReport(
+  command: InjectCommand,
+  parts: InjectParts,
+  policies: Policies,
+): Promise<string> {
+  const [policy] = policies.agent;
   if (policy === undefined) throw new InputError(NO_AGENT_POLICY);
   const { filename, authPath = 'kubernetes' } = command;
   const namespace = defaultNamespace(command, parts);
   const objects = filename
     ? await readObjects(filename, parts)
     : await listApps(parts.connect(), namespace());
-  const { workloads, misplaced } = findWorkloads(objects, namespace, [ASKS_AGENT]);
-  // The report is about the time after its own commands, when the label and any AppRoles exist.
+  const { workloads, misplaced } = findWorkloads(objects, namespace, [AGENT_REQUEST_ANNOTATION]);
+  // The report describes the state after its own commands have run, so it assumes that the namespace has the label and
+  // that each app's AppRole exists.
   const labelled = workloads.map((workload) => ({ ...workload, hasLabel: true }));
   const keepRoles = labelled.some((app) => review<'agent'>(policy, app).login?.mount);
-  const created = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
+  const withAppRoles = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
   const apps = labelled.map((app) => ({
     ...app,
-    review: review<'agent'>(keepRoles ? policy : created, app),
+    review: review<'agent'>(keepRoles ? policy : withAppRoles, app),
   }));
   const configMaps =
     filename === undefined && apps.some(usesConfigMaps)
       ? await listConfigMaps(parts.connect(), namespace())
-      : { objects: objects.filter(({ kind }) => kind === 'ConfigMap'), areAll: false };
+      : { objects: objects.filter(({ kind }) => kind === 'ConfigMap'), isComplete: false };
   const scriptMount = keepRoles ? undefined : authPath;
   return migrationReport({ apps, misplaced, configMaps, scriptMount });
 }
 
-/** Without the right to list them, the report names the templates that it could not check. */
+/** Returns no ConfigMaps if the user may not list them. The report then names the templates that it could not check. */
 async function listConfigMaps(client: KubeClient, namespace: string): Promise<ConfigMaps> {
   const path = `/api/v1/namespaces/${namespace}/configmaps`;
-  const objects = await listAll(collectionAt(client, path, fields)).catch(unlessForbidden);
-  // Kubernetes puts one into every namespace.
-  return { objects, areAll: objects.length > 0 };
+  const objects = await listAll(collectionAt(client, path, fields)).catch(emptyIfForbidden);
+  // Kubernetes creates kube-root-ca.crt in every namespace, so an empty list means that listing was forbidden.
+  return { objects, isComplete: objects.length > 0 };
 }
 
-function unlessForbidden(error: unknown): Fields[] {
+function emptyIfForbidden(error: unknown): Fields[] {
   if (isKubeError(error) && error.kind === 'forbidden') return [];
   throw error;
 }
@@ -191,26 +216,29 @@ function defaultNamespace(command: InjectCommand, parts: InjectParts): () => str
   };
 }
 
-async function findPolicies(file: string | undefined, parts: InjectParts): Promise<Policies> {
-  const objects = file === undefined ? await readCluster(parts) : await readObjects([file], parts);
+async function loadPolicies(file: string | undefined, parts: InjectParts): Promise<Policies> {
+  const objects =
+    file === undefined ? await listClusterPolicies(parts) : await readObjects([file], parts);
   const policies = policiesIn(objects);
   if (policies.own.length > 0) return policies;
-  throw new InputError(`${file ?? 'the cluster'} has no kubernetes-vault policy. ${ADVICE}`);
+  throw new InputError(
+    `${file ?? 'the cluster'} has no kubernetes-vault policy. ${POLICY_FILE_ADVICE}`,
+  );
 }
 
-/** The cluster's admission policies. Kubernetes has no mutating ones before 1.36. */
-async function readCluster({ connect }: InjectParts): Promise<readonly Fields[]> {
+/** Lists the cluster's admission policies. This fails before Kubernetes 1.36, which introduced the mutating ones. */
+async function listClusterPolicies({ connect }: InjectParts): Promise<readonly Fields[]> {
   try {
     const client = connect();
     const list = (kind: string) => {
       const path = `/apis/admissionregistration.k8s.io/v1/${kind}admissionpolicies`;
       return listAll(collectionAt(client, path, fields));
     };
-    // The right to list the mutating policies is enough to add the init container.
-    return [...(await list('mutating')), ...(await list('validating').catch(unlessForbidden))];
+    // The validating policies are optional: the mutating ones are enough to add the init container.
+    return [...(await list('mutating')), ...(await list('validating').catch(emptyIfForbidden))];
   } catch (error) {
     const problem = `cannot read the policy from the cluster (${messageOf(error)})`;
-    throw new InputError(`${problem}. ${ADVICE}`);
+    throw new InputError(`${problem}. ${POLICY_FILE_ADVICE}`);
   }
 }
 

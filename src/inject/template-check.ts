@@ -1,31 +1,34 @@
 /**
- * Finds what would make a template fail in the pod, without asking Vault. It reports only what fails whatever the
- * secrets contain: a function is tried with every kind of value that its arguments can have.
+ * Finds errors that would make a template fail in the pod, without asking Vault. It reports only errors that occur
+ * whatever the secrets contain: each function is tried with sample values of every type that its arguments can have.
  */
 import { functions } from '../secrets/template/functions.ts';
 import type { Command, Node, Operand, Pipe } from '../secrets/template/parse.ts';
 import { parseTemplate, TemplateError } from '../secrets/template/template.ts';
 import { fromJson, inCall, TemplateProblem, type Value } from '../secrets/template/values.ts';
 
-/** What is known about a value: there is none, or it is Vault's answer, a part of its `.Data`, a literal, or anything. */
-type Known = 'nothing' | 'answer' | 'data' | { readonly literal: Value } | 'any';
-/** The variables, and the dot under its own name. */
-type Scope = Map<string, Known | 'varying'>;
+/**
+ * What can be inferred about a value without running the template. It is absent (`nothing`), Vault's response to
+ * `secret` (`response`), a part of that response's `.Data` (`data`), a literal, or unknown (`any`).
+ */
+type Inferred = 'nothing' | 'response' | 'data' | { readonly literal: Value } | 'any';
+/** The template's variables by name, with the dot as `.`. A variable that is reassigned somewhere is `varying`. */
+type Scope = Map<string, Inferred | 'varying'>;
 
-const ANSWER_FIELDS =
+const RESPONSE_FIELDS =
   /^(RequestID|LeaseID|LeaseDuration|Renewable|Data|Warnings|Auth|WrapInfo|MountType)$/;
-/** The string is also a whole number, and base64. */
-const IN_DATA: readonly Value[] = ['1111', 1, true, [], {}].map((json) => fromJson(json));
-const ANYTHING: readonly Value[] = [...IN_DATA, 1n, 1.5];
-/** Whether these fail depends on more than the kinds of their values. */
-const NEED_VALUES = ['index', 'slice'];
-const MOST_TRIES = 3_000;
+/** One sample of each JSON type. The string is also a valid integer and valid base64, so that conversions accept it. */
+const DATA_SAMPLES: readonly Value[] = ['1111', 1, true, [], {}].map((json) => fromJson(json));
+const ALL_SAMPLES: readonly Value[] = [...DATA_SAMPLES, 1n, 1.5];
+/** These functions are not checked, because whether they fail depends on the values and not only on their types. */
+const VALUE_DEPENDENT = ['index', 'slice'];
+const MAX_COMBINATIONS = 3_000;
 
-/** Such as `line 2, column 7: eq cannot compare …`, or undefined if the template can work. */
+/** Returns an error such as `line 2, column 7: eq cannot compare …`, or undefined if the template can work. */
 export function findTemplateError(source: string): string | undefined {
   try {
     const scope: Scope = new Map(['.', '$'].map((name) => [name, 'nothing']));
-    // A variable that is assigned again can have several values, depending on the branch.
+    // The value of a reassigned variable depends on the branch that was taken, so nothing is inferred about it.
     for (const [name] of source.matchAll(/\$\w*(?=\s*=)/g)) scope.set(name, 'varying');
     checkNodes(parseTemplate(source).nodes, scope);
     return undefined;
@@ -41,61 +44,72 @@ function checkNodes(nodes: readonly Node[], scope: Scope): void {
     if (node.kind === 'print') checkPipe(node.pipe, scope);
     if (!('body' in node)) continue;
     const inner = new Map(scope);
-    const known = checkPipe(node.pipe, inner);
+    const inferred = checkPipe(node.pipe, inner);
     checkNodes(node.otherwise, new Map(inner));
     if (node.kind === 'range') {
       const [element, key] = node.pipe.variables.toReversed();
-      for (const name of ['.', element]) declare(inner, name, known === 'data' ? known : 'any');
+      for (const name of ['.', element])
+        declare(inner, name, inferred === 'data' ? inferred : 'any');
       declare(inner, key, 'any');
-    } else if (node.kind === 'with') inner.set('.', known);
+    } else if (node.kind === 'with') inner.set('.', inferred);
     checkNodes(node.body, inner);
   }
 }
 
-function checkPipe({ commands, variables }: Pipe, scope: Scope): Known {
-  let known: Known | undefined;
-  for (const command of commands) known = checkCommand(command, scope, known);
-  for (const name of variables) declare(scope, name, known ?? 'any');
-  return known ?? 'any';
+function checkPipe({ commands, variables }: Pipe, scope: Scope): Inferred {
+  let inferred: Inferred | undefined;
+  for (const command of commands) inferred = checkCommand(command, scope, inferred);
+  for (const name of variables) declare(scope, name, inferred ?? 'any');
+  return inferred ?? 'any';
 }
 
-function declare(scope: Scope, name: string | undefined, known: Known): void {
-  if (name !== undefined && scope.get(name) !== 'varying') scope.set(name, known);
+function declare(scope: Scope, name: string | undefined, inferred: Inferred): void {
+  if (name !== undefined && scope.get(name) !== 'varying') scope.set(name, inferred);
 }
 
-function checkCommand([first, ...rest]: Command, scope: Scope, piped?: Known): Known {
+function checkCommand([first, ...rest]: Command, scope: Scope, piped?: Inferred): Inferred {
   if (first.kind === 'function') {
-    const args = [...rest.map((one) => checkCommand([one], scope)), ...(piped ? [piped] : [])];
+    const args = [
+      ...rest.map((operand) => checkCommand([operand], scope)),
+      ...(piped ? [piped] : []),
+    ];
     inCall(first.name, first.at, () => tryCall(first.name, args));
   }
-  return first.fields.reduce((whole, name) => fieldOf(whole, name, first.at), termOf(first, scope));
+  return first.fields.reduce(
+    (parent, name) => inferField(parent, name, first.at),
+    inferOperand(first, scope),
+  );
 }
 
-function termOf(operand: Operand, scope: Scope): Known {
+function inferOperand(operand: Operand, scope: Scope): Inferred {
   if (operand.kind === 'value') return { literal: operand.value };
   if (operand.kind === 'pipe') return checkPipe(operand.pipe, scope);
-  if (operand.kind === 'function') return operand.name === 'secret' ? 'answer' : 'any';
-  const known = scope.get(operand.kind === 'dot' ? '.' : operand.name);
-  return known === undefined || known === 'varying' ? 'any' : known;
+  if (operand.kind === 'function') return operand.name === 'secret' ? 'response' : 'any';
+  const inferred = scope.get(operand.kind === 'dot' ? '.' : operand.name);
+  return inferred === undefined || inferred === 'varying' ? 'any' : inferred;
 }
 
-function fieldOf(whole: Known, name: string, at: number): Known {
-  if (whole === 'nothing') throw new TemplateProblem(`.${name} is outside of any secret`, at);
-  if (whole !== 'answer') return whole === 'data' ? whole : 'any';
-  if (ANSWER_FIELDS.test(name)) return name === 'Data' ? 'data' : 'any';
+function inferField(parent: Inferred, name: string, at: number): Inferred {
+  if (parent === 'nothing') throw new TemplateProblem(`.${name} is outside of any secret`, at);
+  if (parent !== 'response') return parent === 'data' ? parent : 'any';
+  if (RESPONSE_FIELDS.test(name)) return name === 'Data' ? 'data' : 'any';
   throw new TemplateProblem(`a secret has no .${name}: its own fields are below .Data`, at);
 }
 
-/** @throws TemplateProblem of the first try, if all fail */
-function tryCall(name: string, args: readonly Known[]): void {
+/**
+ * Calls the function with each combination of sample arguments until one works.
+ * @throws TemplateProblem from the first call, if all calls fail
+ */
+function tryCall(name: string, args: readonly Inferred[]): void {
   const call = functions.get(name);
-  const needsValues = name === 'printf' ? typeof args[0] !== 'object' : NEED_VALUES.includes(name);
-  const choices = args.map((known) => {
-    if (typeof known === 'object') return [known.literal];
-    return known === 'data' ? IN_DATA : ANYTHING;
+  const isValueDependent =
+    name === 'printf' ? typeof args[0] !== 'object' : VALUE_DEPENDENT.includes(name);
+  const choices = args.map((inferred) => {
+    if (typeof inferred === 'object') return [inferred.literal];
+    return inferred === 'data' ? DATA_SAMPLES : ALL_SAMPLES;
   });
-  const tries = choices.reduce((count, { length }) => count * length, 1);
-  if (call === undefined || needsValues || tries > MOST_TRIES) return;
+  const combinationCount = choices.reduce((count, { length }) => count * length, 1);
+  if (call === undefined || isValueDependent || combinationCount > MAX_COMBINATIONS) return;
   let failure: unknown;
   for (const values of combinations(choices)) {
     try {

@@ -1,82 +1,96 @@
 /**
- * Takes out of a pod what an earlier `inject` has added, so that the policy sees the pod as its author wrote it.
- * That may have been another release, so additions are known by their connection to our container, not from a list.
+ * Removes what an earlier `inject` has added to a pod, so that the policy sees the pod as its author wrote it. That run
+ * may have used another release, so the additions are recognized by their connection to our container instead of by a
+ * fixed list.
  */
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { Vocabulary } from './policy.ts';
+import type { PossibleAdditions } from './policy.ts';
 import { annotationsOf } from './workloads.ts';
 
-const OURS = 'kubernetes-vault';
-const FOLDER = '/var/run/secrets/boostport.com';
-const PREFIX = 'pod.boostport.com/vault-';
+const OUR_NAME = 'kubernetes-vault';
+const DEFAULT_FOLDER = '/var/run/secrets/boostport.com';
+const OUR_PREFIX = 'pod.boostport.com/vault-';
 const AGENT_PREFIX = 'vault.hashicorp.com/';
-const OTHER_FOLDER = /^kubernetes-vault-folder-\d+$/;
+const EXTRA_FOLDER_VOLUME = /^kubernetes-vault-folder-\d+$/;
 const ROLE_VARIABLES = ['VAULT_APPROLE', 'VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN'];
 
-export interface Uninjected {
-  /** Whether the pod was served in the place of the Vault Agent Injector. */
-  readonly wasAgent: boolean;
-  readonly mistakes: readonly string[];
+export interface UninjectResult {
+  /** Whether the earlier run acted on the annotations of the Vault Agent Injector, instead of on ours. */
+  readonly usedAgentAnnotations: boolean;
+  readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
 
 /**
- * Changes the pod in place. Call `dropEmptyProbes` after the policy has run.
- * @returns undefined if the pod has no init container of ours, or one that its author has declared
+ * Changes the pod in place. Call `dropEmptyProbes` after the policy has run again.
+ * @returns undefined if the pod has no init container of ours, or if its author has declared that container
  */
-export function uninject(pod: Fields, known: Vocabulary): Uninjected | undefined {
+export function uninject(pod: Fields, additions: PossibleAdditions): UninjectResult | undefined {
   const spec = fields(pod['spec']);
-  const main = injectedContainer(pod);
-  if (main === undefined) return undefined;
-  const containers = remove(spec, 'initContainers', (one) => {
-    return hasOurName(one) && one['image'] === main['image'];
-  });
-  const mounted = containers
-    .flatMap((one) => listOf(one, 'volumeMounts'))
-    .filter((mount) => !isBorrowed(mount))
+  const injected = injectedContainer(pod);
+  if (injected === undefined) return undefined;
+  const isOurs = (container: Fields) =>
+    hasOurName(container) && container['image'] === injected['image'];
+  const ourContainers = remove(spec, 'initContainers', isOurs);
+  const mountedNames = ourContainers
+    .flatMap((container) => listOf(container, 'volumeMounts'))
+    .filter((mount) => !mountsAppVolume(mount))
     .map(nameOf);
   const volumes = listOf(spec, 'volumes').filter(
-    (one) => hasOurName(one) && mounted.includes(nameOf(one)),
+    (volume) => hasOurName(volume) && mountedNames.includes(nameOf(volume)),
   );
-  const wasAgent = volumes
+  const usedAgentAnnotations = volumes
     .flatMap((volume) => listOf(fields(volume['downwardAPI']), 'items'))
     .some(({ path }) => String(path).startsWith(AGENT_PREFIX));
-  removeAnnotations(annotationsOf(pod), known.annotations, wasAgent);
+  removeAnnotations(annotationsOf(pod), additions.annotations, usedAgentAnnotations);
 
-  const notes = { mistakes: [], warnings: lostVariables(main, known) };
-  // The injector's annotations choose the folder, too, and may name another one by now.
-  const folder = wasAgent ? undefined : (linesOf([main], 'APP_FOLDER')[0] ?? FOLDER);
-  const unserved = wasAgent ? neverServed(pod) : [];
+  const diagnostics = { errors: [], warnings: lostVariableWarnings(injected, additions) };
+  // With the injector's annotations, the folder is configurable and may have changed since, so a mount at any path
+  // matches.
+  const folder = usedAgentAnnotations
+    ? undefined
+    : (variableLines([injected], 'APP_FOLDER')[0] ?? DEFAULT_FOLDER);
+  const excluded = usedAgentAnnotations ? excludedContainers(pod) : [];
   for (const app of containersOf(pod)) {
-    if (!unserved.includes(app)) removeVariablesAndMount(app, volumes.map(nameOf), folder);
-    if (wasAgent) restoreAgentMounts(app, !hasMoved(annotationsOf(pod)));
-    restoreProbe(app, containers, notes);
+    if (!excluded.includes(app)) removeVariablesAndMount(app, volumes.map(nameOf), folder);
+    if (usedAgentAnnotations) restoreAgentMounts(app, !usesOurAnnotations(annotationsOf(pod)));
+    restoreProbe(app, ourContainers, diagnostics);
   }
-  // An author who mounts single files from our volume has declared it, perhaps with a sizeLimit.
+  // If an app still mounts our volume, for example for a single file, the author has declared that volume, perhaps with
+  // a sizeLimit. It stays.
   const isDeclared = containersOf(pod).some((app) =>
-    listOf(app, 'volumeMounts').some((mount) => nameOf(mount) === OURS),
+    listOf(app, 'volumeMounts').some((mount) => nameOf(mount) === OUR_NAME),
   );
-  remove(spec, 'volumes', (one) => volumes.includes(one) && !(isDeclared && nameOf(one) === OURS));
-  return { wasAgent, ...notes };
+  const addedVolumes = volumes.filter((volume) => !(isDeclared && nameOf(volume) === OUR_NAME));
+  remove(spec, 'volumes', (volume) => addedVolumes.includes(volume));
+  return { usedAgentAnnotations, ...diagnostics };
 }
 
-/** The policy's container has our name and pins its role. With any other name, a container is the author's own. */
+/**
+ * Finds the container that the policy added. It has our name, our volume, and a variable that names its role. Any other
+ * container is the author's own.
+ */
 function injectedContainer(pod: Fields): Fields | undefined {
-  const name = annotationsOf(pod)[`${PREFIX}init-container`];
+  const name = annotationsOf(pod)[`${OUR_PREFIX}init-container`];
   const container = listOf(fields(pod['spec']), 'initContainers').find(
-    (one) => nameOf(one) === name,
+    (candidate) => nameOf(candidate) === name,
   );
   if (container === undefined || !hasOurName(container)) return undefined;
   const hasVolume = listOf(container, 'volumeMounts').some((mount) => {
-    return hasOurName(mount) && mount['mountPath'] === FOLDER;
+    return hasOurName(mount) && mount['mountPath'] === DEFAULT_FOLDER;
   });
-  const pinsRole = listOf(container, 'env').some((one) => ROLE_VARIABLES.includes(nameOf(one)));
-  return hasVolume && pinsRole ? container : undefined;
+  const hasRoleVariable = listOf(container, 'env').some((variable) =>
+    ROLE_VARIABLES.includes(nameOf(variable)),
+  );
+  return hasVolume && hasRoleVariable ? container : undefined;
 }
 
-/** They have left the settings, or someone has added them by hand. */
-function lostVariables(container: Fields, { words }: Vocabulary): string[] {
+/**
+ * Warns about environment variables of our old container that the current policy does not set. They were either removed
+ * from the settings or added by hand.
+ */
+function lostVariableWarnings(container: Fields, { words }: PossibleAdditions): string[] {
   const lost = listOf(container, 'env')
     .map(nameOf)
     .filter((name) => !words.has(name));
@@ -87,28 +101,33 @@ function lostVariables(container: Fields, { words }: Vocabulary): string[] {
 
 function removeAnnotations(
   annotations: Fields,
-  written: readonly string[],
-  wasAgent: boolean,
+  policyAnnotations: readonly string[],
+  usedAgentAnnotations: boolean,
 ): void {
-  // An author who has moved on needs the role that was added.
+  // An author who has switched to our annotations still needs the role annotation that was added, so it stays.
   const added = [
-    ...written,
-    ...(wasAgent ? [`${AGENT_PREFIX}agent-inject-status`] : []),
-    ...(wasAgent && !hasMoved(annotations) ? [`${PREFIX}approle`, `${PREFIX}role`] : []),
+    ...policyAnnotations,
+    ...(usedAgentAnnotations ? [`${AGENT_PREFIX}agent-inject-status`] : []),
+    ...(usedAgentAnnotations && !usesOurAnnotations(annotations)
+      ? [`${OUR_PREFIX}approle`, `${OUR_PREFIX}role`]
+      : []),
   ];
   for (const key of added) Reflect.deleteProperty(annotations, key);
 }
 
 /** Whether the author has replaced the injector's annotations with ours. */
-function hasMoved(annotations: Fields): boolean {
+function usesOurAnnotations(annotations: Fields): boolean {
   return (
     !(`${AGENT_PREFIX}agent-inject` in annotations) ||
-    ['env', 'secrets', 'templates'].some((key) => PREFIX + key in annotations)
+    ['env', 'secrets', 'templates'].some((key) => OUR_PREFIX + key in annotations)
   );
 }
 
-/** Our container can mount a volume of the app for its templates, and that volume can have any name. */
-function isBorrowed(mount: Fields): boolean {
+/**
+ * Whether our container's mount is of one of the app's volumes, which it mounts to read templates. Such a volume can
+ * have any name, even one like ours.
+ */
+function mountsAppVolume(mount: Fields): boolean {
   const isOurs = /^kubernetes-vault-(tls-secret|agent-extra-secret|folder-\d+)$/.test(
     nameOf(mount),
   );
@@ -116,29 +135,37 @@ function isBorrowed(mount: Fields): boolean {
 }
 
 /**
- * The containers that `agent-inject-containers` leaves out, whose mounts are all the author's. One that has only just
- * left that list still has the policy's mount, which spells out `readOnly: false`.
+ * Returns the containers that `agent-inject-containers` excludes, whose mounts are all the author's. A container that
+ * was taken off that list after the last run is not among them: it still has the policy's mount, which is recognized by
+ * its explicit `readOnly: false`.
  */
-function neverServed(pod: Fields): Fields[] {
+function excludedContainers(pod: Fields): Fields[] {
   const chosen = text(annotationsOf(pod)[`${AGENT_PREFIX}agent-inject-containers`])?.match(
     /[^,\s]+/g,
   );
   if (!chosen) return [];
-  const isAdded = (mount: Fields) => nameOf(mount) === OURS && mount['readOnly'] === false;
+  const isAdded = (mount: Fields) => nameOf(mount) === OUR_NAME && mount['readOnly'] === false;
   return listOf(fields(pod['spec']), 'containers').filter(
     (app) => !chosen.includes(nameOf(app)) && !listOf(app, 'volumeMounts').some(isAdded),
   );
 }
 
-/** Removes the folders of single secrets. The mounts that an app has of our volume were those of the injector's. */
-function restoreAgentMounts(app: Fields, asksAgent: boolean): void {
-  remove(app, 'volumeMounts', (mount) => OTHER_FOLDER.test(nameOf(mount)));
-  for (const mount of asksAgent ? listOf(app, 'volumeMounts') : []) {
-    if (nameOf(mount) === OURS) Reflect.set(mount, 'name', 'vault-secrets');
+/**
+ * Removes the mounts for secrets that have a folder of their own. The app's remaining mounts of our volume were
+ * originally mounts of the injector's volume, so they get that name back if the pod still has the injector's
+ * annotations.
+ */
+function restoreAgentMounts(app: Fields, hasAgentAnnotations: boolean): void {
+  remove(app, 'volumeMounts', (mount) => EXTRA_FOLDER_VOLUME.test(nameOf(mount)));
+  for (const mount of hasAgentAnnotations ? listOf(app, 'volumeMounts') : []) {
+    if (nameOf(mount) === OUR_NAME) Reflect.set(mount, 'name', 'vault-secrets');
   }
 }
 
-/** An author can use our volume too, for a variable of another name or at another path. Those uses stay. */
+/**
+ * Removes the variables and the mount that the policy added. An author can also use our volume, for a variable with
+ * another name or for a mount at another path, and those uses stay.
+ */
 function removeVariablesAndMount(
   app: Fields,
   volumes: readonly string[],
@@ -148,95 +175,113 @@ function removeVariablesAndMount(
     const { volumeName, key, path } = fields(fields(valueFrom)['fileKeyRef']);
     return volumes.includes(String(volumeName)) && key === name && path === '.vault-env';
   }).map(nameOf);
-  // The policy adds no variable that the app has itself, so an empty one of the same name is its fallback.
-  remove(app, 'env', (one) => names.includes(nameOf(one)) && !(one['value'] || one['valueFrom']));
+  // The policy never adds a variable that the app already has. So an empty variable of the same name is the fallback
+  // that the policy added.
+  const isEmpty = ({ value, valueFrom }: Fields) => !(value || valueFrom);
+  remove(app, 'env', (variable) => names.includes(nameOf(variable)) && isEmpty(variable));
   const added = listOf(app, 'volumeMounts').findLast((mount) => {
     const isAtFolder = folder === undefined ? !mount['subPath'] : mount['mountPath'] === folder;
-    return volumes.includes(nameOf(mount)) && !OTHER_FOLDER.test(nameOf(mount)) && isAtFolder;
+    return (
+      volumes.includes(nameOf(mount)) && !EXTRA_FOLDER_VOLUME.test(nameOf(mount)) && isAtFolder
+    );
   });
   remove(app, 'volumeMounts', (mount) => mount === added);
 }
 
-const ACTIONS = ['httpGet', 'tcpSocket', 'exec', 'grpc'];
+const PROBE_ACTIONS = ['httpGet', 'tcpSocket', 'exec', 'grpc'];
 
 /**
- * With vault-on-change, the app's liveness probe asks the sidecar, and RESTART_CONTAINERS has what it asked before.
- * Its period and threshold stay as they are, since the author may have changed them.
+ * Restores the app's own liveness probe. With vault-on-change, the policy points that probe at the sidecar, and saves
+ * its original target in RESTART_CONTAINERS. The period and the threshold stay as they are, since the author may have
+ * changed them.
  */
 function restoreProbe(
   app: Fields,
-  ours: readonly Fields[],
-  notes: { mistakes: string[]; warnings: string[] },
+  ourContainers: readonly Fields[],
+  diagnostics: { errors: string[]; warnings: string[] },
 ): void {
   const probe = fields(app['livenessProbe']);
   const { path, port, httpHeaders } = fields(probe['httpGet']);
-  const lines = linesOf(ours, 'RESTART_CONTAINERS');
-  const line = lines.find((one) => path === `/livez/${one.split(' ')[0]}`);
-  const asksSidecar = lines.length > 0 && ours.some((one) => portsOf(one).includes(port));
-  if (line === undefined && !asksSidecar) return;
+  const lines = variableLines(ourContainers, 'RESTART_CONTAINERS');
+  const line = lines.find((candidate) => path === `/livez/${candidate.split(' ')[0]}`);
+  const targetsSidecar =
+    lines.length > 0 && ourContainers.some((container) => portsOf(container).includes(port));
+  if (line === undefined && !targetsSidecar) return;
 
   const subject = `the liveness probe of the container ${sanitize(nameOf(app))}`;
   Reflect.deleteProperty(probe, 'httpGet');
-  if (ACTIONS.some((action) => probe[action])) return;
-  if (line === undefined || !asksSidecar) {
+  if (PROBE_ACTIONS.some((action) => probe[action])) return;
+  if (line === undefined || !targetsSidecar) {
     const advice = "replace its whole httpGet with the app's own path, port and scheme";
-    notes.mistakes.push(
+    diagnostics.errors.push(
       `${subject} was led through the sidecar, and then partly changed: ${advice}`,
     );
     return;
   }
-  const [, scheme, digits, ownPath] = /^\S+ .*?\b(HTTPS?|TCP) (\d+)(?: (.*))?$/.exec(line) ?? [];
+  const [, scheme, digits, appPath] = /^\S+ .*?\b(HTTPS?|TCP) (\d+)(?: (.*))?$/.exec(line) ?? [];
   if (scheme === undefined) return;
-  const ownPort = Number(digits);
+  const appPort = Number(digits);
   const httpGet = {
-    path: ownPath,
-    port: ownPort,
+    path: appPath,
+    port: appPort,
     ...(scheme !== 'HTTP' && { scheme }),
     ...(elements(httpHeaders).length > 0 && { httpHeaders }),
   };
-  Object.assign(probe, scheme === 'TCP' ? { tcpSocket: { port: ownPort } } : { httpGet });
-  restoreTimeout(probe, linesOf(ours, 'RESTART_PROBES'), line.split(' ')[0]);
-  // A port's name was replaced with its number, so the probe does not follow when the number changes.
-  if (listOf(app, 'ports').some(nameOf) && !portsOf(app).includes(ownPort)) {
+  Object.assign(probe, scheme === 'TCP' ? { tcpSocket: { port: appPort } } : { httpGet });
+  restoreTimeout(probe, variableLines(ourContainers, 'RESTART_PROBES'), line.split(' ')[0]);
+  // The policy replaced a named port with its number, so the probe does not follow if the app's port changes.
+  if (listOf(app, 'ports').some(nameOf) && !portsOf(app).includes(appPort)) {
     const advice = "if the app's port has changed, write its own probe again";
-    notes.warnings.push(`${subject} goes to port ${ownPort}, which it does not list: ${advice}`);
+    diagnostics.warnings.push(
+      `${subject} goes to port ${appPort}, which it does not list: ${advice}`,
+    );
   }
 }
 
-/** The policy adds a second for the sidecar. Any other timeout is the author's, or that of a release which added none. */
+/**
+ * The policy adds one second to the timeout, for the detour through the sidecar, and saves the original in
+ * RESTART_PROBES. Any other timeout stays: the author has changed it, or an older release added nothing.
+ */
 function restoreTimeout(
   probe: Fields,
   lines: readonly string[],
   container: string | undefined,
 ): void {
-  const own = Number(
+  const originalTimeout = Number(
     lines.map((line) => line.split(' ')).find(([name]) => name === container)?.[2],
   );
-  if (probe['timeoutSeconds'] !== own + 1) return;
-  if (own === 1) Reflect.deleteProperty(probe, 'timeoutSeconds');
-  else Reflect.set(probe, 'timeoutSeconds', own);
+  if (probe['timeoutSeconds'] !== originalTimeout + 1) return;
+  if (originalTimeout === 1) Reflect.deleteProperty(probe, 'timeoutSeconds');
+  else Reflect.set(probe, 'timeoutSeconds', originalTimeout);
 }
 
-/** The lines of a variable, as the container sees them. */
-function linesOf(containers: readonly Fields[], name: string): string[] {
+/** Returns the lines of an environment variable as the container sees them, with `$$` unescaped. */
+function variableLines(containers: readonly Fields[], name: string): string[] {
   const variable = containers
-    .flatMap((one) => listOf(one, 'env'))
-    .find((one) => nameOf(one) === name);
+    .flatMap((container) => listOf(container, 'env'))
+    .find((candidate) => nameOf(candidate) === name);
   return text(variable?.['value'])?.split('$$').join('$').split('\n') ?? [];
 }
 
-/** A probe that the policy had added has only its times left. It goes, unless the policy has filled it again. */
+/**
+ * Removes the liveness probes that have no action. `uninject` leaves only the timings of a probe that the policy had
+ * added, and the policy may not have filled it in again.
+ */
 export function dropEmptyProbes(pod: Fields): void {
   for (const container of containersOf(pod)) {
     const probe = fields(container['livenessProbe']);
-    if (!ACTIONS.some((action) => probe[action]))
+    if (!PROBE_ACTIONS.some((action) => probe[action])) {
       Reflect.deleteProperty(container, 'livenessProbe');
+    }
   }
 }
 
-/** Returns what it has removed from the list. A list that this leaves empty goes too. */
-function remove(owner: Fields, key: string, isOurs: (item: Fields) => boolean): Fields[] {
-  const removed = listOf(owner, key).filter(isOurs);
+/**
+ * Removes the matching items from the list `owner[key]`, and returns them. If the list becomes empty, it is removed
+ * too.
+ */
+function remove(owner: Fields, key: string, matches: (item: Fields) => boolean): Fields[] {
+  const removed = listOf(owner, key).filter(matches);
   const kept = elements(owner[key]).filter((item) => !removed.includes(fields(item)));
   if (removed.length > 0 && kept.length === 0) Reflect.deleteProperty(owner, key);
   else if (removed.length > 0) Reflect.set(owner, key, kept);
@@ -260,5 +305,5 @@ function nameOf({ name }: Fields): string {
 }
 
 function hasOurName(item: Fields): boolean {
-  return `${nameOf(item)}-`.startsWith(`${OURS}-`);
+  return `${nameOf(item)}-`.startsWith(`${OUR_NAME}-`);
 }

@@ -6,89 +6,90 @@ import { collectionAt, listAll } from '../kube/collections.ts';
 
 /** A pod or a pod template. */
 export interface Workload {
-  /** Such as `Deployment shop/web`. */
+  /** The workload's name in messages, such as `Deployment shop/web`. */
   readonly title: string;
   readonly namespace: string;
-  /** What the policies are shown. It contains `pod`, or is the pod. */
+  /** The object that the policies evaluate. It contains `pod`, or is the pod itself. */
   readonly object: Fields;
   readonly pod: Fields;
 }
 
-export interface Found {
+export interface FoundWorkloads {
   readonly workloads: readonly Workload[];
-  /** A sentence for each place that asks for secrets, but is not a pod template. */
+  /** One message for each annotation that asks for secrets outside a pod template, where it has no effect. */
   readonly misplaced: readonly string[];
 }
 
-const TEMPLATE = ['spec', 'template'];
+const TEMPLATE_PATH = ['spec', 'template'];
 
-/** The kinds that the policies know, and where each has its pod. */
+/** The kinds that the policies know, each with the path to its pod template. */
 const POD_PATHS: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['Pod', []],
-  ['Deployment', TEMPLATE],
-  ['StatefulSet', TEMPLATE],
-  ['DaemonSet', TEMPLATE],
-  ['ReplicaSet', TEMPLATE],
-  ['ReplicationController', TEMPLATE],
-  ['Job', TEMPLATE],
-  ['CronJob', ['spec', 'jobTemplate', ...TEMPLATE]],
+  ['Deployment', TEMPLATE_PATH],
+  ['StatefulSet', TEMPLATE_PATH],
+  ['DaemonSet', TEMPLATE_PATH],
+  ['ReplicaSet', TEMPLATE_PATH],
+  ['ReplicationController', TEMPLATE_PATH],
+  ['Job', TEMPLATE_PATH],
+  ['CronJob', ['spec', 'jobTemplate', ...TEMPLATE_PATH]],
 ]);
 
-/** Custom resources can have the same kinds, such as Volcano's Job. */
-function isCustom({ apiVersion }: Fields): boolean {
+/** A custom resource can have the same kind as a built-in one, such as Volcano's Job, so its API group decides. */
+function isCustomResource({ apiVersion }: Fields): boolean {
   return /\..*(?<!\.k8s\.io)\//.test(text(apiVersion) ?? '');
 }
 
 function podPathOf(object: Fields): readonly string[] | undefined {
-  return isCustom(object) ? undefined : POD_PATHS.get(object['kind']);
+  return isCustomResource(object) ? undefined : POD_PATHS.get(object['kind']);
 }
 
 /**
- * @param defaultNamespace is asked only for an object that has a pod and names no namespace
- * @param requests the annotations that ask for secrets
+ * @param defaultNamespace is called only for an object that is reported and names no namespace
+ * @param requestAnnotations the annotations that ask for secrets
  */
 export function findWorkloads(
   objects: readonly Fields[],
   defaultNamespace: () => string,
-  requests: readonly string[],
-): Found {
-  const found = objects.map((object) => findIn(object, defaultNamespace, requests));
+  requestAnnotations: readonly string[],
+): FoundWorkloads {
+  const found = objects.map((object) => findInObject(object, defaultNamespace, requestAnnotations));
   return {
     workloads: found.flatMap(({ workloads }) => workloads),
     misplaced: found.flatMap(({ misplaced }) => misplaced),
   };
 }
 
-function findIn(
+function findInObject(
   object: Fields,
   defaultNamespace: () => string,
-  requests: readonly string[],
-): Found {
+  requestAnnotations: readonly string[],
+): FoundWorkloads {
   const metadata = fields(object['metadata']);
   const name = text(metadata['name'] ?? metadata['generateName']) ?? '';
-  const describe = (place = '') => {
+  const describe = (suffix = '') => {
     const namespace = text(metadata['namespace']) ?? defaultNamespace();
-    return { namespace, title: sanitize(`${text(object['kind'])} ${namespace}/${name}${place}`) };
+    return { namespace, title: sanitize(`${text(object['kind'])} ${namespace}/${name}${suffix}`) };
   };
-  const known = podPathOf(object)?.reduce((outer, key) => fields(outer[key]), object);
-  if (known !== undefined && isObject(known['spec'])) {
-    return { workloads: [{ ...describe(), object, pod: known }], misplaced: [] };
+  const builtInPod = podPathOf(object)?.reduce((outer, key) => fields(outer[key]), object);
+  if (builtInPod !== undefined && isObject(builtInPod['spec'])) {
+    return { workloads: [{ ...describe(), object, pod: builtInPod }], misplaced: [] };
   }
 
-  const places = placesIn(object, '');
-  const templates = places.filter(({ value }) => isTemplate(value) && isAnnotated(value));
-  // The policies know only the kinds of Kubernetes, so each template is shown to them in a Deployment.
+  const mappings = nestedMappings(object, '');
+  const templates = mappings.filter(({ value }) => isPodTemplate(value) && isAnnotated(value));
+  // The policies know only the built-in kinds, so each template is wrapped in a Deployment for them.
   const workloads = templates.map(({ path, value: pod }) => ({
     ...describe(templates.length > 1 ? ` (${path})` : ''),
     object: { kind: 'Deployment', metadata: { name }, spec: { template: pod } },
     pod,
   }));
-  // kustomize's commonAnnotations are on every object. Only an operator might pass them on to pods.
+  // kustomize's commonAnnotations end up on every object, which is harmless. The exception is a custom resource without
+  // a pod template, whose operator might pass them on to its pods.
   const isHarmless = (path: string) =>
-    path === 'metadata.annotations' && (templates.length > 0 || !isCustom(object));
-  const misplaced = places
-    .filter(({ path, value }) => !(isHarmless(path) || isTemplate(value)))
-    .map(({ path, value }) => [requests.find((key) => key in value), path])
+    path === 'metadata.annotations' && (templates.length > 0 || !isCustomResource(object));
+  const misplaced = mappings
+    .filter(({ path, value }) => !(isHarmless(path) || isPodTemplate(value)))
+    .map(({ path, value }) => [requestAnnotations.find((key) => key in value), path])
     .filter(([key]) => key !== undefined)
     .map(
       ([key, path = '']) =>
@@ -97,33 +98,36 @@ function findIn(
   return { workloads, misplaced };
 }
 
-interface Place {
-  /** Such as `spec.tasks[0].template`. */
+interface NestedMapping {
+  /** The path within the object, such as `spec.tasks[0].template`. */
   readonly path: string;
   readonly value: Fields;
 }
 
-/** The mappings below a value, without those inside pod templates and the object's status. */
-function placesIn(outer: unknown, path: string): Place[] {
+/** Lists all mappings nested in a value. It does not look inside pod templates or the object's status. */
+function nestedMappings(outer: unknown, path: string): NestedMapping[] {
   const inner = Array.isArray(outer)
-    ? outer.map((value, at) => ({ path: `${path}[${at}]`, value }))
+    ? outer.map((value, index) => ({ path: `${path}[${index}]`, value }))
     : Object.entries(fields(outer)).map(([key, value]) => ({
         path: path === '' ? key : `${path}.${key}`,
         value,
       }));
   return inner
-    .filter((place) => place.path !== 'status')
-    .flatMap(({ path: at, value }) => [
-      ...(isObject(value) ? [{ path: at, value }] : []),
-      ...(isTemplate(value) ? [] : placesIn(value, at)),
+    .filter((child) => child.path !== 'status')
+    .flatMap(({ path: innerPath, value }) => [
+      ...(isObject(value) ? [{ path: innerPath, value }] : []),
+      ...(isPodTemplate(value) ? [] : nestedMappings(value, innerPath)),
     ]);
 }
 
-function isTemplate(value: unknown): boolean {
+function isPodTemplate(value: unknown): boolean {
   return Array.isArray(fields(fields(value)['spec'])['containers']);
 }
 
-/** What only looks like a template, such as a pattern of a policy engine, must not reach our policies. */
+/**
+ * Whether the template has any of our annotations or the injector's. This keeps things that only look like a pod
+ * template, such as a policy engine's pattern, away from our policies.
+ */
 function isAnnotated(pod: Fields): boolean {
   const keys = Object.keys(annotationsOf(pod));
   return keys.some((key) => /^(pod\.boostport|vault\.hashicorp)\.com\//.test(key));
@@ -140,8 +144,8 @@ const KINDS_BY_API = {
 };
 
 /**
- * Each app of a namespace once: a Deployment, but not its ReplicaSets and pods. A custom resource is represented by
- * what it owns.
+ * Lists each app of a namespace once: for example a Deployment, but not its ReplicaSets and pods. A custom resource is
+ * represented by the objects that it owns.
  * @throws KubeError
  */
 export async function listApps(client: KubeClient, namespace: string): Promise<Fields[]> {
@@ -149,27 +153,29 @@ export async function listApps(client: KubeClient, namespace: string): Promise<F
     kinds.map(async (kind) => {
       const path = `/${api}/namespaces/${namespace}/${kind.toLowerCase()}s`;
       const items = await listAll(collectionAt(client, path, fields));
-      return items.filter(isOutermost).map((item) => ({ ...beforeTheInjector(item), kind }));
+      return items.filter(isTopLevel).map((item) => ({ ...withoutInjectorChanges(item), kind }));
     }),
   );
   return (await Promise.all(lists)).flat();
 }
 
-function isOutermost(object: Fields): boolean {
+function isTopLevel(object: Fields): boolean {
   const owners = elements(fields(object['metadata'])['ownerReferences']);
   return owners.every((owner) => podPathOf(fields(owner)) === undefined);
 }
 
-/** A running pod has the status, the volumes and the mounts that the injector has added. */
-function beforeTheInjector(object: Fields): Fields {
+/**
+ * Removes the status annotation, the volumes and the mounts that the Vault Agent Injector has added to a running pod.
+ */
+function withoutInjectorChanges(object: Fields): Fields {
   const status = 'vault.hashicorp.com/agent-inject-status';
   if (!(status in annotationsOf(object))) return object;
-  const isOwn = (item: unknown) => {
+  const isAuthorsOwn = (item: unknown) => {
     const { name, subPath } = fields(item);
     return subPath !== undefined || !/^vault-secrets(-custom-\d+)?$/.test(text(name) ?? '');
   };
   const withoutAdded = (key: string, value: unknown) => {
-    if (key === 'volumes' || key === 'volumeMounts') return elements(value).filter(isOwn);
+    if (key === 'volumes' || key === 'volumeMounts') return elements(value).filter(isAuthorsOwn);
     return key === status ? undefined : value;
   };
   return JSON.parse(JSON.stringify(object, withoutAdded));

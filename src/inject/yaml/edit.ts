@@ -1,4 +1,7 @@
-/** Changes a YAML document where its values have changed. All other text stays: quotes, comments and layout. */
+/**
+ * Edits a YAML document only where its values have changed. All other text is kept, including quotes, comments and
+ * layout.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import {
   CST,
@@ -16,16 +19,17 @@ import {
   type YAMLSeq,
 } from 'yaml';
 import { elements, type Fields, fields } from '../../base/json.ts';
-import { isMerge, parseDocuments, Values } from './kubectl-values.ts';
+import { DocumentValues, isMerge, parseDocuments } from './kubectl-values.ts';
 import { blockField, blockItem, blockText, flowText, hasEntries } from './write.ts';
 
-/** The text of the document, from `range[0]` to `range[2]` in `source`, changed so that its value is `wanted`. */
+/** Returns the document's text (`range[0]` to `range[2]` of `source`), edited so that its value is `wanted`. */
 export function editDocument(source: string, document: Document.Parsed, wanted: unknown): string {
   const { contents: root, range } = document;
-  const values = new Values(document, 'the input');
-  const edited = new Editor(source, values).edit(root, values.of(root), wanted);
+  const values = new DocumentValues(document, 'the input');
+  const edited = new Editor(source, values).edit(root, values.toJson(root), wanted);
   const text = edited && splice(source, range[0], range[2], edited);
-  // An edit can change its neighbor, as when a blank line comes to follow a text with `|+`.
+  // An edit can change a neighboring value, for example if a blank line ends up after a `|+` block scalar. So the
+  // result is checked, and if it is wrong, the whole document is written from scratch.
   if (text !== undefined && hasValue(text, wanted)) return text;
   return `${document.directives.docStart ? '---\n' : ''}${blockText(wanted, '')}\n`;
 }
@@ -33,10 +37,13 @@ export function editDocument(source: string, document: Document.Parsed, wanted: 
 function hasValue(text: string, wanted: unknown): boolean {
   const [document] = parseDocuments(text);
   if (document === undefined || document.errors.length > 0) return false;
-  return isDeepStrictEqual(new Values(document, 'the output').of(document.contents), wanted);
+  return isDeepStrictEqual(
+    new DocumentValues(document, 'the output').toJson(document.contents),
+    wanted,
+  );
 }
 
-/** The text that takes the place of a part of the source. */
+/** Replaces the source from `start` to `end` with `text`. */
 interface Edit {
   readonly start: number;
   readonly end: number;
@@ -47,12 +54,12 @@ function splice(source: string, start: number, end: number, edit: Edit): string 
   return source.slice(start, edit.start) + edit.text + source.slice(edit.end, end);
 }
 
-/** A field of a mapping or an item of a sequence, as it should be. */
+/** A field of a mapping or an item of a sequence, with its old and its wanted value. */
 interface Entry {
-  /** Undefined in a sequence. */
+  /** The items of a sequence have no key. */
   readonly key?: string;
-  /** Its index among those that are written, or -1 if it is new. */
-  readonly at: number;
+  /** The entry's index in the source, or -1 if the entry is new. */
+  readonly index: number;
   readonly before: unknown;
   readonly wanted: unknown;
 }
@@ -61,16 +68,19 @@ type Collection = YAMLMap | YAMLSeq;
 
 class Editor {
   readonly #source: string;
-  readonly #values: Values;
-  /** Nodes whose text has changed or is gone. An alias of one must be written out. Anchors come before their aliases. */
+  readonly #values: DocumentValues;
+  /**
+   * The nodes that were changed or removed. An alias of such a node must be replaced with its value. Anchors come
+   * before their aliases, so one pass is enough.
+   */
   readonly #changed = new Set<unknown>();
 
-  constructor(source: string, values: Values) {
+  constructor(source: string, values: DocumentValues) {
     this.#source = source;
     this.#values = values;
   }
 
-  /** Undefined if the node has to be written again. */
+  /** Returns undefined if the node cannot be edited in place, and has to be written from scratch. */
   edit(node: unknown, before: unknown, wanted: unknown): Edit | undefined {
     if (isDeepStrictEqual(before, wanted) && !this.#hasStaleAlias(node)) {
       const [start = 0] = isNode(node) ? (node.range ?? []) : [];
@@ -80,55 +90,67 @@ class Editor {
     if (!isCollection(node) || !node.srcToken || node.items.length === 0) return undefined;
     if (!hasEntries(wanted) || isSeq(node) !== Array.isArray(wanted)) return undefined;
     const entries = isMap(node)
-      ? this.#fieldsOf(node, fields(before), fields(wanted))
-      : itemsOf(elements(before), elements(wanted));
-    return entries && this.#join(node, entries);
+      ? this.#matchFields(node, fields(before), fields(wanted))
+      : matchItems(elements(before), elements(wanted));
+    return entries && this.#joinEntries(node, entries);
   }
 
-  /** New fields come last. Undefined if a field has no single place in the text. */
-  #fieldsOf(node: YAMLMap, before: Fields, wanted: Fields): Entry[] | undefined {
-    const written = node.items.map((pair) => this.#values.keyOf(pair));
-    const isUnclear = (pair: Pair) => isMerge(pair) || !isScalar(pair.key);
-    if (node.items.some(isUnclear) || new Set(written).size < written.length) return undefined;
-    return [...new Set([...written, ...Object.keys(wanted)])]
+  /**
+   * Lists the wanted fields, with the new ones last. Returns undefined if a field has no single place in the source, as
+   * with merge keys or duplicate keys.
+   */
+  #matchFields(node: YAMLMap, before: Fields, wanted: Fields): Entry[] | undefined {
+    const sourceKeys = node.items.map((pair) => this.#values.keyOf(pair));
+    const isAmbiguous = (pair: Pair) => isMerge(pair) || !isScalar(pair.key);
+    if (node.items.some(isAmbiguous) || new Set(sourceKeys).size < sourceKeys.length)
+      return undefined;
+    return [...new Set([...sourceKeys, ...Object.keys(wanted)])]
       .filter((key) => Object.hasOwn(wanted, key))
-      .map((key) => ({ key, at: written.indexOf(key), before: before[key], wanted: wanted[key] }));
+      .map((key) => ({
+        key,
+        index: sourceKeys.indexOf(key),
+        before: before[key],
+        wanted: wanted[key],
+      }));
   }
 
-  /** Each entry that stays keeps the text before it, with its comments. */
-  #join(node: Collection, entries: readonly Entry[]): Edit {
+  /** Builds the collection's new text. Each entry that stays keeps the text before it, including its comments. */
+  #joinEntries(node: Collection, entries: readonly Entry[]): Edit {
     const source = this.#source;
-    const spans = node.items.map((_, at) => this.#spanOf(node, at));
+    const spans = node.items.map((_, index) => this.#spanOf(node, index));
     const [start, end] = [spans[0]?.start ?? 0, spans.at(-1)?.end ?? 0];
-    const lead = source.slice(source.lastIndexOf('\n', start - 1) + 1, start);
-    const indent = ' '.repeat(lead.length);
-    const flowGap = lead.trim() === '' ? `,\n${lead}` : ', ';
-    const usualGap = node.flow ? flowGap : `\n${indent}`;
-    const kept = new Set(entries.map(({ at }) => at));
-    for (const item of node.items.filter((_, at) => !kept.has(at))) this.#discard(item);
+    const linePrefix = source.slice(source.lastIndexOf('\n', start - 1) + 1, start);
+    const indent = ' '.repeat(linePrefix.length);
+    const flowGap = linePrefix.trim() === '' ? `,\n${linePrefix}` : ', ';
+    const defaultGap = node.flow ? flowGap : `\n${indent}`;
+    const kept = new Set(entries.map(({ index }) => index));
+    for (const item of node.items.filter((_, index) => !kept.has(index))) this.#markChanged(item);
     const texts = entries.map((entry, position) => {
-      const [previous, span] = [spans[entry.at - 1], spans[entry.at]];
-      const gap = previous && span ? source.slice(previous.end, span.start) : usualGap;
-      const item = node.items[entry.at];
+      const [previous, span] = [spans[entry.index - 1], spans[entry.index]];
+      const gap = previous && span ? source.slice(previous.end, span.start) : defaultGap;
+      const item = node.items[entry.index];
       const edit = span && this.edit(isPair(item) ? item.value : item, entry.before, entry.wanted);
-      if (edit === undefined) this.#discard(item);
+      if (edit === undefined) this.#markChanged(item);
       const text = edit ? splice(source, span.start, span.end, edit) : newText(node, entry, indent);
       return (position > 0 ? gap : gap.replace(/^[\s,]*/, '')) + text;
     });
     return { start, end, text: texts.join('') };
   }
 
-  /** From an entry's dash, anchor or key to its last character, or in a block to the end of that line. */
-  #spanOf(node: Collection, at: number): { start: number; end: number } {
-    const item = node.items[at];
-    const tokens = (CST.isCollection(node.srcToken) && node.srcToken.items[at]?.start) || [];
-    const mark = tokens.find(({ type }) => !/^(space|newline|comment|comma)$/.test(type));
-    const start = mark?.offset ?? rangeOf(isPair(item) ? item.key : item)[0];
+  /**
+   * Returns the range from an entry's dash, anchor or key to its last character. In block style, it extends to the end
+   * of that line.
+   */
+  #spanOf(node: Collection, index: number): { start: number; end: number } {
+    const item = node.items[index];
+    const tokens = (CST.isCollection(node.srcToken) && node.srcToken.items[index]?.start) || [];
+    const firstToken = tokens.find(({ type }) => !/^(space|newline|comment|comma)$/.test(type));
+    const start = firstToken?.offset ?? rangeOf(isPair(item) ? item.key : item)[0];
     const end = endOf(item);
     return { start, end: node.flow ? end : this.#source.indexOf('\n', end - 1) };
   }
 
-  #discard(item: unknown): void {
+  #markChanged(item: unknown): void {
     for (const node of isPair(item) ? [item.key, item.value] : [item]) {
       if (isNode(node)) visit(node, { Node: (_, inner) => void this.#changed.add(inner) });
     }
@@ -145,16 +167,19 @@ class Editor {
   }
 }
 
-/** Finds the items that were there before: by their place, or if some have come or gone, by their names. */
-function itemsOf(before: readonly unknown[], wanted: readonly unknown[]): Entry[] {
+/**
+ * Matches the wanted items of a sequence with the old ones: by position if the length is the same, and otherwise by
+ * name.
+ */
+function matchItems(before: readonly unknown[], wanted: readonly unknown[]): Entry[] {
   const identity = (item: unknown) => fields(item)['name'] ?? item;
   let next = 0;
   return wanted.map((item, position) => {
-    const isSame = (old: unknown, at: number) =>
-      at >= next && isDeepStrictEqual(identity(old), identity(item));
-    const at = before.length === wanted.length ? position : before.findIndex(isSame);
-    next = Math.max(next, at + 1);
-    return { at, before: before[at], wanted: item };
+    const isSame = (old: unknown, index: number) =>
+      index >= next && isDeepStrictEqual(identity(old), identity(item));
+    const index = before.length === wanted.length ? position : before.findIndex(isSame);
+    next = Math.max(next, index + 1);
+    return { index, before: before[index], wanted: item };
   });
 }
 
@@ -163,7 +188,7 @@ function newText({ flow }: Collection, { key, wanted }: Entry, indent: string): 
   return key === undefined ? blockItem(wanted, indent) : blockField(key, wanted, indent);
 }
 
-/** The range of a block includes the comments after it, so this is the end of its last value. */
+/** Returns the end of the item's last value. The parser's own range of a block would include the comments after it. */
 function endOf(item: unknown): number {
   if (isPair(item)) return endOf(item.value ?? item.key);
   const last = isCollection(item) && !(item.flow && item.srcToken) && item.items.at(-1);

@@ -1,6 +1,6 @@
 /**
- * What YAML means to kubectl (sigs.k8s.io/yaml), which follows neither version of the standard: `0400` is octal and
- * `yes` is true, as in YAML 1.1, but `.`, `E3`, dates and times are text.
+ * Interprets YAML as kubectl does (sigs.k8s.io/yaml), which follows neither version of the standard. `0400` is octal
+ * and `yes` is true, as in YAML 1.1, but `.`, `E3`, dates and times are strings.
  */
 import {
   type Alias,
@@ -18,27 +18,32 @@ import {
 } from 'yaml';
 import { InputError } from '../input-error.ts';
 
-/** The library only finds the structure. It leaves every scalar as text. */
+/**
+ * Parses only the structure, and leaves every scalar as a string. `DocumentValues` then gives the scalars their types.
+ */
 export function parseDocuments(source: string): Document.Parsed[] {
   const options = { schema: 'failsafe', uniqueKeys: false, keepSourceTokens: true } as const;
   return parseAllDocuments(source, { ...options, merge: false, resolveKnownTags: false });
 }
 
-/** Aliases that refer to aliases can multiply a few lines into billions of values. */
-const MOST_VALUES_BY_ALIAS = 1_000_000;
+/**
+ * Aliases that refer to other aliases can expand a few lines into billions of values, so their expansion is limited.
+ */
+const MAX_ALIASED_VALUES = 1_000_000;
 
-/** The values of one document. */
-export class Values {
+/** Converts the nodes of one document to JSON values. */
+export class DocumentValues {
   readonly #targets = new Map<Alias, Node>();
   readonly #file: string;
-  #left: number;
+  #remainingAliasedValues: number;
 
   /** @throws InputError */
   constructor(document: Document.Parsed, file: string) {
     const [error] = document.errors;
-    if (error !== undefined) throw new InputError(`${file} is not valid YAML ${explain(error)}`);
+    if (error !== undefined)
+      throw new InputError(`${file} is not valid YAML ${describeError(error)}`);
     this.#file = file;
-    this.#left = MOST_VALUES_BY_ALIAS;
+    this.#remainingAliasedValues = MAX_ALIASED_VALUES;
     const anchors = new Map<string, Node>();
     visit(document, {
       Value: (_, node) => void (node.anchor && anchors.set(node.anchor, node)),
@@ -57,36 +62,43 @@ export class Values {
   }
 
   /**
-   * The node as JSON. Each alias gives a copy of its own, so that a change stays in one place.
+   * Returns the node's JSON value. Each alias gets its own copy, so that changing one place does not change the others.
    * @throws InputError
    */
-  of(node: unknown, isCopy = false): unknown {
-    if (isCopy && this.#left-- < 0) throw new InputError(`${this.#file} has too many aliases`);
-    if (isAlias(node)) return this.of(this.targetOf(node), true);
-    if (isSeq(node)) return node.items.map((item) => this.of(item, isCopy));
-    if (isMap(node))
-      return Object.fromEntries(node.items.flatMap((one) => this.#pairs(one, isCopy)));
+  toJson(node: unknown, isAliased = false): unknown {
+    if (isAliased && this.#remainingAliasedValues-- < 0)
+      throw new InputError(`${this.#file} has too many aliases`);
+    if (isAlias(node)) return this.toJson(this.targetOf(node), true);
+    if (isSeq(node)) return node.items.map((item) => this.toJson(item, isAliased));
+    if (isMap(node)) {
+      return Object.fromEntries(node.items.flatMap((pair) => this.#pairs(pair, isAliased)));
+    }
     const value = isScalar(node) ? scalarValue(node) : null;
     if (typeof value !== 'bigint') return value;
     return Number.isSafeInteger(Number(value)) ? Number(value) : JSON.rawJSON(String(value));
   }
 
-  /** JSON has only text as keys, so `on` becomes "true", and `0x10` becomes "16". */
+  /** JSON keys are always strings, so the key `on` becomes "true", and `0x10` becomes "16". */
   keyOf({ key }: Pair): string {
     const node = isAlias(key) ? this.targetOf(key) : key;
     const value = isScalar(node) ? scalarValue(node) : node;
-    return typeof value === 'number' ? fractionAsKey(value) : String(value);
+    return typeof value === 'number' ? floatAsKey(value) : String(value);
   }
 
-  /** Against the standard, `<<` replaces the keys before it. Within its list, the first mapping wins. */
-  #pairs(pair: Pair, isCopy: boolean): [string, unknown][] {
-    const value = this.of(pair.value, isCopy);
+  /**
+   * Unlike in the standard, the merge key `<<` overrides the keys before it. If it lists several mappings, the first
+   * one wins.
+   */
+  #pairs(pair: Pair, isAliased: boolean): [string, unknown][] {
+    const value = this.toJson(pair.value, isAliased);
     if (!isMerge(pair)) return [[this.keyOf(pair), value]];
     return [value ?? []].flat().toReversed().flatMap(Object.entries);
   }
 }
 
-/** kubectl lets the last three pass, so their remedy is not obvious. */
+/**
+ * Advice for some of the parser's errors. kubectl tolerates the last three, so the user would not know what to change.
+ */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^Tabs are not allowed/, ': indent with spaces, not tabs'],
   [/^Missing closing .quote/, ': close the quote, and indent its further lines more than its key'],
@@ -94,8 +106,8 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^Comments must be separated/, ': put a space before the #'],
 ];
 
-/** The parser's own message quotes the text, which may be that of a Secret. */
-function explain({ code, linePos, message }: YAMLError): string {
+/** Describes the error without the parser's own message, because that quotes the source, which may be a Secret. */
+function describeError({ code, linePos, message }: YAMLError): string {
   const { line = 1, col } = linePos?.[0] ?? {};
   // A quote that is never closed is noticed only after the end of the last line.
   const isPastEnd = code === 'MISSING_CHAR' && col === 1;
@@ -116,34 +128,37 @@ function scalarValue({ source = '', tag, type }: Scalar): ScalarValue {
   return /^tag:yaml\.org,2002:(bool|int|float|null)$/.test(tag) ? plainValue(source) : source;
 }
 
-/** What a text without quotes stands for. */
+/** Returns the value of an unquoted scalar. */
 export function plainValue(text: string): ScalarValue {
   if (/^(|~|null|Null|NULL)$/.test(text)) return null;
   if (/^(y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON)$/.test(text)) return true;
   if (/^(n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/.test(text)) return false;
-  // After a leading point, an underscore has to stand between two digits.
+  // In a number that begins with a point, an underscore is allowed only between two digits.
   if (!/^[-+\d]|^\.\d+(_\d+)*([eE][-+]?\d+(_\d+)*)?$/.test(text)) return text;
   const digits = text.replaceAll('_', '');
-  return integerOf(digits) ?? fractionOf(digits) ?? text;
+  return parseInteger(digits) ?? parseFloatingPoint(digits) ?? text;
 }
 
-/** As Go writes integers, within 64 bits. */
-function integerOf(text: string): bigint | undefined {
-  const usual = text.replace(/^0b([-+])/, '$10b').replace(/^([-+]?)0(?=\d)/, '$10o');
-  const [, sign, digits] = /^([-+]?)(0x[\da-f]+|0o[0-7]+|0b[01]+|\d+)$/i.exec(usual) ?? [];
+/** Parses an integer in Go's syntax. Returns undefined if the text is not one, or does not fit into 64 bits. */
+function parseInteger(text: string): bigint | undefined {
+  const normalized = text.replace(/^0b([-+])/, '$10b').replace(/^([-+]?)0(?=\d)/, '$10o');
+  const [, sign, digits] = /^([-+]?)(0x[\da-f]+|0o[0-7]+|0b[01]+|\d+)$/i.exec(normalized) ?? [];
   if (digits === undefined) return undefined;
   const value = sign === '-' ? -BigInt(digits) : BigInt(digits);
   const fitted = sign === '' ? BigInt.asUintN(64, value) : BigInt.asIntN(64, value);
   return fitted === value ? value : undefined;
 }
 
-function fractionOf(text: string): number | undefined {
+function parseFloatingPoint(text: string): number | undefined {
   const isNumber = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i.test(text);
   return isNumber && Number.isFinite(Number(text)) ? Number(text) : undefined;
 }
 
-/** The fewest digits that identify the number in 32 bits, with Go's form of the exponent. */
-function fractionAsKey(value: number): string {
+/**
+ * Formats a float as kubectl does in a key: with the fewest digits that identify it as a float32, and Go's exponent
+ * format.
+ */
+function floatAsKey(value: number): string {
   const single = Math.fround(value);
   if (!Number.isFinite(single)) return single < 0 ? '-.inf' : '.inf';
   const forms = Array.from({ length: 9 }, (_, digits) => single.toExponential(digits));

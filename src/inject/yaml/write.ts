@@ -1,29 +1,34 @@
-/** Writes new values so that kubectl, Helm and every other reader of YAML take them for the same. */
+/** Formats new values so that kubectl, Helm and any other YAML parser all read them in the same way. */
 import { isObject } from '../../base/json.ts';
 import { plainValue } from './kubectl-values.ts';
 
-/** JSON allows these characters as they are. YAML forbids them, or takes them for line breaks. */
+/** JSON allows these characters unescaped, but YAML forbids them or treats them as line breaks. */
 const UNPRINTABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
-/** An escape of JSON. The groups are the two halves of a character beyond 16 bits, or a half on its own. */
+/** Matches a JSON escape sequence. The groups capture the two halves of a surrogate pair, or a lone surrogate. */
 const ESCAPE = /\\u(d[89ab]\w\w)\\u(d[c-f]\w\w)|\\u(d[89a-f]\w\w)|\\./gi;
 
-/** JSON is YAML, except for how it writes a few characters. */
+/** Converts JSON to YAML. JSON is already valid YAML, except for surrogate escapes and a few unprintable characters. */
 export function jsonAsYaml(json: string): string {
   const code = (hex: string) => Number.parseInt(hex, 16);
   return json
-    .replace(ESCAPE, (written, high?: string, low?: string, half?: string) => {
+    .replace(ESCAPE, (sequence, high?: string, low?: string, lone?: string) => {
       if (high && low) return String.fromCharCode(code(high), code(low));
-      return half ? '\ufffd' : written;
+      return lone ? '\ufffd' : sequence;
     })
-    .replace(UNPRINTABLE, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    .replace(
+      UNPRINTABLE,
+      (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    );
 }
 
-/** The value on one line. It is JSON too, so that a JSON manifest stays one. */
+/**
+ * Formats the value in flow style, on one line. The result is also valid JSON, so that a JSON manifest remains JSON.
+ */
 export function flowText(value: unknown): string {
   return jsonAsYaml(JSON.stringify(value));
 }
 
-/** The value with a line for each field. Lines after the first begin with `indent`. */
+/** Formats the value in block style, with one line for each field. All lines but the first begin with `indent`. */
 export function blockText(value: unknown, indent: string): string {
   if (!hasEntries(value)) return scalarText(value);
   const lines = Array.isArray(value)
@@ -46,7 +51,10 @@ export function hasEntries(value: unknown): value is object {
   return isCollection && Object.keys(value).length > 0;
 }
 
-/** Only names and paths go without quotes. Some readers take `E3` for a number. */
+/**
+ * Only names and paths are written without quotes. A string like `E3` is quoted, because some parsers read it as a
+ * number.
+ */
 function scalarText(value: unknown): string {
   const isName = typeof value === 'string' && /^(?!e[-\d])[a-z/][\w./-]*$/i.test(value);
   return isName && plainValue(value) === value ? value : flowText(value);
