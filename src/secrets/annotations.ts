@@ -7,46 +7,47 @@ import { agentFiles, agentRootOf, templateReader } from './agent-files.ts';
 import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
 
-/** Reports a problem with a variable or an annotation. */
+/** Reports a problem in the pod's settings. `origin` names the environment variable or annotation that has it. */
 export type ReportProblem = (origin: string, problem: string) => void;
 
-/** Annotations without their prefix. */
+/** Maps the names of annotations, without their prefix, to their values. */
 type Annotations = ReadonlyMap<string, string>;
 
-/** The file from which the kubelet takes the app's variables (`fileKeyRef`), at each start of a container. */
+/** The kubelet reads the app's variables from this file (`fileKeyRef`) each time a container starts. */
 export const KUBELET_ENV_FILE = '.vault-env';
 
-/** The files that the init container writes itself for an annotated pod. */
+/** The init container writes these files itself in an annotated pod, so no secret may use their names. */
 export const RESERVED_FILES = ['vault-token', KUBELET_ENV_FILE];
 
 /**
- * What the pod's annotations ask for. The path of a variable is its name.
- * @param folder a downward API volume with a file for each annotation, named like it
+ * Reads the files and variables that the pod's annotations request. A variable is represented as a file whose path is
+ * the variable's name.
+ * @param folder a downward API volume that has one file for each annotation, named after the annotation
  */
 export function readAnnotations(
   folder: string,
   environment: Environment,
   report: ReportProblem,
 ): Record<'files' | 'variables', readonly SecretFile[]> {
-  const ours = annotationsIn(join(folder, 'pod.boostport.com'));
-  const agent = annotationsIn(join(folder, 'vault.hashicorp.com'));
-  if (ours.size + agent.size === 0 && !environment['TEMPLATES_PATH'])
+  const ownAnnotations = readAnnotationFolder(join(folder, 'pod.boostport.com'));
+  const agentAnnotations = readAnnotationFolder(join(folder, 'vault.hashicorp.com'));
+  if (ownAnnotations.size + agentAnnotations.size === 0 && !environment['TEMPLATES_PATH'])
     report('ANNOTATIONS_PATH', 'names a folder without annotations');
-  const lines = (name: string): readonly SecretFile[] => {
+  const parseOwnAnnotation = (name: string): readonly SecretFile[] => {
     const { files, problems } = parseAnnotation(
       name,
-      ours.get(name)?.trimStart() ?? '',
+      ownAnnotations.get(name)?.trimStart() ?? '',
       environment,
     );
     for (const problem of problems) report(`the annotation ${name}`, problem);
     return files;
   };
-  const variables = lines('vault-env');
-  const ofAgent = agentFiles(agent, templateReader(agentRootOf(folder)), report);
-  return { files: [...lines('vault-secrets'), ...ofAgent], variables };
+  const variables = parseOwnAnnotation('vault-env');
+  const filesForAgent = agentFiles(agentAnnotations, templateReader(agentRootOf(folder)), report);
+  return { files: [...parseOwnAnnotation('vault-secrets'), ...filesForAgent], variables };
 }
 
-function annotationsIn(folder: string): Annotations {
+function readAnnotationFolder(folder: string): Annotations {
   const names = existsSync(folder) ? readdirSync(folder) : [];
   return new Map(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
 }
@@ -57,27 +58,31 @@ function parseAnnotation(
   environment: Environment,
 ): ParsedSecrets {
   const isEnv = annotation === 'vault-env';
-  // The kubelet expands `$(NAME)` in variables, but not in files. The admission policy takes an app's names as written.
+  // The kubelet expands `$(NAME)` in environment variables but not in downward API files, so it is expanded here.
+  // Comments are skipped. So are the variable names in vault-env, because the admission policy uses them as written.
   const skipped = isEnv ? '^[ \\t]*#.*|^[^=\\n]+' : '^[ \\t]*#.*';
   const references = new RegExp(String.raw`${skipped}|\$\(([A-Za-z_][\w.-]*)\)`, 'gm');
-  let unknown: string | undefined;
-  const expanded = text.replace(references, (all, name?: string) => {
-    const value = name === undefined ? all : environment[name];
-    if (value === undefined) unknown ??= all;
-    return value ?? all;
+  let unknownReference: string | undefined;
+  const expanded = text.replace(references, (match, name?: string) => {
+    const value = name === undefined ? match : environment[name];
+    if (value === undefined) unknownReference ??= match;
+    return value ?? match;
   });
-  if (unknown === undefined) {
+  if (unknownReference === undefined) {
     return isEnv
       ? parseLines(expanded, 'variable', parseVariableLine)
       : parseSecrets(expanded, '{{', RESERVED_FILES);
   }
   const known = '$(POD_NAME), $(POD_NAMESPACE), $(POD_SERVICE_ACCOUNT), $(POD_IP) or $(HOST_IP)';
-  return { files: [], problems: [`has ${sanitize(unknown)}, which is unknown: use ${known}`] };
+  return {
+    files: [],
+    problems: [`has ${sanitize(unknownReference)}, which is unknown: use ${known}`],
+  };
 }
 
 /**
- * A kubelet before 1.35 would start the app with empty variables, and say nothing.
- * @param userAgent of its probe, such as `kube-probe/1.34`
+ * Returns an error if the kubelet is older than 1.35. Such a kubelet would silently start the app with empty variables.
+ * @param userAgent the User-Agent header of the kubelet's probe, such as `kube-probe/1.34`
  */
 export function checkKubeletVersion(userAgent: string | undefined): InitError | undefined {
   const minor = Number(/^kube-probe\/1\.(\d{1,2})\b/.exec(userAgent ?? '')?.[1]);

@@ -2,29 +2,36 @@ import { type Fields, fields, isObject } from '../base/json.ts';
 import { endpointOf } from './engine.ts';
 import type { Exchange, Lifetime } from './lifetime.ts';
 
-/** What Vault answered to a request for a secret. Plain data, so that a restarted sidecar can restore it. */
+/**
+ * Vault's answer to a request for a secret. It is plain data, because the sidecar saves it in its state file and
+ * restores it after a restart. Renaming a field therefore changes the format of that file.
+ */
 export interface SecretAnswer extends Exchange {
-  /** The child namespace with which the path begins, such as `team/`, or ''. Certain only for a lease. */
+  /** The child namespace at the start of the path, such as `team/`, or ''. It is reliable only if there is a lease. */
   readonly namespace: string;
   readonly lifetime: Lifetime;
-  /** On the clock. Renewals move it. */
+  /** When the secret expires, on the monotonic clock. Each renewal moves this time. */
   endsAt: number;
 }
 
-/** Numbers that JavaScript would round or shorten are written as Vault sent them. */
+/** A reviver for `JSON.parse` that keeps the original digits of numbers that JavaScript would round or reformat. */
 export function keepDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
   const source = context?.source;
   if (typeof value !== 'number' || source === undefined || String(value) === source) return value;
   return JSON.rawJSON(source);
 }
 
-/** The fields of the secret itself: KV version 2 has them beside its metadata, and a new token is in `auth`. */
+/** Returns the secret's own fields. KV version 2 nests them in `data.data`, and a new token has them in `auth`. */
 export function fieldsOf(answer: Exchange): Fields {
   const outer = fields(answer.json['data'] ?? answer.json['auth']);
   return kvVersionOf(answer) === 2 && isObject(outer['data']) ? outer['data'] : outer;
 }
 
-/** Without an engine, version 2 shows by its path and shape. Only version 1 gives a duration without a lease. */
+/**
+ * Returns the version of the KV engine that answered, or undefined for other engines. If the mount is unknown, the
+ * version is inferred: only version 1 reports a duration without a lease, and version 2 has `/data/` in the path and a
+ * version in the metadata.
+ */
 export function kvVersionOf({ request, engine, json }: Exchange): 1 | 2 | undefined {
   if (endpointOf(request.path, engine) !== undefined) return engine?.kvVersion;
   if (json['lease_duration']) return json['lease_id'] ? undefined : 1;
@@ -32,36 +39,48 @@ export function kvVersionOf({ request, engine, json }: Exchange): 1 | 2 | undefi
   return request.path.includes('/data/') && 'version' in fields(metadata) ? 2 : undefined;
 }
 
-/** An answer without what differs at each reading: its ID, and the `ttl` of a static role. */
+/**
+ * Serializes an answer so that two reads can be compared. It leaves out what differs on every read: the request ID, and
+ * the `ttl` of a static role.
+ */
 export function comparableValues(answer: SecretAnswer): string {
   const { lease_id, data, auth } = answer.json;
   const isRotated = answer.lifetime.kind === 'rotated';
   return JSON.stringify([lease_id, auth, isRotated ? { ...fieldsOf(answer), ttl: 0 } : data]);
 }
 
-/** The ID of a lease begins with the path of its request, without the namespace. */
+/**
+ * Finds the child namespace in a request's path. A lease ID starts with the same path without the namespace, so the
+ * difference between the two is the namespace.
+ */
 export function namespaceOf({ request: { path }, engine, json }: Exchange): string {
   const { lease_id: id } = json;
-  const leased = typeof id === 'string' ? id.slice(0, Math.max(0, id.lastIndexOf('/'))) : '';
-  return path.endsWith(`/${leased}`) ? path.slice(0, -leased.length) : (engine?.namespace ?? '');
+  const leasePath = typeof id === 'string' ? id.slice(0, Math.max(0, id.lastIndexOf('/'))) : '';
+  return path.endsWith(`/${leasePath}`)
+    ? path.slice(0, -leasePath.length)
+    : (engine?.namespace ?? '');
 }
 
-/** Whether Vault rotates the password at the times of a `rotation_schedule`. */
+/** Whether the answer is from a static role that Vault rotates on a `rotation_schedule`. */
 export function isScheduled(answer: SecretAnswer): boolean {
   return answer.lifetime.kind === 'rotated' && Boolean(fieldsOf(answer)['rotation_schedule']);
 }
 
-/** A `ttl` has whole seconds, and its answer takes a while. */
-const TTL_ERROR_MS = 5_000;
+/** Two readings of one `ttl` can be this far apart, because it is rounded to seconds and the answer takes time. */
+const TTL_TOLERANCE_MS = 5_000;
 
 /**
- * At a scheduled time, Vault starts the `ttl` of the next period, but changes the password and `last_vault_rotation`
- * only seconds later. Until then, the password is due, whatever its `ttl` says.
+ * Whether Vault is about to rotate the password of a scheduled static role. At the scheduled time, Vault resets the
+ * `ttl` at once, but changes the password and `last_vault_rotation` only seconds later. In between, the password must
+ * be treated as due, whatever its `ttl` says.
  */
-export function isRotationPending(held: SecretAnswer, next: SecretAnswer, now: number): boolean {
-  const wasDue = held.endsAt - now < TTL_ERROR_MS;
-  const isPutOff = next.endsAt - held.endsAt > TTL_ERROR_MS;
+export function isRotationPending(current: SecretAnswer, next: SecretAnswer, now: number): boolean {
+  const wasDue = current.endsAt - now < TTL_TOLERANCE_MS;
+  const wasTtlReset = next.endsAt - current.endsAt > TTL_TOLERANCE_MS;
   return (
-    isScheduled(next) && wasDue && isPutOff && comparableValues(next) === comparableValues(held)
+    isScheduled(next) &&
+    wasDue &&
+    wasTtlReset &&
+    comparableValues(next) === comparableValues(current)
   );
 }

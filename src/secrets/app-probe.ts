@@ -8,35 +8,41 @@ import type { Environment } from '../base/user-text.ts';
 import type { PodSecretsParts } from '../init/pod-secrets.ts';
 import type { ReportProblem } from './annotations.ts';
 
-/** A container whose liveness probe the admission policy has sent to the sidecar. */
+/** An app container whose liveness probe the admission policy has redirected to the sidecar. */
 export interface RestartableContainer {
   readonly name: string;
-  /** After this many failed probes in a row, the kubelet restarts it. */
+  /** The kubelet restarts the container after this many consecutive failed probes. */
   readonly threshold: number;
-  /** Without RESTART_PROBES, as in a manifest that an older `inject` has written, the times below are guesses. */
+  /**
+   * False if RESTART_PROBES is missing, as in a manifest written by an older `inject`. The period, timeout and grace
+   * period are then guesses.
+   */
   readonly hasProbeTimes: boolean;
   readonly periodMs: number;
   readonly timeoutMs: number;
   /** How long the kubelet lets the container shut down. */
   readonly graceMs: number;
-  /** How long the probes give the pod's slowest restartable container to start; 0 if they don't say. */
+  /** How long the probes allow the pod's slowest restartable container to start, or 0 if that is unknown. */
   readonly startMs: number;
-  /** The probe in its manifest, if there is one. */
-  readonly probe: OwnProbe | undefined;
+  /** The liveness probe that the container had before admission, if it had one. */
+  readonly probe: OriginalProbe | undefined;
 }
 
-interface OwnProbe {
+interface OriginalProbe {
   readonly scheme: string;
   readonly port: number;
   readonly path: string;
-  /** Undefined if the policy is older than RESTART_PROBES: then only the kubelet's requests have them. */
+  /** Undefined if the admission policy predates RESTART_PROBES. Only the kubelet's requests carry the headers then. */
   readonly headers: OutgoingHttpHeaders | undefined;
 }
 
 /**
- * Reads RESTART_CONTAINERS, with lines such as `app 3` and `app 3 HTTP 8080 /healthz`, and RESTART_PROBES, with the
- * seconds of each container's period, timeout and grace period (`app 10 1 30`), and its headers (`app Host: shop`).
- * APP_START_SECONDS is one number for the whole pod.
+ * Parses the variables in which the admission policy describes the app's containers.
+ * - RESTART_CONTAINERS has one line for each container: its name, its failure threshold and, if it has one, its
+ *   original probe. Examples are `app 3` and `app 3 HTTP 8080 /healthz`.
+ * - RESTART_PROBES has each container's period, timeout and grace period in seconds (`app 10 1 30`), and its probe's
+ *   headers (`app Host: shop`).
+ * - APP_START_SECONDS is a single number for the whole pod.
  */
 export function parseRestartableContainers(
   environment: Environment,
@@ -53,16 +59,16 @@ export function parseRestartableContainers(
       report('RESTART_CONTAINERS', `has the line ${sanitize(line)}: ${advice}`);
       return [];
     }
-    const own = details.flatMap((one) =>
-      one.startsWith(`${name} `) ? one.slice(name.length + 1) : [],
+    const containerDetails = details.flatMap((detail) =>
+      detail.startsWith(`${name} `) ? detail.slice(name.length + 1) : [],
     );
-    const seconds = own
-      .find((one) => /^[1-9]\d* [1-9]\d* \d+$/.test(one))
+    const seconds = containerDetails
+      .find((detail) => /^[1-9]\d* [1-9]\d* \d+$/.test(detail))
       ?.split(' ')
       .map(Number);
     const [period = scheme ? 10 : 5, timeout = period, grace = 30] = seconds ?? [];
-    const escaped = `/${path.replace(/[^\x21-\x7e]+/g, encodeURI)}`;
-    const headers = seconds && headersIn(own);
+    const escapedPath = `/${path.replace(/[^\x21-\x7e]+/g, encodeURI)}`;
+    const headers = seconds && probeHeaders(containerDetails);
     return {
       name,
       threshold: Number(threshold),
@@ -71,53 +77,57 @@ export function parseRestartableContainers(
       timeoutMs: timeout * 1_000,
       graceMs: grace * 1_000,
       startMs: startSeconds * 1_000,
-      probe: scheme ? { scheme, port: Number(port), path: escaped, headers } : undefined,
+      probe: scheme ? { scheme, port: Number(port), path: escapedPath, headers } : undefined,
     };
   });
 }
 
-/** As the kubelet sends them: apps recognize probes by the User-Agent, and an empty Accept removes that header. */
-function headersIn(lines: readonly string[]): OutgoingHttpHeaders {
-  const given = lines.flatMap((line) => {
+/**
+ * Builds the headers that the kubelet would send. Apps recognize probes by the User-Agent, and an empty Accept value
+ * removes that header.
+ */
+function probeHeaders(lines: readonly string[]): OutgoingHttpHeaders {
+  const configured = lines.flatMap((line) => {
     const [, name, value = ''] = /^([\w-]+): ?(.*)$/.exec(line) ?? [];
-    // Node writes headers as Latin-1, and the kubelet as UTF-8.
+    // Node encodes headers as Latin-1, but the kubelet encodes them as UTF-8.
     return name ? { name: name.toLowerCase(), value: Buffer.from(value).toString('latin1') } : [];
   });
   const headers = new Map([
     ['user-agent', ['kube-probe/1.35']],
     ['accept', ['*/*']],
   ]);
-  for (const [name, all] of Map.groupBy(given, ({ name }) => name)) {
+  for (const [name, values] of Map.groupBy(configured, ({ name }) => name)) {
     headers.set(
       name,
-      all.map(({ value }) => value),
+      values.map(({ value }) => value),
     );
   }
   if (headers.get('accept')?.[0] === '') headers.delete('accept');
   return Object.fromEntries(
-    [...headers].map(([name, all]) => [name, name === 'host' ? all[0] : all]),
+    [...headers].map(([name, values]) => [name, name === 'host' ? values[0] : values]),
   );
 }
 
-/** Resolves with why the app's own liveness probe fails, or with undefined if it succeeds. */
+/** Runs the app's original liveness probe. It resolves with the reason for a failure, or with undefined on success. */
 export type AppProbe = (request: IncomingMessage) => Promise<string | undefined>;
 
 /**
- * The sidecar cannot tell the kubelet from a neighbor. So it probes the app at most once in a period, all requests in
- * that period get the same result, and nothing in a request decides how the app is probed.
+ * Creates the probe for one container. The sidecar cannot tell the kubelet from other clients on the pod network, so it
+ * probes the app at most once per period and gives all requests in that period the same result. Nothing in a request
+ * affects how the app is probed, unless RESTART_PROBES is missing.
  */
-export function appProbe(parts: ProbeParts, container: RestartableContainer): AppProbe {
+export function createAppProbe(parts: ProbeParts, container: RestartableContainer): AppProbe {
   const { name, probe, periodMs } = container;
   let last: { readonly period: number; readonly result: Promise<string | undefined> } | undefined;
-  const run = async (own: OwnProbe, request: IncomingMessage) => {
-    const reason = await send(parts, own, container.timeoutMs, request).catch(messageOf);
+  const run = async (original: OriginalProbe, request: IncomingMessage) => {
+    const reason = await sendProbe(parts, original, container.timeoutMs, request).catch(messageOf);
     if (reason)
       parts.log.warn({ container: name, reason }, "the app's own liveness probe has failed");
     return reason;
   };
   return async (request) => {
     if (probe === undefined) return undefined;
-    // Such a probe carries the headers of its request, so its result is good for no other.
+    // Without RESTART_PROBES, the probe forwards the headers of this request, so its result cannot be shared.
     if (!container.hasProbeTimes) return await run(probe, request);
     const period = Math.floor(parts.clock.now() / periodMs);
     if (last?.period !== period) last = { period, result: run(probe, request) };
@@ -127,36 +137,46 @@ export function appProbe(parts: ProbeParts, container: RestartableContainer): Ap
 
 export type ProbeParts = Pick<PodSecretsParts, 'clock' | 'log' | 'environment'>;
 
-/** Probes the app as the kubelet would: at the pod's address, and for as long as the kubelet waits. */
-async function send(
+/** Probes the app as the kubelet would: at the pod's IP address, and with the probe's own timeout. */
+async function sendProbe(
   { clock, environment }: ProbeParts,
-  { scheme, port, path, headers }: OwnProbe,
+  { scheme, port, path, headers }: OriginalProbe,
   timeoutMs: number,
   request: IncomingMessage,
 ): Promise<string | undefined> {
   const { promise, resolve } = Promise.withResolvers<string | undefined>();
   const host =
     environment['POD_IP'] || (request.socket.localAddress?.replace(/^::ffff:/, '') ?? '');
-  const passed = headers ?? forwardedHeaders(request, hostPort(host, port));
-  // The kubelet verifies no certificate either.
-  const options = { host, port, path, headers: passed, agent: false, rejectUnauthorized: false };
-  const attempt =
+  const sentHeaders = headers ?? forwardedHeaders(request, hostPort(host, port));
+  // The kubelet does not verify the app's certificate either.
+  const options = {
+    host,
+    port,
+    path,
+    headers: sentHeaders,
+    agent: false,
+    rejectUnauthorized: false,
+  };
+  const connection =
     scheme === 'TCP'
       ? connect({ host, port }, () => resolve(undefined))
       : (scheme === 'HTTP' ? getHttp : getHttps)(options, (response) => {
           const status = response.statusCode ?? 0;
           response.resume().on('close', () => resolve(status < 400 ? undefined : `HTTP ${status}`));
         });
-  attempt.on('error', (error: Error) => resolve(error.message));
-  const giveUp = () => resolve('no answer within the timeout of the probe');
-  const cancel = clock.callAt(clock.now() + timeoutMs, giveUp);
+  connection.on('error', (error: Error) => resolve(error.message));
+  const onTimeout = () => resolve('no answer within the timeout of the probe');
+  const cancel = clock.callAt(clock.now() + timeoutMs, onTimeout);
   const reason = await promise;
   cancel();
-  attempt.destroy();
+  connection.destroy();
   return reason;
 }
 
+/**
+ * Copies the headers of the kubelet's request. A Host header that names the sidecar's port is changed to name the app.
+ */
 function forwardedHeaders({ headers, socket }: IncomingMessage, host: string): OutgoingHttpHeaders {
-  const isOurs = headers.host?.endsWith(`:${socket.localPort}`) ?? true;
-  return isOurs ? { ...headers, host } : headers;
+  const namesSidecar = headers.host?.endsWith(`:${socket.localPort}`) ?? true;
+  return namesSidecar ? { ...headers, host } : headers;
 }

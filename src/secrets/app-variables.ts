@@ -6,116 +6,129 @@ import type { SecretAnswer } from './answer.ts';
 import { maxLeaseTtlMs, maxTokenTtlMs } from './leases.ts';
 import { answersIn, type Output } from './outputs.ts';
 
-/** A value of a variable that was replaced. The containers that ran at that time still hold it. */
+/**
+ * The old value of a variable that has changed. Containers that were running at the time still have that value. The
+ * sidecar saves these fields in its state file.
+ */
 export interface ReplacedValue {
   readonly name: string;
   readonly replacedAt: number;
-  /** When it stops working; Infinity if that is not known. */
+  /** When the old value stops working, or Infinity if that is unknown. */
   readonly endsAt: number;
-  /** Whether it also ends with its token. */
+  /** Whether the value comes from a lease, and so also expires with the token that created the lease. */
   readonly isLeased: boolean;
 }
 
 /**
- * What a running app holds in its variables, if nothing restarts it after a change. The sidecar does not see the
- * app's restarts, so each problem names the time since which a new container has the new value.
+ * Tracks the outdated and expiring environment variables of an app that is not restarted when a secret changes. The
+ * sidecar cannot see the app's restarts, so a problem with a changed variable includes the time of the change. A
+ * container that started after that time has the new value.
  */
 export class AppVariables {
   readonly #parts: PodSecretsParts;
-  #former: readonly ReplacedValue[];
-  /** When values will stop working, with the answers that they were made from. */
-  #foreseen: readonly (NoticedProblem & { readonly answers: readonly SecretAnswer[] })[] = [];
+  #replaced: readonly ReplacedValue[];
+  /** The predicted expiry of each variable, with the answers from which its value was rendered. */
+  #predicted: readonly (NoticedProblem & { readonly answers: readonly SecretAnswer[] })[] = [];
 
-  constructor(parts: PodSecretsParts, former: readonly ReplacedValue[]) {
+  constructor(parts: PodSecretsParts, replaced: readonly ReplacedValue[]) {
     this.#parts = parts;
-    this.#former = former;
+    this.#replaced = replaced;
   }
 
-  get former(): readonly ReplacedValue[] {
-    return this.#former;
+  get replaced(): readonly ReplacedValue[] {
+    return this.#replaced;
   }
 
-  /** Finds out when the app's first values will stop working, so that its team knows long before. */
-  async foresee(access: VaultAccess, outputs: readonly Output[]): Promise<void> {
+  /**
+   * Predicts when the values that the app started with will stop working, so that its team is warned well in advance.
+   */
+  async predictExpiry(access: VaultAccess, outputs: readonly Output[]): Promise<void> {
     const { clock, log } = this.#parts;
     const variables = outputs.filter(
       ({ isVariable, name }) => isVariable && !this.#hasChanged(name),
     );
     const answers = [...new Set(answersIn(variables))];
-    const ends = new Map(answers.map((answer) => [answer, answer.endsAt]));
+    const expiryTimes = new Map(answers.map((answer) => [answer, answer.endsAt]));
     const leases = answers.filter(({ lifetime }) => lifetime.kind === 'leased');
     if (leases.length > 0 && access.login.uses === 0) {
       const tokenMs = await maxTokenTtlMs(access);
       for (const lease of leases) {
         const leaseMs = (await maxLeaseTtlMs(access, lease)) ?? Infinity;
-        ends.set(lease, clock.now() + Math.min(tokenMs, leaseMs));
+        expiryTimes.set(lease, clock.now() + Math.min(tokenMs, leaseMs));
       }
     }
-    this.#foreseen = variables.flatMap((variable) => {
-      const answers = answersIn([variable]).filter((answer) => ends.get(answer) !== Infinity);
-      const time = Math.min(...answers.map((answer) => ends.get(answer) ?? Infinity));
+    this.#predicted = variables.flatMap((variable) => {
+      const answers = answersIn([variable]).filter(
+        (answer) => expiryTimes.get(answer) !== Infinity,
+      );
+      const time = Math.min(...answers.map((answer) => expiryTimes.get(answer) ?? Infinity));
       return time === Infinity
         ? []
         : { reason: 'variable-expires', name: variable.name, since: clock.now(), time, answers };
     });
     const warning =
       'these variables will stop working while the app runs: add the annotation vault-on-change: restart';
-    warnOf(log, this.#foreseen, warning);
+    warnAboutVariables(log, this.#predicted, warning);
   }
 
-  noteReplaced(values: readonly ReplacedValue[]): void {
+  recordReplaced(values: readonly ReplacedValue[]): void {
     const { clock, log } = this.#parts;
-    const all = [...this.#former, ...values];
-    // Of the values that have ended, and of those that never do, only the latest matters.
-    const isSuperseded = (one: ReplacedValue, at: number) =>
-      all
-        .slice(at + 1)
-        .some(
-          ({ name, endsAt }) =>
-            name === one.name &&
-            (endsAt <= clock.now() || (one.endsAt === Infinity && !one.isLeased)),
-        );
-    this.#former = all.filter((one, at) => !isSuperseded(one, at));
-    warnOf(
+    const all = [...this.#replaced, ...values];
+    // Keep the list short. An entry is dropped if a later value of the same variable has expired, or if the entry never
+    // expires and the variable has changed again.
+    const isSuperseded = (value: ReplacedValue, index: number) => {
+      const neverExpires = value.endsAt === Infinity && !value.isLeased;
+      const later = all.slice(index + 1).filter(({ name }) => name === value.name);
+      return later.some(({ endsAt }) => neverExpires || endsAt <= clock.now());
+    };
+    this.#replaced = all.filter((value, index) => !isSuperseded(value, index));
+    warnAboutVariables(
       log,
       values,
       'these variables have changed, but the running app keeps the old values: restart the pod, or add the annotation vault-on-change: restart',
     );
   }
 
-  /** @param outputs what the volume holds now */
+  /** @param outputs the files and variables that are in the volume now */
   problems(outputs: readonly Output[]): NoticedProblem[] {
     const now = this.#parts.clock.now();
-    const former = this.#former.map(
+    const replaced = this.#replaced.map(
       ({ name, replacedAt: time, endsAt }): NoticedProblem =>
         endsAt <= now
           ? { reason: 'variable-expired', name, since: Math.max(time, endsAt), time }
           : { reason: 'variable-outdated', name, since: time, time },
     );
-    // A value can outlive its answer, like the user's name in a static role.
+    // A prediction no longer applies once its answer has been replaced, because a value can outlive its answer. The
+    // user name of a static role is an example.
     const inUse = new Set(answersIn(outputs));
-    const foreseen = this.#foreseen.filter(
-      ({ name, answers }) => !this.#hasChanged(name) && answers.every((one) => inUse.has(one)),
+    const predicted = this.#predicted.filter(
+      ({ name, answers }) =>
+        !this.#hasChanged(name) && answers.every((answer) => inUse.has(answer)),
     );
-    return [...former, ...foreseen];
+    return [...replaced, ...predicted];
   }
 
   #hasChanged(name: string): boolean {
-    return this.#former.some((one) => one.name === name);
+    return this.#replaced.some((value) => value.name === name);
   }
 }
 
 /**
- * The kubelet skips an empty value in its file. The admission policy gives each variable of a pod an empty default,
- * unless the variable is optional. A manifest from `inject` cannot have such defaults.
+ * Lists the variables that the app will not get because their value is empty: the kubelet skips empty values in its env
+ * file. The admission policy avoids that with an empty default for each variable that is not optional, but a manifest
+ * from `inject` cannot have such defaults.
  */
 export function emptyVariables(outputs: readonly Output[], environment: Environment): string[] {
   const hasDefault = ({ sources }: Output) =>
     environment['KEEPS_EMPTY_VALUES'] === 'true' && !sources.some(({ optional }) => optional);
   const isEmpty = ({ isVariable, files }: Output) => isVariable && files[0]?.content.length === 0;
-  return outputs.filter((one) => isEmpty(one) && !hasDefault(one)).map(({ name }) => name);
+  return outputs.filter((output) => isEmpty(output) && !hasDefault(output)).map(({ name }) => name);
 }
 
-function warnOf(log: Logger, all: readonly { readonly name: string }[], warning: string): void {
-  if (all.length > 0) log.warn({ variables: all.map(({ name }) => name) }, warning);
+function warnAboutVariables(
+  log: Logger,
+  variables: readonly { readonly name: string }[],
+  warning: string,
+): void {
+  if (variables.length > 0) log.warn({ variables: variables.map(({ name }) => name) }, warning);
 }

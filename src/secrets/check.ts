@@ -3,9 +3,12 @@ import { planSecrets, requestedSecrets, secretsRequestedBy } from './plan.ts';
 import { didYouMean } from './read-errors.ts';
 import { mayNeedDataSegment, needsArguments, policyLine, type RequestedSecret } from './request.ts';
 
-/** `kubernetes-vault-init check`: says which files the pod will have, and which policy they need. Asks no Vault. */
+/**
+ * Implements `kubernetes-vault-init check`, which lists the files that the pod will get and the Vault policy that they
+ * need. It does not contact Vault.
+ */
 export function checkSecrets(environment: Environment): { text: string; isGood: boolean } {
-  const plan = planSecrets(withVariables(environment), {
+  const plan = planSecrets(expandVariables(environment), {
     mode: environment['RETRIEVE_TOKEN']?.toLowerCase() === 'false' ? 'secret-id' : 'token',
     keepRenewing: environment['KEEP_RENEWING']?.toLowerCase() !== 'false',
     statePath: environment['STATE_PATH'],
@@ -27,13 +30,13 @@ export function checkSecrets(environment: Environment): { text: string; isGood: 
   if (requests.some(({ request }) => mayNeedDataSegment(request))) {
     text.push('', 'In a policy, KV version 2 paths have data/ after the mount: secret/data/shop.');
   }
-  const doubts = requests.flatMap(doubtsAbout);
-  if (doubts.length > 0) text.push('', ...doubts);
+  const hints = requests.flatMap(pathHints);
+  if (hints.length > 0) text.push('', ...hints);
   return { text: `${text.join('\n')}\n`, isGood: true };
 }
 
-/** A manifest can have `$(NAME)`, which Kubernetes replaces: by its value if it is known here, too. */
-function withVariables(environment: Environment): Environment {
+/** Expands `$(NAME)` in VAULT_SECRETS as Kubernetes would. A variable that is not set here becomes `<NAME>`. */
+function expandVariables(environment: Environment): Environment {
   const text = environment['VAULT_SECRETS'] ?? '';
   const expanded = text.replace(
     /\$\(([\w.-]+)\)/g,
@@ -42,10 +45,10 @@ function withVariables(environment: Environment): Environment {
   return { ...environment, VAULT_SECRETS: expanded };
 }
 
-/** Guesses from the path alone, which may be wrong, so they do not fail the check. */
-function doubtsAbout({ request }: RequestedSecret): string[] {
-  const doubt = needsArguments(request)
+/** Returns hints about a suspicious path. They are guessed from the path alone, so they do not fail the check. */
+function pathHints({ request }: RequestedSecret): string[] {
+  const hint = needsArguments(request)
     ? 'this path usually takes only writes: add an argument, such as ttl=1h.'
     : didYouMean(request.path).trim();
-  return doubt === '' ? [] : [`${request.path}: ${doubt}`];
+  return hint === '' ? [] : [`${request.path}: ${hint}`];
 }

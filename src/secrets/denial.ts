@@ -6,9 +6,10 @@ import { looksLikeKv, mayNeedDataSegment, policyLine, type SecretRequest } from 
 export type LoginInfo = Pick<VaultAccess, 'role' | 'account'>;
 
 /**
- * What to change if the policy denies a request. An Event shows 200 characters, so the likely fix comes first.
- * @param request as it was sent
- * @param engine undefined if Vault has not named it, as for a mount on which the policy allows nothing
+ * Explains what to change when a Vault policy denies a request. The likely fix comes first, because an Event shows only
+ * 200 characters.
+ * @param request the request as it was sent to Vault
+ * @param engine undefined if Vault did not identify the engine, as when the policy allows nothing on the mount
  */
 export function explainDenial(
   request: SecretRequest,
@@ -16,10 +17,10 @@ export function explainDenial(
   { role, account }: LoginInfo,
 ): string {
   const owner = `the ${account?.gets === 'token' ? 'role' : 'AppRole'} ${role}`;
-  const needs = `the policy of ${owner} needs: ${ruleFor(request, engine)}`;
+  const missingRule = `the policy of ${owner} needs: ${suggestRule(request, engine)}`;
   const folder = account?.folder;
-  if (folder === undefined) return needs;
-  const mount = engine?.mount ?? mountOf(request.path);
+  if (folder === undefined) return missingRule;
+  const mount = engine?.mount ?? guessMount(request.path);
   const path = engine
     ? request.path.replace(`${mount}data/`, () => mount)
     : request.path.replace('/data/', '/');
@@ -29,29 +30,34 @@ export function explainDenial(
   }
   const outside = `${sanitize(path)} is outside the pod's folder, ${folder}`;
   const isKv = folder.startsWith(mount) || engine?.kvVersion !== undefined || looksLikeKv(path);
-  if (isKv) return `${outside}: did you mean ${sanitize(folder + nameIn(path, mount, folder))}?`;
-  return `${outside}, so an administrator must allow it: ${ruleFor(request, engine)}`;
+  if (isKv)
+    return `${outside}: did you mean ${sanitize(folder + guessSecretName(path, mount, folder))}?`;
+  return `${outside}, so an administrator must allow it: ${suggestRule(request, engine)}`;
 }
 
-function ruleFor(request: SecretRequest, engine: Engine | undefined): string {
+function suggestRule(request: SecretRequest, engine: Engine | undefined): string {
   if (engine !== undefined || !mayNeedDataSegment(request)) return policyLine(request);
-  const mount = mountOf(request.path);
+  const mount = guessMount(request.path);
   const path = request.path.replace(mount, () => `${mount}data/`);
   return `${policyLine({ ...request, path })}, or without data/ if ${sanitize(mount)} is not KV version 2`;
 }
 
-/** A guess: most mounts have a name of one part. */
-function mountOf(path: string): string {
+/** Guesses the mount of a path. Most mounts are a single path segment. */
+function guessMount(path: string): string {
   return path.slice(0, path.indexOf('/') + 1);
 }
 
-/** What a path that misses the folder `secret/apps/shop/` names: `db` for `secret/shop/db` or `secret/apps/other/db`. */
-function nameIn(path: string, mount: string, folder: string): string {
-  const [parts, own] = [path.slice(mount.length).split('/'), folder.split('/').slice(0, -1)];
-  const folders = parts.slice(0, -1);
-  const afterRole = folders.indexOf(own.at(-1) ?? '') + 1;
-  // The folder after the common one is another namespace's.
-  const common = folders.indexOf(own.at(-2) ?? '');
-  const afterOther = common < 0 ? 0 : Math.min(common + 2, folders.length);
-  return parts.slice(afterRole || afterOther).join('/');
+/**
+ * Guesses which secret was meant by a path outside the pod's folder. For the folder `secret/apps/shop/`, both
+ * `secret/shop/db` and `secret/apps/other/db` give `db`.
+ */
+function guessSecretName(path: string, mount: string, folder: string): string {
+  const segments = path.slice(mount.length).split('/');
+  const podFolder = folder.split('/').slice(0, -1);
+  const folders = segments.slice(0, -1);
+  const afterPodFolder = folders.indexOf(podFolder.at(-1) ?? '') + 1;
+  // The segment after the shared parent folder (`apps`) is another namespace's folder, so it is dropped too.
+  const parentIndex = folders.indexOf(podFolder.at(-2) ?? '');
+  const afterOtherFolder = parentIndex < 0 ? 0 : Math.min(parentIndex + 2, folders.length);
+  return segments.slice(afterPodFolder || afterOtherFolder).join('/');
 }

@@ -4,50 +4,50 @@ import { isScheduled, type SecretAnswer } from './answer.ts';
 import { isGenerated } from './lifetime.ts';
 import type { SecretRequest } from './request.ts';
 
-/** After a secret that had expired when it arrived. */
-const TRY_LATER_MS = 30_000;
-/** For how long the password of a static role counts as valid after its `ttl`: Vault rotates it seconds late. */
+/** How long to wait before requesting a secret again if it had already expired when it arrived. */
+const EXPIRED_RETRY_MS = 30_000;
+/** A static role's password counts as valid for this long after its `ttl`, because Vault rotates it seconds late. */
 export const ROTATION_GRACE_MS = 30_000;
-/** Vault looks for static roles that are due at this interval. */
+/** Vault checks at this interval which static roles are due for rotation. */
 const ROTATION_TICK_MS = 5_000;
 
-/** Whether each request makes a new secret. Such a request is repeated only when its secret is about to end. */
-export function createsSecret(request: SecretRequest, held: SecretAnswer | undefined): boolean {
-  return held === undefined ? request.args !== undefined : isGenerated(held);
+/** Whether each request creates a new secret. Such a request is repeated only when its secret is about to expire. */
+export function createsSecret(request: SecretRequest, current: SecretAnswer | undefined): boolean {
+  return current === undefined ? request.args !== undefined : isGenerated(current);
 }
 
 /**
- * How long to wait until a secret is renewed or read again.
- * @param intervalMs for secrets that can change at any time
- * @param changedAt when the held answer arrived
+ * Returns how long to wait before a secret is renewed or read again.
+ * @param intervalMs the polling interval for secrets that can change at any time
+ * @param changedAt when the current answer arrived
  */
 export function dueInMs(
   { clock, log }: RetryParts,
   request: SecretRequest,
-  held: SecretAnswer | undefined,
+  current: SecretAnswer | undefined,
   intervalMs: number,
   changedAt: number,
 ): number {
-  const creates = createsSecret(request, held);
+  const creates = createsSecret(request, current);
   const refreshMs = creates ? Number.POSITIVE_INFINITY : intervalMs;
-  if (held === undefined) return refreshMs;
-  const leftMs = held.endsAt - clock.now();
-  if (held.lifetime.kind === 'rotated') {
-    // The longer Vault fails to rotate, the less often it is asked.
-    const lateMs = clock.now() - changedAt - held.lifetime.ms;
-    const backoffMs = Math.min(lateMs / 10, ROTATION_GRACE_MS / 2);
-    // A pod may start in the seconds when a scheduled role has its next ttl, but still its old password.
-    const isUnconfirmed = isScheduled(held) && clock.now() - changedAt < 2 * ROTATION_TICK_MS;
+  if (current === undefined) return refreshMs;
+  const remainingMs = current.endsAt - clock.now();
+  if (current.lifetime.kind === 'rotated') {
+    // The longer a rotation is overdue, the less often the sidecar polls Vault.
+    const overdueMs = clock.now() - changedAt - current.lifetime.ms;
+    const backoffMs = Math.min(overdueMs / 10, ROTATION_GRACE_MS / 2);
+    // A pod may start in the few seconds when a scheduled role already has its new ttl but still has its old password.
+    const isUnconfirmed = isScheduled(current) && clock.now() - changedAt < 2 * ROTATION_TICK_MS;
     return Math.min(
       refreshMs,
       isUnconfirmed ? ROTATION_TICK_MS : Infinity,
-      Math.max(500, leftMs, backoffMs),
+      Math.max(500, remainingMs, backoffMs),
     );
   }
-  if (held.lifetime.ms > 0 && (creates || leftMs > 0)) {
-    return Math.min(refreshMs, Math.max(1_000, leftMs / 2));
+  if (current.lifetime.ms > 0 && (creates || remainingMs > 0)) {
+    return Math.min(refreshMs, Math.max(1_000, remainingMs / 2));
   }
   const advice = 'check the clocks of this node and of Vault';
   log.warn({ path: sanitize(request.path) }, `a secret had expired when it arrived: ${advice}`);
-  return TRY_LATER_MS;
+  return EXPIRED_RETRY_MS;
 }

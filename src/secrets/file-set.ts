@@ -19,14 +19,16 @@ import { InitError } from '../wire/termination.ts';
 import type { SecretPlan } from './plan.ts';
 import type { RenderedFile } from './render.ts';
 
-/** Points to the folder with the current set, as in the volumes that the kubelet projects. */
-const DATA = '..data';
+/** This symlink points to the folder with the current set of files, as in the kubelet's projected volumes. */
+const DATA_LINK = '..data';
 
-/** For how long an app may still open the files that it has found in the previous set. */
+/**
+ * The previous set is kept for this long, because an app may have resolved a path in it and not opened the file yet.
+ */
 const KEEP_PREVIOUS_MS = 60_000;
 
 /**
- * Brings the pod's files up to date, and returns whether they have replaced others.
+ * Brings the pod's files up to date, and returns whether existing files were replaced.
  * @throws InitError
  */
 export function writeFiles(
@@ -38,16 +40,16 @@ export function writeFiles(
   const previous = replaceFiles(root, files, mode)?.previous;
   if (previous === undefined) return false;
   const remove = () => removeSet(root, previous, log);
-  // Only beside a sidecar can an app be reading the previous files.
+  // An app can be reading the previous files only if this process is a sidecar.
   if (settings.keepRenewing) clock.callAt(clock.now() + KEEP_PREVIOUS_MS, remove);
   else remove();
   return true;
 }
 
 /**
- * Replaces all files at once: writes them to a new folder, and then lets one link point there. Leaves everything as it
- * is if no byte differs (undefined), or if the new set cannot be written.
- * @returns the folder of the set before, if there was one, which readers may still use
+ * Replaces all files atomically, by writing them to a new folder and then pointing one symlink at that folder. Nothing
+ * changes if the new set is identical to the current one or cannot be written.
+ * @returns undefined if the sets are identical; otherwise the previous set's folder, if any, which apps may still use
  * @throws InitError
  */
 export function replaceFiles(
@@ -56,25 +58,25 @@ export function replaceFiles(
   defaultMode: number,
 ): { readonly previous: string | undefined } | undefined {
   const previous = currentSet(root);
-  if (previous !== undefined && isSame(join(root, previous), files)) return undefined;
+  if (previous !== undefined && isSameSet(join(root, previous), files)) return undefined;
   const folder = writeSet(root, files, defaultMode);
   try {
-    link(root, DATA, folder);
+    replaceLink(root, DATA_LINK, folder);
   } catch (error) {
     rmSync(join(root, folder), { recursive: true, force: true });
     throw error;
   }
-  linkNames(root, folder);
+  updateRootLinks(root, folder);
   return { previous };
 }
 
 /**
- * Writes the files to a new folder, and returns its name.
- * @throws InitError, and leaves nothing behind
+ * Writes the files to a new folder, and returns the folder's name. After a failure, the folder is removed.
+ * @throws InitError
  */
 function writeSet(root: string, files: readonly RenderedFile[], defaultMode: number): string {
-  const folder = newName();
-  // The app may run as another user, whatever the umask.
+  const folder = randomHiddenName();
+  // The app may run as another user, and must be able to enter the folders whatever umask this process inherited.
   const umask = process.umask(0o022);
   try {
     explainWriteError('CREDENTIALS_PATH', root, () => mkdirSync(join(root, folder)));
@@ -94,26 +96,26 @@ function writeSet(root: string, files: readonly RenderedFile[], defaultMode: num
   }
 }
 
-/** Gives each file and folder of the set a name in the volume, and removes the names of those that are gone. */
-function linkNames(root: string, folder: string): void {
+/** Creates a symlink in the volume's root for each top-level entry of the set, and removes the obsolete symlinks. */
+function updateRootLinks(root: string, folder: string): void {
   const names = readdirSync(join(root, folder));
   for (const name of names) {
-    const target = join(DATA, name);
-    if (linkAt(join(root, name)) !== target) link(root, name, target);
+    const target = join(DATA_LINK, name);
+    if (linkTarget(join(root, name)) !== target) replaceLink(root, name, target);
   }
   for (const name of readdirSync(root)) {
-    if (linkAt(join(root, name)) === join(DATA, name) && !names.includes(name)) {
-      change(join(root, name), rmSync);
+    if (linkTarget(join(root, name)) === join(DATA_LINK, name) && !names.includes(name)) {
+      modifyFile(join(root, name), rmSync);
     }
   }
 }
 
 /**
- * Writes the files without links, as the Vault Agent does: an app that deletes its file after reading it leaves no
- * copy behind, and a folder that is mounted with `subPath` stays current. They cannot be replaced as one set, but all
- * are complete before the first is replaced.
- * @param agentRoot is put before absolute paths
- * @returns whether a file has replaced another
+ * Writes the files without symlinks, as Vault Agent does. That way, an app that deletes its file after reading it
+ * leaves no copy behind, and a folder mounted with `subPath` stays current. The files cannot be replaced atomically as
+ * a set, but all are written in full before the first is replaced.
+ * @param agentRoot the folder under which files with absolute paths are written
+ * @returns whether an existing file was replaced
  * @throws InitError
  */
 export function writePlainFiles(
@@ -123,12 +125,12 @@ export function writePlainFiles(
   defaultMode: number,
 ): boolean {
   const changed = files
-    .map((file, at) => {
+    .map((file, index) => {
       const path = join(isAbsolute(file.path) ? agentRoot : root, file.path);
-      // The name is always the same, so the next run removes what a killed process has left.
-      return { ...file, path, temporary: join(dirname(path), `..new-${at}`) };
+      // The temporary name is predictable, so that the next run removes a file that a killed process left behind.
+      return { ...file, path, temporary: join(dirname(path), `..new-${index}`) };
     })
-    .filter(({ path, content }) => !holds(path, content));
+    .filter(({ path, content }) => !hasContent(path, content));
   const umask = process.umask(0o022);
   try {
     for (const { path, temporary, content, mode } of changed) {
@@ -139,7 +141,7 @@ export function writePlainFiles(
       });
     }
     const replaces = changed.some(({ path }) => existsSync(path));
-    for (const { path, temporary } of changed) change(path, () => renameSync(temporary, path));
+    for (const { path, temporary } of changed) modifyFile(path, () => renameSync(temporary, path));
     return replaces;
   } finally {
     process.umask(umask);
@@ -147,30 +149,31 @@ export function writePlainFiles(
   }
 }
 
-/** Removes what a process that was killed has left: every set but the current one. */
+/** Removes every set except the current one. Such sets are left behind when a process is killed. */
 export function removeLeftovers(root: string, log: Logger): void {
   const current = currentSet(root);
   for (const name of readdirSync(root)) {
-    if (name.startsWith('..') && name !== DATA && name !== current) removeSet(root, name, log);
+    if (name.startsWith('..') && name !== DATA_LINK && name !== current) removeSet(root, name, log);
   }
 }
 
-/** An old set that stays is no reason to keep the app from starting. */
+/** Removes a set. A failure is only logged, because a leftover set should not keep the app from starting. */
 function removeSet(root: string, folder: string, log: Logger): void {
   try {
-    change(join(root, folder), (path) => rmSync(path, { recursive: true, force: true }));
+    modifyFile(join(root, folder), (path) => rmSync(path, { recursive: true, force: true }));
   } catch (error) {
     log.warn({ reason: messageOf(error) }, 'could not remove old secrets from the volume');
   }
 }
 
 /**
- * Replaces or removes a file. A volume that outlives its pod can hold those of another user.
+ * Runs an operation that replaces or removes a file. If it fails on another user's file, the error names that user: a
+ * volume that outlives its pod can contain such files.
  * @throws InitError
  */
-function change(path: string, act: (path: string) => void): void {
+function modifyFile(path: string, operation: (path: string) => void): void {
   try {
-    explainWriteError('CREDENTIALS_PATH', path, () => act(path));
+    explainWriteError('CREDENTIALS_PATH', path, () => operation(path));
   } catch (cause) {
     const owner = lstatSync(path, { throwIfNoEntry: false })?.uid;
     if (owner === undefined || owner === process.geteuid?.()) throw cause;
@@ -179,20 +182,23 @@ function change(path: string, act: (path: string) => void): void {
   }
 }
 
-function newName(): string {
+function randomHiddenName(): string {
   return `..${randomName()}`;
 }
 
-/** The folder of the current set. An app that may write to the volume must not choose what is removed. */
+/**
+ * Returns the folder of the current set. The name is validated, because an app with write access to the volume could
+ * otherwise redirect the symlink and choose what gets removed.
+ */
 function currentSet(root: string): string | undefined {
-  const folder = linkAt(join(root, DATA));
+  const folder = linkTarget(join(root, DATA_LINK));
   return folder !== undefined && /^\.\.[0-9a-f]{32}$/.test(folder) ? folder : undefined;
 }
 
-/** Replaces whatever file or link has that name, in one step. */
-function link(root: string, name: string, target: string): void {
-  const temporary = join(root, newName());
-  change(join(root, name), (path) => {
+/** Creates a symlink, atomically replacing any file or symlink of the same name. */
+function replaceLink(root: string, name: string, target: string): void {
+  const temporary = join(root, randomHiddenName());
+  modifyFile(join(root, name), (path) => {
     symlinkSync(target, temporary);
     try {
       renameSync(temporary, path);
@@ -203,7 +209,7 @@ function link(root: string, name: string, target: string): void {
   });
 }
 
-function linkAt(path: string): string | undefined {
+function linkTarget(path: string): string | undefined {
   try {
     return readlinkSync(path);
   } catch {
@@ -211,18 +217,19 @@ function linkAt(path: string): string | undefined {
   }
 }
 
-function isSame(folder: string, files: readonly RenderedFile[]): boolean {
+function isSameSet(folder: string, files: readonly RenderedFile[]): boolean {
   try {
     const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
     const present = names.filter((name) => lstatSync(join(folder, name)).isFile());
-    const isThere = ({ path, content }: RenderedFile) => holds(join(folder, path), content);
-    return present.length === files.length && files.every(isThere);
+    const isUnchanged = ({ path, content }: RenderedFile) =>
+      hasContent(join(folder, path), content);
+    return present.length === files.length && files.every(isUnchanged);
   } catch {
     return false;
   }
 }
 
-function holds(path: string, content: RenderedFile['content']): boolean {
+function hasContent(path: string, content: RenderedFile['content']): boolean {
   try {
     return readFileSync(path).equals(Buffer.from(content));
   } catch {

@@ -8,64 +8,76 @@ import {
   type SecretRequest,
 } from './request.ts';
 
-/** One line of `VAULT_SECRETS`: a file, or a folder of files, and what goes into it. */
+/** One parsed line of `VAULT_SECRETS`: a file or a folder of files, and the source of its content. */
 export interface SecretFile {
-  /** Relative to the credentials' folder, such as `db.json` or `db/` for a folder. */
+  /** The path relative to CREDENTIALS_PATH, such as `db.json`. A folder ends with a slash, such as `db/`. */
   readonly path: string;
-  /** Octal, as chmod takes it; undefined for CREDENTIALS_MODE. */
+  /** The permission bits, as for chmod. If undefined, CREDENTIALS_MODE applies. */
   readonly mode: number | undefined;
   readonly source: SecretSource | { readonly kind: 'template'; readonly text: string };
 }
 
-/** Fields of one answer from Vault. The file of a missing optional secret is left out. */
+/** Selects fields from one Vault secret. If an optional secret does not exist, its file is not written. */
 export interface SecretSource extends RequestedSecret {
   readonly kind: 'secret';
-  /** A field's name, or a JSON pointer if it begins with `/`; undefined for all fields. */
+  /** The name of a field, or a JSON pointer if it starts with `/`. If undefined, all fields are written. */
   readonly field: string | undefined;
-  /** The only fields to write; undefined for all. */
+  /** The fields listed in the option `only=`. If undefined, all fields are written. */
   readonly only: readonly string[] | undefined;
   readonly base64: boolean;
 }
 
 export interface ParsedSecrets {
   readonly files: readonly SecretFile[];
-  /** Each begins with the number of its line. */
+  /** Each problem starts with its line number. */
   readonly problems: readonly string[];
 }
 
 export const MAX_LINES = 100;
-/** Files that the init container writes itself. */
-const RESERVED: readonly string[] = [
+/** The init container writes these files itself, so no secret may use their names. */
+const DEFAULT_RESERVED_FILES: readonly string[] = [
   'vault-token',
   'vault-secret-id',
   'vault-wrapped-secret-id',
   'ca.crt',
 ];
+/** Matches `FILE [OPTIONS] = SOURCE`. */
 const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\])?\s*=\s*(?<source>.*)$/;
+/** Matches `PATH?QUERY#FIELD`, where the query and the field are optional. */
 const TARGET = /^(?<written>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
-/** NAME="a value with spaces", or anything up to the next space. */
+/** Matches `NAME="a value with spaces"`, or anything up to the next space. */
 const WORD = /\w+=(?:"[^"]*"|'[^']*')(?!\S)|\S+/g;
-/** A path and then another `FILE = `, or `FILE = ` and a path after a template. */
-const NEXT_LINE = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\//;
-/** After a template: `NAME = ` and a path, or the name of a variable or file and a template that reads its own secret. */
-const AFTER_TEMPLATE = [
+/** Detects lines that YAML has folded into one: `FILE = ` after a path, or `FILE = PATH` after a template. */
+const FOLDED_LINES = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\//;
+/**
+ * Detects a second line folded onto the end of a template. The first pattern finds `NAME = PATH`, and the second finds
+ * a variable or file name followed by a template that reads its own secret.
+ */
+const FOLDED_AFTER_TEMPLATE = [
   /\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+\/[^\s#{]+#\w|= +[\w-]+\/[\w-]+\/)/,
   /\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) /,
 ];
 const QUOTED_ARGUMENT = / \w+=(?:"[^"]*"|'[^']*')(?!\S)/g;
 const STRAY_QUOTE = /^["'`“‘]|["'`”’]$/;
-const FOLDED =
+const FOLDED_MESSAGE =
   'this looks like several lines in one: give each file its own line, and in YAML write | instead of >';
 
 /**
- * Reads the text of `VAULT_SECRETS`, and reports the problems of all lines.
- * @param delimiter what begins an action of a template, such as `{{`
+ * Parses the text of `VAULT_SECRETS`, and reports the problems of all lines.
+ * @param delimiter the string that opens a template action, such as `{{`
  */
-export function parseSecrets(text: string, delimiter: string, reserved = RESERVED): ParsedSecrets {
+export function parseSecrets(
+  text: string,
+  delimiter: string,
+  reserved = DEFAULT_RESERVED_FILES,
+): ParsedSecrets {
   return parseLines(text, 'file', (line) => [parseLine(line, delimiter, reserved)]);
 }
 
-/** @param parse gets each line that is neither empty nor a comment, and throws a LineError for a mistake */
+/**
+ * Parses a list of files or variables line by line, and checks it for duplicates and for its length.
+ * @param parse is called for each line that is neither empty nor a comment, and throws a LineError if it is invalid
+ */
 export function parseLines(
   text: string,
   noun: 'file' | 'variable',
@@ -101,7 +113,8 @@ export function parseLines(
 export class LineError extends Error {}
 
 /**
- * @param defaultField if the path is not followed by `#FIELD`
+ * Parses one line of the form `FILE [OPTIONS] = SOURCE`, where the source is a Vault path or a template.
+ * @param defaultField the field to use if the path is not followed by `#FIELD`
  * @throws LineError
  */
 export function parseLine(
@@ -115,10 +128,10 @@ export function parseLine(
   if (file === '' || source === '') {
     throw new LineError('write FILE = PATH, such as db.json = database/creds/shop');
   }
-  if (NEXT_LINE.test(source.replace(QUOTED_ARGUMENT, ''))) throw new LineError(FOLDED);
+  if (FOLDED_LINES.test(source.replace(QUOTED_ARGUMENT, ''))) throw new LineError(FOLDED_MESSAGE);
   const problem = STRAY_QUOTE.test(file) ? 'has a stray quote' : fileProblem(file, reserved);
   if (problem !== undefined) throw new LineError(`the file ${sanitize(file)} ${problem}`);
-  const { mode, ...rest } = parseOptions(options);
+  const { mode, ...sourceOptions } = parseOptions(options);
   if (!source.includes(delimiter)) {
     const variable = unexpandedVariable(line);
     if (variable !== undefined) {
@@ -127,36 +140,42 @@ export function parseLine(
     return {
       path: file,
       mode,
-      source: parseSource(source, rest, file.endsWith('/'), defaultField),
+      source: parseSource(source, sourceOptions, file.endsWith('/'), defaultField),
     };
   }
-  if (AFTER_TEMPLATE.some((next) => next.test(source))) throw new LineError(FOLDED);
+  if (FOLDED_AFTER_TEMPLATE.some((pattern) => pattern.test(source)))
+    throw new LineError(FOLDED_MESSAGE);
   if (file.endsWith('/')) throw new LineError('a folder takes a path in Vault, not a template');
-  if (rest.base64 || rest.optional || rest.only !== undefined) {
+  if (sourceOptions.base64 || sourceOptions.optional || sourceOptions.only !== undefined) {
     throw new LineError('a template takes no option but a mode');
   }
   return { path: file, mode, source: { kind: 'template', text: source } };
 }
 
-/** Why a file of this name must not be written; undefined if it may be. */
-export function fileProblem(path: string, reserved = RESERVED): string | undefined {
+/** Returns why a file must not be written at this path, or undefined if the path is allowed. */
+export function fileProblem(path: string, reserved = DEFAULT_RESERVED_FILES): string | undefined {
   if (path.startsWith('/')) return 'is absolute: name it relative to CREDENTIALS_PATH';
   const [first = '', ...others] = path.replace(/\/$/, '').split('/');
   if (reserved.includes(first)) return 'has the name of a file that the init container writes';
-  const isGood = isFileName(first) && others.every(isFileName);
-  return isGood ? undefined : 'has a part that cannot be the name of a file';
+  const isValid = isFileName(first) && others.every(isFileName);
+  return isValid ? undefined : 'has a part that cannot be the name of a file';
 }
 
-/** `..data` and other names with two dots in front hold the sets of files. */
+/**
+ * Whether a name is valid as one path segment. Names that start with two dots, such as `..data`, are reserved for the
+ * folders and symlinks with which files are replaced atomically.
+ */
 export function isFileName(name: string): boolean {
   const isPlain = !/[/\p{Cc}]/u.test(name) && name !== '.' && !name.startsWith('..');
   return name !== '' && isPlain && Buffer.byteLength(name) <= 255;
 }
 
-/** Whether one is the other, or a folder with the other in it. */
-export function overlap(one: string, other: string): boolean {
+/** Whether two paths are equal, or one is a folder that contains the other. */
+export function overlap(first: string, second: string): boolean {
   const asFolder = (path: string) => `${path.replace(/\/$/, '')}/`;
-  return asFolder(one).startsWith(asFolder(other)) || asFolder(other).startsWith(asFolder(one));
+  return (
+    asFolder(first).startsWith(asFolder(second)) || asFolder(second).startsWith(asFolder(first))
+  );
 }
 
 type Options = Pick<SecretSource, 'only' | 'base64' | 'optional'>;
@@ -167,13 +186,13 @@ function parseOptions(text: string): Options & Pick<SecretFile, 'mode'> {
   let only: string[] | undefined;
   for (const word of words) {
     if (word.startsWith('only=')) only = word.slice(5).split(',').filter(Boolean);
-    else if (word !== 'base64' && word !== 'optional') mode = modeOf(word);
+    else if (word !== 'base64' && word !== 'optional') mode = parseMode(word);
     if (only?.length === 0) throw new LineError('only= names no field: write only=A,B');
   }
   return { mode, only, base64: words.includes('base64'), optional: words.includes('optional') };
 }
 
-function modeOf(word: string): number {
+function parseMode(word: string): number {
   if (!/^0?[0-7]{3}$/.test(word)) {
     const known = 'an octal mode, base64, optional and only=A,B';
     throw new LineError(`the option ${sanitize(word)} is unknown: the options are ${known}`);
@@ -197,10 +216,10 @@ function parseSource(
   } = TARGET.exec(cleanText(target))?.groups ?? {};
   const path = cleanText(written).replace(/^\/+|\/+$/g, '');
   if (!path.includes('/')) {
-    // The text is not repeated: it may be an argument, and so a password.
+    // The error does not quote the text, because it may be an argument that contains a password.
     throw new LineError('= must be followed by a Vault path, such as secret/data/shop');
   }
-  const request = { path, query, args: argumentsOf(path, words) };
+  const request = { path, query, args: parseArguments(path, words) };
   const problem = requestProblem(request);
   if (problem !== undefined) throw new LineError(problem);
   if (words.length > 0 && query !== '')
@@ -214,7 +233,7 @@ function parseSource(
   return { kind: 'secret', request, field: field && cleanText(field), ...options };
 }
 
-function argumentsOf(path: string, words: readonly string[]): SecretRequest['args'] {
+function parseArguments(path: string, words: readonly string[]): SecretRequest['args'] {
   if (words.length === 0) return undefined;
   const pairs = words.map((word) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(word) ?? [];
@@ -225,10 +244,10 @@ function argumentsOf(path: string, words: readonly string[]): SecretRequest['arg
     }
     const isFileAndPath = /[./-]/.test(name) && value.includes('/');
     const isSameMount = value.startsWith(path.slice(0, path.indexOf('/') + 1));
-    // An ARN, a URL or a ciphertext has a colon before its first slash, and a quoted value is meant as it is.
+    // An ARN, a URL or a ciphertext has a colon before its first slash, and a quoted value is taken literally.
     const mayBePath = !/^[^/]*:|^["']/.test(value);
     if (mayBePath && (isFileAndPath || isSameMount || looksLikeKv(value)))
-      throw new LineError(FOLDED);
+      throw new LineError(FOLDED_MESSAGE);
     return [name, cleanText(value)];
   });
   return Object.fromEntries(pairs);

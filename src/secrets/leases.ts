@@ -7,14 +7,14 @@ import { lacksDefaultPolicy, lookupSelf, renewSelf } from '../vault/token.ts';
 import type { SecretAnswer } from './answer.ts';
 import { policyLine } from './request.ts';
 
-const QUICK_MS = 10_000;
-/** Vault's own limit for a request. */
-const SLOW_MS = 90_000;
-/** More than any max TTL. */
+const MIN_TIMEOUT_MS = 10_000;
+/** Vault's own default limit for the duration of a request. */
+const MAX_TIMEOUT_MS = 90_000;
+/** A renewal for this long exceeds any realistic max TTL. */
 const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
 
 export type LeaseRenewal =
-  /** The TTL is shorter than before near the max TTL. */
+  /** Near the max TTL, Vault grants a shorter TTL than before. */
   | { readonly kind: 'renewed'; readonly ttlMs: number }
   /** Vault no longer knows the lease. */
   | { readonly kind: 'gone' }
@@ -23,7 +23,7 @@ export type LeaseRenewal =
   | { readonly kind: 'not-renewable' };
 
 /**
- * Renews a lease, by default for as long as it was granted.
+ * Renews a lease, by default for its original TTL.
  * Vault API: `sys/leases/renew`.
  * @throws RetryableVaultError
  */
@@ -42,13 +42,14 @@ export async function renewLease(
     token: login.token,
     body,
   } as const;
-  const deadlineMs = Math.max(QUICK_MS, Math.min(SLOW_MS, lifetime.ms / 4));
+  const deadlineMs = Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, lifetime.ms / 4));
   try {
     const answer = await ask(vault, request, { deadlineMs });
     return { kind: 'renewed', ttlMs: answer.number('lease_duration') * 1_000 };
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
-    if (error.kind !== 'denied') return { kind: saysLeaseIsGone(error) ? 'gone' : 'not-renewable' };
+    if (error.kind !== 'denied')
+      return { kind: isLeaseGoneError(error) ? 'gone' : 'not-renewable' };
     // Vault checks the policy in the namespace of the lease.
     const rule = policyLine({ path: namespace + path, query: '', args: {} });
     return { kind: 'denied', reason: error.detail, rule };
@@ -61,7 +62,7 @@ export function isRevocable({ lifetime, json }: SecretAnswer): boolean {
 }
 
 /**
- * Whether someone has revoked a lease. False if Vault does not allow the question.
+ * Whether a lease has been revoked. The result is false if the token is not allowed to find out.
  * Vault API: `sys/leases/lookup`, which the default policy allows.
  * @throws RetryableVaultError
  */
@@ -69,62 +70,69 @@ export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer):
   const { vault, login } = access;
   if (isObject(answer.json['auth'])) return await isTokenRevoked(vault, answer.json['auth']);
   const body = { lease_id: answer.json['lease_id'] };
-  // A limited token needs its uses for the secrets.
+  // A token with a limited number of uses must save them for reading secrets.
   if (!body.lease_id || login.uses > 0) return false;
-  const [name, path] = ['look up a lease', 'sys/leases/lookup'];
+  const name = 'look up a lease';
+  const path = 'sys/leases/lookup';
   try {
-    const found = await ask(vault, { name, method: 'POST', path, token: login.token, body });
-    // Vault revokes in the background, and until then shows the lease as expired.
-    return found.object('data').number('ttl') <= 0;
+    const lookup = await ask(vault, { name, method: 'POST', path, token: login.token, body });
+    // Vault revokes leases in the background, and reports a lease as expired until that is done.
+    return lookup.object('data').number('ttl') <= 0;
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
-    if (error.kind !== 'denied') return saysLeaseIsGone(error);
+    if (error.kind !== 'denied') return isLeaseGoneError(error);
   }
-  // Without the right to look a lease up, a renewal tells, too.
+  // The token may not look up leases, but a renewal also reveals whether the lease still exists.
   return (await renewLease(access, answer)).kind === 'gone';
 }
 
-/** A token has no lease to look up, but can look itself up if it has the right, and uses to spare. */
+/**
+ * Checks a token that was created for the app. It has no lease ID, so it must look itself up, which requires the
+ * default policy and unlimited uses.
+ */
 async function isTokenRevoked(vault: VaultClient, auth: Fields): Promise<boolean> {
   const token = text(auth['client_token']);
   if (token === undefined || auth['num_uses'] || lacksDefaultPolicy(auth)) return false;
-  const found = await lookupSelf(vault, new Secret(token)).catch(vaultFailure);
-  if (found instanceof RetryableVaultError) throw found;
-  return found instanceof FinalVaultError && found.kind === 'denied';
+  const lookup = await lookupSelf(vault, new Secret(token)).catch(vaultFailure);
+  if (lookup instanceof RetryableVaultError) throw lookup;
+  return lookup instanceof FinalVaultError && lookup.kind === 'denied';
 }
 
-function saysLeaseIsGone({ kind, detail }: { kind: string; detail: string }): boolean {
+function isLeaseGoneError({ kind, detail }: { kind: string; detail: string }): boolean {
   return kind === 'rejected' && /invalid lease|lease not found(?! or)|lease expired/.test(detail);
 }
 
 /**
- * For how long a lease can be renewed at most; undefined if Vault does not answer. Vault tells a max TTL only by
- * cutting a renewal short, so this asks for ten years, and then for the usual TTL again.
+ * Returns how long a lease can last with renewals, or undefined if Vault does not answer. Vault reveals a max TTL only
+ * by capping a renewal, so this requests ten years and then renews for the usual TTL again.
  */
 export async function maxLeaseTtlMs(
   access: VaultAccess,
   answer: SecretAnswer,
 ): Promise<number | undefined> {
-  const longest = await unlessVaultFails(renewLease(access, answer, TEN_YEARS_MS));
-  if (longest?.kind !== 'renewed') return longest && answer.lifetime.ms;
-  await unlessVaultFails(renewLease(access, answer));
-  return longest.ttlMs;
+  const cappedRenewal = await ignoreVaultError(renewLease(access, answer, TEN_YEARS_MS));
+  if (cappedRenewal?.kind !== 'renewed') return cappedRenewal && answer.lifetime.ms;
+  await ignoreVaultError(renewLease(access, answer));
+  return cappedRenewal.ttlMs;
 }
 
-/** The same for the token, with which all leases end. Infinity if it has no max TTL, or if Vault does not tell. */
+/**
+ * Returns how long the token can last with renewals, which also limits all its leases. The result is Infinity if the
+ * token has no max TTL, or if Vault does not reveal it.
+ */
 export async function maxTokenTtlMs({ vault, login }: VaultAccess): Promise<number> {
   const { token, renewable, leaseDurationSeconds } = login;
   if (!renewable) return leaseDurationSeconds * 1_000 || Infinity;
-  const found = await unlessVaultFails(lookupSelf(vault, token));
-  if (found === undefined) return Infinity;
-  if (found.periodSeconds > 0) return found.explicitMaxTtlSeconds * 1_000 || Infinity;
-  const longest = await unlessVaultFails(
+  const lookup = await ignoreVaultError(lookupSelf(vault, token));
+  if (lookup === undefined) return Infinity;
+  if (lookup.periodSeconds > 0) return lookup.explicitMaxTtlSeconds * 1_000 || Infinity;
+  const cappedRenewal = await ignoreVaultError(
     renewSelf(vault, token, { incrementSeconds: TEN_YEARS_MS / 1_000 }),
   );
-  await unlessVaultFails(renewSelf(vault, token));
-  return (longest?.ttlSeconds ?? Infinity) * 1_000;
+  await ignoreVaultError(renewSelf(vault, token));
+  return (cappedRenewal?.ttlSeconds ?? Infinity) * 1_000;
 }
 
-function unlessVaultFails<T>(request: Promise<T>): Promise<T | undefined> {
+function ignoreVaultError<T>(request: Promise<T>): Promise<T | undefined> {
   return request.catch((error: unknown) => void vaultFailure(error));
 }

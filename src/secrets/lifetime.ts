@@ -4,11 +4,11 @@ import { type Engine, endpointOf, KV_ENGINE_TYPE } from './engine.ts';
 import type { SecretRequest } from './request.ts';
 
 /**
- * How a secret ends.
- * - `leased`: after `ms`, or with the token that fetched it
- * - `expiring`: after `ms`, like a certificate
- * - `rotated`: Vault replaces it after `ms`, so its successor cannot be fetched in advance
- * - `lasting`: never
+ * Describes when a secret stops being valid.
+ * - `leased`: It expires after `ms`, or earlier with the token that fetched it.
+ * - `expiring`: It expires after `ms` and has no lease, like a certificate.
+ * - `rotated`: Vault replaces it after `ms`, so the next value cannot be fetched in advance.
+ * - `lasting`: It never expires.
  */
 export interface Lifetime {
   readonly kind: 'leased' | 'expiring' | 'rotated' | 'lasting';
@@ -17,72 +17,86 @@ export interface Lifetime {
 
 /** A request, the engine that it went to, and Vault's answer. */
 export interface Exchange {
-  /** As it was sent. */
+  /** The request as it was sent, including any `data/` that was added for KV version 2. */
   readonly request: SecretRequest;
-  /** Undefined if Vault would not name it. The path and the answer's fields are the only clues then. */
+  /** Undefined if Vault did not identify the engine. Its kind must then be inferred from the path and the answer. */
   readonly engine?: Engine | undefined;
-  /** As Vault sent it; numbers that JavaScript would change are what `JSON.rawJSON` makes. */
+  /** The body of Vault's answer. Numbers that JavaScript would alter are kept as `JSON.rawJSON` values. */
   readonly json: Fields;
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
 const LASTING: Lifetime = { kind: 'lasting', ms: NEVER };
 
-/** @param now when Vault answered, by its own clock, in ms since the Unix epoch */
+/**
+ * Works out a secret's lifetime from Vault's answer.
+ * @param now when Vault answered, by Vault's clock, in milliseconds since the Unix epoch
+ */
 export function lifetimeOf(exchange: Exchange, now: number): Lifetime {
   const { auth, lease_id: id, lease_duration: duration } = exchange.json;
   if (isObject(auth)) {
-    return { kind: auth['orphan'] ? 'expiring' : 'leased', ms: msOf(auth['lease_duration']) };
+    return {
+      kind: auth['orphan'] ? 'expiring' : 'leased',
+      ms: secondsToMs(auth['lease_duration']),
+    };
   }
-  if (id) return { kind: 'leased', ms: msOf(duration) };
-  if (isStored(exchange)) return LASTING;
+  if (id) return { kind: 'leased', ms: secondsToMs(duration) };
+  if (isUserData(exchange)) return LASTING;
   const data = fields(exchange.json['data']);
   const { ttl, expiration, expires_at, expires_at_seconds, certificate, signed_key } = data;
-  const untilDate = dateOf(expiration ?? expires_at ?? expires_at_seconds) - now;
+  const untilDate = parseTime(expiration ?? expires_at ?? expires_at_seconds) - now;
   if (isStaticRole(exchange)) {
     const ms = typeof ttl === 'number' ? ttl * 1_000 : untilDate;
     return ms === NEVER ? LASTING : { kind: 'rotated', ms: Math.max(0, ms) };
   }
   const ms = Math.min(
     untilDate,
-    msOf('token' in data && (ttl ?? data['token_ttl'])),
-    msOf('secret_id' in data && data['secret_id_ttl']),
-    exchange.request.args === undefined ? NEVER : certificateEnd(certificate ?? signed_key) - now,
+    secondsToMs('token' in data && (ttl ?? data['token_ttl'])),
+    secondsToMs('secret_id' in data && data['secret_id_ttl']),
+    exchange.request.args === undefined
+      ? NEVER
+      : certificateExpiry(certificate ?? signed_key) - now,
   );
   return ms === NEVER ? LASTING : { kind: 'expiring', ms };
 }
 
-/** Whether the fields are a user's own, so that their names mean nothing. */
-function isStored({ request, engine, json }: Exchange): boolean {
+/** Whether the answer is data that a user stored, in which a field such as `ttl` has no special meaning. */
+function isUserData({ request, engine, json }: Exchange): boolean {
   if (engine !== undefined) return engine.kvVersion !== undefined;
-  // Newer versions of HashiCorp's Vault name the type in most answers.
+  // Newer versions of HashiCorp Vault include the engine's type in most answers.
   const { mount_type: type, lease_duration: duration } = json;
   if (typeof type === 'string' && KV_ENGINE_TYPE.test(type)) return true;
-  // A duration without a lease marks KV version 1.
+  // Only KV version 1 reports a duration without a lease.
   return request.args === undefined && (Boolean(duration) || request.path.startsWith('cubbyhole/'));
 }
 
-/** The database, LDAP, AWS and Azure engines have such roles. `last_vault_rotation` is missing until the first one. */
+/**
+ * Whether the answer is from a static role, as in the database, LDAP, AWS and Azure engines. The path is checked too,
+ * because `last_vault_rotation` is missing until the first rotation.
+ */
 function isStaticRole(exchange: Exchange): boolean {
   const data = fields(exchange.json['data']);
-  return goesTo(exchange, 'static-creds?/.+') || ('last_vault_rotation' in data && 'ttl' in data);
+  return (
+    matchesEndpoint(exchange, 'static-creds?/.+') ||
+    ('last_vault_rotation' in data && 'ttl' in data)
+  );
 }
 
-/** Endpoints that make a new secret at each read, without a lease, by the type of their engine. */
-const GENERATORS: Readonly<Record<string, string>> = {
+/** For each engine type, these endpoints generate a new secret without a lease on every read. */
+const GENERATING_ENDPOINTS: Readonly<Record<string, string>> = {
   system: 'policies/password/.+/generate',
   identity: 'oidc/token/.+',
   gcp: 'token/.+|(?:roleset|static-account|impersonated-account)/[^/]+/token',
 };
 
-/** Whether asking again would make another secret, so that only the end of this one is a reason to ask. */
+/** Whether repeating the request would generate a different secret. Such a secret is requested again only on expiry. */
 export function isGenerated(exchange: Exchange & { readonly lifetime: Lifetime }): boolean {
   const { request, engine, json, lifetime } = exchange;
   if (request.args !== undefined || lifetime.kind === 'leased') return true;
-  if (isStored(exchange)) return false;
-  const endpoint = GENERATORS[engine?.type ?? 'system'];
-  if (endpoint !== undefined && goesTo(exchange, endpoint)) return true;
-  // A plugin can be registered under any name.
+  if (isUserData(exchange)) return false;
+  const endpoint = GENERATING_ENDPOINTS[engine?.type ?? 'system'];
+  if (endpoint !== undefined && matchesEndpoint(exchange, endpoint)) return true;
+  // A plugin can be registered under any name, so a token that expires counts as generated whatever its engine.
   return lifetime.kind === 'expiring' && 'token' in fields(json['data']);
 }
 
@@ -90,46 +104,49 @@ export function isGenerated(exchange: Exchange & { readonly lifetime: Lifetime }
 export function isOneTimeCode(exchange: Exchange): boolean {
   const { request, engine, json } = exchange;
   const type = engine?.type ?? json['mount_type'] ?? request.path.split('/')[0];
-  return type === 'totp' && request.args === undefined && goesTo(exchange, 'code/.+');
+  return type === 'totp' && request.args === undefined && matchesEndpoint(exchange, 'code/.+');
 }
 
-/** Where the mount is unknown, the endpoint may begin after any slash. */
-function goesTo({ request: { path }, engine }: Exchange, pattern: string): boolean {
+/** Whether the path after the mount matches `pattern`. If the mount is unknown, the match may start after any slash. */
+function matchesEndpoint({ request: { path }, engine }: Exchange, pattern: string): boolean {
   const endpoint = endpointOf(path, engine);
   return new RegExp(`${endpoint === undefined ? '/' : '^'}(?:${pattern})$`).test(endpoint ?? path);
 }
 
-/** For Vault, 0 means no limit. */
-function msOf(seconds: unknown): number {
+/** Converts seconds to milliseconds. In Vault, 0 means no limit. */
+function secondsToMs(seconds: unknown): number {
   return typeof seconds === 'number' && seconds > 0 ? seconds * 1_000 : NEVER;
 }
 
-/** Engines give Unix time or RFC 3339. */
-function dateOf(value: unknown): number {
-  return msOf(typeof value === 'string' ? Date.parse(value) / 1_000 : value);
+/** Parses a time that an engine reports either in Unix seconds or in RFC 3339 format. */
+function parseTime(value: unknown): number {
+  return secondsToMs(typeof value === 'string' ? Date.parse(value) / 1_000 : value);
 }
 
-/** The end of a certificate in PEM, in DER as base64, or in the format of OpenSSH. */
-function certificateEnd(text: unknown): number {
+/** Returns the expiry time of a certificate in PEM, base64-encoded DER or OpenSSH format. */
+function certificateExpiry(text: unknown): number {
   if (typeof text !== 'string') return NEVER;
   const [, type = '', ssh] = /^(\S+)-cert-v01@openssh\.com (\S+)/.exec(text) ?? [];
   try {
     if (ssh !== undefined) return sshValidBefore(type, Buffer.from(ssh, 'base64'));
     const encoded = text.includes('-----') ? text : Buffer.from(text, 'base64');
-    return dateOf(new X509Certificate(encoded).validTo);
+    return parseTime(new X509Certificate(encoded).validTo);
   } catch {
     return NEVER;
   }
 }
 
-/** Vault's answer does not say when an SSH certificate ends. The layout is in OpenSSH's PROTOCOL.certkeys. */
+/**
+ * Reads the expiry time from an SSH certificate, because Vault's answer does not include it. The binary layout is
+ * described in OpenSSH's PROTOCOL.certkeys.
+ */
 function sshValidBefore(type: string, bytes: Buffer): number {
-  const afterStrings = (count: number, at: number): number =>
-    count === 0 ? at : afterStrings(count - 1, at + 4 + bytes.readUInt32BE(at));
+  const skipStrings = (count: number, offset: number): number =>
+    count === 0 ? offset : skipStrings(count - 1, offset + 4 + bytes.readUInt32BE(offset));
   const keyParts = type.endsWith('ed25519') ? 1 : type.endsWith('dss') ? 4 : 2;
-  // Type, nonce and key, and the application of a security key.
-  const serial = afterStrings(2 + keyParts + (type.startsWith('sk-') ? 1 : 0), 0);
-  // After 12 bytes of serial and kind come the key ID and the principals.
-  const validAfter = afterStrings(2, serial + 12);
-  return Number(bytes.readBigUInt64BE(validAfter + 8)) * 1_000;
+  // Skip the type, the nonce and the public key. A security key (`sk-`) also has an application string.
+  const serialOffset = skipStrings(2 + keyParts + (type.startsWith('sk-') ? 1 : 0), 0);
+  // Skip 12 bytes for the serial number and the certificate type, and then the key ID and the principals.
+  const validAfterOffset = skipStrings(2, serialOffset + 12);
+  return Number(bytes.readBigUInt64BE(validAfterOffset + 8)) * 1_000;
 }

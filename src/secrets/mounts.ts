@@ -4,130 +4,139 @@ import { ask, type CallOptions } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { type Engine, parseEngine } from './engine.ts';
 
-/** Shorter than usual, because a secret can be read without the answer. */
-const BEFORE_A_READ = { deadlineMs: 5_000 };
+/** A lookup before a read has a short timeout, because the secret can be read without the lookup's result. */
+const OPTIONAL_LOOKUP = { deadlineMs: 5_000 };
 
-type Found = Engine | VaultError | undefined;
+type LookupResult = Engine | VaultError | undefined;
 
 /**
- * Finds out which engine serves a path, once for each mount.
- * Vault API: `sys/internal/ui/mounts/:path`, which every token may ask about the mounts in its policies, without
- * spending a use.
+ * Looks up which engine serves a path, and caches the result for each mount.
+ * Vault API: `sys/internal/ui/mounts/:path`. Any token may call it for the mounts in its policies, and the call does
+ * not count against the token's uses.
  */
 export class Mounts {
   readonly #access: VaultAccess;
-  /** By mount. An engine stays here after it was removed from Vault. */
+  /** The cached engines, keyed by mount. An entry stays after its engine is removed from Vault. */
   readonly #engines = new Map<string, Engine>();
-  /** Paths that Vault has been asked about. */
-  readonly #asked = new Set<string>();
-  /** Beginnings of paths that have turned out to be no namespace. */
-  readonly #noNamespaces = new Set<string>();
-  /** By the first part of their path. */
-  readonly #underWay = new Map<string, Promise<Found>>();
-  /** An old Vault lacks the endpoint, and a proxy may block it. */
+  /** The paths that have already been looked up. */
+  readonly #lookedUpPaths = new Set<string>();
+  /** The path prefixes that turned out not to be namespaces. */
+  readonly #nonNamespaces = new Set<string>();
+  /** The lookups in progress, keyed by the first segment of their path. */
+  readonly #inFlight = new Map<string, Promise<LookupResult>>();
+  /** Whether the lookup endpoint is unavailable. Old versions of Vault lack it, and a proxy may block it. */
   #isBlocked = false;
 
   constructor(access: VaultAccess) {
     this.#access = access;
   }
 
-  /** The engine as it was last seen. */
-  known(path: string): Engine | undefined {
+  /** Returns the cached engine of a path, without asking Vault. */
+  cached(path: string): Engine | undefined {
     return [...this.#engines.values()].find((engine) => serves(engine, path));
   }
 
   /**
-   * Asks Vault only about a new mount.
-   * @param isVaultUp whether Vault has just answered, so that only the lookup can be at fault if it fails
+   * Returns the engine of a path, and asks Vault only if the mount is not cached.
+   * @param isVaultUp whether Vault has just answered another request, so that a failure means the endpoint is blocked
    */
   async find(path: string, isVaultUp = false): Promise<Engine | undefined> {
-    const known = this.known(path);
-    if (known !== undefined || this.#isBlocked || this.#asked.has(path)) return known;
-    const found = await this.lookUp(path).catch(vaultFailure);
-    if (!isVaultError(found)) return found;
+    const cached = this.cached(path);
+    if (cached !== undefined || this.#isBlocked || this.#lookedUpPaths.has(path)) return cached;
+    const result = await this.lookUp(path).catch(vaultFailure);
+    if (!isVaultError(result)) return result;
     this.#isBlocked ||= isVaultUp;
     return undefined;
   }
 
   /**
-   * The engine as it is now; undefined if Vault does not name it.
+   * Asks Vault for the current engine of a path. The result is undefined if Vault does not identify the engine.
    * @throws RetryableVaultError
    */
   async lookUp(path: string): Promise<Engine | undefined> {
-    const found = await this.#shared(path, false);
-    if (!isVaultError(found)) return found;
-    if (isOutage(found)) throw found;
+    const result = await this.#lookUpShared(path, false);
+    if (!isVaultError(result)) return result;
+    if (isOutage(result)) throw result;
     return undefined;
   }
 
   /**
-   * Like `lookUp`, for a request that is not sent without its engine.
-   * @throws VaultError, also if the token may not use the mount
+   * Works like `lookUp`, for a request that must not be sent unless its engine is known.
+   * @throws VaultError, including when the token has no access to the mount
    */
   async require(path: string): Promise<Engine | undefined> {
-    const found = await this.#shared(path, true);
-    if (!isVaultError(found)) return found;
-    if (found.kind === 'missing' || found.kind === 'rejected') return undefined;
-    throw found;
+    const result = await this.#lookUpShared(path, true);
+    if (!isVaultError(result)) return result;
+    if (result.kind === 'missing' || result.kind === 'rejected') return undefined;
+    throw result;
   }
 
-  /** Whether Vault says that the token has no right at all in the mount of this path. */
-  async isHidden(path: string): Promise<boolean> {
-    const found = await this.#shared(path, false);
-    return isVaultError(found) && isHidden(found);
+  /** Whether Vault reports that the token has no access at all to the mount of this path. */
+  async isDenied(path: string): Promise<boolean> {
+    const result = await this.#lookUpShared(path, false);
+    return isVaultError(result) && isMountDenial(result);
   }
 
-  /** Paths of one mount share a request. */
-  async #shared(path: string, isRequired: boolean): Promise<Found> {
-    const [first = ''] = path.split('/');
-    for (let other = this.#underWay.get(first); other; other = this.#underWay.get(first)) {
-      const found = await other;
-      if (isVaultError(found) && !isHidden(found)) return found;
-      if (isVaultError(found) || found?.mount === undefined) break;
-      if (serves(found, path)) return found;
+  /** Looks up a path. Concurrent lookups for the same mount share one request. */
+  async #lookUpShared(path: string, isRequired: boolean): Promise<LookupResult> {
+    const [firstSegment = ''] = path.split('/');
+    while (this.#inFlight.has(firstSegment)) {
+      const result = await this.#inFlight.get(firstSegment);
+      if (isVaultError(result) && !isMountDenial(result)) return result;
+      if (isVaultError(result) || result?.mount === undefined) break;
+      if (serves(result, path)) return result;
     }
-    const own = this.#search(path, isRequired).finally(() => this.#underWay.delete(first));
-    this.#underWay.set(first, own);
-    return await own;
+    const lookup = this.#searchNamespaces(path, isRequired).finally(() =>
+      this.#inFlight.delete(firstSegment),
+    );
+    this.#inFlight.set(firstSegment, lookup);
+    return await lookup;
   }
 
-  /** From a namespace other than the root, OpenBao names no mount of a child namespace. The child itself does. */
-  async #search(path: string, isRequired: boolean): Promise<Found> {
-    const options = isRequired ? {} : BEFORE_A_READ;
-    const found = await this.#ask('', path, options);
-    if (isVaultError(found) && isOutage(found)) return found;
-    this.#asked.add(path);
-    this.#isBlocked = isVaultError(found) ? !isHidden(found) : found === undefined;
-    if (!isVaultError(found) || !isHidden(found)) return found;
-    // If the first part is no namespace, the request is an ordinary one, and spends a use.
-    if (this.#access.login.uses > 0 && !isRequired) return found;
-    const parts = path.split(/(?<=\/)/);
-    for (let depth = 1; depth < parts.length - 1; depth += 1) {
-      const namespace = parts.slice(0, depth).join('');
-      if (this.#noNamespaces.has(namespace)) break;
-      const inChild = await this.#ask(namespace, path.slice(namespace.length), options);
+  /**
+   * Looks up a path in the token's namespace, and then in each child namespace that the path may start with. Outside
+   * the root namespace, OpenBao reports a child namespace's mounts only when that child is asked directly.
+   */
+  async #searchNamespaces(path: string, isRequired: boolean): Promise<LookupResult> {
+    const options = isRequired ? {} : OPTIONAL_LOOKUP;
+    const result = await this.#requestMount('', path, options);
+    if (isVaultError(result) && isOutage(result)) return result;
+    this.#lookedUpPaths.add(path);
+    this.#isBlocked = isVaultError(result) ? !isMountDenial(result) : result === undefined;
+    if (!isVaultError(result) || !isMountDenial(result)) return result;
+    // If the first segment is not a namespace, Vault treats the lookup as an ordinary request, which costs a token use.
+    if (this.#access.login.uses > 0 && !isRequired) return result;
+    const segments = path.split(/(?<=\/)/);
+    for (let depth = 1; depth < segments.length - 1; depth += 1) {
+      const namespace = segments.slice(0, depth).join('');
+      if (this.#nonNamespaces.has(namespace)) break;
+      const inChild = await this.#requestMount(namespace, path.slice(namespace.length), options);
       if (!isVaultError(inChild) || isOutage(inChild)) return inChild;
-      if (isHidden(inChild)) continue;
-      // After a 404, the policy allows the path, and the namespace may still be created.
-      if (inChild.kind === 'denied') this.#noNamespaces.add(namespace);
+      if (isMountDenial(inChild)) continue;
+      // Only a denial is cached. A 404 means that the policy allows the path, and the namespace may be created later.
+      if (inChild.kind === 'denied') this.#nonNamespaces.add(namespace);
       break;
     }
-    return found;
+    return result;
   }
 
-  async #ask(namespace: string, rest: string, options: CallOptions): Promise<Found> {
+  async #requestMount(
+    namespace: string,
+    secretPath: string,
+    options: CallOptions,
+  ): Promise<LookupResult> {
     const { vault, login } = this.#access;
-    const path = `${namespace}sys/internal/ui/mounts/${rest}`;
+    const path = `${namespace}sys/internal/ui/mounts/${secretPath}`;
     const name = `read ${sanitize(path)}`;
-    const found = await ask(vault, { name, method: 'GET', path, token: login.token }, options)
-      .then((answer) => parseEngine(answer.object('data').values, namespace, rest))
+    const result = await ask(vault, { name, method: 'GET', path, token: login.token }, options)
+      .then((answer) => parseEngine(answer.object('data').values, namespace, secretPath))
       .catch(vaultFailure);
-    if (isVaultError(found) || found?.mount === undefined) return found;
+    if (isVaultError(result) || result?.mount === undefined) return result;
     for (const [mount, old] of this.#engines) {
-      if (serves(old, namespace + rest)) this.#engines.delete(mount);
+      if (serves(old, namespace + secretPath)) this.#engines.delete(mount);
     }
-    this.#engines.set(found.mount, found);
-    return found;
+    this.#engines.set(result.mount, result);
+    return result;
   }
 }
 
@@ -135,12 +144,14 @@ function serves({ mount }: Engine, path: string): boolean {
   return mount !== undefined && `${path}/`.startsWith(mount);
 }
 
-/** Vault gives the same answer for a mount that does not exist and for one that the token may not use. */
-function isHidden({ kind, detail }: VaultError): boolean {
+/** Whether Vault denied access to the whole mount. Vault gives the same answer for a mount that does not exist. */
+function isMountDenial({ kind, detail }: VaultError): boolean {
   return kind === 'denied' && detail.includes('preflight capability check');
 }
 
-/** A proxy that blocks the endpoint answers in its own format, which counts as `malformed`. */
+/**
+ * Whether Vault is unavailable. A `malformed` answer does not count: it comes from a proxy that blocks the endpoint.
+ */
 function isOutage({ retryable, kind }: VaultError): boolean {
   return retryable && kind !== 'malformed';
 }

@@ -7,62 +7,63 @@ import type { RetryParts } from '../init/retry.ts';
 import { vaultAgents } from '../vault/client/http-agents.ts';
 import { roundTrip } from '../vault/client/http-round-trip.ts';
 
-const RETRY = { baseMs: 1_000, capMs: 30_000 };
-const NOTIFY_MS = 10_000;
-/** An app that is starting cannot answer yet. */
-const GRACE_MS = 30_000;
+const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
+const TIMEOUT_MS = 10_000;
+/** A failed notification is reported only after this time, because an app that is still starting cannot answer. */
+const STARTUP_GRACE_MS = 30_000;
 
-/** Tells the app at NOTIFY_URL that its files have changed. */
+/** Notifies the app that its files have changed, with a POST request to NOTIFY_URL. */
 export class Notifier {
   readonly #parts: RetryParts & { readonly signal: AbortSignal };
   readonly #url: URL;
-  /** Since when, by their names. */
-  readonly #untold = new Map<string, number>();
-  #changes = 0;
+  /** Maps each file that the app has not been notified about to the time when the file first changed. */
+  readonly #pending = new Map<string, number>();
+  #generation = 0;
 
   constructor(parts: RetryParts & { readonly signal: AbortSignal }, url: URL) {
     this.#parts = parts;
     this.#url = url;
   }
 
-  /** The files that the app has not been told about. */
-  get untold(): string[] {
-    return [...this.#untold.keys()];
+  /** The names of the changed files for which the app has not yet confirmed a notification. */
+  get pending(): string[] {
+    return [...this.#pending.keys()];
   }
 
-  /** Notifies the app, until it answers with 2xx or the files change again. */
+  /** Notifies the app, and retries until the app answers with 2xx or a later notification takes over. */
   async notify(names: readonly string[]): Promise<void> {
     const { clock, random, log, signal } = this.#parts;
-    for (const name of names) this.#untold.set(name, this.#untold.get(name) ?? clock.now());
-    const change = ++this.#changes;
-    let reported = '';
-    for (let failures = 1; change === this.#changes; failures += 1) {
+    for (const name of names) this.#pending.set(name, this.#pending.get(name) ?? clock.now());
+    const generation = ++this.#generation;
+    let lastLoggedReason = '';
+    for (let failures = 1; generation === this.#generation; failures += 1) {
       const reason = await this.#post();
       signal.throwIfAborted();
       if (reason === undefined) {
-        if (change === this.#changes) this.#untold.clear();
+        if (generation === this.#generation) this.#pending.clear();
         return log.info({}, 'notified the app of its new files');
       }
-      if (reason !== reported) log.warn({ reason }, 'could not notify the app (NOTIFY_URL)');
-      reported = reason;
-      await pause(clock, backoffDelay(RETRY, failures, random()), signal);
+      if (reason !== lastLoggedReason)
+        log.warn({ reason }, 'could not notify the app (NOTIFY_URL)');
+      lastLoggedReason = reason;
+      await pause(clock, backoffDelay(RETRY_BACKOFF, failures, random()), signal);
     }
   }
 
   problems(): NoticedProblem[] {
-    return [...this.#untold].map(([name, time]) => ({
+    return [...this.#pending].map(([name, time]) => ({
       reason: 'notify-failed',
       name,
-      since: time + GRACE_MS,
+      since: time + STARTUP_GRACE_MS,
       time,
     }));
   }
 
-  /** Resolves with why it has failed. */
+  /** Sends one notification. It resolves with the reason for a failure, or with undefined on success. */
   async #post(): Promise<string | undefined> {
     const { clock, signal } = this.#parts;
     const agents = vaultAgents({});
-    const deadlineAt = clock.now() + NOTIFY_MS;
+    const deadlineAt = clock.now() + TIMEOUT_MS;
     try {
       const call = { method: 'POST', url: this.#url, headers: {}, signal, deadlineAt } as const;
       const { status } = await roundTrip(clock, agents, call);

@@ -17,20 +17,20 @@ import {
 import { type RequestedSecret, requestKey, type SecretRequest } from './request.ts';
 import { renderTemplate, TemplateError } from './template/template.ts';
 
-/** A secret that went into an output. */
+/** A secret from which an output was rendered. */
 export interface OutputSource extends RequestedSecret {
   /** Undefined for an optional secret that does not exist. */
   readonly answer: SecretAnswer | undefined;
 }
 
-/** What one line or template has become: a file, a folder or a variable. Each can fail without the others. */
+/** The rendered result of one line or template: a file, a folder or a variable. Each output can fail independently. */
 export interface Output {
   readonly name: string;
   readonly isVariable: boolean;
-  /** A variable is like a file of its name. There is none for an optional secret that does not exist. */
+  /** A variable is represented as one file named after it. The list is empty if an optional secret does not exist. */
   readonly files: readonly RenderedFile[];
   readonly sources: readonly OutputSource[];
-  /** Why it could not be rendered. Its files are then missing, and some of its sources may be. */
+  /** Why the output could not be rendered. If this is set, `files` is empty and `sources` may be incomplete. */
   readonly error?: InitError;
 }
 
@@ -40,7 +40,7 @@ export interface OutputParts {
   readonly environment: Environment;
 }
 
-/** The files and variables of a plan, in one list. */
+/** Flattens a plan into one list of files and variables. */
 function plannedOutputs(plan: SecretPlan): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
   const named = (file: PlannedFile, isVariable: boolean) => ({
     ...file,
@@ -49,26 +49,26 @@ function plannedOutputs(plan: SecretPlan): (PlannedFile & Pick<Output, 'name' | 
   });
   return plan.files.flatMap((file) =>
     file.source.kind === 'variables'
-      ? file.source.variables.map((one) => named(one, true))
+      ? file.source.variables.map((variable) => named(variable, true))
       : named(file, false),
   );
 }
 
-/** Finds an output by its name. A file and a variable can have the same one. */
+/** Finds an output by its name and kind, because a file and a variable can have the same name. */
 export function findOutput(
   outputs: readonly Output[],
   { name, isVariable }: Pick<Output, 'name' | 'isVariable'>,
 ): Output | undefined {
-  return outputs.find((one) => one.name === name && one.isVariable === isVariable);
+  return outputs.find((output) => output.name === name && output.isVariable === isVariable);
 }
 
 /**
- * Renders all outputs from the reader's latest answers.
- * @param deadlineAt until then, a request that only a template's result calls for is repeated; without it, never
+ * Renders all outputs from the reader's latest answers, and reads any secret that the reader does not have yet.
+ * @param deadlineAt the time until which such a read is retried; if undefined, it is not retried
  */
 export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Promise<Output[]> {
   const { plan, reader } = parts;
-  // All outputs get the same answer, even if its successor arrives in between.
+  // All outputs use the same answer for a secret, even if a newer one arrives during rendering.
   const answers = new Map<string, SecretAnswer | undefined>();
   const outputs: Output[] = [];
   for (const planned of plannedOutputs(plan)) {
@@ -76,7 +76,8 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
     const sources = new Map<string, OutputSource>();
     const read = async (request: SecretRequest, optional: boolean) => {
       const key = requestKey(request);
-      // A template can ask for more, by what is in another secret, and annotations can change between two runs.
+      // The secret may not have been read yet: a template can compute a path from another secret, and the annotations
+      // can change between two runs of the sidecar.
       if (optional ? !reader.answers.has(key) : reader.answers.get(key) === undefined) {
         await reader.readAll([{ request, optional }], deadlineAt);
       }
@@ -91,19 +92,19 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
       return answer;
     };
     try {
-      const files = await renderOne(planned, read, parts);
-      // This throws for a value that the kubelet cannot read.
+      const files = await renderOutput(planned, read, parts);
+      // The result is not used: this only throws if the kubelet could not read the value.
       if (isVariable) files.map(kubeletLine);
       outputs.push({ name, isVariable, files, sources: [...sources.values()] });
     } catch (cause) {
-      const error = explain(name, cause);
+      const error = toInitError(name, cause);
       outputs.push({ name, isVariable, files: [], sources: [...sources.values()], error });
     }
   }
   return outputs;
 }
 
-async function renderOne(
+async function renderOutput(
   { path, mode, source }: PlannedFile,
   read: (request: SecretRequest, optional: boolean) => Promise<SecretAnswer | undefined>,
   { reader, environment }: OutputParts,
@@ -121,44 +122,49 @@ async function renderOne(
     return renderSecret(path, mode, source, fieldsOf(answer));
   } catch (error) {
     if (!(error instanceof UnusableSecretError)) throw error;
-    // A secret's metadata exists as well, but lacks its fields.
+    // A path to a secret's metadata can be read too, but lacks the secret's fields, so suggest the right path first.
     const advice =
       didYouMean(answer.request.path, answer.engine).trim() || fieldAdvice(path, source, error);
     throw advice === '' ? error : new UnusableSecretError(`${error.message}: ${advice}`);
   }
 }
 
-/** A line `A, B = PATH` shows no field that its author could correct. */
+/** Suggests an explicit `NAME = PATH#FIELD` line, because the short form `A, B = PATH` has no field name to correct. */
 function fieldAdvice(name: string, { field, request }: SecretSource, error: Error): string {
   if (field !== name || !(error instanceof MissingFieldError)) return '';
-  return `give it the line ${name} = ${sanitize(request.path)}#${error.meant ?? 'FIELD'}`;
+  return `give it the line ${name} = ${sanitize(request.path)}#${error.suggestion ?? 'FIELD'}`;
 }
 
-/** @throws an error that is a bug */
-function explain(name: string, error: unknown): InitError {
+/** Converts a rendering error into an InitError. Any other error is a bug, and is rethrown. */
+function toInitError(name: string, error: unknown): InitError {
   if (error instanceof InitError) return error;
   if (!(error instanceof UnusableSecretError || error instanceof TemplateError)) throw error;
   return new InitError('secret-unusable', `cannot write ${name}: ${error.message}`);
 }
 
 /**
- * Gives each output that has failed its last value. If a new credential does not fit, all of its outputs keep theirs:
- * a user without its password, or a certificate without its key, would break an app that still works.
- * @throws InitError of the first output that has failed, if there are no last values
+ * Replaces each failed output with its last value. If one output of a new credential fails, all outputs of that
+ * credential keep their last values: a new user with the old password, or a new certificate with the old key, would
+ * break an app that still works.
+ * @throws the InitError of the first failed output, if there are no last values
  */
 export function keepLastValues(rendered: readonly Output[], last: readonly Output[]): Output[] {
   const inUse = new Set(answersIn(last));
   const isNewCredential = (answer: SecretAnswer) =>
     !inUse.has(answer) &&
     (answer.lifetime.kind === 'leased' || answer.lifetime.kind === 'expiring');
-  // A template that also reads other secrets may have failed because of those.
-  const unfit = rendered.filter((one) => one.error && answersIn([one]).every(isNewCredential));
-  const withheld = new Set(answersIn(unfit));
+  // Only outputs made entirely from new credentials count. A template that also reads other secrets may have failed
+  // because of those secrets.
+  const failed = rendered.filter(
+    (output) => output.error && answersIn([output]).every(isNewCredential),
+  );
+  const withheld = new Set(answersIn(failed));
   return rendered.map((output) => {
     const { error, ...withoutError } = output;
     if (error !== undefined && last.length === 0) throw error;
-    const isKept = error !== undefined || answersIn([output]).some((one) => withheld.has(one));
-    return (isKept ? findOutput(last, output) : undefined) ?? withoutError;
+    const keepsLastValue =
+      error !== undefined || answersIn([output]).some((answer) => withheld.has(answer));
+    return (keepsLastValue ? findOutput(last, output) : undefined) ?? withoutError;
   });
 }
 
@@ -166,7 +172,7 @@ export function answersIn(outputs: readonly Output[]): SecretAnswer[] {
   return outputs.flatMap(({ sources }) => sources.flatMap(({ answer }) => answer ?? []));
 }
 
-/** The files to write. All variables together make the kubelet's file. */
+/** Returns the files to write. All variables are combined into the kubelet's env file. */
 export function filesOf(outputs: readonly Output[]): RenderedFile[] {
   const files = outputs.flatMap((output) => (output.isVariable ? [] : output.files));
   const variables = outputs.filter(({ isVariable }) => isVariable);
@@ -175,9 +181,9 @@ export function filesOf(outputs: readonly Output[]): RenderedFile[] {
   return [...files, { path: KUBELET_ENV_FILE, mode: 0o400, content }];
 }
 
-export function hasSameContent(one: Output, other: Output): boolean {
-  const isSame = ({ path, content }: RenderedFile, at: number) =>
-    other.files[at]?.path === path &&
-    Buffer.from(content).equals(Buffer.from(other.files[at].content));
-  return one.files.length === other.files.length && one.files.every(isSame);
+export function hasSameContent(first: Output, second: Output): boolean {
+  const isSame = ({ path, content }: RenderedFile, index: number) =>
+    second.files[index]?.path === path &&
+    Buffer.from(content).equals(Buffer.from(second.files[index].content));
+  return first.files.length === second.files.length && first.files.every(isSame);
 }

@@ -31,33 +31,35 @@ export interface PlannedFile extends Omit<SecretFile, 'source'> {
     | { readonly kind: 'variables'; readonly variables: readonly PlannedFile[] };
 }
 
-/** What the variables about secrets ask for. */
+/** The validated secret settings of a pod: which files and variables to write, and what to do when they change. */
 export interface SecretPlan {
   readonly files: readonly PlannedFile[];
-  /** Set if the files are written as the Vault Agent writes them. Those with absolute paths go below this folder. */
+  /** Set if the files are written as Vault Agent writes them. Files with absolute paths go under this folder. */
   readonly agentRoot: string | undefined;
-  /** Notified of each change of the files. */
+  /** The sidecar sends a request to this URL whenever the files change. */
   readonly notifyUrl: URL | undefined;
-  /** Restarted after each change. */
+  /** The containers to restart whenever a secret changes. */
   readonly restartableContainers: readonly RestartableContainer[];
-  /** If there are any, the plan must not be used. */
+  /** The problems in the settings. If there are any, the plan must not be used. */
   readonly problems: readonly Problem[];
 }
 
-type Refuse = (problem: string) => void;
+type OnError = (problem: string) => void;
 type PlanSettings = Pick<
   Settings,
   'mode' | 'keepRenewing' | 'statePath' | 'credentialsPath' | 'tokenFile'
 >;
 
-/** Reads the variables about secrets, and the templates, and reports all problems at once. */
+/**
+ * Builds the plan from the environment variables, annotations and templates, and reports all their problems at once.
+ */
 export function planSecrets(environment: Environment, settings: PlanSettings): SecretPlan {
   const problems: Problem[] = [];
   const report: ReportProblem = (variable, problem) => void problems.push({ variable, problem });
   const reader = new EnvironmentReader(environment);
-  const annotations = reader.text('ANNOTATIONS_PATH');
-  const files = planFiles(annotations, environment, reader, report);
-  const isEmpty = !annotations && files.length + problems.length === 0;
+  const annotationsPath = reader.text('ANNOTATIONS_PATH');
+  const files = planFiles(annotationsPath, environment, reader, report);
+  const isEmpty = !annotationsPath && files.length + problems.length === 0;
   if (isEmpty) report('VAULT_SECRETS', 'names no file');
   if (settings.mode !== 'token') {
     report('RETRIEVE_TOKEN', 'is false, but reading secrets requires a token');
@@ -66,42 +68,47 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
     ({ path }) => join(settings.credentialsPath, path) === settings.tokenFile,
   );
   if (clash !== undefined) report('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
-  // The settings have its value. Only a pod with secrets has ever been refused for a wrong one.
+  // The value is parsed elsewhere with the other settings, and only validated here. For compatibility, an invalid value
+  // is an error only in a pod that has secrets.
   reader.parsed('SECRETS_REFRESH', parseTimeout);
-  const isPlain = annotations && usesPlainFiles(annotations, environment, hasSidecar(settings));
-  const notifyUrl = reader.parsed('NOTIFY_URL', ownUrl);
+  const isPlain =
+    annotationsPath && usesPlainFiles(annotationsPath, environment, hasSidecar(settings));
+  const notifyUrl = reader.parsed('NOTIFY_URL', parseLoopbackUrl);
   const restartableContainers = parseRestartableContainers(environment, report);
-  const refuse = (variables: readonly string[], but: string) => {
-    for (const one of variables) if (reader.content(one)) report(one, `is set, but ${but}`);
+  const reportIfSet = (variables: readonly string[], conflict: string) => {
+    for (const variable of variables)
+      if (reader.content(variable)) report(variable, `is set, but ${conflict}`);
   };
-  // The chart gives SECRETS_REFRESH to all annotated pods, with or without a sidecar.
-  if (annotations !== undefined) {
-    refuse(['VAULT_SECRETS'], 'the annotations name the secrets: remove it');
+  // SECRETS_REFRESH is always allowed in an annotated pod, because the chart sets it with or without a sidecar.
+  if (annotationsPath !== undefined) {
+    reportIfSet(['VAULT_SECRETS'], 'the annotations name the secrets: remove it');
   } else if (!hasSidecar(settings)) {
-    const but = 'secrets are read only once: KEEP_RENEWING is not true';
-    refuse(['SECRETS_REFRESH', 'NOTIFY_URL'], but);
+    const conflict = 'secrets are read only once: KEEP_RENEWING is not true';
+    reportIfSet(['SECRETS_REFRESH', 'NOTIFY_URL'], conflict);
   }
   return {
     files,
-    agentRoot: isPlain ? agentRootOf(annotations) : undefined,
+    agentRoot: isPlain ? agentRootOf(annotationsPath) : undefined,
     notifyUrl,
     restartableContainers,
     problems: [...problems, ...reader.problems],
   };
 }
 
-/** The pod's own ports alone, so that the sidecar sends nothing to anything else. */
-function ownUrl(text: string): URL {
+/**
+ * Parses NOTIFY_URL. Only loopback addresses are allowed, so that the sidecar never sends a request outside the pod.
+ */
+function parseLoopbackUrl(text: string): URL {
   const url = URL.parse(text);
-  const isOwn = ['localhost', '127.0.0.1', '[::1]'].includes(url?.hostname ?? '');
-  if (url?.protocol === 'http:' && isOwn) return url;
-  if (isOwn) throw new Error('supports only http, not https: use a plain port on localhost');
+  const isLoopback = ['localhost', '127.0.0.1', '[::1]'].includes(url?.hostname ?? '');
+  if (url?.protocol === 'http:' && isLoopback) return url;
+  if (isLoopback) throw new Error('supports only http, not https: use a plain port on localhost');
   throw new Error('is not an address in this pod, such as http://localhost:8080/reload');
 }
 
-/** The lines of the annotations or of VAULT_SECRETS, and then the templates in TEMPLATES_PATH. */
+/** Plans the lines of the annotations or of VAULT_SECRETS, followed by the templates in TEMPLATES_PATH. */
 function planFiles(
-  annotations: string | undefined,
+  annotationsPath: string | undefined,
   environment: Environment,
   reader: EnvironmentReader,
   report: ReportProblem,
@@ -112,26 +119,26 @@ function planFiles(
     report('TEMPLATE_DELIMITERS', 'is not two strings with a space between them, such as [[ ]]');
     return [];
   }
-  const planned = annotations
-    ? planAnnotated(annotations, environment, report)
+  const planned = annotationsPath
+    ? planAnnotated(annotationsPath, environment, report)
     : planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, report);
-  const [lines, templates, reserved] = annotations
-    ? ([
-        'vault-secrets',
-        'TEMPLATES_PATH (the ConfigMap of vault-templates)',
-        RESERVED_FILES,
-      ] as const)
-    : (['VAULT_SECRETS', 'TEMPLATES_PATH'] as const);
-  const inFolder = (problem: string) => report(templates, problem);
+  const linesOrigin = annotationsPath ? 'vault-secrets' : 'VAULT_SECRETS';
+  const templatesOrigin = annotationsPath
+    ? 'TEMPLATES_PATH (the ConfigMap of vault-templates)'
+    : 'TEMPLATES_PATH';
+  const reserved = annotationsPath ? RESERVED_FILES : undefined;
+  const reportTemplates = (problem: string) => report(templatesOrigin, problem);
   const folder = reader.text('TEMPLATES_PATH');
-  const ifEmpty = annotations
+  const emptyMessage = annotationsPath
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
     : 'names an empty folder';
-  for (const file of folder === undefined ? [] : templatesIn(folder, inFolder, ifEmpty)) {
+  if (folder === undefined) return planned;
+  for (const file of readTemplates(folder, reportTemplates, emptyMessage)) {
     const isTaken = planned.some(({ path }) => overlap(path, file.path));
-    const problem = fileProblem(file.path, reserved) ?? (isTaken && `is written by ${lines}, too`);
-    if (problem) inFolder(`${sanitize(file.path)} ${problem}`);
-    else planned.push(...planFile(file, inFolder, { left, right }));
+    const problem =
+      fileProblem(file.path, reserved) ?? (isTaken && `is written by ${linesOrigin}, too`);
+    if (problem) reportTemplates(`${sanitize(file.path)} ${problem}`);
+    else planned.push(...planFile(file, reportTemplates, { left, right }));
   }
   return planned;
 }
@@ -139,58 +146,69 @@ function planFiles(
 function planLines(text: string, delimiters: Delimiters, report: ReportProblem): PlannedFile[] {
   const { files, problems } = parseSecrets(text, delimiters.left);
   for (const problem of problems) report('VAULT_SECRETS', problem);
-  // In VAULT_SECRETS, a template has a single line, which has another number there.
-  const inLine = (mistake: string) => report('VAULT_SECRETS', mistake.replace(': line 1, ', ': '));
-  return files.flatMap((file) => planFile(file, inLine, delimiters));
+  // Each template in VAULT_SECRETS is one line long, so its "line 1" would be mistaken for line 1 of the variable.
+  const reportLine = (message: string) =>
+    report('VAULT_SECRETS', message.replace(': line 1, ', ': '));
+  return files.flatMap((file) => planFile(file, reportLine, delimiters));
 }
 
-/** A variable is planned like a file of its name. All of them together make the kubelet's file. */
-function planAnnotated(folder: string, environment: Environment, report: ReportProblem) {
-  const refuse = (mistake: string) => report('the template', `for ${mistake}`);
+/**
+ * Plans an annotated pod. Each variable is planned as a file named after it, and all are grouped into the kubelet's env
+ * file.
+ */
+function planAnnotated(
+  folder: string,
+  environment: Environment,
+  report: ReportProblem,
+): PlannedFile[] {
+  const onError = (message: string) => report('the template', `for ${message}`);
   const annotated = readAnnotations(folder, environment, report);
-  const files = annotated.files.flatMap((file) => planFile(file, refuse));
-  const variables = annotated.variables.flatMap((file) => planFile(file, refuse));
+  const files = annotated.files.flatMap((file) => planFile(file, onError));
+  const variables = annotated.variables.flatMap((file) => planFile(file, onError));
   const source = { kind: 'variables', variables } as const;
   if (variables.length > 0) files.push({ path: KUBELET_ENV_FILE, mode: 0o400, source });
   return files;
 }
 
-/** Nothing for a template with a mistake. */
-function planFile(file: SecretFile, refuse: Refuse, delimiters?: Delimiters): PlannedFile[] {
+/** Parses the file's template, if it has one. An invalid template is reported, and gives an empty list. */
+function planFile(file: SecretFile, onError: OnError, delimiters?: Delimiters): PlannedFile[] {
   const { path, mode, source } = file;
   if (source.kind === 'secret') return [{ path, mode, source }];
   try {
     const template = parseTemplate(source.text, delimiters);
     return [{ path, mode, source: { kind: 'template', template } }];
   } catch (error) {
-    refuse(`${sanitize(path)}: ${messageOf(error)}`);
+    onError(`${sanitize(path)}: ${messageOf(error)}`);
     return [];
   }
 }
 
-/** The kubelet keeps a ConfigMap's files in folders that begin with two dots. */
-function templatesIn(folder: string, refuse: Refuse, ifEmpty: string): SecretFile[] {
+/**
+ * Reads the templates in a folder. It skips names that start with two dots, which the kubelet uses internally in a
+ * ConfigMap volume.
+ */
+function readTemplates(folder: string, onError: OnError, emptyMessage: string): SecretFile[] {
   try {
     const names = readdirSync(folder).filter((name) => !name.startsWith('..'));
-    if (names.length === 0) refuse(ifEmpty);
+    if (names.length === 0) onError(emptyMessage);
     return names.map((path) => {
       const text = decodeUnicode(readFileSync(join(folder, path)));
       return { path, mode: undefined, source: { kind: 'template', text } };
     });
   } catch (error) {
-    refuse(`names a folder that cannot be read: ${messageOf(error)}`);
+    onError(`names a folder that cannot be read: ${messageOf(error)}`);
     return [];
   }
 }
 
-/** What a file needs whatever the secrets contain. */
+/** Lists the secrets that a file always needs. A template may request more, depending on what these contain. */
 export function secretsRequestedBy({ source }: PlannedFile): RequestedSecret[] {
   if (source.kind === 'secret') return [source];
   if (source.kind === 'variables') return source.variables.flatMap(secretsRequestedBy);
   return source.template.requests.map((request) => ({ request, optional: false }));
 }
 
-/** Every request of the plan, once. */
+/** Lists the secrets that the plan requests, without duplicates. */
 export function requestedSecrets({ files }: SecretPlan): RequestedSecret[] {
   return [...mergeRequested(files.flatMap(secretsRequestedBy)).values()];
 }

@@ -1,4 +1,7 @@
-/** What an operator can do about a secret that cannot be read. Contains nothing of Vault's words, which may repeat an argument. */
+/**
+ * Explains to an operator why a secret cannot be read, and what to do. The messages never quote Vault's error text,
+ * which may repeat a secret argument.
+ */
 
 import { sanitize } from '../base/sanitize.ts';
 import type { VaultError } from '../vault/client/vault-error.ts';
@@ -7,7 +10,7 @@ import { explainDenial, type LoginInfo } from './denial.ts';
 import { type Engine, pathsToRead, suggestPath } from './engine.ts';
 import { needsArguments, type SecretRequest } from './request.ts';
 
-/** The engine of a secret that a running pod uses was moved, removed or upgraded. */
+/** Thrown when the engine of a secret that a running pod uses has been moved, removed or upgraded. */
 export class EngineChangedError extends InitError {
   constructor(path: string, change: string) {
     const advice = 'adapt the path or the template to the engine, and recreate the pod';
@@ -15,51 +18,60 @@ export class EngineChangedError extends InitError {
   }
 }
 
-/** What Vault's 404 says if the fault lies with the engine or the path, and not with a missing secret. */
-const WRONG_ENGINE = [
+/** Vault's 404 contains one of these texts if the cause is the engine or the path, and not a missing secret. */
+const ENGINE_MISMATCHES = [
   {
-    words: 'no handler for route',
+    errorText: 'no handler for route',
     change: 'was moved or removed',
     problem: 'no secrets engine is mounted at this path: correct the path, or enable the engine',
   },
   {
-    // Only where the engine cannot be looked up, because `data/` is added otherwise.
-    words: 'Invalid path for a versioned K/V',
+    // This occurs only if the engine cannot be looked up. Otherwise, `data/` is inserted automatically.
+    errorText: 'Invalid path for a versioned K/V',
     change: 'was upgraded to KV version 2',
     problem: 'the engine is KV version 2: add data/ after its mount, as in secret/data/shop',
   },
 ] as const;
 
-/** What is wrong with the engine, as a `change` to a running pod and as a `problem` at the start. */
+/**
+ * Recognizes a 404 that is caused by the engine. The result has two wordings: `change` for a running pod, and `problem`
+ * for a pod that is starting.
+ */
 export function engineMismatch({ kind, detail }: VaultError) {
-  return WRONG_ENGINE.find(({ words }) => kind === 'missing' && detail.includes(words));
+  return ENGINE_MISMATCHES.find(
+    ({ errorText }) => kind === 'missing' && detail.includes(errorText),
+  );
 }
 
-/** Whether Vault answers, but allows no further lease. */
+/** Whether Vault is available, but a quota allows no more leases. */
 function isOverLeaseQuota({ kind, detail }: VaultError): boolean {
   return kind === 'throttled' && detail.includes('lease count quota');
 }
 
-/** A question for the start of a message, if the path looks copied from elsewhere; otherwise ''. */
+/** Returns "did you mean …? " to start a message with if the path looks copied from elsewhere, and otherwise ''. */
 export function didYouMean(path: string, engine?: Engine): string {
-  const meant = suggestPath(path, engine);
-  return meant === undefined ? '' : `did you mean ${sanitize(meant)}? `;
+  const suggestion = suggestPath(path, engine);
+  return suggestion === undefined ? '' : `did you mean ${sanitize(suggestion)}? `;
 }
 
 const SEE_LOG = "the init container's log says why";
 const ADD_ARGUMENT =
   'takes only writes: add an argument to the line, such as ttl=1h, or an empty one in a template: secret "PATH" ""';
 
-/** @param written the request as the line or the template has it */
+/**
+ * Converts Vault's error into an InitError with advice.
+ * @param written the request as the user wrote it in a line or template, before `data/` was inserted
+ */
 export function explainReadError(
   error: VaultError,
   written: SecretRequest,
   engine: Engine | undefined,
-  asker: LoginInfo,
+  loginInfo: LoginInfo,
 ): InitError {
   const { kind, detail } = error;
-  const [sent] = written.args === undefined ? pathsToRead(written.path, engine) : [written.path];
-  const path = sanitize(sent);
+  const [sentPath] =
+    written.args === undefined ? pathsToRead(written.path, engine) : [written.path];
+  const path = sanitize(sentPath);
   const question = didYouMean(written.path, engine);
   const isWriteOnly = engine?.kvVersion === undefined && needsArguments(written);
   if (kind === 'denied') {
@@ -67,7 +79,7 @@ export function explainReadError(
     const otherwise = hint && `${hint}Otherwise, `;
     return new InitError(
       'secret-denied',
-      otherwise + explainDenial({ ...written, path: sent }, engine, asker),
+      otherwise + explainDenial({ ...written, path: sentPath }, engine, loginInfo),
     );
   }
   if (kind === 'missing') {

@@ -20,13 +20,15 @@ import {
 } from './request.ts';
 import { SecretSender } from './sender.ts';
 
-const BETWEEN_ATTEMPTS = { baseMs: 100, capMs: 2_000 };
-/** A standby may not know the token or the secret yet. */
-const REFUSED_FOR_MS = 2_000;
+const RETRY_BACKOFF = { baseMs: 100, capMs: 2_000 };
+/**
+ * A denied or missing secret is retried for this long, because a Vault standby may not know the token or secret yet.
+ */
+const STANDBY_LAG_MS = 2_000;
 
-/** Reads secrets with one token, each in the way of its engine, and holds the latest answers. */
+/** Reads secrets with one token, adapts each request to its engine, and keeps the latest answers. */
 export class SecretReader {
-  /** By the `keyOf` their request; undefined for an optional secret that does not exist. */
+  /** The latest answers, keyed by `requestKey`. The value is undefined for an optional secret that does not exist. */
   readonly answers = new Map<string, SecretAnswer | undefined>();
   readonly access: VaultAccess;
   readonly #parts: RetryParts;
@@ -42,53 +44,58 @@ export class SecretReader {
   }
 
   /**
-   * Adds the answers for all secrets. Those that make a lease come last: each can be another user in a database.
-   * @param deadlineAt until then, requests are repeated while Vault is unavailable; without it, they are sent once
-   * @throws InitError if one of them cannot be read
+   * Reads the secrets and stores their answers. Requests that create a lease are sent only after all others have
+   * succeeded, because each may create a database user.
+   * @param deadlineAt the time until which requests are retried while Vault is unavailable; if undefined, they are sent
+   *   once
+   * @throws InitError if a secret cannot be read
    */
-  async readAll(all: readonly RequestedSecret[], deadlineAt?: number): Promise<void> {
+  async readAll(secrets: readonly RequestedSecret[], deadlineAt?: number): Promise<void> {
     const errors: InitError[] = [];
-    const add = async (wanted: RequestedSecret) => {
+    const readAndStore = async (requested: RequestedSecret) => {
       try {
-        const answer = await this.#readWithRetries(wanted, deadlineAt, () => errors.length > 0);
-        this.answers.set(requestKey(wanted.request), answer);
+        const answer = await this.#readWithRetries(requested, deadlineAt, () => errors.length > 0);
+        this.answers.set(requestKey(requested.request), answer);
       } catch (error) {
         if (!(error instanceof InitError)) throw error;
         errors.push(error);
       }
     };
-    await Promise.all(all.filter((wanted) => !makesLease(wanted)).map(add));
-    if (errors.length === 0) await Promise.all(all.filter(makesLease).map(add));
+    await Promise.all(secrets.filter((requested) => !mayCreateLease(requested)).map(readAndStore));
+    if (errors.length === 0) await Promise.all(secrets.filter(mayCreateLease).map(readAndStore));
     const [first] = errors;
     if (first === undefined) return;
     throw new InitError(first.reason, [...new Set(errors.map(messageOf))].join('; '));
   }
 
-  /** Repeats a request while Vault is unavailable, and for a moment while it refuses. */
+  /**
+   * Retries a request until the deadline while Vault is unavailable, and briefly if the secret is denied or missing.
+   */
   async #readWithRetries(
-    wanted: RequestedSecret,
+    requested: RequestedSecret,
     deadlineAt: number | undefined,
-    isGivenUp: () => boolean,
+    isCancelled: () => boolean,
   ) {
     const { clock, random, log } = this.#parts;
     const { token, uses } = this.access.login;
-    let refusedUntil = Number.POSITIVE_INFINITY;
+    let giveUpAt = Number.POSITIVE_INFINITY;
     for (let failures = 1; ; failures += 1) {
       try {
-        return await this.read(wanted, deadlineAt && deadlineAt - clock.now());
+        return await this.read(requested, deadlineAt && deadlineAt - clock.now());
       } catch (error) {
         if (!isVaultError(error)) throw error;
         if (!error.retryable) {
-          // Retries would use up a limited token, and hide the first reason.
-          const patience = error.kind === 'rejected' || uses > 0 ? 0 : REFUSED_FOR_MS;
-          refusedUntil = Math.min(refusedUntil, clock.now() + patience);
+          // A token with limited uses is not retried: that would use it up, and the new error would hide the original
+          // one.
+          const retryForMs = error.kind === 'rejected' || uses > 0 ? 0 : STANDBY_LAG_MS;
+          giveUpAt = Math.min(giveUpAt, clock.now() + retryForMs);
         }
         const reason = sanitize(error.message, [token]);
-        const isOver = isGivenUp() || clock.now() >= (deadlineAt ?? 0);
-        const delay = backoffDelay(BETWEEN_ATTEMPTS, failures, random());
-        if (isOver || clock.now() + delay >= refusedUntil) {
+        const mustStop = isCancelled() || clock.now() >= (deadlineAt ?? 0);
+        const delay = backoffDelay(RETRY_BACKOFF, failures, random());
+        if (mustStop || clock.now() + delay >= giveUpAt) {
           log.error({ reason }, 'could not read a secret');
-          throw this.explain(error, wanted.request);
+          throw this.explain(error, requested.request);
         }
         log.debug({ reason }, 'could not read a secret: retrying');
         await pause(clock, delay);
@@ -96,148 +103,159 @@ export class SecretReader {
     }
   }
 
-  /** What an operator can do. */
+  /** Converts a Vault error into an error that tells the operator what to do. */
   explain(error: VaultError, request: SecretRequest): InitError {
     const { role, login } = this.access;
-    const isUsedUp = login.uses > 0 && this.#sender.sent >= login.uses;
-    const limit =
+    const isUsedUp = login.uses > 0 && this.#sender.requestCount >= login.uses;
+    const restriction =
       isUsedUp || error.detail.includes('batch token') ? tokenRestriction(login) : undefined;
-    if (limit !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
+    if (restriction !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
       const path = sanitize(request.path);
-      return new InitError('secret-denied', `cannot get ${path} as ${role}: ${limit}`);
+      return new InitError('secret-denied', `cannot get ${path} as ${role}: ${restriction}`);
     }
-    return explainReadError(error, request, this.#mounts.known(request.path), this.access);
+    return explainReadError(error, request, this.#mounts.cached(request.path), this.access);
   }
 
   /**
-   * Reads a secret, or writes the arguments and reads the answer.
-   * @returns undefined if there is no such secret, and it is optional
+   * Fetches a secret with a read, or with a write if the request has arguments.
+   * @returns undefined if the secret is optional and does not exist
    * @throws VaultError, or InitError, which can be an EngineChangedError
    */
-  async read(wanted: RequestedSecret, withinMs?: number): Promise<SecretAnswer | undefined> {
-    const { request, optional } = wanted;
-    const held = this.answers.get(requestKey(request));
+  async read(requested: RequestedSecret, timeoutMs?: number): Promise<SecretAnswer | undefined> {
+    const { request, optional } = requested;
+    const current = this.answers.get(requestKey(request));
     const attempt =
       request.args === undefined
-        ? this.#read(wanted, held, withinMs)
-        : this.#write(request, withinMs);
+        ? this.#read(requested, current, timeoutMs)
+        : this.#write(request, timeoutMs);
     const result = await attempt.catch(vaultFailure);
-    if (!isVaultError(result)) return this.#asSuccessor(result, held);
-    const engine = this.#mounts.known(request.path);
-    const wrong = engineMismatch(result);
-    if (wrong !== undefined && (held ?? engine) !== undefined) {
-      throw new EngineChangedError(request.path, wrong.change);
+    if (!isVaultError(result)) return this.#markIfRotationPending(result, current);
+    const engine = this.#mounts.cached(request.path);
+    const mismatch = engineMismatch(result);
+    if (mismatch !== undefined && (current ?? engine) !== undefined) {
+      throw new EngineChangedError(request.path, mismatch.change);
     }
     if (!optional || result.kind !== 'missing') throw result;
-    const doubt = wrong?.problem ?? didYouMean(request.path, engine).trim();
-    if (doubt !== '') this.warnOnce(request.path, `an [optional] secret has no file: ${doubt}`);
+    const hint = mismatch?.problem ?? didYouMean(request.path, engine).trim();
+    if (hint !== '') this.warnOnce(request.path, `an [optional] secret has no file: ${hint}`);
     return undefined;
   }
 
-  /** The engine that served the path when it was last read. */
+  /** Returns the engine that served the path when it was last read. */
   engineOf(path: string): Engine | undefined {
-    return this.#mounts.known(path);
+    return this.#mounts.cached(path);
   }
 
-  /** Whether the token has no right at all in the engine of this path. */
+  /** Whether the token has no access at all to the mount of this path. */
   isMountDenied(path: string): Promise<boolean> {
-    return this.#mounts.isHidden(path);
+    return this.#mounts.isDenied(path);
   }
 
-  /** Logs a doubt about a path, which each later read would raise again. */
+  /** Logs a warning about a path only once, because every later read would repeat it. */
   warnOnce(path: string, message: string): void {
     if (this.#warnings.has(path + message)) return;
     this.#warnings.add(path + message);
     this.#parts.log.warn({ path: sanitize(path) }, message);
   }
 
+  /** Reads a secret according to its cached engine, and reads it again if the engine turns out to have changed. */
   async #read(
-    wanted: RequestedSecret,
-    held: SecretAnswer | undefined,
-    withinMs: number | undefined,
+    requested: RequestedSecret,
+    current: SecretAnswer | undefined,
+    timeoutMs: number | undefined,
   ): Promise<SecretAnswer> {
-    const { path } = wanted.request;
+    const { path } = requested.request;
     const readFrom = (engine: Engine | undefined) => {
-      if (held !== undefined) requireSameMeaning(wanted, held, engine);
-      return this.#readFirst(wanted, engine, withinMs).catch(vaultFailure);
+      if (current !== undefined) checkEngineCompatible(requested, current, engine);
+      return this.#readWithFallback(requested, engine, timeoutMs).catch(vaultFailure);
     };
-    const assumed = (await this.#mounts.find(path)) ?? held?.engine;
+    const assumed = (await this.#mounts.find(path)) ?? current?.engine;
     let result = await readFrom(assumed);
-    if (isVaultError(result) && !isAbsent(result)) throw result;
-    // After an upgrade of KV, most paths are refused, but a few get an answer about something else.
-    const isDoubtful =
-      held !== undefined && assumed?.kvVersion === 1 && isReservedInKvV2(path, assumed);
-    const asked =
-      isVaultError(result) || isDoubtful
+    if (isVaultError(result) && !isDeniedOrMissing(result)) throw result;
+    // After an upgrade to KV version 2, most old paths fail, which triggers a new lookup. A few paths succeed but reach
+    // another endpoint, so those need a lookup after every read.
+    const mayBeOtherEndpoint =
+      current !== undefined && assumed?.kvVersion === 1 && isReservedInKvV2(path, assumed);
+    const lookup =
+      isVaultError(result) || mayBeOtherEndpoint
         ? this.#mounts.lookUp(path)
         : this.#mounts.find(path, true);
-    const engine = (await asked) ?? assumed;
+    const engine = (await lookup) ?? assumed;
     if (engine?.kvVersion !== assumed?.kvVersion) result = await readFrom(engine);
     if (isVaultError(result)) throw result;
     return result;
   }
 
-  /** The answer from the first of the paths that a request can stand for. */
-  async #readFirst(
+  /** Reads the request's path. If the path is ambiguous and is denied or missing, this tries the fallback path. */
+  async #readWithFallback(
     { request, optional }: RequestedSecret,
     engine: Engine | undefined,
-    withinMs: number | undefined,
+    timeoutMs: number | undefined,
   ): Promise<SecretAnswer> {
-    const [path, other] = pathsToRead(request.path, engine);
-    const readAt = (at: string) => this.#sender.send({ ...request, path: at }, engine, withinMs);
+    const [path, fallback] = pathsToRead(request.path, engine);
+    const readAt = (target: string) =>
+      this.#sender.send({ ...request, path: target }, engine, timeoutMs);
     const first = await readAt(path).catch(vaultFailure);
     if (!isVaultError(first)) return first;
-    if (other === undefined || !isAbsent(first)) throw first;
-    const second = await readAt(other).catch(vaultFailure);
+    if (fallback === undefined || !isDeniedOrMissing(first)) throw first;
+    const second = await readAt(fallback).catch(vaultFailure);
     if (!isVaultError(second)) return second;
     throw second.retryable || (optional && second.kind === 'missing') ? second : first;
   }
 
-  /** A write to a KV engine replaces the secret. The engine is looked up before each write, because a mount can change. */
-  async #write(request: SecretRequest, withinMs: number | undefined): Promise<SecretAnswer> {
+  /**
+   * Sends a request with arguments. Such a write would overwrite a secret in a KV engine, so the engine is checked
+   * first. The check is repeated before every write, because a mount can be replaced.
+   */
+  async #write(request: SecretRequest, timeoutMs: number | undefined): Promise<SecretAnswer> {
     const engine = await this.#mounts.require(request.path);
-    const refusal = (why: string) =>
-      new InitError('secret-rejected', `${sanitize(request.path)}: ${why}`);
+    const rejection = (reason: string) =>
+      new InitError('secret-rejected', `${sanitize(request.path)}: ${reason}`);
     if (engine === undefined) {
-      throw refusal(
+      throw rejection(
         'its engine is unknown and may be KV, so no arguments are sent: let the pod reach sys/internal/ui/mounts',
       );
     }
-    // `plugin` can be any engine.
-    if (engine.kvVersion !== undefined || engine.type === 'plugin') throw refusal(WOULD_OVERWRITE);
-    return await this.#sender.send(request, engine, withinMs);
+    // The type `plugin` can be any engine, including KV.
+    if (engine.kvVersion !== undefined || engine.type === 'plugin')
+      throw rejection(WOULD_OVERWRITE);
+    return await this.#sender.send(request, engine, timeoutMs);
   }
 
-  #asSuccessor(next: SecretAnswer, held: SecretAnswer | undefined): SecretAnswer {
+  /** Marks a static role's password as due now if Vault has reset its `ttl` but has not rotated the password yet. */
+  #markIfRotationPending(next: SecretAnswer, current: SecretAnswer | undefined): SecretAnswer {
     const now = this.#parts.clock.now();
-    return held !== undefined && isRotationPending(held, next, now)
+    return current !== undefined && isRotationPending(current, next, now)
       ? { ...next, endsAt: now }
       : next;
   }
 }
 
-function isAbsent({ kind }: VaultError): boolean {
+function isDeniedOrMissing({ kind }: VaultError): boolean {
   return kind === 'denied' || kind === 'missing';
 }
 
-/** A line follows an upgrade of KV. A template cannot: its `.Data.key` is `.Data.data.key` afterwards. */
-function requireSameMeaning(
+/**
+ * Throws if a change of engine has changed what the request means. A plain line keeps working after an upgrade to KV
+ * version 2. A template does not, because its `.Data.key` becomes `.Data.data.key`.
+ */
+function checkEngineCompatible(
   { request: { path }, inTemplate }: RequestedSecret,
-  held: SecretAnswer,
+  current: SecretAnswer,
   engine: Engine | undefined,
 ): void {
-  const before = kvVersionOf(held);
+  const before = kvVersionOf(current);
   if (before === undefined || engine?.mount === undefined || engine.kvVersion === before) return;
   if (engine.kvVersion !== 2) {
-    // Without an engine, the earlier version was only a guess.
-    if (held.engine === undefined) return;
+    // If the engine was unknown at the last read, the earlier version was only a guess.
+    if (current.engine === undefined) return;
     throw new EngineChangedError(path, 'was replaced by another kind');
   }
-  // `config` stays a secret, because `data/` is added to it.
+  // The path `config` still reaches the secret, because `data/` is inserted before it.
   const isMisread = isReservedInKvV2(path, engine) && pathsToRead(path, engine)[0] === path;
   if (inTemplate || isMisread) throw new EngineChangedError(path, 'was upgraded to KV version 2');
 }
 
-function makesLease({ request }: RequestedSecret): boolean {
+function mayCreateLease({ request }: RequestedSecret): boolean {
   return request.args !== undefined || looksLikeAction(request.path);
 }

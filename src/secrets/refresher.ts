@@ -15,85 +15,93 @@ import { EngineChangedError } from './read-errors.ts';
 import type { SecretReader } from './reader.ts';
 import { type RequestedSecret, requestKey } from './request.ts';
 
-const RETRY = { baseMs: 1_000, capMs: 30_000 };
-/** A standby that lags refuses a request for a moment, too. */
-const REFUSAL_GRACE_MS = 5_000;
+const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
+/** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
+const REJECTION_GRACE_MS = 5_000;
 
 export interface RefresherParts extends PodSecretsParts {
   readonly reader: SecretReader;
   readonly renewal: TokenState;
-  /** The answers whose leases someone has revoked. */
+  /** The answers whose leases were revoked before they expired. */
   readonly revoked: WeakSet<SecretAnswer>;
-  /** The leases that end with the token of an earlier run, and that this run cannot renew. */
+  /** The answers whose leases belong to an earlier token. They expire with that token and cannot be renewed. */
   readonly inherited: WeakSet<SecretAnswer>;
-  /** Whether a file or variable holds this answer. One that did not fit is not worth renewing: the next one may. */
+  /**
+   * Whether a file or variable uses this answer. An answer that could not be rendered is replaced instead of renewed,
+   * because the next one may be usable.
+   */
   readonly isInUse: (answer: SecretAnswer) => boolean;
-  /** Called when the reader has another answer, or when the end of its answer has moved. */
+  /** Called after each refresh. `hasChanged` is false if at most the expiry time has changed. */
   readonly onAnswer: (hasChanged: boolean) => void;
 }
 
-type Trouble = Omit<NoticedProblem, 'name'>;
+type UnnamedProblem = Omit<NoticedProblem, 'name'>;
 
-/** Keeps the reader's answer to one request fresh, until its signal aborts. */
+/** Keeps one secret fresh by renewing its lease or reading it again, until the signal aborts. */
 export class SecretRefresher {
-  wanted: RequestedSecret;
+  requested: RequestedSecret;
   readonly #parts: RefresherParts;
   readonly #signal: AbortSignal;
-  #failure: Trouble | undefined;
-  #renewalDenied: Trouble | undefined;
-  /** Whether Vault has served the secret to this run of the sidecar. */
-  #hasWorked = false;
+  #failure: UnnamedProblem | undefined;
+  #renewalDenied: UnnamedProblem | undefined;
+  /** Whether Vault has served this secret to this refresher. An answer restored from saved state does not count. */
+  #hasSucceeded = false;
 
-  constructor(parts: RefresherParts, wanted: RequestedSecret, signal: AbortSignal) {
+  constructor(parts: RefresherParts, requested: RequestedSecret, signal: AbortSignal) {
     this.#parts = parts;
-    this.wanted = wanted;
+    this.requested = requested;
     this.#signal = signal;
   }
 
-  /** The problems of a file or variable that is made from this secret. */
+  /** Returns this secret's problems, attributed to the file or variable `name` that uses the secret. */
   problems(name: string): NoticedProblem[] {
-    return [this.#failure, this.#renewalDenied].flatMap((one) => (one ? { ...one, name } : []));
+    const problems = [this.#failure, this.#renewalDenied];
+    return problems.flatMap((problem) => (problem ? { ...problem, name } : []));
   }
 
   /**
-   * @param isRestored whether the answer is from an earlier run, so that anything can have happened to the secret since
+   * Runs the refresh loop.
+   * @param isRestored whether the answer comes from saved state, in which case the secret may have changed or been
+   *   revoked since, and is checked at once
    * @throws the signal's reason
    */
   async run(isRestored: boolean): Promise<never> {
     const { clock, reader, onAnswer } = this.#parts;
-    const key = requestKey(this.wanted.request);
+    const key = requestKey(this.requested.request);
     let changedAt = clock.now();
-    this.#hasWorked = !isRestored && reader.answers.has(key);
+    this.#hasSucceeded = !isRestored && reader.answers.has(key);
     for (let checkNow = isRestored; ; checkNow = false) {
-      const held = reader.answers.get(key);
-      await this.#waitUntilDue(held, changedAt, checkNow);
-      const next = await this.#retry(() => this.#refresh(held));
+      const current = reader.answers.get(key);
+      await this.#waitUntilDue(current, changedAt, checkNow);
+      const next = await this.#retry(() => this.#refresh(current));
       this.#signal.throwIfAborted();
-      if (next !== held) changedAt = clock.now();
+      if (next !== current) changedAt = clock.now();
       reader.answers.set(key, next);
-      onAnswer(next !== held);
+      onAnswer(next !== current);
     }
   }
 
-  /** While it waits for the renewal of a lease, it asks every SECRETS_REFRESH whether the lease still exists. */
+  /** Waits until the secret is due. Meanwhile, it checks every SECRETS_REFRESH that the lease has not been revoked. */
   async #waitUntilDue(
-    held: SecretAnswer | undefined,
+    current: SecretAnswer | undefined,
     changedAt: number,
     checkNow: boolean,
   ): Promise<void> {
     const { clock, reader, inherited } = this.#parts;
-    const { request } = this.wanted;
-    if (checkNow && (!createsSecret(request, held) || (held && inherited.has(held)))) return;
+    const { request } = this.requested;
+    if (checkNow && (!createsSecret(request, current) || (current && inherited.has(current))))
+      return;
     const dueAt =
-      clock.now() + dueInMs(this.#parts, request, held, refreshDelayMs(this.#parts), changedAt);
+      clock.now() + dueInMs(this.#parts, request, current, refreshDelayMs(this.#parts), changedAt);
     let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#parts));
-    while (held !== undefined && isRevocable(held) && checkAt < dueAt) {
+    while (current !== undefined && isRevocable(current) && checkAt < dueAt) {
       await pause(clock, checkAt - clock.now(), this.#signal);
       const time = clock.now();
-      const isRevoked = await isLeaseRevoked(reader.access, held).catch(vaultFailure);
-      if (isRevoked === true) return this.#noteGone(held);
-      // A pod that is cut off from Vault would not notice a revocation.
-      if (isRevoked !== false && isOutage(isRevoked)) this.#noteFailure('vault-unavailable', time);
+      const isRevoked = await isLeaseRevoked(reader.access, current).catch(vaultFailure);
+      if (isRevoked === true) return this.#handleMissingLease(current);
+      // An outage is reported even before a renewal is due, because the sidecar would not notice a revocation.
+      if (isRevoked !== false && isOutage(isRevoked))
+        this.#recordFailure('vault-unavailable', time);
       else this.#failure = undefined;
       checkAt =
         clock.now() + Math.min(refreshDelayMs(this.#parts), this.#failure ? RECHECK_MS : Infinity);
@@ -102,105 +110,110 @@ export class SecretRefresher {
   }
 
   /**
-   * Renews a lease for as long as Vault grants its full TTL, and otherwise reads the secret again.
-   * @returns `held` itself if no value has changed
+   * Renews the lease as long as Vault grants its full TTL, and otherwise reads the secret again.
+   * @returns the same `current` object if no value has changed
    */
-  async #refresh(held: SecretAnswer | undefined): Promise<SecretAnswer | undefined> {
-    if (held !== undefined && (await this.#renewInFull(held))) return held;
-    const next = await this.#parts.reader.read(this.wanted);
+  async #refresh(current: SecretAnswer | undefined): Promise<SecretAnswer | undefined> {
+    if (current !== undefined && (await this.#renewForFullTtl(current))) return current;
+    const next = await this.#parts.reader.read(this.requested);
     if (
-      held === undefined ||
+      current === undefined ||
       next === undefined ||
-      comparableValues(next) !== comparableValues(held)
+      comparableValues(next) !== comparableValues(current)
     )
       return next;
-    held.endsAt = next.endsAt;
-    return held;
+    current.endsAt = next.endsAt;
+    return current;
   }
 
-  async #renewInFull(held: SecretAnswer): Promise<boolean> {
+  async #renewForFullTtl(current: SecretAnswer): Promise<boolean> {
     const { clock, log, reader, revoked, inherited, isInUse } = this.#parts;
-    if (revoked.has(held) || inherited.has(held) || !isInUse(held)) return false;
-    const result = await renewLease(reader.access, held);
-    if (result.kind === 'gone') this.#noteGone(held);
+    if (revoked.has(current) || inherited.has(current) || !isInUse(current)) return false;
+    const result = await renewLease(reader.access, current);
+    if (result.kind === 'gone') this.#handleMissingLease(current);
     if (result.kind === 'denied') {
-      const about = { ...this.#about(), reason: result.reason, rule: result.rule };
+      const logFields = { ...this.#logFields(), reason: result.reason, rule: result.rule };
       const warning =
         'the token may not renew a lease, so its secret is replaced instead: add the rule to the policy';
-      if (!this.#renewalDenied) log.warn(about, warning);
-      this.#renewalDenied ??= { reason: 'renewal-denied', since: clock.now() + REFUSAL_GRACE_MS };
+      if (!this.#renewalDenied) log.warn(logFields, warning);
+      this.#renewalDenied ??= { reason: 'renewal-denied', since: clock.now() + REJECTION_GRACE_MS };
     }
     if (result.kind !== 'renewed') return false;
     this.#renewalDenied = undefined;
-    held.endsAt = clock.now() + result.ttlMs;
-    return result.ttlMs >= held.lifetime.ms * FULL_TTL_RATIO;
+    current.endsAt = clock.now() + result.ttlMs;
+    return result.ttlMs >= current.lifetime.ms * FULL_TTL_RATIO;
   }
 
-  /** Vault no longer knows a lease. Before its end, that means that someone has revoked it. */
-  #noteGone(held: SecretAnswer): void {
+  /** Handles a lease that Vault no longer knows. If the lease has not expired yet, it must have been revoked. */
+  #handleMissingLease(current: SecretAnswer): void {
     const { clock, log, revoked } = this.#parts;
-    if (held.endsAt <= clock.now()) return;
-    log.warn(this.#about(), 'a lease was revoked: getting a new secret');
-    held.endsAt = clock.now();
-    revoked.add(held);
+    if (current.endsAt <= clock.now()) return;
+    log.warn(this.#logFields(), 'a lease was revoked: getting a new secret');
+    current.endsAt = clock.now();
+    revoked.add(current);
   }
 
   /** Repeats an attempt until it succeeds, and logs each new reason for its failure. */
   async #retry<T>(attempt: () => Promise<T>): Promise<T> {
     const { clock, random, log, reader, renewal } = this.#parts;
     const time = clock.now();
-    let reported = '';
+    let lastLoggedReason = '';
     for (let failures = 1; ; failures += 1) {
-      // Vault can take long to answer, or never do.
+      // Record the failure in advance, because Vault may answer late or never. It counts only after the grace period.
       this.#failure ??= { reason: 'vault-unavailable', since: time + OUTAGE_GRACE_MS, time };
       try {
         const result = await attempt();
         this.#failure = undefined;
-        this.#hasWorked = true;
+        this.#hasSucceeded = true;
         return result;
       } catch (error) {
         this.#signal.throwIfAborted();
         if (isVaultError(error) && error.kind === 'denied') {
-          await renewal.onDenial(() => this.#hasLostEngine());
+          await renewal.onDenial(() => this.#hasLostMountAccess());
           this.#signal.throwIfAborted();
         }
-        const explained = isVaultError(error) ? reader.explain(error, this.wanted.request) : error;
+        const explained = isVaultError(error)
+          ? reader.explain(error, this.requested.request)
+          : error;
         const reason = sanitize(messageOf(error), [reader.access.login.token]);
         const advice = explained === error ? {} : { advice: messageOf(explained) };
-        if (reason !== reported) {
+        if (reason !== lastLoggedReason) {
           log.warn(
-            { ...this.#about(), reason, ...advice },
+            { ...this.#logFields(), reason, ...advice },
             'could not renew a secret: keeping its files',
           );
         }
-        reported = reason;
-        this.#noteFailure(problemReasonOf(explained), time);
+        lastLoggedReason = reason;
+        this.#recordFailure(problemReasonOf(explained), time);
       }
-      await pause(clock, backoffDelay(RETRY, failures, random()), this.#signal);
+      await pause(clock, backoffDelay(RETRY_BACKOFF, failures, random()), this.#signal);
     }
   }
 
-  /** Never true before a success in this run, so that a denial which lasts restarts the sidecar only once. */
-  async #hasLostEngine(): Promise<boolean> {
+  /**
+   * Whether the token has lost all access to the secret's mount. This is false until the secret has been read once, so
+   * that a permanent denial restarts the sidecar only once.
+   */
+  async #hasLostMountAccess(): Promise<boolean> {
     const { clock, reader } = this.#parts;
-    const { path } = this.wanted.request;
-    if (!this.#hasWorked || !(await reader.isMountDenied(path))) return false;
-    await pause(clock, REFUSAL_GRACE_MS);
+    const { path } = this.requested.request;
+    if (!this.#hasSucceeded || !(await reader.isMountDenied(path))) return false;
+    await pause(clock, REJECTION_GRACE_MS);
     return await reader.isMountDenied(path);
   }
 
-  #noteFailure(reason: ProblemReason, time: number): void {
+  #recordFailure(reason: ProblemReason, time: number): void {
     if (this.#failure?.reason === reason) return;
-    const graceMs = reason === 'vault-unavailable' ? OUTAGE_GRACE_MS : REFUSAL_GRACE_MS;
+    const graceMs = reason === 'vault-unavailable' ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS;
     this.#failure = { reason, since: Math.max(time + graceMs, this.#parts.clock.now()), time };
   }
 
-  #about(): { readonly path: string } {
-    return { path: sanitize(this.wanted.request.path) };
+  #logFields(): { readonly path: string } {
+    return { path: sanitize(this.requested.request.path) };
   }
 }
 
-const PROBLEM_OF: Readonly<Partial<Record<FailureReason, ProblemReason>>> = {
+const PROBLEM_BY_END_REASON: Readonly<Partial<Record<FailureReason, ProblemReason>>> = {
   'secret-denied': 'denied',
   'secret-missing': 'missing',
   'secret-rejected': 'rejected',
@@ -208,8 +221,10 @@ const PROBLEM_OF: Readonly<Partial<Record<FailureReason, ProblemReason>>> = {
   'write-failed': 'write-failed',
 };
 
-/** What would end an init container is a problem for a running pod. */
+/** Maps an error that would make an init container exit to the problem that a sidecar reports instead. */
 export function problemReasonOf(error: unknown): ProblemReason {
   if (error instanceof EngineChangedError) return 'engine-changed';
-  return (error instanceof InitError ? PROBLEM_OF[error.reason] : undefined) ?? 'unusable';
+  return (
+    (error instanceof InitError ? PROBLEM_BY_END_REASON[error.reason] : undefined) ?? 'unusable'
+  );
 }

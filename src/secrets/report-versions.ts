@@ -17,25 +17,40 @@ import type { SecretReader } from './reader.ts';
 
 type Engines = Pick<SecretReader, 'engineOf'>;
 
-/** Says which versions the files and variables were made of, and which of their secrets no rollout can follow. */
+/** How the leader can tell that a secret is outdated, and that the workload needs a rollout. */
+type Tracking =
+  | { readonly kind: 'by-version'; readonly version: SecretVersion }
+  | { readonly kind: 'by-expiry'; readonly lifetimeMs: number }
+  /** The leader cannot tell, for the given reason. */
+  | { readonly kind: 'unfollowed'; readonly reason: Unfollowed['reason'] }
+  /** The secret never becomes outdated. */
+  | { readonly kind: 'constant' };
+
+/**
+ * Builds the report from which the leader decides when to roll out a workload. It lists the secret versions in the
+ * pod's files and variables, and the secrets whose changes the leader cannot follow.
+ */
 export function reportVersions(
   outputs: readonly Output[],
   engines: Engines,
   { pins }: Pick<Settings, 'pins'>,
 ): VersionReport {
-  const held = new Map<string, SecretVersion>();
-  const unfollowed: [Unfollowed['reason'], string][] = [];
+  const versions = new Map<string, SecretVersion>();
+  const unfollowed: { reason: Unfollowed['reason']; path: string }[] = [];
   let shortestMs = Infinity;
   for (const source of outputs.flatMap(({ sources }) => sources)) {
-    const found = howToFollow(source, engines);
-    if (typeof found === 'number') shortestMs = Math.min(shortestMs, found);
-    else if (typeof found === 'string') unfollowed.push([found, source.request.path]);
-    else if (found !== undefined) {
-      const path = found.mount + found.name;
-      // Two spellings of one path are two requests, and a write between them must not be missed.
-      const other = held.get(path) ?? found;
-      const older = other.version < found.version ? other : found;
-      held.set(path, { ...older, isOptional: found.isOptional && other.isOptional });
+    const tracking = trackingOf(source, engines);
+    if (tracking.kind === 'by-expiry') {
+      shortestMs = Math.min(shortestMs, tracking.lifetimeMs);
+    } else if (tracking.kind === 'unfollowed') {
+      unfollowed.push({ reason: tracking.reason, path: source.request.path });
+    } else if (tracking.kind === 'by-version') {
+      const current = tracking.version;
+      const path = current.mount + current.name;
+      // Two spellings of a path are separate requests. If the secret changed between them, report the older version.
+      const other = versions.get(path) ?? current;
+      const older = other.version < current.version ? other : current;
+      versions.set(path, { ...older, isOptional: current.isOptional && other.isOptional });
     }
   }
   return {
@@ -43,38 +58,45 @@ export function reportVersions(
     replaceAfterSeconds:
       shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
-      const paths = new Set(unfollowed.filter(([why]) => why === reason).map(([, path]) => path));
+      const paths = new Set(
+        unfollowed.filter((entry) => entry.reason === reason).map(({ path }) => path),
+      );
       return paths.size === 0 ? [] : { reason, paths: [...paths] };
     }),
-    versions: [...held.values()],
+    versions: [...versions.values()],
   };
 }
 
-/** By its version, by its lifetime in milliseconds, or not at all for a reason. Undefined if it never changes. */
-function howToFollow(
-  { request, answer, optional }: OutputSource,
-  engines: Engines,
-): SecretVersion | number | Unfollowed['reason'] | undefined {
-  // For Vault, version 0 is the latest.
-  if (Number(new URLSearchParams(request.query).get('version')) > 0) return undefined;
+function trackingOf({ request, answer, optional }: OutputSource, engines: Engines): Tracking {
+  const unfollowed = (reason: Unfollowed['reason']): Tracking => ({ kind: 'unfollowed', reason });
+  // A pinned version never changes. Version 0 is not a pin: in Vault, it means the latest version.
+  if (Number(new URLSearchParams(request.query).get('version')) > 0) return { kind: 'constant' };
   if (answer === undefined) {
     const engine = engines.engineOf(request.path);
     const path = engine?.kvVersion === 2 && kvPathOf(pathsToRead(request.path, engine)[0], engine);
-    return path ? { ...path, ...NO_VERSION, isOptional: true } : 'unversioned';
+    if (!path) return unfollowed('unversioned');
+    return { kind: 'by-version', version: { ...path, ...NO_VERSION, isOptional: true } };
   }
   const { kind, ms } = answer.lifetime;
-  if (kind === 'leased') return 'lease';
-  if (kind === 'rotated') return 'static-role';
-  if (kind === 'expiring') return ms < SHORTEST_LIFE_SECONDS * 1_000 ? 'short-lived' : ms;
-  if (isGenerated(answer)) return undefined;
+  if (kind === 'leased') return unfollowed('lease');
+  if (kind === 'rotated') return unfollowed('static-role');
+  if (kind === 'expiring') {
+    if (ms < SHORTEST_LIFE_SECONDS * 1_000) return unfollowed('short-lived');
+    return { kind: 'by-expiry', lifetimeMs: ms };
+  }
+  if (isGenerated(answer)) return { kind: 'constant' };
   const path = kvVersionOf(answer) === 2 && kvPathOf(answer.request.path, answer.engine);
   const metadata = fields(fields(answer.json['data'])['metadata']);
-  const [version, createdAt] = [count(metadata['version']), time(metadata['created_time'])];
-  if (!path || version === undefined || createdAt === undefined) return 'unversioned';
-  return { ...path, version, createdAt, isOptional: optional };
+  const version = count(metadata['version']);
+  const createdAt = time(metadata['created_time']);
+  if (!path || version === undefined || createdAt === undefined) return unfollowed('unversioned');
+  return { kind: 'by-version', version: { ...path, version, createdAt, isOptional: optional } };
 }
 
-/** If Vault has not named the mount, it is taken to end before the first `data/`. */
+/**
+ * Splits a KV version 2 path into mount and name. If the mount is unknown, it is assumed to end before the first
+ * `data/`.
+ */
 function kvPathOf(dataPath: string, engine: Engine | undefined): KvPath | undefined {
   const mount = engine?.mount ?? dataPath.slice(0, dataPath.indexOf('/data/') + 1);
   const start = `${mount}data/`;

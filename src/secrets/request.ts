@@ -1,14 +1,15 @@
 import { sanitize } from '../base/sanitize.ts';
 
-/** What is asked of Vault. Two requests with the same `keyOf` are sent once. */
+/** A request for a secret. Requests with the same `requestKey` are sent to Vault only once. */
 export interface SecretRequest {
-  /** Below `v1/`. */
+  /** The API path, without the leading `v1/`. */
   readonly path: string;
   readonly query: string;
-  /** Makes the request a write. */
+  /** The arguments to send. If this is defined, the request is a write instead of a read. */
   readonly args: Readonly<Record<string, string>> | undefined;
 }
 
+/** A request, together with how the pod's files and variables depend on it. */
 export interface RequestedSecret {
   readonly request: SecretRequest;
   /** Whether the secret may be missing. */
@@ -22,43 +23,43 @@ export function requestKey({ path, query, args }: SecretRequest): string {
   return JSON.stringify([path, query, sorted]);
 }
 
-/** Every request once, by its `keyOf`. A secret that one file needs is not optional for the others. */
-export function mergeRequested(all: readonly RequestedSecret[]): Map<string, RequestedSecret> {
+/** Removes duplicate requests, and keys the result by `requestKey`. A secret is optional only if all its uses are. */
+export function mergeRequested(secrets: readonly RequestedSecret[]): Map<string, RequestedSecret> {
   const merged = new Map<string, RequestedSecret>();
-  for (const { request, optional, inTemplate } of all) {
+  for (const { request, optional, inTemplate } of secrets) {
     const key = requestKey(request);
-    const known = merged.get(key);
+    const existing = merged.get(key);
     merged.set(key, {
-      request: known?.request ?? request,
-      optional: optional && (known?.optional ?? true),
-      inTemplate: inTemplate || known?.inTemplate,
+      request: existing?.request ?? request,
+      optional: optional && (existing?.optional ?? true),
+      inTemplate: inTemplate || existing?.inTemplate,
     });
   }
   return merged;
 }
 
-/** A line of a Vault policy that allows the request. */
+/** Returns the Vault policy rule that allows the request. */
 export function policyLine({ path, args }: SecretRequest): string {
   const quoted = sanitize(path).replaceAll('"', '\\"');
   return `path "${quoted}" { capabilities = ["${args === undefined ? 'read' : 'update'}"] }`;
 }
 
-/** Whether the path looks like one of a KV engine. Only Vault knows for sure. */
+/** Guesses from its name whether a path belongs to a KV engine. */
 export function looksLikeKv(path: string): boolean {
   return /^(?:secret|kv|cubbyhole|[^/]+\/data)\//.test(path) && !looksLikeAction(path);
 }
 
-/** Whether a policy may need the path with `data/` in it. Only Vault knows which mounts are of KV version 2. */
+/** Whether the policy may need `data/` inserted into this path. Only Vault knows which mounts are KV version 2. */
 export function mayNeedDataSegment({ path, args }: SecretRequest): boolean {
   return args === undefined && !/\/(?:data|creds|static-creds?)\//.test(path);
 }
 
-/** Whether the path looks like one at which an engine creates something. */
+/** Guesses whether a request to this path makes the engine create something, such as a credential. */
 export function looksLikeAction(path: string): boolean {
   return /\/(?:creds|sts|token|issue|sign|encrypt|decrypt)\//.test(path);
 }
 
-/** Whether the request is a read of a path at which the usual engines take only writes. */
+/** Whether the request reads a path at which the standard engines accept only writes. */
 export function needsArguments({ path, args }: SecretRequest): boolean {
   const writeOnly =
     /\/(?:issue|sign|encrypt|decrypt|datakey\/\w+)\/[^/]+$|^auth\/.+\/(?:secret-id|create)$/;
@@ -68,8 +69,8 @@ export function needsArguments({ path, args }: SecretRequest): boolean {
 export const WOULD_OVERWRITE =
   'arguments would overwrite this KV secret: remove them, and write PATH?version=3 to read an older version';
 
-/** Paths as they are copied from other tools. */
-const NOT_A_PATH: readonly (readonly [RegExp, string])[] = [
+/** Common mistakes in paths that were copied from other tools, each with its error message. */
+const PATH_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^https?:|^ui\/vault\//, 'is a URL: write only the path, such as secret/data/shop'],
   [/^[^/]*:/, 'has the prefix of another tool, such as vault: or <path:, so remove that'],
   [/^v1\/.+\//, 'starts with the v1/ of the HTTP API: remove it'],
@@ -77,9 +78,11 @@ const NOT_A_PATH: readonly (readonly [RegExp, string])[] = [
   [/(?:^|\/)\.{0,2}(?:\/|$)/, 'has an empty part, "." or "..": write it like secret/data/shop'],
 ];
 
-/** Why a line or a template must not send this request. Repeats none of it: it can come from a secret. */
+/**
+ * Returns why a request must not be sent. The text never quotes the request, which can contain values from a secret.
+ */
 export function requestProblem({ path, args }: SecretRequest): string | undefined {
-  const [, problem] = NOT_A_PATH.find(([form]) => form.test(path)) ?? [];
+  const [, problem] = PATH_MISTAKES.find(([pattern]) => pattern.test(path)) ?? [];
   if (problem !== undefined) return `the path ${problem}`;
   if (args === undefined) return undefined;
   const meansRead = Object.keys(args).some((name) => /^-*(?:version|field)$/.test(name));

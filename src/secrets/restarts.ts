@@ -7,62 +7,74 @@ import type { NoticedProblem } from '../init/problems.ts';
 import type { RetryParts } from '../init/retry.ts';
 import {
   type AppProbe,
-  appProbe,
+  createAppProbe,
   type ProbeParts,
   type RestartableContainer,
 } from './app-probe.ts';
 
-/** The replicas of an app should not be down together, so each restarts at a random time within a spread. */
-const SHORTEST_SPREAD_MS = 60_000;
-/** With a spread of ten times the app's start, three replicas are all down at once after 3% of the changes. */
-const SPREAD_PER_START = 10;
-/** A value without an end, such as one from KV, may have stopped working when it was changed. */
-const LONGEST_OUTDATED_SPREAD_MS = 10 * 60_000;
-/** The kubelet delays more frequent restarts, by up to 5 minutes. */
-const BETWEEN_RESTARTS_MS = 10 * 60_000;
-/** A restart is done this long after its spread, or gets a warning: three probes at the default period. */
-const AFTER_SPREAD_MS = 30_000;
-/** For a value without an end, a restart is done this long after the change, or gets a warning. */
-const OUTDATED_MS = 60_000;
-/** The kubelet needs a readiness probe to see a warning. */
+/**
+ * Each replica restarts at a random time within an interval called the spread, so that the replicas are not all down
+ * together. The spread is normally at least this long.
+ */
+const MIN_SPREAD_MS = 60_000;
+/** With a spread of ten times the app's startup time, three replicas are all down at once in 3% of the changes. */
+const SPREAD_STARTUP_FACTOR = 10;
+/**
+ * Caps the spread for a value that has no expiry, such as one from KV: the old value may already have stopped working.
+ */
+const MAX_SPREAD_WITHOUT_EXPIRY_MS = 10 * 60_000;
+/** The kubelet backs off by up to 5 minutes if a container restarts more often than this. */
+const MIN_RESTART_INTERVAL_MS = 10 * 60_000;
+/**
+ * A restart causes a warning unless it is done this long after its spread. That is three probes at the default period.
+ */
+const GRACE_AFTER_SPREAD_MS = 30_000;
+/** For a value that has no expiry, a restart causes a warning unless it is done this long after the change. */
+const LIMIT_WITHOUT_EXPIRY_MS = 60_000;
+/** A warning starts this much earlier, because the kubelet sees it only at its next readiness probe. */
 const WARNING_AHEAD_MS = 10_000;
 
 interface PendingRestart {
+  /** When the liveness probes should start to fail. */
   dueAt: number;
+  /** The restart causes a warning if it is not done this long after a change. */
   limitMs: number;
-  /** When each file and variable has changed, by its name. */
+  /** Maps the name of each changed file or variable to the time when it first changed. */
   readonly changes: Map<string, number>;
 }
 
 interface AppContainer extends RestartableContainer {
   readonly probeApp: AppProbe;
-  /** Set while it runs with old secrets, and its probes have not begun to fail. */
-  stale?: PendingRestart | undefined;
-  /** Its probes fail until then. */
+  /** Set while the container runs with old secrets and its probes have not started to fail. */
+  pendingRestart?: PendingRestart | undefined;
+  /** The container's liveness probes fail until this time. */
   failsUntil: number;
-  /** If the period of its probes is unknown, so many more of them fail instead. */
+  /** The number of probes that must still fail. It is used instead of `failsUntil` if the probe period is unknown. */
   failuresLeft: number;
 }
 
-/** Restarts containers after a change of their secrets, by failing their liveness probes for a span of time. */
+/**
+ * Restarts the app's containers after their secrets change. It fails their liveness probes for a while, which makes the
+ * kubelet restart them.
+ */
 export class Restarts {
   readonly #parts: RetryParts;
   readonly #containers: readonly AppContainer[];
   readonly #folder: string;
-  /** The problems of the containers whose probes are failing now. */
-  readonly #underWay = new Map<AppContainer, NoticedProblem[]>();
+  /** The containers whose probes are being failed now, each with the warnings about its restart. */
+  readonly #restarting = new Map<AppContainer, NoticedProblem[]>();
 
-  /** @param folder gets a marker for each stale container, so that a restart of the sidecar forgets none */
+  /** @param folder holds a marker file for each pending restart, so that it survives a restart of the sidecar */
   constructor(
     parts: RetryParts & ProbeParts,
     containers: readonly RestartableContainer[],
     folder: string,
   ) {
     this.#parts = parts;
-    this.#containers = containers.map((one) => {
+    this.#containers = containers.map((container) => {
       return {
-        ...one,
-        probeApp: appProbe(parts, one),
+        ...container,
+        probeApp: createAppProbe(parts, container),
         failsUntil: Number.NEGATIVE_INFINITY,
         failuresLeft: 0,
       };
@@ -71,62 +83,68 @@ export class Restarts {
   }
 
   /**
-   * After the first files with a token. The app has waited long enough, so these restarts begin at once.
-   * @param changed whether these files have replaced others
-   * @param names of all files and variables, since it is not known which of them have changed
+   * Called after the first write with each token. It restarts the containers if that write changed any file, and
+   * resumes the restarts that an earlier run left pending. These restarts are already late, so they begin at once.
+   * @param changed whether the write replaced existing files
+   * @param names all files and variables, because it is unknown which of them changed
    */
   resume(changed: boolean, names: readonly string[]): void {
-    // After a new login in the same run, the markers are those of restarts that are still planned or under way.
-    const isLeftOver = (one: AppContainer) =>
-      !one.stale && !this.#underWay.has(one) && existsSync(this.#marker(one.name));
-    const left = this.#containers.filter((one) => changed || isLeftOver(one));
-    this.schedule(Number.NEGATIVE_INFINITY, names, left);
+    // After a new login in the same process, a marker may belong to a restart that is already scheduled or running.
+    const isLeftOver = (container: AppContainer) =>
+      !container.pendingRestart &&
+      !this.#restarting.has(container) &&
+      existsSync(this.#markerPath(container.name));
+    const toRestart = this.#containers.filter((container) => changed || isLeftOver(container));
+    this.schedule(Number.NEGATIVE_INFINITY, names, toRestart);
   }
 
   /**
-   * @param oldEndAt when the first of the replaced secrets stops working, on the clock
-   * @param names of the files and variables that have changed
+   * Schedules a restart of the containers, if possible before the old secrets expire.
+   * @param oldExpiresAt when the first of the replaced secrets stops working, on the monotonic clock
+   * @param names the files and variables that have changed
    */
-  schedule(oldEndAt: number, names: readonly string[], containers = this.#containers): void {
+  schedule(oldExpiresAt: number, names: readonly string[], containers = this.#containers): void {
     const { clock, random, log } = this.#parts;
-    const [now, chance] = [clock.now(), random()];
+    const now = clock.now();
+    const jitter = random();
     for (const container of containers) {
       // The old secret should work until the kubelet has seen enough failures, and the app has shut down.
-      const latest = Math.max(now, oldEndAt - failingMs(container) - container.graceMs);
-      const rested = container.failsUntil + BETWEEN_RESTARTS_MS;
-      const { spreadMs, limitMs } = spreadOf(container, oldEndAt < Infinity);
-      const from = Math.max(now, Math.min(rested, latest - spreadMs));
-      const dueAt = from + chance * Math.min(spreadMs, latest - from);
-      container.stale ??= { dueAt, limitMs, changes: new Map() };
-      const { name, stale } = container;
-      stale.dueAt = Math.max(container.failsUntil, Math.min(stale.dueAt, dueAt));
-      stale.limitMs = Math.min(stale.limitMs, limitMs);
-      for (const one of names) stale.changes.set(one, stale.changes.get(one) ?? now);
-      const delay = formatDuration(Math.max(0, Math.round(stale.dueAt - now)));
+      const latest = Math.max(now, oldExpiresAt - failureDurationMs(container) - container.graceMs);
+      const backoffEndsAt = container.failsUntil + MIN_RESTART_INTERVAL_MS;
+      const { spreadMs, limitMs } = restartSpread(container, oldExpiresAt < Infinity);
+      const earliest = Math.max(now, Math.min(backoffEndsAt, latest - spreadMs));
+      const dueAt = earliest + jitter * Math.min(spreadMs, latest - earliest);
+      container.pendingRestart ??= { dueAt, limitMs, changes: new Map() };
+      const { name, pendingRestart } = container;
+      pendingRestart.dueAt = Math.max(container.failsUntil, Math.min(pendingRestart.dueAt, dueAt));
+      pendingRestart.limitMs = Math.min(pendingRestart.limitMs, limitMs);
+      for (const changedName of names)
+        pendingRestart.changes.set(changedName, pendingRestart.changes.get(changedName) ?? now);
+      const delay = formatDuration(Math.max(0, Math.round(pendingRestart.dueAt - now)));
       log.info(
         { container: name, in: delay },
         'a secret has changed: the container will be restarted',
       );
-      this.#note(() => writeFileSync(this.#marker(name), ''));
+      this.#updateMarker(() => writeFileSync(this.#markerPath(name), ''));
     }
   }
 
-  /** The restarts that take longer than usual. */
+  /** Returns warnings about restarts that take longer than usual. */
   problems(): NoticedProblem[] {
-    return this.#containers.flatMap((one) => [
-      ...lateRestart(one, this.#parts.clock.now()),
-      ...(this.#underWay.get(one) ?? []),
+    return this.#containers.flatMap((container) => [
+      ...lateRestartProblems(container, this.#parts.clock.now()),
+      ...(this.#restarting.get(container) ?? []),
     ]);
   }
 
-  /** Answers a liveness probe: why it fails, or undefined if it succeeds. */
+  /** Answers a liveness probe with the reason why it fails, or with undefined if it succeeds. */
   async answerProbe(name: string, request: IncomingMessage): Promise<string | undefined> {
     const now = this.#parts.clock.now();
-    const container = this.#containers.find((one) => one.name === name);
+    const container = this.#containers.find((candidate) => candidate.name === name);
     if (container === undefined) return 'RESTART_CONTAINERS has no such container';
-    // The kubelet sends no probes while the app starts, so the span waits for one. A neighbor's request can only
-    // let it begin when it is due anyway.
-    if (container.stale !== undefined && now >= container.stale.dueAt)
+    // The failures start with the first probe after the due time, because the kubelet sends no liveness probes while
+    // the app is starting. A request from another client can only start a restart that is due anyway.
+    if (container.pendingRestart !== undefined && now >= container.pendingRestart.dueAt)
       this.#beginFailing(container);
     const fails = container.hasProbeTimes ? now < container.failsUntil : container.failuresLeft > 0;
     container.failuresLeft -= 1;
@@ -140,24 +158,27 @@ export class Restarts {
       { container: name },
       'the kubelet will now restart the container with its new secrets',
     );
-    const late = lateRestart(container, clock.now()).filter(({ since }) => since <= clock.now());
-    this.#underWay.set(container, late);
-    container.stale = undefined;
+    const late = lateRestartProblems(container, clock.now()).filter(
+      ({ since }) => since <= clock.now(),
+    );
+    this.#restarting.set(container, late);
+    container.pendingRestart = undefined;
     container.failuresLeft = container.threshold;
-    container.failsUntil = clock.now() + failingMs(container);
+    container.failsUntil = clock.now() + failureDurationMs(container);
     clock.callAt(container.failsUntil, () => {
-      this.#underWay.delete(container);
-      if (!container.stale) this.#note(() => rmSync(this.#marker(name), { force: true }));
+      this.#restarting.delete(container);
+      if (!container.pendingRestart)
+        this.#updateMarker(() => rmSync(this.#markerPath(name), { force: true }));
     });
   }
 
-  #marker(container: string): string {
+  #markerPath(container: string): string {
     return join(this.#folder, `.restart-${container}`);
   }
 
-  #note(change: () => void): void {
+  #updateMarker(update: () => void): void {
     try {
-      change();
+      update();
     } catch (error) {
       const reason = messageOf(error);
       this.#parts.log.warn({ reason }, 'could not record a restart in the volume');
@@ -165,34 +186,43 @@ export class Restarts {
   }
 }
 
-/** The time over which the replicas' restarts begin, and after which an unfinished one gets a warning. */
-function spreadOf(
+/** Returns the length of the spread, and the time after which a restart counts as late. */
+function restartSpread(
   container: RestartableContainer,
-  hasEnd: boolean,
+  hasExpiry: boolean,
 ): { spreadMs: number; limitMs: number } {
-  const fittingMs = Math.max(SHORTEST_SPREAD_MS, SPREAD_PER_START * container.startMs);
-  const wholeMs = hasEnd ? fittingMs : Math.min(fittingMs, LONGEST_OUTDATED_SPREAD_MS);
-  const limitMs = hasEnd ? wholeMs + AFTER_SPREAD_MS : OUTDATED_MS;
-  const roomMs = limitMs - failingMs(container);
-  // A start or a probe that is too slow for the limit gets the whole spread, and the warning.
-  const isTooSlow = wholeMs > limitMs || roomMs <= 0;
-  return { spreadMs: isTooSlow ? wholeMs : Math.min(wholeMs, roomMs), limitMs };
+  const idealMs = Math.max(MIN_SPREAD_MS, SPREAD_STARTUP_FACTOR * container.startMs);
+  const fullMs = hasExpiry ? idealMs : Math.min(idealMs, MAX_SPREAD_WITHOUT_EXPIRY_MS);
+  const limitMs = hasExpiry ? fullMs + GRACE_AFTER_SPREAD_MS : LIMIT_WITHOUT_EXPIRY_MS;
+  const availableMs = limitMs - failureDurationMs(container);
+  // If the app's startup or its probe is too slow to meet the limit, keep the full spread and accept the warning.
+  const isTooSlow = fullMs > limitMs || availableMs <= 0;
+  return { spreadMs: isTooSlow ? fullMs : Math.min(fullMs, availableMs), limitMs };
 }
 
-/** Long enough for `threshold` probes whenever they begin, and too short to restart the new container again. */
-function failingMs({ threshold, periodMs }: RestartableContainer): number {
+/**
+ * Returns how long the probes must fail. That is long enough for `threshold` probes, whenever the first one comes, and
+ * too short to restart the new container as well.
+ */
+function failureDurationMs({ threshold, periodMs }: RestartableContainer): number {
   return (threshold + 0.5) * periodMs;
 }
 
-/** Said at once if it is foreseen, and otherwise when the restart is overdue, as while the app is not probed. */
-function lateRestart({ stale, threshold, periodMs }: AppContainer, now: number): NoticedProblem[] {
-  if (stale === undefined) return [];
-  const { dueAt, limitMs, changes } = stale;
+/**
+ * Returns the warnings for a late restart. They start at once if the restart is scheduled past its limit. Otherwise
+ * they start when it becomes overdue, for example because the kubelet is not probing the app.
+ */
+function lateRestartProblems(
+  { pendingRestart, threshold, periodMs }: AppContainer,
+  now: number,
+): NoticedProblem[] {
+  if (pendingRestart === undefined) return [];
+  const { dueAt, limitMs, changes } = pendingRestart;
   const probesMs = threshold * periodMs;
   const time = Math.max(dueAt, now) + probesMs;
   return [...changes].map(([name, changedAt]) => {
-    const isForeseen = dueAt + probesMs - changedAt > limitMs;
-    const since = changedAt + (isForeseen ? 0 : limitMs - WARNING_AHEAD_MS);
+    const isScheduledLate = dueAt + probesMs - changedAt > limitMs;
+    const since = changedAt + (isScheduledLate ? 0 : limitMs - WARNING_AHEAD_MS);
     return { reason: 'restart-postponed', name, since, time };
   });
 }

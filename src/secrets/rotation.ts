@@ -35,73 +35,75 @@ import type { SecretsState, SecretsStore } from './saved-secrets.ts';
 interface RotationParts extends PodSecretsParts, OutputParts {
   readonly restarts: Restarts;
   readonly renewal: TokenState;
-  readonly file: SecretsStore;
-  /** Aborts when the sidecar stops. */
+  readonly store: SecretsStore;
+  /** Aborts when the sidecar stops or switches to a new token. */
   readonly signal: AbortSignal;
 }
 
-/** The files as this run of the sidecar has written them first. */
-interface FirstFiles {
-  /** What the last run has left. */
+/** The result of the first write with the current token, from which the rotation continues. */
+interface InitialWrite {
+  /** The state that was saved by the previous run of the sidecar, or under the previous token. */
   readonly restored: SecretsState;
-  /** What the latest answers gave, and what was written: these differ where an output has kept its last value. */
+  /** The outputs as they were rendered from the latest answers, including those that failed. */
   readonly rendered: readonly Output[];
+  /** The outputs as they were written. An output that could not be updated has its last value here. */
   readonly outputs: readonly Output[];
-  /** Whether the files have replaced others, so that the app must be told. */
+  /** Whether existing files were replaced, in which case the app must be notified. */
   readonly changed: boolean;
 }
 
-/** After a file or variable that could not be updated. */
-const TRY_LATER_MS = 30_000;
+/** How long to wait before retrying a file or variable that could not be updated. */
+const WRITE_RETRY_MS = 30_000;
 
-/** Keeps every secret fresh, replaces the files when one has changed, and knows what is not current. */
+/** Keeps all secrets fresh, rewrites the files when a secret changes, and reports whatever is out of date. */
 export class Rotation implements SecretRotation {
   readonly #parts: RotationParts;
+  /** The answers whose leases belong to an earlier token, and cannot be renewed with the current one. */
   readonly #inherited: WeakSet<SecretAnswer>;
   readonly #revoked = new WeakSet<SecretAnswer>();
   readonly #reportedExpired = new WeakSet<SecretAnswer>();
   readonly #variables: AppVariables;
   readonly #notifier: Notifier | undefined;
-  /** By the `keyOf` their request. */
-  readonly #kept = new Map<string, { secret: SecretRefresher; stop: AbortController }>();
-  /** What is in the volume. */
+  /** One refresher for each secret in use, keyed by `requestKey`. */
+  readonly #refreshers = new Map<string, { refresher: SecretRefresher; stop: AbortController }>();
+  /** The files and variables that are in the volume now. */
   #outputs: readonly Output[];
-  /** Why outputs do not have their latest values. */
-  #unwritten: readonly (NoticedProblem & { readonly message?: string })[] = [];
+  /** The problems of the outputs that could not be updated, or that are empty variables. */
+  #outputProblems: readonly (NoticedProblem & { readonly message?: string })[] = [];
   #writing: Promise<unknown> = Promise.resolve();
   #cancelExpiry: Cancel | undefined;
 
-  constructor(parts: RotationParts, { restored, rendered, outputs, changed }: FirstFiles) {
+  constructor(parts: RotationParts, { restored, rendered, outputs, changed }: InitialWrite) {
     const { plan, reader, signal } = parts;
     this.#parts = parts;
     this.#inherited = restored.inherited;
-    this.#variables = new AppVariables(parts, restored.formerValues);
+    this.#variables = new AppVariables(parts, restored.replacedValues);
     this.#notifier = plan.notifyUrl && new Notifier(parts, plan.notifyUrl);
     this.#outputs = restored.outputs;
-    // Each secret waits on the signal, and Node warns of a leak from 11 on.
+    // Each secret listens on the signal, and Node would warn of a leak if there are more than 10 listeners.
     setMaxListeners(0, signal);
-    // A sidecar that logs in again goes on with another rotation, and the timer would keep this one in memory.
+    // After a new login, the sidecar creates a new Rotation. A pending timer would keep this one in memory.
     signal.addEventListener('abort', () => this.#cancelExpiry?.());
-    this.#adopt(rendered, outputs, restored.outputs.length > 0);
-    this.#notify(changed ? outputs.map(({ name }) => name) : restored.untold);
-    if (rendered.some(({ error }) => error)) this.#start(this.#writeUntilDone());
+    this.#recordOutputs(rendered, outputs, restored.outputs.length > 0);
+    this.#notify(changed ? outputs.map(({ name }) => name) : restored.pendingNotifications);
+    if (rendered.some(({ error }) => error)) this.#runInBackground(this.#writeUntilDone());
     if (plan.restartableContainers.length === 0)
-      this.#start(this.#variables.foresee(reader.access, outputs));
+      this.#runInBackground(this.#variables.predictExpiry(reader.access, outputs));
   }
 
   problems(): NoticedProblem[] {
-    const ofOutputs = this.#outputs.flatMap(({ name, sources }) =>
+    const secretProblems = this.#outputs.flatMap(({ name, sources }) =>
       sources.flatMap(({ request, answer }) => [
-        ...(this.#kept.get(requestKey(request))?.secret.problems(name) ?? []),
-        ...(answer === undefined ? [] : [this.#endAsProblem(name, answer)]),
+        ...(this.#refreshers.get(requestKey(request))?.refresher.problems(name) ?? []),
+        ...(answer === undefined ? [] : [this.#expiryProblem(name, answer)]),
       ]),
     );
-    const ofApp = [
+    const appProblems = [
       this.#variables.problems(this.#outputs),
       this.#parts.restarts.problems(),
       this.#notifier?.problems() ?? [],
     ];
-    return [...ofOutputs, ...this.#unwritten, ...ofApp.flat()];
+    return [...secretProblems, ...this.#outputProblems, ...appProblems.flat()];
   }
 
   expiringInMs(): number | undefined {
@@ -115,63 +117,65 @@ export class Rotation implements SecretRotation {
 
   requiredCapabilities(): RequiredCapability[] {
     const { reader } = this.#parts;
-    return [...this.#kept].map(([key, { secret }]) => {
-      const { path, args } = secret.wanted.request;
+    return [...this.#refreshers].map(([key, { refresher }]) => {
+      const { path, args } = refresher.requested.request;
       if (args !== undefined) return { path, capability: 'update' };
-      const sent = reader.answers.get(key)?.request.path;
-      return { path: sent ?? pathsToRead(path, reader.engineOf(path))[0], capability: 'read' };
+      const sentPath = reader.answers.get(key)?.request.path;
+      return { path: sentPath ?? pathsToRead(path, reader.engineOf(path))[0], capability: 'read' };
     });
   }
 
   dependsOnToken(): boolean {
     return answersIn(this.#outputs).some(
-      (one) => isRevocable(one) || Boolean(one.json['lease_id']),
+      (answer) => isRevocable(answer) || Boolean(answer.json['lease_id']),
     );
   }
 
   save(tokenEndsAt: number): void {
-    const { file, reader } = this.#parts;
+    const { store, reader } = this.#parts;
     const state = {
       latest: reader.answers,
       outputs: this.#outputs,
-      formerValues: this.#variables.former,
-      untold: this.#notifier?.untold ?? [],
+      replacedValues: this.#variables.replaced,
+      pendingNotifications: this.#notifier?.pending ?? [],
       inherited: this.#inherited,
     };
-    file.save(state, reader.access.login.token, tokenEndsAt);
+    store.save(state, reader.access.login.token, tokenEndsAt);
   }
 
   #notify(names: readonly string[]): void {
     if (this.#notifier === undefined || names.length === 0) return;
     const save = () => this.save(this.#parts.renewal.endsAt);
-    this.#start(this.#notifier.notify(names).then(save));
+    this.#runInBackground(this.#notifier.notify(names).then(save));
     save();
   }
 
-  /** The end of a secret is a problem only once it has come. */
-  #endAsProblem(name: string, answer: SecretAnswer): NoticedProblem {
+  /** Describes a secret's expiry as a problem. Its `since` is the expiry time, so it counts only from then on. */
+  #expiryProblem(name: string, answer: SecretAnswer): NoticedProblem {
     const reason = this.#revoked.has(answer) ? 'revoked' : 'expired';
-    return { reason, name, since: this.#endOf(answer), isFatal: true };
+    return { reason, name, since: this.#expiresAt(answer), isFatal: true };
   }
 
-  #endOf({ lifetime: { kind }, endsAt }: SecretAnswer): number {
+  #expiresAt({ lifetime: { kind }, endsAt }: SecretAnswer): number {
     if (kind === 'leased') return Math.min(endsAt, this.#parts.renewal.endsAt);
     return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
   }
 
-  /** Writes the files after the write that is under way, and retries until a later change takes over. */
+  /**
+   * Writes the files once any write in progress has finished. It retries until it succeeds or a later write takes over.
+   */
   async #writeUntilDone(): Promise<void> {
     const { clock, signal } = this.#parts;
     for (;;) {
       const written = this.#writing.then(() => this.#write());
       this.#writing = written;
       if (await written) return;
-      await pause(clock, TRY_LATER_MS, signal);
+      await pause(clock, WRITE_RETRY_MS, signal);
       if (this.#writing !== written) return;
     }
   }
 
-  /** Resolves with whether every output has its latest value. */
+  /** Renders and writes the files, and resolves with whether every output now has its latest value. */
   async #write(): Promise<boolean> {
     const { log, restarts, signal } = this.#parts;
     const rendered = await renderOutputs(this.#parts);
@@ -183,14 +187,14 @@ export class Rotation implements SecretRotation {
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       const isNew = (output: Output) => replaced.some(({ name }) => name === output.name);
-      this.#adopt(
-        rendered.map((one) => (isNew(one) ? { ...one, error } : one)),
+      this.#recordOutputs(
+        rendered.map((output) => (isNew(output) ? { ...output, error } : output)),
         this.#outputs,
         false,
       );
       return false;
     }
-    this.#adopt(rendered, outputs, false);
+    this.#recordOutputs(rendered, outputs, false);
     if (replaced.length > 0) {
       const names = replaced.map(({ name }) => name);
       log.info({ names }, 'replaced the files: a secret has changed');
@@ -200,36 +204,44 @@ export class Rotation implements SecretRotation {
     return rendered.every(({ error }) => error === undefined);
   }
 
-  /** The values in the volume that differ from these outputs, and when they stop working. */
+  /** Lists the values in the volume that these outputs replace, each with the time when it stops working. */
   #valuesReplacedBy(outputs: readonly Output[]): (ReplacedValue & Pick<Output, 'isVariable'>)[] {
     const replacedAt = this.#parts.clock.now();
     return outputs.flatMap((output) => {
       const old = findOutput(this.#outputs, output);
       if (old === undefined || hasSameContent(old, output)) return [];
-      const gone = answersIn([old]).filter((one) => !answersIn([output]).includes(one));
-      // Vault can rotate a password before its time, and the old one has ended then.
-      const ends = gone.map(({ lifetime, endsAt }) =>
+      const replacedAnswers = answersIn([old]).filter(
+        (answer) => !answersIn([output]).includes(answer),
+      );
+      // A static role's old password is already invalid, even if Vault rotated it ahead of schedule.
+      const expiryTimes = replacedAnswers.map(({ lifetime, endsAt }) =>
         lifetime.kind === 'rotated' ? replacedAt : endsAt,
       );
-      const isLeased = gone.some(({ lifetime }) => lifetime.kind === 'leased');
+      const isLeased = replacedAnswers.some(({ lifetime }) => lifetime.kind === 'leased');
       return {
         name: old.name,
         isVariable: old.isVariable,
         replacedAt,
-        endsAt: Math.min(...ends),
+        endsAt: Math.min(...expiryTimes),
         isLeased,
       };
     });
   }
 
-  /** Takes `outputs` as what the volume holds now. */
-  #adopt(rendered: readonly Output[], outputs: readonly Output[], isRestored: boolean): void {
+  /**
+   * Records `outputs` as the volume's current content, and updates the problems, refreshers and saved state to match.
+   */
+  #recordOutputs(
+    rendered: readonly Output[],
+    outputs: readonly Output[],
+    isRestored: boolean,
+  ): void {
     const { plan, renewal } = this.#parts;
     const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
-    if (plan.restartableContainers.length === 0) this.#variables.noteReplaced(variables);
+    if (plan.restartableContainers.length === 0) this.#variables.recordReplaced(variables);
     this.#outputs = outputs;
-    this.#noteUnwritten(rendered);
-    this.#keepExactly(
+    this.#recordOutputProblems(rendered);
+    this.#syncRefreshers(
       [...rendered, ...outputs].flatMap(({ sources }) => sources),
       isRestored,
     );
@@ -237,7 +249,7 @@ export class Rotation implements SecretRotation {
     this.save(renewal.endsAt);
   }
 
-  #noteUnwritten(rendered: readonly Output[]): void {
+  #recordOutputProblems(rendered: readonly Output[]): void {
     const { clock, log, environment } = this.#parts;
     const failed = rendered.flatMap(({ name, error }) =>
       error ? { name, reason: problemReasonOf(error), message: error.message } : [],
@@ -247,57 +259,64 @@ export class Rotation implements SecretRotation {
       reason: 'variable-empty' as const,
       message: '',
     }));
-    this.#unwritten = [...failed, ...empty].map(({ name, reason, message }) => {
-      const known = this.#unwritten.find((one) => one.name === name && one.reason === reason);
-      if (message !== '' && message !== known?.message) {
+    this.#outputProblems = [...failed, ...empty].map(({ name, reason, message }) => {
+      const previous = this.#outputProblems.find(
+        (problem) => problem.name === name && problem.reason === reason,
+      );
+      if (message !== '' && message !== previous?.message) {
         log.error(
           { name, reason: message },
           'could not update a file or variable: it keeps its last value',
         );
       }
-      return { name, reason, message, since: known?.since ?? clock.now() };
+      return { name, reason, message, since: previous?.since ?? clock.now() };
     });
   }
 
-  /** Keeps these secrets fresh, and no others. */
-  #keepExactly(sources: readonly RequestedSecret[], isRestored: boolean): void {
+  /** Starts a refresher for each of these secrets that has none, and stops all other refreshers. */
+  #syncRefreshers(sources: readonly RequestedSecret[], isRestored: boolean): void {
     const { reader } = this.#parts;
     const byKey = mergeRequested(sources);
-    for (const [key, { stop }] of this.#kept) {
+    for (const [key, { stop }] of this.#refreshers) {
       if (byKey.has(key)) continue;
       stop.abort();
-      this.#kept.delete(key);
+      this.#refreshers.delete(key);
       reader.answers.delete(key);
     }
-    for (const [key, wanted] of byKey) {
-      const kept = this.#kept.get(key);
-      if (kept === undefined) this.#keep(key, wanted, isRestored);
-      else kept.secret.wanted = wanted;
+    for (const [key, requested] of byKey) {
+      const running = this.#refreshers.get(key);
+      if (running === undefined) this.#startRefresher(key, requested, isRestored);
+      else running.refresher.requested = requested;
     }
   }
 
-  #keep(key: string, wanted: RequestedSecret, isRestored: boolean): void {
+  #startRefresher(key: string, requested: RequestedSecret, isRestored: boolean): void {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#parts.signal]);
     const onAnswer = (hasChanged: boolean) => {
-      if (hasChanged) this.#start(this.#writeUntilDone());
+      if (hasChanged) this.#runInBackground(this.#writeUntilDone());
       else this.save(this.#parts.renewal.endsAt);
     };
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
-    const [revoked, inherited] = [this.#revoked, this.#inherited];
-    const parts = { ...this.#parts, revoked, inherited, isInUse, onAnswer };
-    const secret = new SecretRefresher(parts, wanted, signal);
-    this.#kept.set(key, { secret, stop });
-    this.#start(secret.run(isRestored), signal);
+    const parts = {
+      ...this.#parts,
+      revoked: this.#revoked,
+      inherited: this.#inherited,
+      isInUse,
+      onAnswer,
+    };
+    const refresher = new SecretRefresher(parts, requested, signal);
+    this.#refreshers.set(key, { refresher, stop });
+    this.#runInBackground(refresher.run(isRestored), signal);
   }
 
-  /** Logs each secret in the files once when it has expired. */
+  /** Logs an error once for each secret in use that has expired, and sets a timer for the next expiry. */
   #logExpired(): void {
     const { clock, log } = this.#parts;
-    const ends = [Infinity];
+    const expiryTimes = [Infinity];
     for (const answer of new Set(answersIn(this.#outputs))) {
       if (this.#reportedExpired.has(answer) || this.#revoked.has(answer)) continue;
-      if (this.#endOf(answer) > clock.now()) ends.push(this.#endOf(answer));
+      if (this.#expiresAt(answer) > clock.now()) expiryTimes.push(this.#expiresAt(answer));
       else {
         this.#reportedExpired.add(answer);
         const path = sanitize(answer.request.path);
@@ -305,12 +324,15 @@ export class Rotation implements SecretRotation {
       }
     }
     this.#cancelExpiry?.();
-    const next = Math.min(...ends);
+    const next = Math.min(...expiryTimes);
     if (next < Infinity) this.#cancelExpiry = clock.callAt(next, () => this.#logExpired());
   }
 
-  /** Lets work run until its signal aborts. Any other error is a bug, and ends the process. */
-  #start(work: Promise<void>, signal = this.#parts.signal): void {
+  /**
+   * Runs work in the background. Errors are ignored once the signal has aborted. Any other error is a bug and crashes
+   * the process.
+   */
+  #runInBackground(work: Promise<void>, signal = this.#parts.signal): void {
     work.catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });

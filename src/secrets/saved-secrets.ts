@@ -8,19 +8,22 @@ import type { ReplacedValue } from './app-variables.ts';
 import { answersIn, type Output } from './outputs.ts';
 import type { RequestedSecret } from './request.ts';
 
-/** What a restarted sidecar needs to go on where its last run ended. */
+/** The state that a restarted sidecar needs to continue where its last run ended. */
 export interface SecretsState {
-  /** The reader's answers, some of which may not have fit into an output. */
+  /** The latest answer to each request, including answers that could not be rendered into an output. */
   readonly latest: ReadonlyMap<string, SecretAnswer | undefined>;
   readonly outputs: readonly Output[];
-  readonly formerValues: readonly ReplacedValue[];
-  /** The files whose change the app has not confirmed at NOTIFY_URL. */
-  readonly untold: readonly string[];
-  /** The leases that end with the token of an earlier run. */
+  readonly replacedValues: readonly ReplacedValue[];
+  /** The changed files for which the app has not yet confirmed a notification at NOTIFY_URL. */
+  readonly pendingNotifications: readonly string[];
+  /** The answers whose leases belong to an earlier token, and expire with that token. */
   readonly inherited: WeakSet<SecretAnswer>;
 }
 
-/** The same in JSON, where an answer is its index in `answers`, a time is Unix time, and null is Infinity. */
+/**
+ * The stored format of SecretsState, whose keys must not be renamed. An answer is referenced by its index in `answers`,
+ * times are Unix times, and null means Infinity.
+ */
 interface SavedState {
   readonly tokenHash: string;
   readonly tokenEndsAt: number | null;
@@ -30,15 +33,17 @@ interface SavedState {
     readonly files: readonly { path: string; mode: number | undefined; base64: string }[];
     readonly sources: readonly (RequestedSecret & { readonly answer: number | undefined })[];
   })[];
+  /** This key stores `replacedValues`. */
   readonly formerValues: readonly ReplacedValue[];
+  /** This key stores `pendingNotifications`. */
   readonly untold: readonly string[];
 }
 
-/** Takes the secrets from one run of the sidecar to the next, and within a run from one token to the next. */
+/** Carries the secrets over from one run of the sidecar to the next, and within a run from one token to the next. */
 export interface SecretsStore {
   /**
-   * An empty state before the app has started, and after a restart without STATE_PATH.
-   * @param token that reads the secrets from now on
+   * Returns the saved state. It is empty before the app has started, and after a restart without STATE_PATH.
+   * @param token the token that will read the secrets from now on
    */
   restore(token: Secret): SecretsState;
   save(state: SecretsState, token: Secret, tokenEndsAt: number): void;
@@ -48,7 +53,7 @@ export function secretsStore(parts: PodSecretsParts): SecretsStore {
   const { clock, settings } = parts;
   const file = stateFile(parts, 'secrets.json');
   const hashOf = (token: Secret) => createHash('sha256').update(token.reveal()).digest('hex');
-  // An ordinary init container runs before the app, which holds nothing yet.
+  // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
   let load = () =>
     settings.keepRenewing ? (file.read(keepDigits) as SavedState | undefined) : undefined;
   return {
@@ -58,8 +63,8 @@ export function secretsStore(parts: PodSecretsParts): SecretsStore {
       return {
         latest: new Map(),
         outputs: [],
-        formerValues: [],
-        untold: [],
+        replacedValues: [],
+        pendingNotifications: [],
         inherited: new WeakSet(),
       };
     },
@@ -76,15 +81,20 @@ export function secretsStore(parts: PodSecretsParts): SecretsStore {
 }
 
 function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash' | 'tokenEndsAt'> {
-  const { latest, outputs, formerValues, untold, inherited } = state;
-  const answers = [...new Set([...latest.values(), ...answersIn(outputs)])].filter((one) => !!one);
+  const { latest, outputs, replacedValues, pendingNotifications, inherited } = state;
+  const answers = [...new Set([...latest.values(), ...answersIn(outputs)])].filter(
+    (answer) => !!answer,
+  );
   return {
-    answers: answers.map((one) => ({
-      ...one,
-      endsAt: toUnixTime(clock, one.endsAt),
-      isInherited: inherited.has(one),
+    answers: answers.map((answer) => ({
+      ...answer,
+      endsAt: toUnixTime(clock, answer.endsAt),
+      isInherited: inherited.has(answer),
     })),
-    latest: [...latest].map(([key, one]) => ({ key, answer: one && answers.indexOf(one) })),
+    latest: [...latest].map(([key, answer]) => ({
+      key,
+      answer: answer && answers.indexOf(answer),
+    })),
     outputs: outputs.map(({ name, isVariable, files, sources }) => ({
       name,
       isVariable,
@@ -93,29 +103,29 @@ function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash'
         mode,
         base64: Buffer.from(content).toString('base64'),
       })),
-      sources: sources.map((one) => ({
-        ...one,
-        answer: one.answer && answers.indexOf(one.answer),
+      sources: sources.map((source) => ({
+        ...source,
+        answer: source.answer && answers.indexOf(source.answer),
       })),
     })),
-    untold,
-    formerValues: formerValues.map((one) => ({
-      ...one,
-      replacedAt: toUnixTime(clock, one.replacedAt),
-      endsAt: toUnixTime(clock, one.endsAt),
+    untold: pendingNotifications,
+    formerValues: replacedValues.map((value) => ({
+      ...value,
+      replacedAt: toUnixTime(clock, value.replacedAt),
+      endsAt: toUnixTime(clock, value.endsAt),
     })),
   };
 }
 
 function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsState {
   const leasesEndAt = isSameToken ? Infinity : fromUnixTime(clock, saved.tokenEndsAt);
-  const endOf = (endsAt: number, isLeased: boolean) =>
+  const restoreExpiry = (endsAt: number, isLeased: boolean) =>
     Math.min(fromUnixTime(clock, endsAt), isLeased ? leasesEndAt : Infinity);
   const inherited = new WeakSet<SecretAnswer>();
-  const answers = saved.answers.map(({ isInherited, ...one }) => {
-    const isLeased = one.lifetime.kind === 'leased';
-    const lifetime = { ...one.lifetime, ms: one.lifetime.ms ?? Infinity };
-    const answer = { ...one, lifetime, endsAt: endOf(one.endsAt, isLeased) };
+  const answers = saved.answers.map(({ isInherited, ...stored }) => {
+    const isLeased = stored.lifetime.kind === 'leased';
+    const lifetime = { ...stored.lifetime, ms: stored.lifetime.ms ?? Infinity };
+    const answer = { ...stored, lifetime, endsAt: restoreExpiry(stored.endsAt, isLeased) };
     if (isInherited || (isLeased && !isSameToken)) inherited.add(answer);
     return answer;
   });
@@ -129,13 +139,13 @@ function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsS
         mode,
         content: Buffer.from(base64, 'base64'),
       })),
-      sources: sources.map((one) => ({ ...one, answer: answers[one.answer ?? -1] })),
+      sources: sources.map((source) => ({ ...source, answer: answers[source.answer ?? -1] })),
     })),
-    untold: saved.untold,
-    formerValues: saved.formerValues.map((one) => ({
-      ...one,
-      replacedAt: fromUnixTime(clock, one.replacedAt),
-      endsAt: endOf(one.endsAt, one.isLeased),
+    pendingNotifications: saved.untold,
+    replacedValues: saved.formerValues.map((value) => ({
+      ...value,
+      replacedAt: fromUnixTime(clock, value.replacedAt),
+      endsAt: restoreExpiry(value.endsAt, value.isLeased),
     })),
     inherited,
   };

@@ -18,15 +18,18 @@ import { Restarts } from './restarts.ts';
 import { Rotation } from './rotation.ts';
 import { type SecretsStore, secretsStore } from './saved-secrets.ts';
 
-/** Reads which files the pod asks for in its variables and annotations, and reports all problems at once. */
+/**
+ * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and
+ * returns either the operations on those secrets or all problems in the settings.
+ */
 export function planPodSecrets(parts: PodSecretsParts): PodSecrets | readonly Problem[] {
   const plan = planSecrets(parts.environment, parts.settings);
   if (plan.problems.length > 0) return plan.problems;
   const restarts = new Restarts(parts, plan.restartableContainers, parts.settings.credentialsPath);
   const hasVariables = plan.files.some(({ path }) => path === KUBELET_ENV_FILE);
-  const all = { ...parts, plan, restarts, file: secretsStore(parts) };
+  const writeParts = { ...parts, plan, restarts, store: secretsStore(parts) };
   return {
-    write: (access, deadlineAt) => writeSecrets(all, access, deadlineAt),
+    write: (access, deadlineAt) => writeSecrets(writeParts, access, deadlineAt),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
     kubeletProblem: (userAgent) => (hasVariables ? checkKubeletVersion(userAgent) : undefined),
   };
@@ -35,22 +38,22 @@ export function planPodSecrets(parts: PodSecretsParts): PodSecrets | readonly Pr
 interface WriteParts extends PodSecretsParts {
   readonly plan: SecretPlan;
   readonly restarts: Restarts;
-  readonly file: SecretsStore;
+  readonly store: SecretsStore;
 }
 
 /**
- * Writes the first files with a token. A sidecar that has restarted or logged in again has them already, and its app is
- * running, so no secret can make it fail.
+ * Reads the secrets and writes the files for the first time with a token. After a restart or a new login, the sidecar
+ * already has files and the app is running, so a secret that fails keeps its last value and does not cause an error.
  */
 async function writeSecrets(
   parts: WriteParts,
   access: VaultAccess,
   deadlineAt: number,
 ): Promise<WrittenSecrets> {
-  const { clock, plan, restarts, file, environment, settings } = parts;
+  const { clock, log, plan, restarts, store, environment, settings } = parts;
   const { token } = access.login;
   const reader = new SecretReader(parts, { ...access, account: settings.account });
-  const restored = file.restore(token);
+  const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 
   const isFirstRun = restored.outputs.length === 0;
@@ -58,15 +61,19 @@ async function writeSecrets(
   const rendered = await renderOutputs({ ...parts, reader }, isFirstRun ? deadlineAt : undefined);
   const outputs = keepLastValues(rendered, restored.outputs);
 
-  const changed = writeFirstFiles(parts, outputs);
+  const files = filesOf(outputs);
+  removeLeftovers(settings.credentialsPath, log);
+  const changed = writeFiles(parts, files);
+  log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
   restarts.resume(
     changed,
     outputs.map(({ name }) => name),
   );
-  if (!hasSidecar(settings)) warnOfExpiry(parts, outputs);
+  if (!hasSidecar(settings)) warnAboutExpiry(parts, outputs);
   else if (!settings.keepRenewing) {
+    // This is an ordinary init container that a sidecar follows, as in a Job. The sidecar continues from this state.
     const tokenEndsAt = clock.now() + access.login.leaseDurationSeconds * 1_000;
-    file.save({ ...restored, latest: reader.answers, outputs }, token, tokenEndsAt);
+    store.save({ ...restored, latest: reader.answers, outputs }, token, tokenEndsAt);
   }
 
   const lifetimes = answersIn(outputs).map(({ lifetime }) => lifetime);
@@ -90,19 +97,9 @@ function expires(output: Output): boolean {
   return answersIn([output]).some(({ lifetime }) => lifetime.kind !== 'lasting');
 }
 
-/** Returns whether the files have replaced others. */
-function writeFirstFiles(parts: WriteParts, outputs: readonly Output[]): boolean {
-  const { log, settings } = parts;
-  const files = filesOf(outputs);
-  removeLeftovers(settings.credentialsPath, log);
-  const hasReplaced = writeFiles(parts, files);
-  log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
-  return hasReplaced;
-}
-
-function warnOfExpiry(parts: PodSecretsParts, outputs: readonly Output[]): void {
+function warnAboutExpiry(parts: PodSecretsParts, outputs: readonly Output[]): void {
   const { log, environment, settings } = parts;
-  // The leader replaces the pod in time, or says why it cannot.
+  // With vault-on-change: rollout, the leader replaces the pod before its secrets expire, or reports why it cannot.
   if (settings.reportVersions) return;
   const expiring = outputs.flatMap(({ sources }) =>
     sources.filter(({ answer }) => answer && answer.lifetime.kind !== 'lasting'),

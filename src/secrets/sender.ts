@@ -13,15 +13,18 @@ import type { Engine } from './engine.ts';
 import { isOneTimeCode, lifetimeOf } from './lifetime.ts';
 import { looksLikeKv, type SecretRequest } from './request.ts';
 
-const QUICK_MS = 10_000;
-/** Vault's own limit for a request. A client that gives up sooner can leave an account behind at each attempt. */
-const SLOW_MS = 90_000;
-/** Arguments that stay readable in Vault's errors. Any other can be a password. */
+const MIN_TIMEOUT_MS = 10_000;
+/**
+ * Vault's own default limit for a request. A client that gives up sooner can leave an orphaned account, such as a
+ * database user, behind on every attempt.
+ */
+const MAX_TIMEOUT_MS = 90_000;
+/** These arguments are not redacted in Vault's error messages. Any other argument could be a password. */
 const PUBLIC_ARGUMENT = /^(?:common_name|alt_names|(?:ip|uri)_sans|valid_principals|policies)$/;
-/** A certificate or a public key, as some paths of the PKI and SSH engines return them. */
+/** Matches a bare certificate or public key, which some endpoints of the PKI and SSH engines return instead of JSON. */
 const PLAIN_TEXT = /^(?:-----BEGIN |ssh-|ecdsa-)/;
 
-const UNUSABLE = {
+const UNUSABLE_REASONS = {
   tooLarge: 'is larger than 1 MiB, the limit for a secret: split it into several',
   plainText:
     'returns plain text: use a path that returns fields, such as pki/cert/ca#certificate or ssh/config/ca#public_key',
@@ -30,13 +33,13 @@ const UNUSABLE = {
     'is a one-time code, which expires too soon for a file or a variable: let the app ask Vault for it (WRITE_TOKEN=true)',
 };
 
-/** Sends a request for a secret to exactly its path, and makes a SecretAnswer of what comes back. */
+/** Sends a single request for a secret, with its path unchanged, and converts the response into a SecretAnswer. */
 export class SecretSender {
-  /** Each request spends a use of a limited token. */
-  sent = 0;
+  /** The number of requests sent. Each one counts against a token with limited uses. */
+  requestCount = 0;
   readonly #parts: RetryParts;
   readonly #access: VaultAccess;
-  #isClockReported = false;
+  #hasWarnedOfSkew = false;
 
   constructor(parts: RetryParts, access: VaultAccess) {
     this.#parts = parts;
@@ -47,54 +50,61 @@ export class SecretSender {
   async send(
     request: SecretRequest,
     engine: Engine | undefined,
-    withinMs: number = SLOW_MS,
+    timeoutMs: number = MAX_TIMEOUT_MS,
   ): Promise<SecretAnswer> {
     const { vault, login } = this.#access;
     const { path, query, args } = request;
     const name = `${args === undefined ? 'read' : 'write'} ${sanitize(path)}`;
-    const unusable = (why: string) => new InitError('secret-unusable', `${sanitize(path)} ${why}`);
+    const unusable = (reason: string) =>
+      new InitError('secret-unusable', `${sanitize(path)} ${reason}`);
     const read = { name, method: 'GET', path, query, token: login.token } as const;
-    const isQuick =
-      engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;
+    const isKv = engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;
     let date = Number.NaN;
-    this.sent += 1;
+    this.requestCount += 1;
     const text = await vault
       .send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
-        deadlineMs: isQuick ? QUICK_MS : Math.max(QUICK_MS, Math.min(SLOW_MS, withinMs)),
+        deadlineMs: isKv
+          ? MIN_TIMEOUT_MS
+          : Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, timeoutMs)),
         onDate(header) {
           date = Date.parse(header);
         },
       })
       .catch(vaultFailure);
     if (isVaultError(text))
-      throw text.cause instanceof OversizeError ? unusable(UNUSABLE.tooLarge) : text;
-    if (PLAIN_TEXT.test(text)) throw unusable(UNUSABLE.plainText);
+      throw text.cause instanceof OversizeError ? unusable(UNUSABLE_REASONS.tooLarge) : text;
+    if (PLAIN_TEXT.test(text)) throw unusable(UNUSABLE_REASONS.plainText);
     const { data, auth }: Fields = text === '' ? {} : parseFields(name, text).values;
-    if (!isObject(data ?? auth)) throw unusable(UNUSABLE.empty);
+    if (!isObject(data ?? auth)) throw unusable(UNUSABLE_REASONS.empty);
     const exchange = { request, engine, json: JSON.parse(text, keepDigits) };
-    if (isOneTimeCode(exchange)) throw unusable(UNUSABLE.oneTimeCode);
+    if (isOneTimeCode(exchange)) throw unusable(UNUSABLE_REASONS.oneTimeCode);
     const lifetime = lifetimeOf(exchange, this.#timeAtVault(date));
     const endsAt = this.#parts.clock.now() + lifetime.ms;
     return { ...exchange, namespace: namespaceOf(exchange), lifetime, endsAt };
   }
 
-  /** The node's time, unless the Date of Vault's answer, which has whole seconds, contradicts it. */
+  /**
+   * Returns the current time by Vault's clock. The Date header of Vault's answer has only whole seconds, so the node's
+   * time is used unless the two clearly differ.
+   */
   #timeAtVault(date: number): number {
     const { clock, log } = this.#parts;
     const now = clock.wallClock();
-    const offMs = Math.abs(now - date);
-    if (offMs > 60_000 && !this.#isClockReported) {
-      this.#isClockReported = true;
-      const off = formatDuration(Math.round(offMs / 60_000) * 60_000);
-      const problem = `this node's clock is ${off} ${now > date ? 'ahead of' : 'behind'} Vault's`;
+    const skewMs = Math.abs(now - date);
+    if (skewMs > 60_000 && !this.#hasWarnedOfSkew) {
+      this.#hasWarnedOfSkew = true;
+      const skew = formatDuration(Math.round(skewMs / 60_000) * 60_000);
+      const problem = `this node's clock is ${skew} ${now > date ? 'ahead of' : 'behind'} Vault's`;
       log.warn({}, `${problem}, so the app may reject valid certificates: check NTP on both`);
     }
-    return offMs > 2_000 ? date : now;
+    return skewMs > 2_000 ? date : now;
   }
 }
 
 function bodyOf(args: Readonly<Record<string, string>>): Fields {
-  const guard = (name: string, text: string) =>
+  const protect = (name: string, text: string) =>
     PUBLIC_ARGUMENT.test(name) ? text : new Secret(text);
-  return Object.fromEntries(Object.entries(args).map(([name, text]) => [name, guard(name, text)]));
+  return Object.fromEntries(
+    Object.entries(args).map(([name, text]) => [name, protect(name, text)]),
+  );
 }

@@ -1,34 +1,36 @@
 import { LineError, MAX_LINES, parseLine, type SecretFile } from './grammar.ts';
 
 const NAME = String.raw`[A-Za-z_][\w.-]*`;
-/** The admission policy takes the names of the app's variables from each line in the same way. */
+/** Matches the names at the start of a line. The admission policy must extract the same names from each line. */
 const LINE = new RegExp(String.raw`^[ \t]*(${NAME}(?:[ \t]*,[ \t]*${NAME})*)(\s*[=[].*)$`);
-/** `*`, `DB_* = PATH`, or a path alone. */
-const WANTS_ALL = /^[^=]*\*|^\s*[^\s=#]*\/[^\s=#]*$/;
+/** Matches attempts to request all fields: `*`, `DB_* = PATH`, or a path on its own. */
+const WILDCARD = /^[^=]*\*|^\s*[^\s=#]*\/[^\s=#]*$/;
 
-const WRITE_VARIABLE = 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password';
-const WRITE_LIST = 'write A, B = PATH, without #FIELD, for the fields A and B';
-/** A pod's variables are fixed when it is admitted, before anything has read the secret. */
-const NAME_EACH =
+const SYNTAX_MESSAGE = 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password';
+const LIST_SYNTAX_MESSAGE = 'write A, B = PATH, without #FIELD, for the fields A and B';
+/** Wildcards cannot work, because a pod's variables are fixed at admission, before the secret has been read. */
+const NO_WILDCARD_MESSAGE =
   'a pod gets only the variables that it names: write NAME = PATH#FIELD, or A, B = PATH. For all fields, ask for a .env file in vault-secrets';
 
 /**
- * One line of the annotation vault-env: `NAME = PATH#FIELD`, a template, or `A, B = PATH` for the fields of those names.
- * Each variable is like a file of its name.
+ * Parses one line of the annotation vault-env: `NAME = PATH#FIELD`, a template, or `A, B = PATH` for the fields A and
+ * B. Each variable is represented as a file named after it.
  * @throws LineError
  */
 export function parseVariableLine(line: string): SecretFile[] {
   const [, list, rest] = LINE.exec(line) ?? [];
-  if (list === undefined) throw new LineError(WANTS_ALL.test(line) ? NAME_EACH : WRITE_VARIABLE);
-  // One name too many is enough for the refusal.
+  if (list === undefined)
+    throw new LineError(WILDCARD.test(line) ? NO_WILDCARD_MESSAGE : SYNTAX_MESSAGE);
+  // Splitting stops at one name over the limit, which is enough for the caller to reject the line.
   const names = list.split(/[ \t,]+/, MAX_LINES + 1);
   const isList = names.length > 1;
   return names.map((name) => {
     const variable = parseLine(name + rest, '{{', [], isList ? name : undefined);
     const { source } = variable;
     const field = source.kind === 'secret' ? (source.field ?? '*') : undefined;
-    if (field === '*') throw new LineError(`names no field for ${name}, and ${NAME_EACH}`);
-    if (isList && field !== name) throw new LineError(WRITE_LIST);
+    if (field === '*')
+      throw new LineError(`names no field for ${name}, and ${NO_WILDCARD_MESSAGE}`);
+    if (isList && field !== name) throw new LineError(LIST_SYNTAX_MESSAGE);
     return variable;
   });
 }

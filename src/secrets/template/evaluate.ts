@@ -14,44 +14,54 @@ import {
   type Value,
 } from './values.ts';
 
-/** Answers the functions that read secrets and variables. */
-type Ask = (name: string, args: readonly Value[]) => Value;
-type Named = Extract<Operand, { name: string }>;
+/** Implements the template functions that read secrets and environment variables, such as `secret` and `env`. */
+type CallExternal = (name: string, args: readonly Value[]) => Value;
+type NamedOperand = Extract<Operand, { name: string }>;
+type Jump = 'break' | 'continue' | undefined;
 
-const MOST_STEPS = 1_000_000;
-/** These may be given a missing field, to test it. So may `and` and `or`. */
-const TESTS = new Set(['not', 'eq', 'ne', 'sprig_default']);
-const OUTSIDE = new Missing(
+const MAX_STEPS = 1_000_000;
+/** These functions accept a missing field, so that a template can test for it. `and` and `or` accept one too. */
+const ACCEPTS_MISSING = new Set(['not', 'eq', 'ne', 'sprig_default']);
+/** The value of `.` and `$` at the top level of a template, where no secret has been read. */
+const TOP_LEVEL_DOT = new Missing(
   'there is no secret here: put {{with secret "PATH"}} … {{end}} around it',
 );
 
-/** @throws Problem, and what `ask` throws */
-export function evaluateTemplate(nodes: readonly Node[], ask: Ask): string {
-  const evaluation = new Evaluation(ask);
-  evaluation.run(nodes, OUTSIDE);
+/**
+ * Evaluates a parsed template. The result is a byte string, with one character for each byte.
+ * @throws TemplateProblem, and whatever `callExternal` throws
+ */
+export function evaluateTemplate(nodes: readonly Node[], callExternal: CallExternal): string {
+  const evaluation = new Evaluation(callExternal);
+  evaluation.run(nodes, TOP_LEVEL_DOT);
   return evaluation.output;
 }
 
 class Evaluation {
   output = '';
-  readonly #ask: Ask;
-  readonly #variables: { readonly name: string; value: Value }[] = [{ name: '$', value: OUTSIDE }];
+  readonly #callExternal: CallExternal;
+  readonly #variables: { readonly name: string; value: Value }[] = [
+    { name: '$', value: TOP_LEVEL_DOT },
+  ];
   #steps = 0;
 
-  constructor(ask: Ask) {
-    this.#ask = ask;
+  constructor(callExternal: CallExternal) {
+    this.#callExternal = callExternal;
   }
 
-  /** Returns the `break` or `continue` that it met. */
-  run(nodes: readonly Node[], dot: Value): 'break' | 'continue' | undefined {
+  /**
+   * Evaluates the nodes with `dot` as the value of `.`. If it stops at a `break` or `continue`, it returns that
+   * keyword.
+   */
+  run(nodes: readonly Node[], dot: Value): Jump {
     for (const node of nodes) {
       if (!('text' in node || 'pipe' in node)) return node.kind;
       if (node.kind === 'text') this.#write(node.text);
       else if (node.kind === 'print') this.#print(node.pipe, dot);
       else {
-        const known = this.#variables.length;
-        const jump = node.kind === 'range' ? this.#range(node, dot) : this.#choose(node, dot);
-        this.#variables.length = known;
+        const outerVariableCount = this.#variables.length;
+        const jump = node.kind === 'range' ? this.#range(node, dot) : this.#ifOrWith(node, dot);
+        this.#variables.length = outerVariableCount;
         if (jump !== undefined) return jump;
       }
     }
@@ -67,38 +77,40 @@ class Evaluation {
   #print(pipe: Pipe, dot: Value): void {
     const value = this.#pipe(pipe, dot);
     if (pipe.variables.length > 0) return;
-    this.#write(print(present(value, pipe.at)), pipe.at);
+    this.#write(print(requireValue(value, pipe.at)), pipe.at);
   }
 
-  #choose({ kind, pipe, body, otherwise }: Block, dot: Value) {
+  #ifOrWith({ kind, pipe, body, otherwise }: Block, dot: Value): Jump {
     const value = this.#pipe(pipe, dot);
     if (!isTrue(value)) return this.run(otherwise, dot);
     return this.run(body, kind === 'with' ? value : dot);
   }
 
-  #range({ pipe, body, otherwise }: Block, dot: Value) {
+  #range({ pipe, body, otherwise }: Block, dot: Value): Jump {
     const items = entriesOf(this.#pipe({ ...pipe, variables: [] }, dot), pipe.at);
     if (items.length === 0) return this.run(otherwise, dot);
     const [first, second] = pipe.variables;
-    const known = this.#variables.length;
+    const outerVariableCount = this.#variables.length;
     for (const [key, value] of items) {
-      this.#step(pipe.at);
-      if (first !== undefined) this.#set(pipe, first, second === undefined ? value : key);
-      if (second !== undefined) this.#set(pipe, second, value);
+      this.#countStep(pipe.at);
+      if (first !== undefined) this.#setVariable(pipe, first, second === undefined ? value : key);
+      if (second !== undefined) this.#setVariable(pipe, second, value);
       const jump = this.run(body, value);
-      this.#variables.length = known;
+      this.#variables.length = outerVariableCount;
       if (jump === 'break') break;
     }
     return undefined;
   }
 
-  #step(at: number): void {
-    if (++this.#steps > MOST_STEPS)
+  #countStep(at: number): void {
+    if (++this.#steps > MAX_STEPS)
       throw new TemplateProblem('this template takes too many steps', at);
   }
 
-  #set({ assigns }: Pipe, name: string, value: Value): void {
-    const variable = assigns ? this.#variables.findLast((known) => known.name === name) : undefined;
+  #setVariable({ assigns }: Pipe, name: string, value: Value): void {
+    const variable = assigns
+      ? this.#variables.findLast((candidate) => candidate.name === name)
+      : undefined;
     if (variable === undefined) this.#variables.push({ name, value });
     else variable.value = value;
   }
@@ -107,7 +119,7 @@ class Evaluation {
     let result: Value | undefined;
     for (const command of pipe.commands) result = this.#command(command, dot, result);
     const value = result ?? null;
-    for (const name of pipe.variables) this.#set(pipe, name, value);
+    for (const name of pipe.variables) this.#setVariable(pipe, name, value);
     return value;
   }
 
@@ -117,42 +129,49 @@ class Evaluation {
     throw new TemplateProblem('only a function can be followed by values', rest[0]?.at);
   }
 
-  #call({ name, at, fields }: Named, operands: readonly Operand[], dot: Value, piped?: Value) {
-    this.#step(at);
-    if (name === 'and' || name === 'or') return this.#decide(name === 'or', operands, dot, piped);
+  #call(
+    { name, at, fields }: NamedOperand,
+    operands: readonly Operand[],
+    dot: Value,
+    piped?: Value,
+  ): Value {
+    this.#countStep(at);
+    if (name === 'and' || name === 'or')
+      return this.#shortCircuit(name === 'or', operands, dot, piped);
     const values = operands.map((operand) => {
       const value = this.#operand(operand, dot);
-      return TESTS.has(name) ? value : requireField(value, operand.at);
+      return ACCEPTS_MISSING.has(name) ? value : requireField(value, operand.at);
     });
-    if (piped !== undefined) values.push(TESTS.has(name) ? piped : requireField(piped, at));
-    const call = functions.get(name) ?? ((...args) => this.#ask(name, args));
+    if (piped !== undefined)
+      values.push(ACCEPTS_MISSING.has(name) ? piped : requireField(piped, at));
+    const call = functions.get(name) ?? ((...args) => this.#callExternal(name, args));
     const result = inCall(name, at, () => {
-      // Before and after, so that no call can take much memory.
+      // Both the arguments and the result are checked, so that no call can use much memory.
       checkLength(values);
       const returned = call(...values);
       checkLength([returned]);
       return returned;
     });
-    return takeFields(result, fields, at);
+    return accessFields(result, fields, at);
   }
 
-  /** `and` and `or` return the first value that decides, and evaluate no further ones. */
-  #decide(wanted: boolean, operands: readonly Operand[], dot: Value, piped?: Value): Value {
+  /** Evaluates `and` or `or`. Both return the first operand that decides the result, and skip the remaining ones. */
+  #shortCircuit(stopOn: boolean, operands: readonly Operand[], dot: Value, piped?: Value): Value {
     let value: Value = null;
     for (const operand of operands) {
       value = this.#operand(operand, dot);
-      if (isTrue(value) === wanted) return value;
+      if (isTrue(value) === stopOn) return value;
     }
     return piped ?? value;
   }
 
   #operand(operand: Operand, dot: Value): Value {
-    this.#step(operand.at);
+    this.#countStep(operand.at);
     if (operand.kind === 'function') return this.#call(operand, [], dot);
-    return takeFields(this.#term(operand, dot), operand.fields, operand.at);
+    return accessFields(this.#term(operand, dot), operand.fields, operand.at);
   }
 
-  /** What the fields are taken from. */
+  /** Evaluates an operand without its field accesses, such as the `$x` of `$x.a.b`. */
   #term(operand: Operand, dot: Value): Value {
     if (operand.kind === 'dot') return dot;
     if (operand.kind === 'value') return operand.value;
@@ -161,19 +180,19 @@ class Evaluation {
   }
 }
 
-function takeFields(value: Value, names: readonly string[], at: number): Value {
-  return names.reduce((whole, name) => {
-    const map = present(whole, at);
+function accessFields(value: Value, names: readonly string[], at: number): Value {
+  return names.reduce((parent, name) => {
+    const map = requireValue(parent, at);
     if (!isMap(map)) throw new TemplateProblem(`${kindOf(map)} has no field ${toText(name)}`, at);
     const field = map.get(name);
     if (field !== undefined) return field;
-    const missing = new Missing(`there is no field ${toText(name)} here${insteadOf(name, map)}`);
+    const missing = new Missing(`there is no field ${toText(name)} here${suggestField(name, map)}`);
     return map instanceof StrictMap ? requireField(missing, at) : missing;
   }, value);
 }
 
-/** Another case, or the place where the secret's own fields are. */
-function insteadOf(name: string, map: ReadonlyMap<string, Value>): string {
+/** Suggests a fix for a missing field: the same name in another case, or the path to the secret's own fields. */
+function suggestField(name: string, map: ReadonlyMap<string, Value>): string {
   const similar = [...map.keys()].find((key) => key.toLowerCase() === name.toLowerCase());
   if (similar !== undefined) return `: write .${toText(similar)}`;
   if (map.has('Data')) return `: write .Data.${toText(name)}`;
@@ -185,8 +204,8 @@ function requireField(value: Value, at: number): Value {
   return value;
 }
 
-/** Go would write `<no value>`. */
-function present(value: Value, at: number): Value {
+/** Rejects a value that is missing or null, where Go would write `<no value>` into the file. */
+function requireValue(value: Value, at: number): Value {
   if (requireField(value, at) !== null) return value;
   throw new TemplateProblem('this is null in the secret: use {{if …}}, or {{or … "default"}}', at);
 }

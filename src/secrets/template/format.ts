@@ -10,7 +10,7 @@ import {
   type Value,
 } from './values.ts';
 
-/** What Go prints for a value: `%v`. */
+/** Formats a value as Go's `%v` does. */
 export function print(value: Value): string {
   if (typeof value === 'number') return printFloat(value);
   if (isList(value)) return `[${value.map(print).join(' ')}]`;
@@ -20,7 +20,9 @@ export function print(value: Value): string {
   return textOf(value) ?? (typeof value === 'object' ? '<nil>' : String(value));
 }
 
-/** The shortest digits that mean this number, with an exponent from a million on. */
+/**
+ * Formats a float as Go does: with the fewest digits that identify it, and with an exponent from 1e+06 or below 1e-04.
+ */
 function printFloat(value: number): string {
   const [, digits, sign, exponent = ''] = /^(.*)e([+-])(\d+)$/.exec(value.toExponential()) ?? [];
   const power = Number(`${sign}${exponent}`);
@@ -28,17 +30,18 @@ function printFloat(value: number): string {
   return `${digits}e${sign}${exponent.padStart(2, '0')}`;
 }
 
-/** Puts a space between two values if neither is a string. */
+/** Joins values as Go's `print` does, with a space between two values only if neither is a string. */
 export function printAll(values: readonly Value[]): string {
   const isText = values.map((value) => textOf(value) !== undefined);
   const gap = (index: number) => (index === 0 || isText[index] || isText[index - 1] ? '' : ' ');
   return values.map((value, index) => gap(index) + print(value)).join('');
 }
 
-const WIDEST = 1000;
-const VERBS = '%v for any value, %s %q %x for strings, %d for whole numbers, %t for true or false';
+const MAX_WIDTH = 1000;
+const SUPPORTED_VERBS =
+  '%v for any value, %s %q %x for strings, %d for whole numbers, %t for true or false';
 
-/** Go's Printf with the verbs that files need. Where Go would print `%!d(string=a)`, this fails. */
+/** Implements the verbs of Go's Printf that secret files need. It throws where Go would print `%!d(string=a)`. */
 export function printf(format: Value = null, ...values: readonly Value[]): string {
   if (typeof format !== 'string') throw new TemplateProblem('takes a string such as "%s" first');
   let next = 0;
@@ -48,30 +51,30 @@ export function printf(format: Value = null, ...values: readonly Value[]): strin
     if (value === undefined) throw new TemplateProblem(`has no value ${next} to print`);
     const [left, zero, width, precision = '', verb]: (string | undefined)[] = parts;
     const printed = printAs(`${precision}${verb}`, value);
-    if (printed === undefined || Number(width) > WIDEST) {
+    if (printed === undefined || Number(width) > MAX_WIDTH) {
       throw new TemplateProblem(
-        `cannot print value ${next}, ${kindOf(value)}, like this: write ${VERBS}`,
+        `cannot print value ${next}, ${kindOf(value)}, like this: write ${SUPPORTED_VERBS}`,
       );
     }
-    const missing = Math.max(0, Number(width) - Array.from(toText(printed)).length);
-    if (left) return printed + ' '.repeat(missing);
+    const padding = Math.max(0, Number(width) - Array.from(toText(printed)).length);
+    if (left) return printed + ' '.repeat(padding);
     const sign = zero && verb === 'd' && printed.startsWith('-') ? '-' : '';
-    return sign + (zero || ' ').repeat(missing) + printed.slice(sign.length);
+    return sign + (zero || ' ').repeat(padding) + printed.slice(sign.length);
   });
   if (next < values.length) throw new TemplateProblem('has more values than verbs such as %s');
   return text;
 }
 
-/** @returns undefined where Go has no sensible text */
+/** Formats one value with one verb. The result is undefined if the verb is unsupported or does not suit the value. */
 function printAs(verb: string, value: Value): string | undefined {
   const text = textOf(value);
   if (verb === 'v') return value === null ? undefined : print(value);
   if (verb === 't') return typeof value === 'boolean' ? print(value) : undefined;
   if (verb === 'd') {
-    const mayBeWhole = typeof value !== 'string' && typeof value !== 'number';
-    return mayBeWhole && /^-?\d+$/.test(print(value)) ? print(value) : undefined;
+    const mayBeInteger = typeof value !== 'string' && typeof value !== 'number';
+    return mayBeInteger && /^-?\d+$/.test(print(value)) ? print(value) : undefined;
   }
-  // What people write because parseJSON makes 1e+06 of a million.
+  // Templates use `%.0f` because parseJSON returns floats, and a million would otherwise print as 1e+06.
   if (verb === '.0f') return typeof value === 'number' ? roundToEven(value) : undefined;
   if (verb === 's' || text === undefined) return text;
   if (verb === 'q') return quote(text);
@@ -86,8 +89,8 @@ function roundToEven(value: number): string {
   return BigInt(isTie && rounded % 2 !== 0 ? rounded - 1 : rounded).toString();
 }
 
-/** What Go means by a backslash before each of these letters. */
-const CHARACTER_OF: Readonly<Record<string, string>> = {
+/** Maps the letter of each of Go's backslash escapes to the character that it represents. */
+const CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
   f: '\f',
@@ -98,18 +101,20 @@ const CHARACTER_OF: Readonly<Record<string, string>> = {
   '"': '"',
   '\\': '\\',
 };
-const LETTER_OF = new Map(Object.entries(CHARACTER_OF).map(([letter, meant]) => [meant, letter]));
+const ESCAPE_BY_CHARACTER = new Map(
+  Object.entries(CHARACTER_BY_ESCAPE).map(([letter, character]) => [character, letter]),
+);
 
-/** An escape of Go and YAML. JSON and Java know only the short one. */
+/** Escapes a character as `\uXXXX` or `\UXXXXXXXX`. Go and YAML accept both forms, but JSON and Java only the first. */
 export function unicodeEscape(character: string): string {
   const hex = (character.codePointAt(0) ?? 0).toString(16);
   return hex.length > 4 ? `\\U${hex.padStart(8, '0')}` : `\\u${hex.padStart(4, '0')}`;
 }
 
-/** A string as Go source, for `%q`. */
+/** Quotes a string as a Go literal, as `%q` does. */
 export function quote(text: string): string {
   const escaped = toText(text).replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
-    if (LETTER_OF.has(character)) return `\\${LETTER_OF.get(character)}`;
+    if (ESCAPE_BY_CHARACTER.has(character)) return `\\${ESCAPE_BY_CHARACTER.get(character)}`;
     const code = character.charCodeAt(0);
     return code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : unicodeEscape(character);
   });
@@ -119,13 +124,16 @@ export function quote(text: string): string {
 const ESCAPE =
   /\\(?:x(?<byte>[\da-fA-F]{2})|(?<octal>[0-3][0-7]{2})|u(?<short>[\da-fA-F]{4})|U(?<long>[\da-fA-F]{8})|(?<letter>[abfnrtv\\"']))|\\/g;
 
-/** The bytes of a string literal of Go. @throws Problem */
+/**
+ * Decodes a Go string literal into a byte string.
+ * @throws TemplateProblem
+ */
 export function unquote(quoted: string, at: number): string {
   const inner = toBytes(quoted.slice(1, -1));
   if (quoted.startsWith('`')) return inner.replaceAll('\r', '');
   return inner.replace(ESCAPE, (_escape, ...rest) => {
     const { byte, octal, short, long, letter }: Record<string, string | undefined> = rest.at(-1);
-    if (letter !== undefined) return CHARACTER_OF[letter] ?? letter;
+    if (letter !== undefined) return CHARACTER_BY_ESCAPE[letter] ?? letter;
     if (byte !== undefined) return String.fromCharCode(Number.parseInt(byte, 16));
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
     const code = Number.parseInt(short ?? long ?? 'none', 16);
@@ -137,7 +145,7 @@ export function unquote(quoted: string, at: number): string {
   });
 }
 
-/** @param margin what starts each line; empty for a single line */
+/** @param margin the newline and indentation that start each line, or '' for output on a single line */
 export function toJson(value: Value, margin = ''): string {
   if (typeof value === 'string') {
     return toBytes(JSON.stringify(toText(value)).replace(/[\u2028\u2029]/g, unicodeEscape));
@@ -151,29 +159,29 @@ export function toJson(value: Value, margin = ''): string {
   return `{${joined([...value].map(([key, item]) => toJson(key) + colon + toJson(item, inner)))}}`;
 }
 
-/** YAML in the style of Go's library, except that long lines are not folded. */
+/** Formats a value as Go's YAML library does, except that long lines are not folded. */
 export function toYaml(value: Value, margin = '\n'): string {
   const inner = `${margin}  `;
   if (typeof value === 'string') return yamlText(value, margin === '\n' ? inner : margin);
   if (isList(value)) return value.map((item) => `- ${toYaml(item, inner)}`).join(margin) || '[]';
   if (!isMap(value)) return value === null ? 'null' : print(value);
   const entries = [...value].map(([key, item]) => {
-    const own = isList(item) ? margin : inner;
+    const itemMargin = isList(item) ? margin : inner;
     const isBlock = (isList(item) || isMap(item)) && isTrue(item);
-    return `${yamlText(key)}:${isBlock ? own : ' '}${toYaml(item, own)}`;
+    return `${yamlText(key)}:${isBlock ? itemMargin : ' '}${toYaml(item, itemMargin)}`;
   });
   return entries.join(margin) || '{}';
 }
 
-/** What YAML 1.1 or 1.2 would read as null, a boolean, a number, a date or a merge. */
-const YAML_NO_STRING =
+/** Matches strings that YAML 1.1 or 1.2 would read as null, a boolean, a number, a date or a merge key. */
+const YAML_NON_STRING =
   /^(?:|~|=|<<|null|true|false|yes|no|on|off|y|n|\d{4}-\d\d?-\d\d?(?:[t ].*)?|[+-]?(?:\.inf|\.nan|0[box][\da-f_]+|(?:\d[\d_:]*(?:\.[\d_]*)?|\.[\d_]+)(?:e[+-]?\d+)?))$/i;
 const YAML_SYNTAX = /^(?:[ #,[\]{}&*!|>'"%@`]|[?-](?: |$)|---|\.\.\.)|: | #|[: ]$/;
 
-/** @param margin what starts each line of a block; a key has none */
+/** @param margin the newline and indentation for a block scalar; undefined for a key, which cannot be a block */
 function yamlText(bytes: string, margin?: string): string {
   const needsEscapes = /[^\n -~\u00a0-\ud7ff]|[\u2028\u2029]/.test(toText(bytes));
-  if (needsEscapes || YAML_NO_STRING.test(bytes)) return quote(bytes);
+  if (needsEscapes || YAML_NON_STRING.test(bytes)) return quote(bytes);
   if (!bytes.includes('\n')) {
     return YAML_SYNTAX.test(bytes) ? `'${bytes.replaceAll("'", "''")}'` : bytes;
   }

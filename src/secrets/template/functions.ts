@@ -15,77 +15,81 @@ import {
   type Value,
 } from './values.ts';
 
-type Call = (...values: Value[]) => Value;
+type TemplateFunction = (...values: Value[]) => Value;
 
-/** The longest string that a template makes. Secrets in Vault are not larger. */
+/** The longest string that a template may produce. It matches the size limit for a secret. */
 export const MAX_STRING_LENGTH = 1024 * 1024;
 
-/** Go's unicode.IsSpace. */
+/** The characters for which Go's `unicode.IsSpace` is true. */
 const SPACE = toBytes(
   ' \t\n\v\f\r\x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000',
 );
-const LONGEST_LOOP = 10_000;
+const MAX_LOOP_LENGTH = 10_000;
 
-/** Functions that need more than the values of their arguments. */
+/** These functions are implemented elsewhere, because they evaluate their arguments lazily or read external data. */
 export const SPECIAL_FUNCTIONS: readonly string[] =
   'and or secret pkiCert env mustEnv envOrDefault'.split(' ');
 
-const CALLS: Readonly<Record<string, Call>> = {
-  not: ofValues((value) => !isTrue(value)),
+const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
+  not: fixedArity((value) => !isTrue(value)),
   eq: (first = null, ...others) => others.some((other) => isEqual(first, other)),
-  ne: ofValues((a, b) => !isEqual(a, b)),
-  lt: ofValues(isLess),
-  le: ofValues((a, b) => !isLess(b, a)),
-  gt: ofValues((a, b) => isLess(b, a)),
-  ge: ofValues((a, b) => !isLess(a, b)),
-  len: ofValues((value) => BigInt(isMap(value) ? value.size : itemsOf(value).length)),
+  ne: fixedArity((a, b) => !isEqual(a, b)),
+  lt: fixedArity(isLess),
+  le: fixedArity((a, b) => !isLess(b, a)),
+  gt: fixedArity((a, b) => isLess(b, a)),
+  ge: fixedArity((a, b) => !isLess(a, b)),
+  len: fixedArity((value) => BigInt(isMap(value) ? value.size : itemsOf(value).length)),
   index: (value = null, ...keys) => keys.reduce(itemOf, value),
   slice,
   loop,
-  sprig_default: ofValues((other, value) => (isTrue(value) ? value : other)),
-  sprig_quote: ofValues((value) => (value === null ? '' : quote(print(value)))),
-  in: ofValues(isIn),
-  contains: ofValues((part, whole) => isIn(whole, part)),
+  sprig_default: fixedArity((other, value) => (isTrue(value) ? value : other)),
+  sprig_quote: fixedArity((value) => (value === null ? '' : quote(print(value)))),
+  in: fixedArity(isIn),
+  contains: fixedArity((part, collection) => isIn(collection, part)),
   print: (...values) => printAll(values),
   println: (...values) => `${values.map(print).join(' ')}\n`,
   printf,
   urlquery: (...values) => escapeUrl(printAll(values)),
-  html: ofStrings((text) => text.replace(/["'&<>]/g, (found) => `&${HTML[found]};`)),
-  toJSON: ofValues((value) => escapeHtmlInJson(toJson(value))),
-  toJSONPretty: ofValues((value) => escapeHtmlInJson(toJson(value, '\n'))),
-  toUnescapedJSON: ofValues((value) => toJson(value)),
-  toUnescapedJSONPretty: ofValues((value) => toJson(value, '\n')),
-  toYAML: ofValues((value) => toYaml(value)),
-  sha256Hex: ofStrings((text) => hash('sha256', Buffer.from(text, 'latin1'))),
-  parseJSON: ofStrings(parseJson),
-  parseBool: ofStrings(parseBool),
-  parseInt: ofStrings((text) => integerOf(text || 0n)),
-  base64Encode: ofStrings((text) => Buffer.from(text, 'latin1').toString('base64')),
-  base64Decode: ofStrings(decodeBase64),
-  toUpper: ofStrings((text) => eachCharacter(text, (character) => character.toUpperCase())),
-  toLower: ofStrings((text) => eachCharacter(text, (character) => character.toLowerCase())),
-  trimSpace: ofStrings((text) => trim(SPACE, text)),
-  trim: ofStrings((cut, text) => trim(cut, text)),
-  trimPrefix: ofStrings((start, text) => text.slice(text.startsWith(start) ? start.length : 0)),
-  trimSuffix: ofStrings((end, text) =>
+  html: stringFunction((text) => text.replace(/["'&<>]/g, (found) => `&${HTML_ENTITIES[found]};`)),
+  toJSON: fixedArity((value) => escapeHtmlInJson(toJson(value))),
+  toJSONPretty: fixedArity((value) => escapeHtmlInJson(toJson(value, '\n'))),
+  toUnescapedJSON: fixedArity((value) => toJson(value)),
+  toUnescapedJSONPretty: fixedArity((value) => toJson(value, '\n')),
+  toYAML: fixedArity((value) => toYaml(value)),
+  sha256Hex: stringFunction((text) => hash('sha256', Buffer.from(text, 'latin1'))),
+  parseJSON: stringFunction(parseJson),
+  parseBool: stringFunction(parseBool),
+  parseInt: stringFunction((text) => integerOf(text || 0n)),
+  base64Encode: stringFunction((text) => Buffer.from(text, 'latin1').toString('base64')),
+  base64Decode: stringFunction(decodeBase64),
+  toUpper: stringFunction((text) => mapCharacters(text, (character) => character.toUpperCase())),
+  toLower: stringFunction((text) => mapCharacters(text, (character) => character.toLowerCase())),
+  trimSpace: stringFunction((text) => trim(SPACE, text)),
+  trim: stringFunction((cutset, text) => trim(cutset, text)),
+  trimPrefix: stringFunction((start, text) =>
+    text.slice(text.startsWith(start) ? start.length : 0),
+  ),
+  trimSuffix: stringFunction((end, text) =>
     text.endsWith(end) ? text.slice(0, text.length - end.length) : text,
   ),
-  replaceAll: ofStrings(replaceAll),
-  split: ofStrings((separator, text) => split(separator, trim(SPACE, text))),
-  join: ofValues((separator, list) => join(stringsOf(list), stringOf(separator))),
-  indent: ofValues((spaces, text) => indent(positionOf(spaces), stringOf(text))),
-  add: ofIntegers((a, b) => a + b),
-  subtract: ofIntegers((a, b) => a - b),
-  multiply: ofIntegers((a, b) => a * b),
-  divide: ofIntegers((a, b) => a / b),
-  modulo: ofIntegers((a, b) => a % b),
+  replaceAll: stringFunction(replaceAll),
+  split: stringFunction((separator, text) => split(separator, trim(SPACE, text))),
+  join: fixedArity((separator, list) => join(stringsOf(list), stringOf(separator))),
+  indent: fixedArity((spaces, text) => indent(positionOf(spaces), stringOf(text))),
+  add: integerFunction((a, b) => a + b),
+  subtract: integerFunction((a, b) => a - b),
+  multiply: integerFunction((a, b) => a * b),
+  divide: integerFunction((a, b) => a / b),
+  modulo: integerFunction((a, b) => a % b),
 };
 
-/** The functions of text/template and of consul-template that files of secrets need. */
-export const functions: ReadonlyMap<string, Call> = new Map(Object.entries(CALLS));
+/** The subset of the functions of Go's text/template and of consul-template that secret files need. */
+export const functions: ReadonlyMap<string, TemplateFunction> = new Map(
+  Object.entries(IMPLEMENTATIONS),
+);
 
-/** A function that takes exactly as many values as it has parameters. */
-function ofValues(call: Call, count = call.length): Call {
+/** Wraps a function so that it rejects calls with the wrong number of arguments. */
+function fixedArity(call: TemplateFunction, count = call.length): TemplateFunction {
   return (...values) => {
     if (values.length === count) return call(...values);
     throw new TemplateProblem(
@@ -94,13 +98,13 @@ function ofValues(call: Call, count = call.length): Call {
   };
 }
 
-function ofStrings(call: (...texts: string[]) => Value): Call {
-  return ofValues((...values) => call(...values.map(stringOf)), call.length);
+function stringFunction(call: (...texts: string[]) => Value): TemplateFunction {
+  return fixedArity((...values) => call(...values.map(stringOf)), call.length);
 }
 
-/** Go's template functions take the second operand first: `5 | subtract 2` is 3. */
-function ofIntegers(compute: (a: bigint, b: bigint) => bigint): Call {
-  return ofValues((second, first) => {
+/** Wraps an arithmetic function. As in consul-template, the operands are reversed: `5 | subtract 2` is 3. */
+function integerFunction(compute: (a: bigint, b: bigint) => bigint): TemplateFunction {
+  return fixedArity((second, first) => {
     try {
       return BigInt.asIntN(64, compute(integerOf(first), integerOf(second)));
     } catch (error) {
@@ -137,14 +141,14 @@ function positionOf(value: Value): number {
   throw new TemplateProblem('takes a non-negative number');
 }
 
-function isEqual(one: Value, other: Value): boolean {
-  const [a, b] = [comparable(one), comparable(other)];
+function isEqual(left: Value, right: Value): boolean {
+  const [a, b] = [comparable(left), comparable(right)];
   if (a !== null && b !== null) requireSameKind(a, b);
   return a === b;
 }
 
-function isLess(one: Value, other: Value): boolean {
-  const [a, b] = [comparable(one), comparable(other)];
+function isLess(left: Value, right: Value): boolean {
+  const [a, b] = [comparable(left), comparable(right)];
   if (a === null || b === null) throw new TemplateProblem('cannot order null');
   requireSameKind(a, b);
   return a < b;
@@ -162,19 +166,20 @@ function requireSameKind(a: Value, b: Value): void {
   throw new TemplateProblem(`cannot compare ${kindOf(a)} with ${kindOf(b)}: ${advice}`);
 }
 
-function isIn(whole: Value, part: Value): boolean {
-  if (!isList(whole)) return stringOf(whole).includes(stringOf(part));
-  return whole.includes(part);
+function isIn(collection: Value, part: Value): boolean {
+  if (!isList(collection)) return stringOf(collection).includes(stringOf(part));
+  return collection.includes(part);
 }
 
-function itemOf(whole: Value, key: Value): Value {
-  if (isMap(whole)) {
-    const field = whole.get(stringOf(key));
-    // The key may come from a secret, so no error names it.
+function itemOf(collection: Value, key: Value): Value {
+  if (isMap(collection)) {
+    const field = collection.get(stringOf(key));
+    // The error does not name the key, because the key may come from a secret.
     return field === undefined ? new Missing('there is no field of this name') : field;
   }
-  if (whole instanceof Missing) throw new TemplateProblem('was given a key that does not exist');
-  const items = itemsOf(whole);
+  if (collection instanceof Missing)
+    throw new TemplateProblem('was given a key that does not exist');
+  const items = itemsOf(collection);
   const position = positionOf(key);
   const item = items[position];
   if (item === undefined)
@@ -182,23 +187,30 @@ function itemOf(whole: Value, key: Value): Value {
   return typeof items === 'string' ? BigInt(items.charCodeAt(position)) : item;
 }
 
-function slice(whole: Value = null, ...bounds: Value[]): Value {
-  const items = itemsOf(whole);
+function slice(collection: Value = null, ...bounds: Value[]): Value {
+  const items = itemsOf(collection);
   const [from = 0, to = items.length] = bounds.map(positionOf);
   if (from <= to && to <= items.length) return items.slice(from, to);
   throw new TemplateProblem('takes a start and an end within the value');
 }
 
-/** The numbers from the first, or from 0, up to the last, which is left out. */
+/** Implements `loop END` and `loop START END`. The list starts at 0 by default, and excludes END. */
 export function loop(...bounds: Value[]): Value[] {
   const [to = 0n, from = 0n] = bounds.map(integerOf).reverse();
-  if (to - from > LONGEST_LOOP) throw new TemplateProblem(`counts at most ${LONGEST_LOOP} numbers`);
+  if (to - from > MAX_LOOP_LENGTH)
+    throw new TemplateProblem(`counts at most ${MAX_LOOP_LENGTH} numbers`);
   return Array.from({ length: Number(to - from) }, (_, index) => from + BigInt(index));
 }
 
-const HTML: Record<string, string> = { '"': '#34', "'": '#39', '&': 'amp', '<': 'lt', '>': 'gt' };
+const HTML_ENTITIES: Record<string, string> = {
+  '"': '#34',
+  "'": '#39',
+  '&': 'amp',
+  '<': 'lt',
+  '>': 'gt',
+};
 
-/** Go does this unless it is told not to. */
+/** Escapes `<`, `>` and `&`, as Go's JSON encoder does by default. */
 function escapeHtmlInJson(json: string): string {
   return json.replace(/[<>&]/g, unicodeEscape);
 }
@@ -214,7 +226,7 @@ function parseJson(text: string): Value {
   try {
     return fromJson(JSON.parse(toText(text) || '{}'), Number);
   } catch (error) {
-    // The parser's own words quote the text.
+    // JSON.parse quotes the input in its errors, and the input may be a secret.
     throw error instanceof TemplateProblem ? error : new TemplateProblem('was given invalid JSON');
   }
 }
@@ -233,11 +245,11 @@ function decodeBase64(text: string): string {
   throw new TemplateProblem('was given invalid base64');
 }
 
-/** Go changes each character by itself: `ß` has no capital, and the small `İ` is `i`. */
-function eachCharacter(text: string, change: (character: string) => string): string {
+/** Changes case one character at a time, as Go does. `ß` therefore has no uppercase form, and `İ` becomes `i`. */
+function mapCharacters(text: string, change: (character: string) => string): string {
   const changed = Array.from(toText(text), (character) => {
-    const other = change(character).replace('i\u0307', 'i');
-    return Array.from(other).length === 1 ? other : character;
+    const converted = change(character).replace('i\u0307', 'i');
+    return Array.from(converted).length === 1 ? converted : character;
   });
   return toBytes(changed.join(''));
 }
@@ -257,16 +269,16 @@ function indent(spaces: number, text: string): string {
   return join(lines, '\n');
 }
 
-/** Checks the length before it makes the string. */
+/** Joins strings, but checks the length first so that an oversized result is never allocated. */
 function join(texts: readonly string[], separator: string): string {
   checkLength(texts, separator.length);
   return texts.join(separator);
 }
 
-export function checkLength(values: readonly Value[], between = 0): void {
+export function checkLength(values: readonly Value[], separatorLength = 0): void {
   const length = values.reduce<number>(
-    (sum, value) => sum + between + (typeof value === 'string' ? value.length : 0),
-    -between,
+    (sum, value) => sum + separatorLength + (typeof value === 'string' ? value.length : 0),
+    -separatorLength,
   );
   if (length > MAX_STRING_LENGTH) throw new TemplateProblem('handles at most 1 MiB');
 }

@@ -16,18 +16,19 @@ export interface Block {
   readonly otherwise: readonly Node[];
 }
 
-/** Commands, each of which gets the result of the one before it as its last argument. */
+/** A pipeline of commands. Each command gets the result of the previous one as its last argument. */
 export interface Pipe {
   readonly at: number;
-  /** The variables that get the result; `range` can have two. */
+  /** The variables that receive the result. Only `range` can have two. */
   readonly variables: readonly string[];
+  /** True for `=`, which assigns to existing variables, and false for `:=`, which declares new ones. */
   readonly assigns: boolean;
   readonly commands: readonly Command[];
 }
 
 export type Command = readonly [Operand, ...Operand[]];
 
-/** A value, then the fields that are taken from it. */
+/** A term followed by the fields that are accessed on it, such as `$secret.Data.password`. */
 export type Operand = Term & { readonly at: number; readonly fields: readonly string[] };
 
 type Term =
@@ -36,31 +37,35 @@ type Term =
   | { readonly kind: 'variable' | 'function'; readonly name: string }
   | { readonly kind: 'pipe'; readonly pipe: Pipe };
 
-const DEEPEST = 50;
-const MOST_VALUES = 100;
+const MAX_DEPTH = 50;
+const MAX_OPERANDS = 100;
 const BLOCKS = ['if', 'with', 'range'] as const;
 
+/** A recursive-descent parser that builds a syntax tree from the text and actions that `scan` returns. */
 export class Parser {
   readonly #pieces: Iterator<string | Action, undefined>;
-  /** Of the current action, which starts at `#at`. */
+  /** The tokens of the current action, which starts at the offset `#actionAt` in the source. */
   #tokens: readonly Token[] = [];
   #position = 0;
-  #at = 0;
+  #actionAt = 0;
   #depth = 0;
-  #ranges = 0;
+  #rangeDepth = 0;
   readonly #variables = ['$'];
 
   constructor(pieces: readonly (string | Action)[]) {
     this.#pieces = pieces.values();
   }
 
-  /** @throws Problem */
+  /**
+   * Parses the whole template.
+   * @throws TemplateProblem
+   */
   template(): Node[] {
     const nodes = this.#nodes();
     if (this.#token === undefined) return nodes;
     throw new TemplateProblem(
       `there is no if, with or range for this ${this.#token.text}`,
-      this.#at,
+      this.#actionAt,
     );
   }
 
@@ -68,7 +73,7 @@ export class Parser {
     return this.#tokens[this.#position];
   }
 
-  /** Stops at the next `else` or `end` of this level, or at the end of the template. */
+  /** Parses nodes up to the next `else` or `end` at this level, or up to the end of the template. */
   #nodes(): Node[] {
     const nodes: Node[] = [];
     for (let piece = this.#pieces.next(); !piece.done; piece = this.#pieces.next()) {
@@ -77,7 +82,7 @@ export class Parser {
         continue;
       }
       this.#tokens = piece.value.tokens;
-      this.#at = piece.value.at;
+      this.#actionAt = piece.value.at;
       this.#position = 0;
       if (this.#peek('else') || this.#peek('end')) break;
       nodes.push(this.#node());
@@ -89,59 +94,59 @@ export class Parser {
     const block = BLOCKS.find((keyword) => this.#take(keyword));
     if (block !== undefined) return this.#block(block);
     const jump = (['break', 'continue'] as const).find((keyword) => this.#take(keyword));
-    if (jump === undefined) return { kind: 'print', pipe: this.#wholePipe(false) };
-    if (this.#ranges === 0)
-      throw new TemplateProblem(`${jump} is only allowed inside range`, this.#at);
+    if (jump === undefined) return { kind: 'print', pipe: this.#pipeToEnd(false) };
+    if (this.#rangeDepth === 0)
+      throw new TemplateProblem(`${jump} is only allowed inside range`, this.#actionAt);
     this.#requireEnd();
     return { kind: jump };
   }
 
   #block(kind: Block['kind']): Block {
-    const opened = this.#at;
-    const known = this.#variables.length;
-    this.#deeper(opened);
-    const pipe = this.#wholePipe(kind === 'range');
-    if (kind === 'range') this.#ranges++;
+    const openedAt = this.#actionAt;
+    const outerVariableCount = this.#variables.length;
+    this.#enterNesting(openedAt);
+    const pipe = this.#pipeToEnd(kind === 'range');
+    if (kind === 'range') this.#rangeDepth++;
     const body = this.#nodes();
-    if (kind === 'range') this.#ranges--;
-    const otherwise = this.#otherwise(kind, opened);
+    if (kind === 'range') this.#rangeDepth--;
+    const otherwise = this.#elseAndEnd(kind, openedAt);
     this.#depth--;
-    // Variables end with their block.
-    this.#variables.length = known;
+    // Variables go out of scope at the end of their block.
+    this.#variables.length = outerVariableCount;
     return { kind, pipe, body, otherwise };
   }
 
-  /** Reads from the end of a block's body up to and including its `end`. */
-  #otherwise(kind: Block['kind'], opened: number): Node[] {
+  /** Parses the rest of a block after its body: any `else` branch, and the `end`. */
+  #elseAndEnd(kind: Block['kind'], openedAt: number): Node[] {
     let nodes: Node[] = [];
     if (this.#take('else')) {
       const chained = BLOCKS.find((keyword) => kind !== 'range' && this.#take(keyword));
-      // The `end` of the chained block is the end of this one, too.
+      // In `else if` and `else with`, the chained block's `end` also closes this block.
       if (chained !== undefined) return [this.#block(chained)];
       this.#requireEnd();
       nodes = this.#nodes();
     }
     if (this.#peek('else'))
-      throw new TemplateProblem('this else comes after another else', this.#at);
-    if (!this.#take('end')) throw new TemplateProblem(`this ${kind} has no end`, opened);
+      throw new TemplateProblem('this else comes after another else', this.#actionAt);
+    if (!this.#take('end')) throw new TemplateProblem(`this ${kind} has no end`, openedAt);
     this.#requireEnd();
     return nodes;
   }
 
-  #deeper(at: number): void {
-    if (++this.#depth > DEEPEST)
-      throw new TemplateProblem(`more than ${DEEPEST} levels are nested`, at);
+  #enterNesting(at: number): void {
+    if (++this.#depth > MAX_DEPTH)
+      throw new TemplateProblem(`more than ${MAX_DEPTH} levels are nested`, at);
   }
 
-  #wholePipe(ranges: boolean): Pipe {
-    const pipe = this.#pipe(ranges);
+  #pipeToEnd(isRange: boolean): Pipe {
+    const pipe = this.#pipe(isRange);
     this.#requireEnd();
     return pipe;
   }
 
-  #pipe(ranges: boolean): Pipe {
-    const at = this.#token?.at ?? this.#at;
-    const { variables, assigns } = this.#targets(ranges);
+  #pipe(isRange: boolean): Pipe {
+    const at = this.#token?.at ?? this.#actionAt;
+    const { variables, assigns } = this.#targets(isRange);
     const commands = [this.#command()];
     while (this.#take('|')) {
       const command = this.#command();
@@ -156,17 +161,18 @@ export class Parser {
 
   #command(): Command {
     const first = this.#operand();
-    if (!first) throw new TemplateProblem('a value is missing here', this.#token?.at ?? this.#at);
+    if (!first)
+      throw new TemplateProblem('a value is missing here', this.#token?.at ?? this.#actionAt);
     const command: [Operand, ...Operand[]] = [first];
     for (let next = this.#operand(); next !== undefined; next = this.#operand()) {
       command.push(next);
-      if (command.length > MOST_VALUES) throw new TemplateProblem('too many values', next.at);
+      if (command.length > MAX_OPERANDS) throw new TemplateProblem('too many values', next.at);
     }
     return command;
   }
 
-  /** `$name :=`, `$name =` or, in a range, `$key, $value :=`. */
-  #targets(ranges: boolean): Pick<Pipe, 'variables' | 'assigns'> {
+  /** Parses `$name :=`, `$name =` or, in a range, `$key, $value :=`, if the pipeline starts with one of them. */
+  #targets(isRange: boolean): Pick<Pipe, 'variables' | 'assigns'> {
     const start = this.#position;
     const names: string[] = [];
     do {
@@ -177,7 +183,7 @@ export class Parser {
       if (!assigns && !this.#take(':=')) continue;
       if (assigns) for (const name of names) this.#requireDeclared(name, token.at);
       return { variables: names, assigns };
-    } while (ranges && names.length < 2 && this.#take(','));
+    } while (isRange && names.length < 2 && this.#take(','));
     this.#position = start;
     return { variables: [], assigns: false };
   }
@@ -200,11 +206,11 @@ export class Parser {
       this.#requireDeclared(text, at);
       return { kind, name: text };
     }
-    if (kind === 'word') return wordOf(text, at);
-    if (kind === 'number') return { kind: 'value', value: literalNumber(text, at) };
+    if (kind === 'word') return parseWord(text, at);
+    if (kind === 'number') return { kind: 'value', value: parseNumber(text, at) };
     if (kind === 'text') return { kind: 'value', value: unquote(text, at) };
     if (text !== '(') throw unexpectedToken(text, at);
-    this.#deeper(at);
+    this.#enterNesting(at);
     const pipe = this.#pipe(false);
     this.#depth--;
     if (!this.#take(')')) throw new TemplateProblem('this parenthesis is not closed', at);
@@ -216,7 +222,9 @@ export class Parser {
     throw new TemplateProblem(`${name} does not exist here: declare it with ${name} := …`, at);
   }
 
-  /** A string has its quotes, so it is never taken for a keyword or a sign. */
+  /**
+   * Whether the next token is `text`. A string token includes its quotes, so it never matches a keyword or punctuation.
+   */
   #peek(text: string): boolean {
     return this.#token?.text === text;
   }
@@ -232,8 +240,11 @@ export class Parser {
   }
 }
 
-/** An int or a float of Go. @throws Problem */
-function literalNumber(text: string, at: number): Value {
+/**
+ * Parses a Go integer or float literal.
+ * @throws TemplateProblem
+ */
+function parseNumber(text: string, at: number): Value {
   const [, sign, digits = ''] = /^([+-]?)(.*)$/.exec(text.replaceAll('_', '')) ?? [];
   try {
     const isFloat = !/^0x/i.test(digits) && /[.e]/i.test(digits);
@@ -246,28 +257,33 @@ function literalNumber(text: string, at: number): Value {
   }
 }
 
-function wordOf(name: string, at: number): Term {
+function parseWord(name: string, at: number): Term {
   if (name === 'true' || name === 'false') return { kind: 'value', value: name === 'true' };
   if (name === 'nil') return { kind: 'value', value: null };
   if (functions.has(name) || SPECIAL_FUNCTIONS.includes(name)) return { kind: 'function', name };
-  const reason = Object.hasOwn(REFUSALS, name) ? `: ${REFUSALS[name]}` : '';
+  const reason = Object.hasOwn(UNSUPPORTED_FUNCTIONS, name)
+    ? `: ${UNSUPPORTED_FUNCTIONS[name]}`
+    : '';
   throw new TemplateProblem(`there is no function ${name} here${reason}`, at);
 }
 
-const DEFINITIONS = 'a template cannot define another: write the text where it is needed';
-const CONSUL = 'Consul is not available here';
+const NO_DEFINITIONS = 'a template cannot define another: write the text where it is needed';
+const NO_CONSUL = 'Consul is not available here';
 
-const REFUSALS: Readonly<Record<string, string>> = {
+/**
+ * The functions of Go and consul-template that are deliberately unsupported, each with the reason shown to the user.
+ */
+const UNSUPPORTED_FUNCTIONS: Readonly<Record<string, string>> = {
   file: 'a template cannot read files: write the text into it',
   plugin: 'a template cannot start programs',
   writeToFile: 'a template writes only its own file: make a template for each file',
-  define: DEFINITIONS,
-  template: DEFINITIONS,
-  block: DEFINITIONS,
-  executeTemplate: DEFINITIONS,
+  define: NO_DEFINITIONS,
+  template: NO_DEFINITIONS,
+  block: NO_DEFINITIONS,
+  executeTemplate: NO_DEFINITIONS,
   secrets: 'a template cannot list secrets: name each one with secret "PATH"',
   timestamp: 'the file would change every time it is rendered',
-  key: CONSUL,
-  keyOrDefault: CONSUL,
-  service: CONSUL,
+  key: NO_CONSUL,
+  keyOrDefault: NO_CONSUL,
+  service: NO_CONSUL,
 };

@@ -1,28 +1,29 @@
 import { sanitize } from '../../base/sanitize.ts';
 import { TemplateProblem, trim } from './values.ts';
 
-/** What opens and closes an action, such as `{{` and `}}`. */
+/** The strings that open and close an action, such as `{{` and `}}`. */
 export interface Delimiters {
   readonly left: string;
   readonly right: string;
 }
 
-/** A part of an action. `spaced`: it follows a space, so `.a .b` are two values and `.a.b` is one. */
+/** A token inside an action. */
 export interface Token {
   readonly kind: 'text' | 'number' | 'field' | 'variable' | 'word' | 'sign';
   readonly text: string;
   readonly at: number;
+  /** Whether whitespace precedes the token. That distinguishes the two values `.a .b` from the single value `.a.b`. */
   readonly spaced: boolean;
 }
 
-/** What stands between the delimiters. */
+/** The tokens between a pair of delimiters. `at` is the offset of the opening delimiter in the source. */
 export interface Action {
   readonly tokens: readonly Token[];
   readonly at: number;
 }
 
-/** The kinds of tokens; the first that fits is right. */
-const KINDS: readonly (readonly [Token['kind'], RegExp])[] = [
+/** The pattern of each kind of token. The first pattern that matches wins. */
+const TOKEN_PATTERNS: readonly (readonly [Token['kind'], RegExp])[] = [
   ['text', /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|`[^`]*`/uy],
   ['field', /\.[\p{L}_][\p{L}\p{Nd}_]*/uy],
   ['word', /[\p{L}_][\p{L}\p{Nd}_]*/uy],
@@ -33,50 +34,53 @@ const KINDS: readonly (readonly [Token['kind'], RegExp])[] = [
 const SPACE = /[ \t\r\n]*/y;
 const COMMENT = /\/\*.*?\*\//sy;
 
-const LONGEST_NAME = 100;
-/** Go trims these four characters, and JavaScript more. */
+const MAX_NAME_LENGTH = 100;
+/** Go's trim markers (`{{-` and `-}}`) remove only these four characters, while JavaScript's `trim` removes more. */
 const TRIMMED = ' \t\r\n';
 
-/** Splits a template into texts and actions. @throws Problem */
+/**
+ * Splits a template into literal text and actions.
+ * @throws TemplateProblem
+ */
 export function scan(source: string, { left, right }: Delimiters): (string | Action)[] {
   const pieces: (string | Action)[] = [];
   let from = 0;
-  let trims = false;
+  let trimsNextText = false;
   for (;;) {
     const at = source.indexOf(left, from);
     const text = source.slice(from, at === -1 ? undefined : at);
-    const trimsEnd =
+    const trimsPreviousText =
       at !== -1 && /^-[ \t\r\n]/.test(source.slice(at + left.length, at + left.length + 2));
-    const kept = trim(TRIMMED, text, trims, trimsEnd);
+    const kept = trim(TRIMMED, text, trimsNextText, trimsPreviousText);
     if (kept !== '') pieces.push(kept);
     if (at === -1) return pieces;
-    const action = scanAction(source, at, at + left.length + (trimsEnd ? 1 : 0), right);
+    const action = scanAction(source, at, at + left.length + (trimsPreviousText ? 1 : 0), right);
     if (action.tokens.length > 0) pieces.push({ tokens: action.tokens, at });
-    ({ end: from, trims } = action);
+    ({ end: from, trimsNextText } = action);
   }
 }
 
-function scanAction(source: string, opened: number, start: number, right: string) {
+function scanAction(source: string, openedAt: number, start: number, right: string) {
   const tokens: Token[] = [];
   let at = start;
   for (;;) {
-    const space = textAt(SPACE, source, at) ?? '';
+    const space = matchAt(SPACE, source, at) ?? '';
     at += space.length;
-    const trims = space !== '' && source.startsWith(`-${right}`, at);
-    if (trims || source.startsWith(right, at)) {
+    const trimsNextText = space !== '' && source.startsWith(`-${right}`, at);
+    if (trimsNextText || source.startsWith(right, at)) {
       if (tokens.length === 0 && !source.slice(start, at).includes('/*')) {
-        throw new TemplateProblem('this action is empty', opened);
+        throw new TemplateProblem('this action is empty', openedAt);
       }
-      return { tokens, trims, end: at + right.length + (trims ? 1 : 0) };
+      return { tokens, trimsNextText, end: at + right.length + (trimsNextText ? 1 : 0) };
     }
-    const comment = tokens.length === 0 ? textAt(COMMENT, source, at) : undefined;
+    const comment = tokens.length === 0 ? matchAt(COMMENT, source, at) : undefined;
     if (comment !== undefined) {
       at += comment.length;
       continue;
     }
     const token = tokenAt(source, at, space !== '');
-    if (token === undefined || isGlued(tokens.at(-1), token)) {
-      throw unexpected(source, opened, at, right);
+    if (token === undefined || lacksSpace(tokens.at(-1), token)) {
+      throw scanError(source, openedAt, at, right);
     }
     tokens.push(token);
     at += token.text.length;
@@ -84,33 +88,33 @@ function scanAction(source: string, opened: number, start: number, right: string
 }
 
 function tokenAt(source: string, at: number, spaced: boolean): Token | undefined {
-  for (const [kind, pattern] of KINDS) {
-    const text = textAt(pattern, source, at);
+  for (const [kind, pattern] of TOKEN_PATTERNS) {
+    const text = matchAt(pattern, source, at);
     if (text === undefined) continue;
-    if (kind === 'text' || text.length <= LONGEST_NAME) return { kind, text, at, spaced };
+    if (kind === 'text' || text.length <= MAX_NAME_LENGTH) return { kind, text, at, spaced };
     throw new TemplateProblem('this name is too long', at);
   }
   return undefined;
 }
 
-function textAt(pattern: RegExp, source: string, at: number): string | undefined {
+function matchAt(pattern: RegExp, source: string, at: number): string | undefined {
   pattern.lastIndex = at;
   return pattern.exec(source)?.[0];
 }
 
-/** Whether two tokens run into each other, as in `.a-1`. */
-function isGlued(previous: Token | undefined, { kind, spaced }: Token): boolean {
-  const stand = ['sign', 'field'].includes(kind) || previous?.kind === 'sign';
-  return !spaced && previous !== undefined && !stand;
+/** Whether a required space between two tokens is missing, as in `.a-1`. */
+function lacksSpace(previous: Token | undefined, { kind, spaced }: Token): boolean {
+  const mayTouch = ['sign', 'field'].includes(kind) || previous?.kind === 'sign';
+  return !spaced && previous !== undefined && !mayTouch;
 }
 
-const TEXT = 'a string as "…"';
+const STRING_SYNTAX = 'a string as "…"';
 
-/** What people write who know other languages, and how this one says it. */
-const INSTEAD: Readonly<Record<string, string>> = {
-  "'": TEXT,
-  '“': TEXT,
-  '/': TEXT,
+/** Maps syntax from other languages to its equivalent in Go templates, for error messages. */
+const SYNTAX_HINTS: Readonly<Record<string, string>> = {
+  "'": STRING_SYNTAX,
+  '“': STRING_SYNTAX,
+  '/': STRING_SYNTAX,
   '[': 'index MAP "NAME"',
   '=': 'eq A B',
   '<': 'lt A B',
@@ -121,14 +125,15 @@ const INSTEAD: Readonly<Record<string, string>> = {
 };
 
 export function unexpectedToken(text: string, at: number): TemplateProblem {
-  const instead = Object.hasOwn(INSTEAD, text) ? `: write ${INSTEAD[text]}` : '';
-  return new TemplateProblem(`${sanitize(text)} is not expected here${instead}`, at);
+  const hint = Object.hasOwn(SYNTAX_HINTS, text) ? `: write ${SYNTAX_HINTS[text]}` : '';
+  return new TemplateProblem(`${sanitize(text)} is not expected here${hint}`, at);
 }
 
-function unexpected(source: string, opened: number, at: number, right: string): TemplateProblem {
+/** Explains why no valid token starts at the offset `at`. */
+function scanError(source: string, openedAt: number, at: number, right: string): TemplateProblem {
   const character = String.fromCodePoint(source.codePointAt(at) ?? 0);
   if (at >= source.length)
-    return new TemplateProblem(`this action is not closed: write ${right}`, opened);
+    return new TemplateProblem(`this action is not closed: write ${right}`, openedAt);
   if (source.startsWith('/*', at))
     return new TemplateProblem('this comment is not closed: write */', at);
   if ('"`'.includes(character)) return new TemplateProblem('this string has no closing quote', at);

@@ -18,23 +18,22 @@ import {
 } from './values.ts';
 
 /**
- * Answers with the JSON of Vault: `data`, `lease_id` and so on. To keep all digits of numbers, parse
- * it so that they are what `JSON.rawJSON` makes.
+ * Fetches a secret, and resolves with Vault's JSON answer (`data`, `lease_id` and so on). To keep all digits of a
+ * number, pass it as a `JSON.rawJSON` value.
  */
 export type ReadSecret = (request: SecretRequest) => Promise<Json>;
 
-/** A template that was parsed. */
 export interface Template {
   readonly source: string;
   readonly nodes: readonly Node[];
-  /** What each rendering asks for. Those inside of `if` or `range` show only while it renders. */
+  /** The requests that every rendering makes. Those inside `if` or `range` are discovered only during rendering. */
   readonly requests: readonly SecretRequest[];
 }
 
-/** A mistake in a template, or a secret that lacks what the template writes. It shows no secret. */
+/** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
 export class TemplateError extends Error {
   override readonly name = 'TemplateError';
-  /** From 1 on. */
+  /** Lines and columns are numbered from 1. */
   readonly line: number;
   readonly column: number;
 
@@ -47,31 +46,34 @@ export class TemplateError extends Error {
   }
 }
 
-/** What a ConfigMap can hold. */
-const LONGEST_SOURCE = 1024 * 1024;
-const MOST_SECRETS = 100;
-const BRACES: Delimiters = { left: '{{', right: '}}' };
+/** A ConfigMap cannot hold a larger template. */
+const MAX_SOURCE_LENGTH = 1024 * 1024;
+const MAX_SECRETS = 100;
+const DEFAULT_DELIMITERS: Delimiters = { left: '{{', right: '}}' };
 
 /**
- * Reads a template in the language of Vault Agent: Go's text/template with functions of
- * consul-template.
+ * Parses a template in Vault Agent's language: Go's text/template with functions from consul-template.
  * @throws TemplateError
  */
-export function parseTemplate(source: string, delimiters: Delimiters = BRACES): Template {
-  return withPlace(source, () => {
-    if (source.length > LONGEST_SOURCE) throw new TemplateProblem('a template cannot exceed 1 MiB');
-    const damaged = source.search(/[\0\uFFFD]/);
-    if (damaged >= 0)
-      throw new TemplateProblem('this is not UTF-8: save the template as UTF-8', damaged);
+export function parseTemplate(
+  source: string,
+  delimiters: Delimiters = DEFAULT_DELIMITERS,
+): Template {
+  return withPosition(source, () => {
+    if (source.length > MAX_SOURCE_LENGTH)
+      throw new TemplateProblem('a template cannot exceed 1 MiB');
+    const invalidAt = source.search(/[\0\uFFFD]/);
+    if (invalidAt >= 0)
+      throw new TemplateProblem('this is not UTF-8: save the template as UTF-8', invalidAt);
     const nodes = new Parser(scan(source, delimiters)).template();
-    return { source, nodes, requests: certainRequests(nodes) };
+    return { source, nodes, requests: unconditionalRequests(nodes) };
   });
 }
 
 /**
- * The file's content. It is not always text: a template may decode a keystore.
- * @param warn hears of a template that renders, but probably not as it was meant
- * @throws TemplateError, and what `read` throws
+ * Renders a template. The result is a Buffer because it may be binary, such as a decoded keystore.
+ * @param warn is called if the template renders, but probably not as its author intended
+ * @throws TemplateError, and whatever `read` throws
  */
 export async function renderTemplate(
   { source, nodes }: Template,
@@ -81,25 +83,28 @@ export async function renderTemplate(
 ): Promise<Buffer> {
   const answers = new Map<string, StrictMap>();
   const secrets: [SecretRequest, SecretData][] = [];
-  const ask = (name: string, args: readonly Value[]): Value => {
-    if (name !== 'secret' && name !== 'pkiCert') return variableOf(name, args, environment);
+  const callExternal = (name: string, args: readonly Value[]): Value => {
+    if (name !== 'secret' && name !== 'pkiCert') return readEnvironment(name, args, environment);
     const request = requestOf(args);
     const answer = answers.get(requestKey(request));
     if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
-    if (answers.size < MOST_SECRETS) throw new Unanswered(request);
-    throw new TemplateProblem(`is used for more than ${MOST_SECRETS} secrets`);
+    if (answers.size < MAX_SECRETS) throw new SecretNeeded(request);
+    throw new TemplateProblem(`is used for more than ${MAX_SECRETS} secrets`);
   };
-  // Starts again with each answer, so that everything but `read` is synchronous.
+  // The evaluator is synchronous. When it needs a secret that has not been read yet, it throws SecretNeeded, and the
+  // evaluation starts over once that secret has been read.
   for (;;) {
     try {
-      const content = withPlace(source, () => Buffer.from(evaluateTemplate(nodes, ask), 'latin1'));
+      const content = withPosition(source, () =>
+        Buffer.from(evaluateTemplate(nodes, callExternal), 'latin1'),
+      );
       for (const [request, data] of secrets)
-        if (data.isMisread()) warn?.(request, WRITTEN_FOR_VERSION_1);
+        if (data.wasReadAsKvV1()) warn?.(request, KV_V1_WARNING);
       return content;
     } catch (error) {
-      if (!(error instanceof Unanswered)) throw error;
+      if (!(error instanceof SecretNeeded)) throw error;
       const json = await read(error.request);
-      const answer = withPlace(source, () => answerOf(json));
+      const answer = withPosition(source, () => toSecretValue(json));
       answers.set(requestKey(error.request), answer);
       const data = answer.get('Data');
       if (data instanceof SecretData) secrets.push([error.request, data]);
@@ -107,35 +112,36 @@ export async function renderTemplate(
   }
 }
 
-const WRITTEN_FOR_VERSION_1 =
+const KV_V1_WARNING =
   'a template finds no field at .Data.NAME and goes on without it: in KV version 2, write .Data.data.NAME';
 
-/** The `.Data` of an answer, which notes the fields that a template asks for. */
+/** The `.Data` of an answer. It records which fields the template looks up. */
 class SecretData extends Map<string, Value> {
-  readonly #asked = new Set<string>();
+  readonly #accessed = new Set<string>();
 
   override get(name: string): Value | undefined {
-    this.#asked.add(name);
+    this.#accessed.add(name);
     return super.get(name);
   }
 
-  /** Whether the template has looked for a field of KV version 2 only where version 1 has it. */
-  isMisread(): boolean {
+  /** Whether the template looked for a field of a KV version 2 secret at `.Data.NAME`, and never at `.Data.data`. */
+  wasReadAsKvV1(): boolean {
     const inner = super.get('data') ?? null;
-    if (!isMap(inner) || !this.has('metadata') || this.#asked.has('data')) return false;
-    return [...this.#asked].some((name) => inner.has(name) && !this.has(name));
+    if (!isMap(inner) || !this.has('metadata') || this.#accessed.has('data')) return false;
+    return [...this.#accessed].some((name) => inner.has(name) && !this.has(name));
   }
 }
 
-function withPlace<T>(source: string, act: () => T): T {
+/** Runs an operation, and converts a TemplateProblem into a TemplateError with a line and a column. */
+function withPosition<T>(source: string, operation: () => T): T {
   try {
-    return act();
+    return operation();
   } catch (error) {
     throw error instanceof TemplateProblem ? new TemplateError(source, error) : error;
   }
 }
 
-class Unanswered extends Error {
+class SecretNeeded extends Error {
   readonly request: SecretRequest;
 
   constructor(request: SecretRequest) {
@@ -144,12 +150,16 @@ class Unanswered extends Error {
   }
 }
 
-/** `env`, `mustEnv` and `envOrDefault`. */
-function variableOf(how: string, args: readonly Value[], from: Environment): Value {
+/** Implements the functions `env`, `mustEnv` and `envOrDefault`. */
+function readEnvironment(
+  functionName: string,
+  args: readonly Value[],
+  environment: Environment,
+): Value {
   const [name, fallback = ''] = args;
   if (typeof name !== 'string') throw new TemplateProblem('takes the name of a variable');
-  const value = Object.hasOwn(from, name) ? from[name] : undefined;
-  if (how === 'mustEnv' && !value)
+  const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
+  if (functionName === 'mustEnv' && !value)
     throw new TemplateProblem('needs this variable in the init container');
   return value === undefined ? fallback : toBytes(value);
 }
@@ -159,7 +169,7 @@ function requestOf(values: readonly Value[]): SecretRequest {
     if (typeof value === 'string') return toText(value).trim();
     throw new TemplateProblem('takes strings: "PATH", and "NAME=VALUE" for a write');
   });
-  // Such as `secret/data/shop?version=3`.
+  // The target may include a query, as in `secret/data/shop?version=3`.
   const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(trim('/', target)) ?? [];
   if (path === '') throw new TemplateProblem('needs the path of a secret');
   const args = pairs.filter(Boolean).map((pair): [string, string] => {
@@ -173,8 +183,11 @@ function requestOf(values: readonly Value[]): SecretRequest {
   return request;
 }
 
-/** Vault Agent gives what is around `data` the names of Go's fields: `lease_id` is `.LeaseID`. */
-function answerOf({ data, auth, ...others }: Json): StrictMap {
+/**
+ * Converts Vault's JSON into the value that `secret` returns. As in Vault Agent, the fields outside `data` get Go-style
+ * names, so `lease_id` becomes `.LeaseID`.
+ */
+function toSecretValue({ data, auth, ...others }: Json): StrictMap {
   const value = fromJson(data ?? null);
   return new StrictMap([
     ...goFields({ ...others, warnings: others['warnings'] ?? [] }),
@@ -191,7 +204,7 @@ function goFields(json: object): [string, Value][] {
   ]);
 }
 
-/** `pkiCert` gives each part as PEM that ends with a line break. */
+/** Builds the result of `pkiCert`, in which each part is PEM with a trailing newline. */
 function certificateOf(answer: StrictMap): Value {
   const data = answer.get('Data') ?? null;
   const pemsIn = (name: string) => {
@@ -206,14 +219,15 @@ function certificateOf(answer: StrictMap): Value {
   return new StrictMap([...fields, ['Data', new StrictMap(fields)]]);
 }
 
-/** In the order in which they are made. */
-function certainRequests(nodes: readonly Node[]): SecretRequest[] {
+/** Lists, in order, the requests that the template makes whatever the secrets contain. */
+function unconditionalRequests(nodes: readonly Node[]): SecretRequest[] {
   return nodes.flatMap((node) => {
     if (!('pipe' in node)) return [];
     const [first] = node.pipe.commands.at(-1) ?? [];
-    // Both branches are read, so that their requests are checked.
-    const [body = []] = 'body' in node ? [node.body, node.otherwise].map(certainRequests) : [];
-    // A secret is never empty, so what is inside of `with secret` is always rendered.
+    // Both branches are visited, so that an invalid request in either one is reported at parse time.
+    const [body = []] =
+      'body' in node ? [node.body, node.otherwise].map(unconditionalRequests) : [];
+    // A secret is never empty, so the body of `with secret` is always rendered.
     const inside = node.kind === 'with' && isRequest(first) ? body : [];
     return [...requestsIn(node.pipe), ...inside];
   });
@@ -222,11 +236,15 @@ function certainRequests(nodes: readonly Node[]): SecretRequest[] {
 function requestsIn(pipe: Pipe): SecretRequest[] {
   return pipe.commands.flatMap(([first, ...operands], index) => {
     const name = first.kind === 'function' ? first.name : '';
-    const certain = name === 'and' || name === 'or' ? operands.slice(0, 1) : operands;
-    const inner = [first, ...certain].flatMap((one) => ('pipe' in one ? requestsIn(one.pipe) : []));
-    const texts = operands.flatMap((one) => (one.kind === 'value' ? [one.value] : []));
-    const isKnown = isRequest(first) && index === 0 && texts.length === operands.length;
-    return isKnown ? [...inner, inCall(name, first.at, () => requestOf(texts))] : inner;
+    const alwaysEvaluated = name === 'and' || name === 'or' ? operands.slice(0, 1) : operands;
+    const inner = [first, ...alwaysEvaluated].flatMap((operand) =>
+      'pipe' in operand ? requestsIn(operand.pipe) : [],
+    );
+    const literals = operands.flatMap((operand) =>
+      operand.kind === 'value' ? [operand.value] : [],
+    );
+    const isKnown = isRequest(first) && index === 0 && literals.length === operands.length;
+    return isKnown ? [...inner, inCall(name, first.at, () => requestOf(literals))] : inner;
   });
 }
 

@@ -1,4 +1,7 @@
-/** What a template computes with, as Go knows it: `bigint` is its int, `number` its float64. */
+/**
+ * A value in a template. `bigint` represents Go's int and `number` its float64. A `string` is a byte string (see
+ * `toBytes`).
+ */
 export type Value =
   | string
   | boolean
@@ -10,7 +13,7 @@ export type Value =
   | readonly Value[]
   | ReadonlyMap<string, Value>;
 
-/** A number of a secret. Vault Agent keeps it as text: `1.50` stays `1.50`, and 0 is not empty. */
+/** A number in a secret. Vault Agent keeps such numbers as text, so `1.50` stays `1.50`, and 0 counts as true. */
 class DataNumber {
   readonly text: string;
 
@@ -19,7 +22,7 @@ class DataNumber {
   }
 }
 
-/** A field that does not exist. It may be tested; anything else fails for `reason`. */
+/** A field that does not exist. A template may test it, but any other use fails with `reason` as the message. */
 export class Missing {
   readonly reason: string;
 
@@ -28,10 +31,10 @@ export class Missing {
   }
 }
 
-/** Fields that Vault Agent knows by name: asking for another is an error even in `if`. */
+/** A map that is a Go struct in Vault Agent. Accessing an unknown field is an error, even inside `if`. */
 export class StrictMap extends Map<string, Value> {}
 
-/** A mistake in a template, or what it does with a secret. `at` is the place in its source. */
+/** An error found while parsing or evaluating a template. `at` is its offset in the template's source. */
 export class TemplateProblem extends Error {
   readonly at: number | undefined;
 
@@ -41,7 +44,7 @@ export class TemplateProblem extends Error {
   }
 }
 
-/** Lets a function say only what is wrong: this adds its name and place. */
+/** Runs a template function, and adds the function's name and position to any TemplateProblem that it throws. */
 export function inCall<T>(name: string, at: number, call: () => T): T {
   try {
     return call();
@@ -52,44 +55,51 @@ export function inCall<T>(name: string, at: number, call: () => T): T {
 }
 
 /**
- * Texts have one character for each byte, as Go's strings do: a decoded keystore is not UTF-8, and
- * lengths, order and escapes are those of bytes.
+ * Converts text into a byte string, which has one character for each UTF-8 byte. Templates work on bytes, as Go does:
+ * lengths, ordering and escapes apply to bytes, and a value such as a decoded keystore is not valid UTF-8.
  */
 export function toBytes(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
+/** Decodes a byte string as UTF-8. This is the inverse of `toBytes`. */
 export function toText(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString();
 }
 
-/** Removes these characters, given as bytes, from the ends. A regular expression would take quadratic time. */
-export function trim(cut: string, text: string, atStart = true, atEnd = true): string {
-  const characters = Array.from(new Set(toText(cut)), toBytes);
+/** Trims the characters in `cutset` from the ends of a byte string. A regular expression could take quadratic time. */
+export function trim(cutset: string, text: string, atStart = true, atEnd = true): string {
+  const characters = Array.from(new Set(toText(cutset)), toBytes);
   let [from, to] = [0, text.length];
-  const first = () => characters.find((one) => text.startsWith(one, from))?.length ?? 0;
-  const last = () => characters.find((one) => text.endsWith(one, to))?.length ?? 0;
-  while (atStart && first() > 0) from += first();
-  while (atEnd && from < to && last() > 0) to -= last();
+  const leadingLength = () =>
+    characters.find((character) => text.startsWith(character, from))?.length ?? 0;
+  const trailingLength = () =>
+    characters.find((character) => text.endsWith(character, to))?.length ?? 0;
+  while (atStart && leadingLength() > 0) from += leadingLength();
+  while (atEnd && from < to && trailingLength() > 0) to -= trailingLength();
   return text.slice(from, to);
 }
 
-/** JSON from Vault nests a few levels; this keeps the stack small. */
-const DEEPEST = 100;
+/** Limits the recursion in `fromJson`. Real answers from Vault are only a few levels deep. */
+const MAX_JSON_DEPTH = 100;
 
-/** @param numberOf makes a value of a number's text */
+/**
+ * Converts parsed JSON into a template value. The keys of maps are sorted, because Go iterates over them in that order.
+ * @param numberOf converts the text of a number into a value
+ */
 export function fromJson(
   json: unknown,
   numberOf: (text: string) => Value = (text) => new DataNumber(text),
   depth = 0,
 ): Value {
-  if (depth > DEEPEST) throw new TemplateProblem(`JSON is nested more than ${DEEPEST} levels deep`);
+  if (depth > MAX_JSON_DEPTH)
+    throw new TemplateProblem(`JSON is nested more than ${MAX_JSON_DEPTH} levels deep`);
   if (json === null || typeof json === 'boolean') return json;
   if (typeof json === 'string') return toBytes(json);
   if (typeof json === 'number') return numberOf(String(json));
   if (Array.isArray(json)) return json.map((item) => fromJson(item, numberOf, depth + 1));
   if (typeof json !== 'object') return null;
-  // What JSON.rawJSON makes: a number with all its digits.
+  // This is a `JSON.rawJSON` value, which holds a number with all its digits.
   if ('rawJSON' in json && Object.isFrozen(json)) return numberOf(String(json.rawJSON));
   const entries = Object.entries(json).map(
     ([key, value]) => [toBytes(key), fromJson(value, numberOf, depth + 1)] as const,
@@ -105,20 +115,20 @@ export function isList(value: Value): value is readonly Value[] {
   return Array.isArray(value);
 }
 
-/** A number of a secret counts as a string. Undefined for other values. */
+/** Returns the text of a string or of a number in a secret, and undefined for any other value. */
 export function textOf(value: Value | undefined): string | undefined {
   if (value instanceof DataNumber) return value.text;
   return typeof value === 'string' ? value : undefined;
 }
 
-/** Whether `if` takes it for true: what is not empty, 0 or absent. */
+/** Whether `if` treats the value as true. Empty, zero and missing values are false. */
 export function isTrue(value: Value): boolean {
   if (isList(value)) return value.length > 0;
   if (isMap(value)) return value.size > 0;
   return !(value instanceof Missing) && Boolean(value);
 }
 
-/** For errors, which never show a value. */
+/** Describes a value's type for error messages, which must never show the value itself. */
 export function kindOf(value: Value): string {
   if (value === null) return 'null';
   if (typeof value === 'string') return 'a string';

@@ -13,9 +13,9 @@ export interface ModelPodSpec {
   /** The annotations vault-env and vault-secrets. */
   readonly env?: string;
   readonly secrets?: string;
-  /** Whether it has vault-on-change: restart. */
+  /** Whether the pod has the annotation vault-on-change: restart. */
   readonly restarts?: boolean;
-  /** Whether it has vault-role. Its service account token is the file `jwt`. */
+  /** Whether the pod has the annotation vault-role. Its service account token is in the file `jwt`. */
   readonly logsIn?: boolean;
   /** Whether an ordinary init container runs before the sidecar. */
   readonly isJob?: boolean;
@@ -29,13 +29,13 @@ const RESTART_MS = 10_000;
 export class ModelPod implements Disposable {
   /** The kubelet's ProbeWarning Events. */
   readonly warnings: { readonly at: number; readonly text: string }[] = [];
-  /** What the app has read at its last start; undefined before its first. */
+  /** The variables that the app read at its last start. Undefined before its first start. */
   variables: Readonly<Record<string, string>> | undefined;
   appStarts = 0;
   isReady = false;
   /** Whether the sidecar needs a new token, and Vault is away. */
   isWaitingForToken = false;
-  /** Whether anyone pushes to a sidecar that waits. */
+  /** Whether a controller pushes a credential to a waiting sidecar. */
   hasController = true;
   /** Every run of our container. */
   readonly runs: ReturnType<typeof virtualPod>[] = [];
@@ -79,12 +79,12 @@ export class ModelPod implements Disposable {
     return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
   }
 
-  /** What the controller hears when it asks. */
+  /** The problems that the sidecar reports when the controller asks. */
   async problems(): Promise<readonly SecretProblem[]> {
     return (this.#end && parseExpiry((await this.sidecar.get('/expiry')).body).problems) ?? [];
   }
 
-  /** SIGKILL. The kubelet starts the sidecar again. */
+  /** Kills the sidecar as SIGKILL would. The kubelet then starts it again. */
   killSidecar(): void {
     if (this.#end === undefined) return;
     this.#end();

@@ -4,7 +4,7 @@ import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-
 import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
 import type { ClientToken } from '../../../src/vault/token.ts';
 
-/** In seconds. */
+/** All times are in seconds. */
 export interface Lifetimes {
   readonly lease: number;
   readonly maxLease: number;
@@ -27,12 +27,12 @@ export class ModelVault {
   acceptedJwt = 'first-jwt';
   /** The paths that the policy denies. */
   readonly denied = new Set<string>();
-  /** How the paths begin that tokens from now on are denied. Earlier tokens keep their own list. */
+  /** The path prefixes that are denied to tokens created from now on. Earlier tokens keep their own list. */
   roleLacks: readonly string[] = [];
   readonly #lacks = new Map<Life, readonly string[]>();
   readonly kv = new Map<string, Readonly<Record<string, string>>>();
   readonly tokens = new Map<string, Life>();
-  /** By the name of their user. */
+  /** The leases, keyed by the name of their database user. */
   readonly leases = new Map<string, Life & { readonly token: Life }>();
   readonly requests: string[] = [];
   /** Gives each new user its password. */

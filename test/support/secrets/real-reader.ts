@@ -13,9 +13,9 @@ interface ReaderOptions {
   /** The paths of the token's policy. */
   readonly allowed?: readonly string[];
   readonly uses?: number;
-  /** Where the token is from. */
+  /** The Vault namespace in which the token is created. */
   readonly namespace?: string;
-  /** Of a proxy. */
+  /** The address of a proxy to use instead of Vault's own. */
   readonly address?: string;
 }
 
@@ -54,7 +54,7 @@ export async function realReader(server: OpenBao, options: ReaderOptions = {}) {
   const log = createLog('warn', systemClock, (line) => void lines.push(line));
   const parts = { clock: systemClock, random: () => 0.5, log };
   const reader = new SecretReader(parts, { vault, login, role: 'shop' });
-  /** Like a pod's start, without retries. */
+  /** Reads as a starting pod does, but without retries. */
   const answer = async (path: string, more?: More) => {
     const one = wanted(path, more);
     await reader.readAll([one]);

@@ -9,7 +9,7 @@ import { findBinary } from '../real/process/binaries.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
 
 export interface Rendered {
-  /** One for each template. */
+  /** The rendered text of each template. */
   readonly files: readonly Buffer[];
   /** Repeats Vault's answers to the agent, so that both render the same certificates. */
   readonly read: ReadSecret;

@@ -32,7 +32,7 @@ The policy of the pod's AppRole needs:
   assert.match(text, /KV version 2 paths have data\/ after the mount/);
 });
 
-test('the check doubts a path from the UI, and a write without arguments', () => {
+test('the check warns about a path from the UI, and a write without arguments', () => {
   const lastLine = (path: string) => {
     const { text, isGood } = checkSecrets({ VAULT_SECRETS: `a = ${path}#key` });
     assert.ok(isGood);

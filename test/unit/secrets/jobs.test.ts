@@ -27,12 +27,12 @@ for (const logsIn of [false, true]) {
   });
 }
 
-test("a Job's init container fails if a secret cannot be had, and leaves no user behind", async () => {
+test("a Job's init container fails if it cannot get a secret, and leaves no user behind", async () => {
   using it = await aPod({ env: `A = ${CREDS}#no-such-field`, isJob: true });
   assert.deepEqual([it.pod.runs[0]?.end(), it.vault.hasUser('user-1')], [1, false]);
 });
 
-test('an ordinary init container does not go on from the state of an earlier one', async () => {
+test('an ordinary init container does not continue from the state of an earlier one', async () => {
   using it = await aPod({ env: DATABASE, environment: { KEEP_RENEWING: 'false' } });
   await it.passes(5);
   assert.deepEqual([it.pod.runs.length, it.pod.latestVariables()['DB_USER']], [2, 'user-2']);

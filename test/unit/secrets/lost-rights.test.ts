@@ -86,7 +86,7 @@ test('a pod with vault-role whose new login is refused keeps its token, and give
   assert.deepEqual([await it.problems(), it.vault.hasUser('user-1')], [['denied a'], true]);
 });
 
-test('a sidecar that gets no push goes on with its old token, and does not exit again', async () => {
+test('a sidecar that gets no push continues with its old token, and does not exit again', async () => {
   using it = await aPod({ secrets: BOTH });
   it.vault.deletePolicyOf('secret/');
   it.pod.hasController = false;

@@ -86,7 +86,7 @@ test('tokens that are lost at once are replaced ever more slowly', async () => {
   assert.ok(it.vault.tokens.size > 10 && it.vault.tokens.size < 25, `${it.vault.tokens.size}`);
 });
 
-test('after many tokens that have served their time, a revoked one is still replaced at once', async () => {
+test('after many tokens that have reached their max TTL, a revoked one is still replaced at once', async () => {
   using it = await aPod({ secrets: USER_FILE, logsIn: true }, { token: 600, maxToken: 600 });
   while (it.vault.tokens.size < 12) await it.passes(10);
   it.vault.revokeAll('tokens');
@@ -118,7 +118,7 @@ test('earlier tokens leave no timer behind, which would keep their secrets in me
   assert.equal(await timersAfterNewLogins(1), await timersAfterNewLogins(4));
 });
 
-test('the first login waits for a Vault that is away, until TIMEOUT', async () => {
+test('the first login waits for a Vault that is down, until TIMEOUT', async () => {
   const spec = { secrets: USER_FILE, logsIn: true, environment: { TIMEOUT: '1m' } };
   using it = await aPod(spec, {}, (vault) => {
     vault.isAway = true;
@@ -153,7 +153,7 @@ test('a sidecar that logs in by itself takes no push', async () => {
   assert.equal(await it.pod.sidecar.push(), 'pin-mismatch');
 });
 
-test('with REVOKE_ON_EXIT=false the user outlives the sidecar, whose next run goes on with it', async () => {
+test('with REVOKE_ON_EXIT=false the user outlives the sidecar, whose next run keeps using it', async () => {
   using it = await aPod({ secrets: USER_FILE, environment: { REVOKE_ON_EXIT: 'false' } });
   it.pod.sidecar.stop();
   await it.passes(1);

@@ -13,7 +13,7 @@ test('a healthy pod gets no warning, through rotations of its lease and restarts
   assert.ok(it.pod.appStarts > 3 && it.vault.hasUser(it.pod.variables?.['DB_USER'] ?? ''));
 });
 
-test('a value that does not fit keeps its last one, with a warning, while the others rotate', async () => {
+test('an output with an unusable secret keeps its last value, with a warning, while the others rotate', async () => {
   const env = 'A = secret/data/app#a\nB = secret/data/app#b';
   using it = await aPod({ env, secrets: USER_FILE, restarts: true }, { lease: 200, maxLease: 400 });
   it.vault.kv.set('app', { a: "it's", b: 'two' });
@@ -185,7 +185,7 @@ test("a neighbor that claims to be an old kubelet does not end the sidecar, even
   assert.deepEqual([pod.runs.length, pod.isReady], [1, true]);
 });
 
-test('a new user whose password does not fit is followed by another, instead of being renewed', async () => {
+test('a new user whose password is unusable is replaced, not renewed', async () => {
   using it = await aPod({ env: DATABASE, restarts: true }, { lease: 200 });
   it.vault.passwordOf = (user) => (user === 'user-2' ? "it's" : 'fits');
   it.vault.revokeAll('leases');
@@ -207,7 +207,7 @@ test('a template that keeps failing neither restarts the app nor makes new users
   assert.deepEqual(await it.problems(), ['denied both', 'unusable both']);
 });
 
-test('a token that may neither look itself up nor renew itself is not taken for revoked', async () => {
+test('a token that may neither look itself up nor renew itself is not treated as revoked', async () => {
   using it = await aPod({ secrets: USER_FILE }, {}, (vault) => {
     vault.lacksDefaultPolicy = true;
     for (const what of ['lookup', 'renew']) vault.denied.add(`auth/token/${what}-self`);
@@ -232,7 +232,7 @@ test('a template that fails because of a KV value does not hold back the user in
   assert.ok(it.vault.hasUser(it.pod.file('user') ?? ''));
 });
 
-test('a variable that keeps its value with the next secret is no longer said to end', async () => {
+test('a variable that keeps its value with the next secret is no longer reported as expiring', async () => {
   using it = await aPod({ env: `DB_HOST = ${CREDS}#host` }, { lease: 200, maxLease: 200 });
   await it.passes(100);
   assert.deepEqual(await it.problems(), []);

@@ -5,7 +5,7 @@ import { aPod, CREDS, DATABASE, USER_FILE } from '../../support/secrets/started-
 import { answeringServer } from '../../support/servers/answering-server.ts';
 import { until } from '../../support/until.ts';
 
-test('a sidecar that is killed goes on with its token and lease, and does not restart the app', async () => {
+test('a sidecar that is killed continues with its token and lease, and does not restart the app', async () => {
   using it = await aPod({ env: DATABASE, restarts: true }, { lease: 200, token: 200 });
   for (let kills = 0; kills < 4; kills += 1) {
     it.pod.killSidecar();
@@ -23,7 +23,7 @@ test('a sidecar that is killed goes on with its token and lease, and does not re
   assert.ok(!it.vault.hasUser('user-1'));
 });
 
-test('a sidecar that restarts while Vault is away is ready again, and keeps the last value of what does not fit', async () => {
+test('a sidecar that restarts while Vault is down is ready again, and keeps the last value of an unusable secret', async () => {
   using it = await aPod({ env: 'A = secret/data/app#a', secrets: USER_FILE });
   it.vault.kv.set('app', { a: "it's" });
   await it.passes(60);
@@ -77,7 +77,7 @@ test('a sidecar that cannot start leaves no token and no user behind', async () 
   );
 });
 
-test('a push is put off while a restarted sidecar checks its token, and declined once that has gone on', async () => {
+test('a push is deferred while a restarted sidecar checks its token, and declined once it has resumed that token', async () => {
   using it = await aPod({ secrets: USER_FILE });
   const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
   const { send } = it.vault.client;
@@ -90,7 +90,7 @@ test('a push is put off while a restarted sidecar checks its token, and declined
   assert.equal(await it.pod.sidecar.push(), 'done');
 });
 
-test('a sidecar that restarts while a secret is dead passes its startup probe with a warning', async () => {
+test('a sidecar that restarts while a secret is no longer valid passes its startup probe with a warning', async () => {
   using it = await aPod({ secrets: USER_FILE }, { lease: 100, maxLease: 100 });
   it.vault.denied.add(CREDS);
   await it.passes(200);
@@ -114,7 +114,7 @@ test("lines that were changed on a running pod cannot cost the app its user at t
   assert.deepEqual(await it.problems(), ['missing new']);
 });
 
-test('a restarted sidecar goes on telling the app of a change', async () => {
+test('a restarted sidecar keeps notifying the app of a change', async () => {
   let status = 503;
   await using app = await answeringServer(() => ({ status }));
   using it = await aPod({

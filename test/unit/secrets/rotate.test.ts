@@ -222,7 +222,7 @@ test('a static role is read when its ttl ends, and its file changes only with th
   assert.deepEqual([rig.fatal(), rig.said('replaced the files')], [undefined, 1]);
 });
 
-test('whatever names its end is replaced at half of its life', async () => {
+test('any secret with an expiry time is replaced at half of its life', async () => {
   const answers: ((end: number) => object)[] = [
     (end) => ({ data: { expiration: end / 1_000 } }),
     (end) => ({ data: { expiration: new Date(end).toISOString() } }),
