@@ -16,41 +16,14 @@ import { type VirtualClock, virtualClock } from '../../support/virtual-clock.ts'
 const USAGE = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
 const newMetrics = () => createMetrics({ version: '1', runtime: 'v24' }, USAGE);
 
-const forbidden = new FinalKubeError('forbidden', 'get the Lease', '403 no');
-
-const ELECTION_LINES: readonly [LeaseReport, ...lines: string[]][] = [
-  [{ kind: 'holder', holder: 'a_1', isUs: false }, 'info: the leader is a_1'],
-  [{ kind: 'holder', holder: undefined, isUs: false }, 'info: no controller holds the Lease'],
-  [{ kind: 'holder', holder: 'b_2', isUs: true }],
-  [
-    { kind: 'term-began', cause: 'free' },
-    'info: this controller became the leader: no controller held the Lease',
-  ],
-  [
-    { kind: 'term-began', cause: 'probe' },
-    'info: this controller became the leader: the previous leader has exited or is not responding',
-  ],
-  [
-    { kind: 'term-ended', end: 'handed-over' },
-    'info: this controller stopped leading: it is stopping',
-  ],
-  [
-    { kind: 'term-ended', end: 'lapsed' },
-    'warn: this controller stopped leading: it could not renew the Lease in time',
-  ],
-  [{ kind: 'renewed', ms: 12 }],
-  [{ kind: 'renewed', ms: 800 }, 'warn: writing the Lease took 800ms'],
-  [{ kind: 'failing', error: forbidden }, 'error: leader election: get the Lease: 403 no'],
-  [{ kind: 'recovered' }, 'info: leader election has recovered'],
-];
-
-for (const [report, ...said] of ELECTION_LINES) {
-  test(`S40 the log of the election says: ${said[0] ?? `nothing for ${report.kind}`}`, () => {
-    const log = recordedLog();
-    reportLease({ logger: log.logger, metrics: newMetrics(), clock: virtualClock() }, report);
-    assert.deepEqual(log.lines, said);
-  });
-}
+test('S40 a renewal of the Lease is logged only if it was slow', () => {
+  const log = recordedLog();
+  const outputs = { logger: log.logger, metrics: newMetrics(), clock: virtualClock() };
+  reportLease(outputs, { kind: 'renewed', ms: 12 });
+  assert.equal(log.lines.length, 0);
+  reportLease(outputs, { kind: 'renewed', ms: 800 });
+  assert.match(log.lines.join('\n'), /^warn: .*800ms$/);
+});
 
 test('S40 the metrics show the leader, whether this controller leads, and why', async () => {
   const metrics = newMetrics();

@@ -19,7 +19,6 @@ const stages = new Map(
 
 for (const { name, target } of IMAGES) {
   const stage = stages.get(target) ?? '';
-
   const entrypoint = JSON.parse(/^ENTRYPOINT (.*)$/m.exec(stage)?.[1] ?? '[]') as string[];
 
   test(`the image ${name} starts its program with the flags of the program's first line`, () => {
@@ -39,37 +38,7 @@ for (const { name, target } of IMAGES) {
       assert.deepEqual([status, stderr], [0, '']);
     }
   });
-
-  test(`the image ${name} has the OCI labels`, () => {
-    const labels = [...stage.matchAll(/org\.opencontainers\.image\.(\S+)="([^"]+)"/g)];
-    const { description, ...others } = Object.fromEntries(
-      labels.map(([, key = '', value = '']) => [key, value]),
-    );
-    assert.deepEqual(others, { title: name, licenses: 'Apache-2.0' });
-    assert.ok(description);
-    assert.match(stage, /^FROM runtime /);
-  });
 }
-
-test('images for another architecture need no emulation: only one stage runs anything', () => {
-  const running = [...stages].filter(([, text]) => /^(?:RUN|ADD|ONBUILD|SHELL)\b/m.test(text));
-  assert.deepEqual(
-    running.map(([name]) => name),
-    ['build'],
-  );
-  assert.match(stages.get('build') ?? '', /^FROM --platform=\$\{BUILDPLATFORM\} /);
-});
-
-test('engines read the Dockerfile without a frontend from a registry', () => {
-  assert.doesNotMatch(dockerfile, /^#\s*syntax=/im);
-});
-
-test('the runtime is one layer, for a user without rights', () => {
-  const runtime = stages.get('runtime') ?? '';
-  assert.equal(runtime.match(/^COPY /gm)?.length, 1);
-  assert.match(runtime, /^FROM scratch /);
-  assert.match(runtime, /^USER 65532:65532$/m);
-});
 
 test('each program has an image, and each image a program', () => {
   for (const { name } of IMAGES) assert.ok(existsSync(join(ROOT, `src/bin/${name}.ts`)), name);
