@@ -1,6 +1,6 @@
 import { isObject } from './json.ts';
 
-/** Room for the longest text that the controller needs, which is the stamp of a rollout. */
+/** Room for the longest text that the controller needs, which is the annotation `vault-versions`. */
 export const LONGEST_TEXT = 4_096;
 /** More than fit into a termination message, where our longest lists are. */
 export const MOST_ELEMENTS = 256;

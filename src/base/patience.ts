@@ -71,7 +71,9 @@ function isThrottled(error: unknown): error is Throttled {
 function rateLimitQueue(server: string, clock: Clock, progress: (line: string) => void) {
   const longest = formatDuration(LONGEST_WAIT_MS);
   let queue: Promise<unknown> = Promise.resolve();
-  let [waitedMs, reportAtMs, notBefore] = [0, 0, 0];
+  let waitedMs = 0;
+  let reportAtMs = 0;
+  let notBefore = 0;
   const note = ({ retryAfterMs = 0 }: Throttled) => {
     notBefore = Math.max(notBefore, clock.now() + Math.max(SHORTEST_PAUSE_MS, retryAfterMs));
   };

@@ -69,7 +69,8 @@ const FAMILY = { 4: 'ipv4', 6: 'ipv6' } as const;
 
 function isAmong(host: string, range: string): boolean {
   const [base = '', prefix = ''] = range.split('/', 2);
-  const [family, hostFamily] = [isIP(base), isIP(host)];
+  const family = isIP(base);
+  const hostFamily = isIP(host);
   if (family === 0 || hostFamily === 0 || !/^\d{1,3}$/.test(prefix)) return false;
   if (Number(prefix) > (family === 4 ? 32 : 128)) return false;
   // Not imported by name: Node loads the class when it is first read, and few init containers need it.

@@ -4,7 +4,7 @@ export interface Term {
   readonly signal: AbortSignal;
   /**
    * Whether this controller still leads at `now` (ms, monotonic). Ask before each mint and push: after
-   * a pause of the process, the term may be over before the signal aborts (S44).
+   * a pause of the process, the term may be over before the signal aborts.
    */
   isValid(now: number): boolean;
 }

@@ -67,17 +67,20 @@ function oneToken(tree: YamlTree, has: Has): Finding[] {
 }
 
 function fingerprintsNeedBackends(has: Has): Finding[] {
-  const [fingerprints, backends] = ['vault.tls.caSHA256', 'vault.tls.vaultCABackends'];
+  const fingerprints = 'vault.tls.caSHA256';
+  const backends = 'vault.tls.vaultCABackends';
   if (!has(fingerprints) || has(backends)) return [];
   const write = 'remove it, or write `vaultCABackends: [root-ca]`';
   return [[fingerprints, `has no effect without ${backends}`, write]];
 }
 
 function completeCertificates(has: Has): Finding[] {
-  const [issued, own] = [ISSUED.find(has), OWN.find(has)];
+  const issued = ISSUED.find(has);
+  const own = OWN.find(has);
   const isTwice = issued !== undefined && own !== undefined;
   const halves = PAIRS.flatMap((pair): Finding[] => {
-    const [present, missing] = [pair.find(has), pair.find((key) => !has(key))];
+    const present = pair.find(has);
+    const missing = pair.find((key) => !has(key));
     if (present === undefined || missing === undefined) return [];
     if (isTwice && (pair === ISSUED || pair === OWN)) return [];
     return [[present, `also needs ${missing}`, 'write both, or neither']];

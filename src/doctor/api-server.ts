@@ -62,7 +62,8 @@ async function examineNode({ server, proxy, tls }: KubeAccess, clock: Clock): Pr
     return [it.failed(`${origin} cannot be reached: ${detail}`, CONNECTION_REMEDY[problem])];
   }
   const { certificate, status, body, skewMs } = probe;
-  const [unverified, now] = [tls.rejectUnauthorized === false, clock.wallClock()];
+  const unverified = tls.rejectUnauthorized === false;
+  const now = clock.wallClock();
   return [
     checkVersion(origin, status, body),
     ...(certificate === undefined ? [] : [checkShown(certificate, unverified, now)]),

@@ -84,7 +84,8 @@ function examineKeys(vault: VaultClient, kube: KubeClient | undefined, mount: st
 
 function compareKeys(it: FindingBuilder, copied: string[], current: string[]): Finding {
   const bare = (pem: string) => pem.replace(/\s/g, '');
-  const [inVault, inCluster] = [copied.map(bare), current.map(bare)];
+  const inVault = copied.map(bare);
+  const inCluster = current.map(bare);
   if (inCluster.some((key) => !inVault.includes(key))) {
     const reason =
       "the cluster has rotated its keys, and Vault's copy lacks the new one: no pod logs in with a token that this key has signed";

@@ -126,7 +126,8 @@ function checkAnnotations({ pod, json }: FoundPod, result: Eligibility): Finding
   if (result.kind === 'ineligible' && ANNOTATION_REASONS.includes(result.reason)) {
     return ineligibleFinding(it, result.reason, result.detail);
   }
-  const [role, container] = [sanitize(roleOf(pod) ?? ''), sanitize(initContainer)];
+  const role = sanitize(roleOf(pod) ?? '');
+  const container = sanitize(initContainer);
   if (pod.vaultRole !== undefined) {
     return it.ok(`its init container ${container} logs in by itself, with the role ${role}`);
   }

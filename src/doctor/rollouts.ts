@@ -93,7 +93,8 @@ async function sampleOf(
   const { watch, podSelector, serviceNamespace, service } = settings.kubernetes;
   const scope = podScope(watch);
   const decode = (json: unknown) => {
-    const [pod, metadata] = [decodePod(json), fields(fields(json)['metadata'])];
+    const pod = decodePod(json);
+    const metadata = fields(fields(json)['metadata']);
     if (pod === undefined || pod.deleting || !scope.includes(pod.namespace)) return undefined;
     const owner = ownerOf(pod, metadata);
     return isSupportedKind(owner) ? { owner, asks: asksForRollouts(metadata) } : undefined;

@@ -66,7 +66,8 @@ export async function examinePki(
 }
 
 async function examineIssuer(client: VaultClient, mount: string, role: string): Promise<Finding> {
-  const [path, issue] = [`${mount}/roles/${role}`, `${mount}/issue/${role}`];
+  const path = `${mount}/roles/${role}`;
+  const issue = `${mount}/issue/${role}`;
   const it = about('vault.pki', issue);
   const access = await accessTo(client, path, [issue]).catch(vaultFailure);
   if (isVaultError(access)) return cannotCheck(it, access);

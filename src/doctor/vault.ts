@@ -50,8 +50,9 @@ export async function examineVault(
   const { address, namespace, clientCertificate, ownToken } = settings.vault;
   const connection = { routes: routesOf(variables), clientCertificate: clientCertificate?.first };
   const { findings, ca } = await examineHealth(settings.vault, connection, clock, patiently);
-  if (!isUsable(findings))
+  if (!isUsable(findings)) {
     return { findings: [...findings, ofToken.skipped('cannot query Vault')] };
+  }
 
   let token: Secret | undefined;
   const options = { ...connection, ca, address, namespace, token: () => token };

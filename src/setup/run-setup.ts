@@ -67,7 +67,8 @@ function findVault(command: SetupCommand, { variables, readFile }: SetupParts): 
       `pods cannot reach Vault at ${forPods.text}: name the address that they use, as in --pod-vault-addr https://vault.vault:8200`,
     );
   }
-  const [namespace, caFile] = [variable('NAMESPACE'), variable('CACERT')];
+  const namespace = variable('NAMESPACE');
+  const caFile = variable('CACERT');
   const isSecure = forPods.url.protocol === 'https:';
   return {
     address: address.text,
@@ -135,7 +136,8 @@ async function readCluster(client: KubeClient): Promise<Omit<SetupPlan['cluster'
     get("read the cluster's issuer", '/.well-known/openid-configuration').catch(explainNoKeys),
     readSigningKeys(client).catch(explainNoKeys),
   ]);
-  const [id, issuer] = [text(fields(system['metadata'])['uid']), text(discovery['issuer'])];
+  const id = text(fields(system['metadata'])['uid']);
+  const issuer = text(discovery['issuer']);
   if (id === undefined || issuer === undefined || keys.length === 0) {
     throw new Error('the API server names no issuer, no keys, or no UID of kube-system');
   }

@@ -83,7 +83,7 @@ interface IssuedIdentityParts extends RefreshParts {
 }
 
 /**
- * Gets a certificate from Vault, and a new one after half of its lifetime (S33). If that fails, the
+ * Gets a certificate from Vault, and a new one after half of its lifetime. If that fails, the
  * old one stays in use, and it retries with backoff. Returns a function that stops it.
  */
 export function keepIssuedIdentity(parts: IssuedIdentityParts): Cancel {

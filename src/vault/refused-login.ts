@@ -118,11 +118,14 @@ type LoginFacts = ReturnType<typeof factsOf>;
 
 /** For messages only: the token's claims are unverified. Unlike its signature, they are no secret. */
 function factsOf(credentials: KubernetesCredentials) {
-  const [mount, name] = [`auth/${sanitize(credentials.mount)}`, sanitize(credentials.role)];
+  const mount = `auth/${sanitize(credentials.mount)}`;
+  const name = sanitize(credentials.role);
   const [, payload = ''] = credentials.jwt.reveal().split('.');
   const claims = fieldsIn(Buffer.from(payload, 'base64url').toString());
   const claim = (key: string) => sanitize([claims[key]].flat().map(text).join(' and ') || 'none');
-  const [sub, aud, iss] = [claim('sub'), claim('aud'), claim('iss')];
+  const sub = claim('sub');
+  const aud = claim('aud');
+  const iss = claim('iss');
   const [, , namespace = '', account = ''] = sub.split(':');
   return { mount, name, role: `${mount}/role/${name}`, sub, aud, iss, namespace, account };
 }

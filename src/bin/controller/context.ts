@@ -23,10 +23,18 @@ export function createControllerContext(
   variables: Environment,
   logger: Logger,
 ): ControllerContext {
-  const [clock, random] = [systemClock, systemRandom];
+  const clock = systemClock;
   const credentials = findCredentials(variables, serviceAccountDir(variables), clock);
   const kube = createKubeClient(credentials, clock);
-  return { settings, variables, logger, metrics: processMetrics(), kube, clock, random };
+  return {
+    settings,
+    variables,
+    logger,
+    metrics: processMetrics(),
+    kube,
+    clock,
+    random: systemRandom,
+  };
 }
 
 function processMetrics(): Metrics {

@@ -43,6 +43,7 @@ export async function startElection(
   const endpoint = { port, address: undefined, portKey: 'peerPort', addressKey: 'peerPort' };
   using starting = new DisposableStack();
   starting.use(await startPeerServer({ endpoint, identity: self.identity, clock, logger }));
+
   const service = {
     namespace: settings.kubernetes.serviceNamespace,
     name: settings.kubernetes.service,
@@ -63,9 +64,10 @@ export async function startElection(
       followControllers(parts, roster, (all) => metrics.cluster.raftNodes.set(all.length)),
     );
   }
+
   const abort = new AbortController();
   starting.defer(() => abort.abort());
-  // A standby that takes over needs an open connection to the API server (S42).
+  // This keeps a connection to the API server open, so that a standby can take over without a new handshake.
   starting.use(every(clock, KEEP_CONNECTED_MS, () => void api.read(abort.signal).catch(() => {})));
   const running = starting.move();
   return { election, roster, [Symbol.dispose]: () => running.dispose() };

@@ -1,4 +1,3 @@
-import type { Logger } from '../../base/logger.ts';
 import type { Term } from '../../base/term.ts';
 import type { ControllerSettings } from '../../config/settings.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
@@ -38,9 +37,11 @@ export async function startController(
   context.metrics.credentials.unrestricted.set(settings.authorization === undefined ? 1 : 0);
   using starting = new DisposableStack();
   starting.defer(() => context.kube.close());
+
   const vault = starting.use(openVault(context));
   starting.use(await serveMetrics({ ...context, vault: vault.client }));
   const reporting = starting.use(startReporting(context));
+
   const delivery = createDelivery(context, vault, reporting.report);
   const tokens = starting.use(keepTokensAlive(context, vault));
   const freshness = starting.use(monitorFreshness(context, tokens, reporting.write));
@@ -50,18 +51,39 @@ export async function startController(
     for (const worker of workers) worker?.lead(term);
   };
   const { election, roster } = starting.use(await startElection({ ...context, onTerm }));
+
   const pods = podReadiness();
   const podsCheck = { name: 'pods', state: () => pods.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
-  starting.use(await serveHealth(settings.health.port, checks, logger));
-  const shown = { vault, delivery, freshness, rollouts, election, roster, checks };
-  starting.use(await serveStatus({ ...context, ...shown, history: reporting.history }));
+  const healthEndpoint = {
+    port: settings.health.port,
+    address: undefined,
+    portKey: 'health.port',
+    addressKey: 'health.port',
+  };
+  starting.use(await startHealthServer(healthEndpoint, checks, logger));
+  const { history } = reporting;
+  starting.use(
+    await serveStatus({
+      ...context,
+      vault,
+      delivery,
+      freshness,
+      rollouts,
+      election,
+      roster,
+      checks,
+      history,
+    }),
+  );
+
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {
     for (const worker of workers) worker?.take(event);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
   starting.use(watchPods(context, pods, onPodEvent));
+
   const ready = Promise.all([vault.ready, pendingListed.promise]);
   const campaigning = ready.then(() => election.campaign());
   const started = starting.move();
@@ -78,12 +100,3 @@ export async function startController(
 
 /** Always ok: an invalid configuration ends the start before there is a health server. */
 const CONFIG_CHECK: ReadinessCheck = { name: 'config', state: () => 'ok' };
-
-function serveHealth(
-  port: number,
-  checks: readonly ReadinessCheck[],
-  logger: Logger,
-): Promise<Disposable> {
-  const keys = { portKey: 'health.port', addressKey: 'health.port' };
-  return startHealthServer({ port, address: undefined, ...keys }, checks, logger);
-}

@@ -49,20 +49,39 @@ const BAD_NODE_WARNING_SECONDS = 600;
 
 /** First obtains the CA certificates for Vault, then a token, and keeps both up to date. */
 export function openVault(context: ControllerContext): ControllerVault {
-  const { settings, clock, logger, metrics } = context;
+  const { settings, variables, clock, logger, metrics } = context;
   const open = new DisposableStack();
-  const { trust, agents, certificate } = connectionTo(context, open);
-  const { address, namespace } = settings.vault;
-  const doubt = untrustedCertificateHandler(trust, clock, logger);
+  const { address, namespace, url, ownToken, skipTokenRoleNameValidation } = settings.vault;
+
+  const routes = routesOf(variables);
+  const notice = routes(url)?.notice;
+  if (notice !== undefined) logger.info({}, notice);
+  const certificate = followClientCertificate(context, open);
+  const trust = trustFor(context, () => ({ routes, clientCertificate: certificate() }));
+  open.defer(() => trust.stop());
+  const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
+  const agents = vaultAgents({ routes }, tls);
+  open.defer(() => agents.destroy());
+
+  const reportIfUntrusted = untrustedCertificateHandler(trust, clock, logger);
   const onEnd = (error: unknown, request: VaultRequest) => {
-    doubt(error);
+    reportIfUntrusted(error);
     measureVaultUp(metrics, error);
     if (isDenied(error, request)) keeper.denied();
   };
   const token = () => keeper.token();
   const onFailover = badNodeWarning(context);
   const client = createVaultClient({ address, agents, namespace, token, onEnd, onFailover }, clock);
-  const keeper: TokenKeeper = keeperFor(context, client);
+
+  const keeper: TokenKeeper = new TokenKeeper({
+    ...context,
+    client,
+    read,
+    serviceAccountDir: serviceAccountDir(variables),
+    source: ownToken,
+    skipRoleCheck: skipTokenRoleNameValidation,
+    metrics: metrics.credentials,
+  });
   open.defer(() => keeper.stop());
   metrics.onScrape(() => keeper.measure());
   const ready = trust.ready.then(() => {
@@ -71,7 +90,7 @@ export function openVault(context: ControllerContext): ControllerVault {
   });
   // A rejection reaches those who await `ready`. It must not count as unhandled.
   ready.catch(() => {});
-  // A standby that takes over needs an open connection to Vault (S42).
+  // This keeps a connection to Vault open, so that a standby can take over without a new handshake.
   open.use(every(clock, KEEP_CONNECTED_MS, () => keeper.recheck()));
   return {
     client: { ...client, send: (...call) => ready.then(() => client.send(...call)) },
@@ -129,21 +148,6 @@ function readiness(trust: VaultTrust, keeper: TokenKeeper): CheckState {
   return kind === 'valid' ? 'ok' : { reason };
 }
 
-/** The connections to Vault, and the CA certificates that verify it. */
-function connectionTo(context: ControllerContext, open: DisposableStack) {
-  const { settings, variables, logger } = context;
-  const routes = routesOf(variables);
-  const notice = routes(settings.vault.url)?.notice;
-  if (notice !== undefined) logger.info({}, notice);
-  const certificate = followClientCertificate(context, open);
-  const trust = trustFor(context, () => ({ routes, clientCertificate: certificate() }));
-  open.defer(() => trust.stop());
-  const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
-  const agents = vaultAgents({ routes }, tls);
-  open.defer(() => agents.destroy());
-  return { trust, agents, certificate };
-}
-
 /** The client certificate for Vault, if one is configured. It follows its files. */
 function followClientCertificate(context: ControllerContext, open: DisposableStack) {
   const { clientCertificate: files } = context.settings.vault;
@@ -176,11 +180,4 @@ function trustFor(
   const fetch = () => fetchCaBundle(place(), clock);
   const look = () => fetchUnverifiedCaBundle(place(), clock);
   return mountTrust({ fetch, look, sha256: ca.sha256, clock, random, logger });
-}
-
-function keeperFor(context: ControllerContext, client: VaultClient): TokenKeeper {
-  const { ownToken: source, skipTokenRoleNameValidation: skipRoleCheck } = context.settings.vault;
-  const metrics = context.metrics.credentials;
-  const files = { read, serviceAccountDir: serviceAccountDir(context.variables) };
-  return new TokenKeeper({ ...context, ...files, client, source, skipRoleCheck, metrics });
 }

@@ -76,7 +76,7 @@ export class LeaseCore implements PureCore<LeaseInput, LeaseAction> {
     return this.#role.kind === kind;
   }
 
-  /** Comes before the input, because the process may have been paused for a long time (S44). */
+  /** Runs before each input is handled, because the process may have been paused for a long time. */
   #passTime(now: number): void {
     const role = this.#role;
     if (role.kind === 'leading' && role.until <= now) this.#endTerm('lapsed', now);

@@ -22,7 +22,7 @@ export interface LeaseHooks {
   readonly mayLead: (now: number) => boolean;
   /**
    * Called when the process has ended that holds the Lease with this claim. Not called while the Lease
-   * has the mark of a takeover by probe, so that forged reports cannot cause elections more often (S43).
+   * has the mark of a takeover by probe, so that forged reports cannot cause elections more often.
    */
   readonly onLeaderGone: (claim: string) => void;
   /** Called after each write that took or renewed the Lease. */

@@ -115,7 +115,7 @@ export class LeaseView {
     this.#onChange(now);
   }
 
-  /** Never true while the Lease has the mark of a takeover by probe: two in a row could be forged (S43). */
+  /** Never true while the Lease has the mark of a takeover by probe, so that forged signs cannot cause one takeover after another. */
   #isAboutHolder(sign: Sign | undefined): boolean {
     const { lease } = this;
     return sign !== undefined && lease?.holder === sign.holder && !lease.isTakenByProbe;

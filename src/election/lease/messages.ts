@@ -24,7 +24,7 @@ export const DEFAULT_TIMES = {
   /** The pause after a write that failed for a reason that may pass. */
   retryMs: 200,
   /**
-   * A leader removes the mark of a takeover by probe after leading for this time (S43). If it fails
+   * A leader removes the mark of a takeover by probe after leading for this time. If it fails
    * before, the next takeover takes `durationMs`.
    */
   probeMarkMs: 30_000,
@@ -73,7 +73,7 @@ export type LeaseAction =
   | { readonly kind: 'follow'; readonly holder: Holder | undefined }
   /**
    * The process that holds the Lease with this claim has ended. Not reported while the Lease has the
-   * mark of a takeover by probe (S43).
+   * mark of a takeover by probe.
    */
   | { readonly kind: 'leader-gone'; readonly claim: string }
   /** The hand-over is finished. No action follows. */

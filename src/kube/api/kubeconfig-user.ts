@@ -36,7 +36,8 @@ export class KubeconfigError extends Error {
 
 /** The content of `KEY-data`, or else of the file that `KEY` names. */
 export function pemOf({ values, directory }: KubeconfigEntry, key: string): string | undefined {
-  const [data, path] = [text(values[`${key}-data`]), text(values[key])];
+  const data = text(values[`${key}-data`]);
+  const path = text(values[key]);
   if (data !== undefined) return Buffer.from(data, 'base64').toString();
   return path && readTextSync(resolve(directory, path));
 }

@@ -174,7 +174,8 @@ function proxyOf(
 }
 
 function impersonationOf(user: Fields): KubeAccess['headers'] {
-  const [name, uid] = [text(user['as']), text(user['as-uid'])];
+  const name = text(user['as']);
+  const uid = text(user['as-uid']);
   if (name === undefined) return {};
   const headers: Record<string, string | string[]> = { 'Impersonate-User': name };
   if (uid !== undefined) headers['Impersonate-Uid'] = uid;

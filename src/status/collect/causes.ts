@@ -95,7 +95,8 @@ const GENERAL: readonly DelayReason['kind'][] = [
 
 /** Explains each waiting pod in the words of its Event. */
 export function listWaiting(pods: Iterable<WaitingPod>, clock: Clock): ListedPod[] {
-  const [now, wallClock] = [clock.now(), clock.wallClock()];
+  const now = clock.now();
+  const wallClock = clock.wallClock();
   return Array.from(pods, (waiting) => {
     const pod = podNameOf(waiting.facts);
     const waitedMs = now - waiting.sinceMs;

@@ -56,7 +56,7 @@ const DELIVERY_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 
 /** The steps of a delivery, in order. */
 export type DeliveryStep = 'seen' | 'minted' | 'pushed' | 'exchanged' | 'confirmed';
 
-/** `approle` is a role that Vault has minted for, or empty (S16). Pods cannot add label values. */
+/** The label `approle` is empty until Vault has minted for that role, so that pods cannot add label values. */
 function deliveryCounts({ counter }: MetricKit) {
   return {
     mints: counter('vault_secret_id_requests_total', 'Requests to Vault for a wrapped secret_id', [

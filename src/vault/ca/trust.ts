@@ -81,7 +81,7 @@ const EVERY_MS = 10 * 60_000;
 const RETRY_AT_START: Backoff = { baseMs: 500, capMs: 5_000 };
 
 /**
- * Verifies Vault by the CA certificates that its own PKI mounts return at start (S32). They are pinned for the
+ * Verifies Vault by the CA certificates that its own PKI mounts return at start. They are pinned for the
  * life of the process: a later change is only reported.
  */
 export function mountTrust(parts: MountTrustParts): VaultTrust {

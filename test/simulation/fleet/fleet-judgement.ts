@@ -18,7 +18,7 @@ export function assertSound(fleet: Fleet): void {
   assertPushedAgainOnlyBySuccessors(fleet);
 }
 
-/** S40 S43 S44: a controller that leads, mints or pushes holds the Lease, and has renewed it within the renew deadline. */
+/** A controller that leads, mints or pushes holds the Lease, and has renewed it within the renew deadline. */
 export function assertActsAreAllowed({ acts, leads, register: { commits } }: Fleet): void {
   for (const act of [...acts, ...leads]) {
     const hold = lastHold(commits, act.identity, act.at);
@@ -34,7 +34,7 @@ export function assertActsAreAllowed({ acts, leads, register: { commits } }: Fle
   }
 }
 
-/** S43: the part of that which holds even if versions of the Lease are used twice. */
+/** The part of the rule above that holds even if versions of the Lease are used twice. */
 export function assertTermsEndInTime({ leads, register }: Fleet): void {
   for (const { identity, at } of leads) {
     const hold = lastHold(register.commits, identity, at);
@@ -59,7 +59,7 @@ function deposes(commit: Commit, act: Act): boolean {
   return older.term < newer.term && act.at <= commit.at + SILENCE_MS;
 }
 
-/** S43: in 30 seconds at most one takes over by probe, unless people have edited the Lease. */
+/** In 30 seconds at most one takes over by probe, unless people have edited the Lease. */
 function assertProbesAreRare({ register }: Fleet): void {
   let last: Commit | undefined;
   for (const commit of register.commits) {
@@ -71,7 +71,7 @@ function assertProbesAreRare({ register }: Fleet): void {
   }
 }
 
-/** S41: a controller that hands over finishes its pushes within five seconds. */
+/** A controller that hands over finishes its pushes within five seconds. */
 function isFinishing({ identity, kind, at }: Act, since: readonly Commit[]): boolean {
   const release = since.find(({ by, after }) => by === identity && after?.holder === undefined);
   return kind === 'push' && release !== undefined && at <= release.startedAt + 5_100;
@@ -87,7 +87,7 @@ function assertExchangedOnce({ sendings }: Fleet): void {
   }
 }
 
-/** S40: after a pod took the push of one controller, only a later leader pushes to it again. */
+/** After a pod took the push of one controller, only a later leader pushes to it again. */
 function assertPushedAgainOnlyBySuccessors({ sendings, all, register }: Fleet): void {
   const takenBy = new Map<string, { readonly sender: number; readonly at: number }>();
   for (const { answered, pod, start, sender, at } of sendings) {
@@ -103,7 +103,7 @@ function assertPushedAgainOnlyBySuccessors({ sendings, all, register }: Fleet): 
   }
 }
 
-/** S46: within that time there is a leader, and every pod is served. */
+/** Within that time there is a leader, and every pod is served. */
 export async function assertHeals(fleet: Fleet, withinMs: number): Promise<void> {
   const { clock } = fleet;
   const goodAt = clock.now();
@@ -118,7 +118,7 @@ export async function assertHeals(fleet: Fleet, withinMs: number): Promise<void>
   assertAllServed(fleet);
 }
 
-/** S46: once the last delayed requests have arrived and their Lease has expired, nothing changes. */
+/** Once the last delayed requests have arrived and their Lease has expired, nothing changes. */
 export async function assertLeaderStays(fleet: Fleet): Promise<void> {
   await fleet.clock.advanceAsync(15_000);
   const [leader] = leaders(fleet);
