@@ -5,16 +5,19 @@ import { EXPIRY_PATH, parseExpiry } from '../wire/expiry.ts';
 import { LARGEST_ANSWER_BYTES } from '../wire/push-answer.ts';
 import type { SidecarAnswer } from './problems.ts';
 
-/** Undefined if the sidecar does not answer. Its certificate is self-signed, and nothing secret travels. */
+/**
+ * Asks a pod's sidecar for its problems, and returns undefined if it does not answer. The sidecar's self-signed
+ * certificate is not verified, which is safe because neither the request nor the answer contains a secret.
+ */
 export async function askSidecar(
   { ip, port }: PushTarget,
-  asking: GetTextOptions,
+  options: GetTextOptions,
 ): Promise<SidecarAnswer | undefined> {
   const answer = await getText(`https://${hostPort(ip, port)}${EXPIRY_PATH}`, {
-    ...asking,
+    ...options,
     mostBytes: LARGEST_ANSWER_BYTES,
     tls: { secureContext: TLS_FOR_PODS, rejectUnauthorized: false },
   }).catch(() => undefined);
   if (answer?.status !== 200) return undefined;
-  return { ...parseExpiry(answer.text), at: asking.clock.wallClock() };
+  return { ...parseExpiry(answer.text), at: options.clock.wallClock() };
 }

@@ -3,8 +3,8 @@ import { inBackground } from '../base/background.ts';
 import { type Clock, every } from '../base/clock.ts';
 import type { Term } from '../base/term.ts';
 import type { PushTarget } from '../delivery/pusher.ts';
-import { Announcer, type AnnouncerParts } from './event-reporter.ts';
-import { Rounds } from './poll-schedule.ts';
+import { EventReporter, type EventReporterParts } from './event-reporter.ts';
+import { PollSchedule } from './poll-schedule.ts';
 import {
   needsAction,
   type PodProblem,
@@ -13,175 +13,194 @@ import {
   type SidecarAnswer,
   type TokenKeepAlive,
 } from './problems.ts';
-import type { PodWithSidecar, RunningPod, ServedPod } from './running-pod.ts';
+import type { PodIdentity, PodWithSidecar, RunningPod } from './running-pod.ts';
 
-export interface CheckParts extends AnnouncerParts {
+export interface CheckerParts extends EventReporterParts {
   readonly clock: Clock;
   readonly tokens: TokenKeepAlive;
-  /** Undefined if the sidecar does not answer. */
+  /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
   readonly ask: (sidecar: PushTarget, signal: AbortSignal) => Promise<SidecarAnswer | undefined>;
-  /** Passes on the UIDs of pods whose sidecars have something new to say, until the signal aborts. */
+  /** Calls `onWarning` with a pod's UID whenever its sidecar warns through a probe, until the signal aborts. */
   readonly followWarnings: (
     onWarning: (uid: string) => void,
     signal: AbortSignal,
   ) => Promise<never>;
 }
 
-export interface TroubledPod {
-  readonly pod: ServedPod;
+interface PodWithProblems {
+  readonly pod: PodIdentity;
   readonly problems: readonly PodProblem[];
 }
 
 export interface Findings {
-  readonly podsWithProblems: readonly TroubledPod[];
-  /** Pods whose sidecar does not answer or may not be asked, or whose init container has not said what it delivered. */
+  readonly podsWithProblems: readonly PodWithProblems[];
+  /**
+   * The number of pods that could not be checked: the sidecar does not answer, the leader may not connect to it, or
+   * the init container did not report what it delivered.
+   */
   readonly unchecked: number;
-  /** Sidecars that this leader has yet to ask for the first time. */
+  /** The number of sidecars that this leader has not polled yet. */
   readonly notYetPolled: number;
-  /** All pods have been checked since then (ms since the Unix epoch). Undefined during the first round. */
+  /** No pod's last check is older than this (ms since the Unix epoch). Undefined until each sidecar has been polled once. */
   readonly checkedAt: number | undefined;
 }
 
-/** Secrets also expire while nothing else changes. */
-const REVIEW_MS = 15_000;
+/** Pods without a sidecar are evaluated this often, because their secrets expire without any event. */
+const RESYNC_MS = 15_000;
 
-/** The leader's work in one term. All maps and sets are by the pod's UID. */
-export class Checks implements Disposable {
-  readonly #parts: CheckParts;
+/**
+ * The leader's loop for one term: polls sidecars, and keeps a list of the problems of all running pods. All maps and
+ * sets use the pod's UID as their key.
+ */
+export class Checker implements Disposable {
+  readonly #parts: CheckerParts;
   readonly #pods: ReadonlyMap<string, RunningPod | 'unknown'>;
-  readonly #running = new DisposableStack();
-  /** A question to a silent sidecar must not delay the controller's exit. */
-  readonly #stop = this.#running.adopt(new AbortController(), (stop) => stop.abort());
-  readonly #rounds = new Rounds();
-  readonly #announcer: Announcer;
-  /** The last answer stays while a sidecar restarts or is silent: that does not make its secrets current. */
-  readonly #answers = new Map<string, SidecarAnswer>();
-  readonly #troubled = new Map<string, TroubledPod>();
+  readonly #cleanup = new DisposableStack();
+  /** Aborts the polls in flight, so that an unresponsive sidecar cannot delay the controller's exit. */
+  readonly #stop = this.#cleanup.adopt(new AbortController(), (stop) => stop.abort());
+  readonly #schedule = new PollSchedule();
+  readonly #events: EventReporter;
+  /** An answer is kept while the sidecar restarts or is unresponsive, because neither of those solves its problems. */
+  readonly #lastAnswers = new Map<string, SidecarAnswer>();
+  readonly #podsWithProblems = new Map<string, PodWithProblems>();
   readonly #unchecked = new Set<string>();
-  /** The latest question to each sidecar that has not been answered yet. */
-  readonly #questions = new Map<string, Promise<unknown>>();
-  #isFirstRound = true;
+  /** Holds only the latest poll of each sidecar. The answer to an earlier poll is ignored. */
+  readonly #pollsInFlight = new Map<string, Promise<unknown>>();
+  #isFirstPass = true;
 
-  constructor(parts: CheckParts, pods: ReadonlyMap<string, RunningPod | 'unknown'>, term: Term) {
+  constructor(parts: CheckerParts, pods: ReadonlyMap<string, RunningPod | 'unknown'>, term: Term) {
     const { clock, followWarnings } = parts;
     this.#parts = parts;
     this.#pods = pods;
     setMaxListeners(0, this.#stop.signal);
-    this.#announcer = new Announcer(parts);
+    this.#events = new EventReporter(parts);
     for (const pod of pods.values()) {
       if (pod === 'unknown') continue;
-      this.changed(pod, undefined);
-      if (pod.kind === 'sidecar' && !pod.isReady) this.#rounds.signal(pod);
+      this.update(pod, undefined);
+      if (pod.kind === 'sidecar' && !pod.isReady) this.#schedule.pollSoon(pod);
     }
-    const eachSecond = () => {
-      if (term.isValid(clock.now())) this.#askAndAnnounce();
+    const tickWhileLeading = () => {
+      if (term.isValid(clock.now())) this.#tick();
     };
-    this.#running.use(every(clock, 1_000, eachSecond));
-    this.#running.use(every(clock, REVIEW_MS, () => this.#reviewAll()));
-    this.#running.use(inBackground((signal) => followWarnings((uid) => this.#warned(uid), signal)));
+    const onWarning = (uid: string) => {
+      const pod = this.#podWithSidecar(uid);
+      if (pod !== undefined) this.#schedule.pollSoon(pod);
+    };
+    this.#cleanup.use(every(clock, 1_000, tickWhileLeading));
+    this.#cleanup.use(every(clock, RESYNC_MS, () => this.#resync()));
+    this.#cleanup.use(inBackground((signal) => followWarnings(onWarning, signal)));
   }
 
-  changed(pod: RunningPod, before: RunningPod | undefined): void {
+  /** @param previous the pod's last known state, or undefined for a new pod */
+  update(pod: RunningPod, previous: RunningPod | undefined): void {
     if (pod.kind === 'sidecar') {
-      const last = before?.kind === 'sidecar' ? before : undefined;
-      // A pod's annotation can change, and the queue finds a pod by its role.
-      if (last !== undefined && last.role !== pod.role) this.#rounds.remove(last);
-      if (last?.role !== pod.role) this.#rounds.add(pod);
-      if (last !== undefined && hasNews(pod, last)) this.#rounds.signal(pod);
+      const old = previous?.kind === 'sidecar' ? previous : undefined;
+      // The role comes from an annotation, which can change. The schedule files pods by role, so add the pod again.
+      if (old !== undefined && old.role !== pod.role) this.#schedule.remove(old);
+      if (old?.role !== pod.role) this.#schedule.add(pod);
+      if (old !== undefined && needsUrgentPoll(pod, old)) this.#schedule.pollSoon(pod);
     }
-    this.#review(pod);
+    this.#evaluate(pod);
   }
 
   forget(pod: RunningPod): void {
-    this.#rounds.remove(pod);
-    this.#announcer.forget(pod.uid);
-    for (const known of [this.#answers, this.#troubled, this.#unchecked, this.#questions]) {
-      known.delete(pod.uid);
-    }
+    this.#schedule.remove(pod);
+    this.#events.forget(pod.uid);
+    this.#lastAnswers.delete(pod.uid);
+    this.#podsWithProblems.delete(pod.uid);
+    this.#unchecked.delete(pod.uid);
+    this.#pollsInFlight.delete(pod.uid);
   }
 
   findings(): Findings {
     const { clock } = this.#parts;
-    const { notYetPolled, askedSince } = this.#rounds;
+    const { notYetPolled, oldestPollAt } = this.#schedule;
     let unchecked = this.#unchecked.size;
     for (const pod of this.#pods.values()) if (pod === 'unknown') unchecked += 1;
-    const ageMs = Math.max(0, clock.now() - askedSince);
-    const checkedAt =
-      this.#isFirstRound && notYetPolled > 0 ? undefined : clock.wallClock() - ageMs;
-    return { podsWithProblems: [...this.#troubled.values()], unchecked, notYetPolled, checkedAt };
+    const ageMs = Math.max(0, clock.now() - oldestPollAt);
+    const checkedAt = this.#isFirstPass && notYetPolled > 0 ? undefined : clock.wallClock() - ageMs;
+    const podsWithProblems = [...this.#podsWithProblems.values()];
+    return { podsWithProblems, unchecked, notYetPolled, checkedAt };
   }
 
   [Symbol.dispose](): void {
-    this.#running.dispose();
+    this.#cleanup.dispose();
   }
 
-  #warned(uid: string): void {
-    const pod = this.#sidecar(uid);
-    if (pod !== undefined) this.#rounds.signal(pod);
-  }
-
-  #askAndAnnounce(): void {
+  #tick(): void {
     const now = this.#parts.clock.now();
-    this.#isFirstRound &&= this.#rounds.notYetPolled > 0;
-    for (const uid of this.#rounds.next(now, (one) => this.#questions.has(one))) {
-      const pod = this.#sidecar(uid);
-      if (pod?.target !== undefined) void this.#ask(uid, pod.target);
-      else if (pod !== undefined) this.#rounds.asked(pod, true, now);
+    this.#isFirstPass &&= this.#schedule.notYetPolled > 0;
+    const isInFlight = (uid: string) => this.#pollsInFlight.has(uid);
+    for (const uid of this.#schedule.takeBatch(now, isInFlight)) {
+      const pod = this.#podWithSidecar(uid);
+      if (pod === undefined) continue;
+      // A sidecar has no target while it restarts. It counts as unhealthy until it can be polled.
+      if (pod.target === undefined) this.#schedule.markPolled(pod, true, now);
+      else void this.#poll(uid, pod.target);
     }
-    this.#announcer.announce(now);
+    this.#events.writeEvents(now);
   }
 
-  async #ask(uid: string, target: PushTarget): Promise<void> {
+  async #poll(uid: string, target: PushTarget): Promise<void> {
     const { ask, clock } = this.#parts;
-    const question = ask(target, this.#stop.signal);
-    this.#questions.set(uid, question);
-    const answer = await question;
-    const pod = this.#sidecar(uid);
-    if (pod === undefined || this.#questions.get(uid) !== question) return;
-    this.#questions.delete(uid);
+    const request = ask(target, this.#stop.signal);
+    this.#pollsInFlight.set(uid, request);
+    const answer = await request;
+    const pod = this.#podWithSidecar(uid);
+    if (pod === undefined || this.#pollsInFlight.get(uid) !== request) return;
+    this.#pollsInFlight.delete(uid);
+
+    // A pod with `vault-role` needs no connection from the controllers, so it may have a network policy that blocks it.
     if (answer === undefined && !pod.usesVaultRole) this.#unchecked.add(uid);
     else this.#unchecked.delete(uid);
-    // A sidecar that has restarted in the meantime knows of no problems yet.
-    if (answer !== undefined && pod.target !== undefined) this.#answers.set(uid, answer);
-    this.#review(pod);
-    const isTroubled = !pod.isReady || this.#troubled.get(uid)?.problems.some(needsAction) === true;
-    this.#rounds.asked(pod, isTroubled, clock.now());
+    // If the sidecar has restarted during the poll, its answer is ignored: a new process has not noticed any problem yet.
+    if (answer !== undefined && pod.target !== undefined) this.#lastAnswers.set(uid, answer);
+    this.#evaluate(pod);
+    const problems = this.#podsWithProblems.get(uid)?.problems ?? [];
+    this.#schedule.markPolled(pod, !pod.isReady || problems.some(needsAction), clock.now());
   }
 
-  #reviewAll(): void {
+  #resync(): void {
     for (const pod of this.#pods.values()) {
-      if (pod !== 'unknown' && pod.kind === 'no-sidecar') this.#review(pod);
+      if (pod !== 'unknown' && pod.kind === 'no-sidecar') this.#evaluate(pod);
     }
   }
 
-  #review(pod: RunningPod): void {
-    const problems = this.#troublesOf(pod);
-    if (problems.length > 0) this.#troubled.set(pod.uid, { pod, problems });
-    else if (!this.#troubled.delete(pod.uid)) return;
-    this.#announcer.update(pod, problems, this.#parts.clock.now());
-  }
-
-  #troublesOf(pod: RunningPod): PodProblem[] {
+  /** Determines the pod's problems from what is already known, without contacting the pod. */
+  #evaluate(pod: RunningPod): void {
     const { tokens, clock } = this.#parts;
+    let problems: PodProblem[] = [];
     if (pod.kind === 'sidecar') {
-      const answer = this.#answers.get(pod.uid);
-      return answer === undefined ? [] : problemsWithSidecar(pod, answer);
+      const answer = this.#lastAnswers.get(pod.uid);
+      if (answer !== undefined) problems = problemsWithSidecar(pod, answer);
+    } else {
+      const result = problemsWithoutSidecar(pod, tokens, clock.wallClock());
+      if (result === 'unknown') {
+        this.#unchecked.add(pod.uid);
+      } else {
+        this.#unchecked.delete(pod.uid);
+        problems = result;
+      }
     }
-    const found = problemsWithoutSidecar(pod, tokens, clock.wallClock());
-    if (found === 'unknown') this.#unchecked.add(pod.uid);
-    else this.#unchecked.delete(pod.uid);
-    return found === 'unknown' ? [] : found;
+
+    if (problems.length === 0 && !this.#podsWithProblems.has(pod.uid)) return;
+    if (problems.length === 0) this.#podsWithProblems.delete(pod.uid);
+    else this.#podsWithProblems.set(pod.uid, { pod, problems });
+    this.#events.update(pod, problems, clock.now());
   }
 
-  #sidecar(uid: string): PodWithSidecar | undefined {
+  #podWithSidecar(uid: string): PodWithSidecar | undefined {
     const pod = this.#pods.get(uid);
     return typeof pod === 'object' && pod.kind === 'sidecar' ? pod : undefined;
   }
 }
 
-/** An unready sidecar cannot warn through its probe, because the kubelet shows only that the probe fails. */
-function hasNews(pod: PodWithSidecar, before: PodWithSidecar): boolean {
+/**
+ * Returns true if the sidecar has just restarted or become unready. An unready sidecar cannot warn through its probe,
+ * because the kubelet then records only that the probe failed.
+ */
+function needsUrgentPoll(pod: PodWithSidecar, previous: PodWithSidecar): boolean {
   if (pod.target === undefined) return false;
-  const hasRestarted = before.target === undefined || before.restartCount !== pod.restartCount;
-  return hasRestarted || (before.isReady && !pod.isReady);
+  const hasRestarted = previous.target === undefined || previous.restartCount !== pod.restartCount;
+  return hasRestarted || (previous.isReady && !pod.isReady);
 }

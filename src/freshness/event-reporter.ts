@@ -2,145 +2,145 @@ import type { Logger } from '../base/logger.ts';
 import { FairQueue } from '../delivery/fair-queue.ts';
 import type { PodNotice } from '../kube/events/events-api.ts';
 import { needsAction, type PodProblem } from './problems.ts';
-import type { ServedPod } from './running-pod.ts';
+import type { PodIdentity } from './running-pod.ts';
 
-/** Half of what the recorder writes, so that its queue drops none of these and has room for waiting pods. */
-const EVENTS_A_SECOND = 5;
-/** Kubernetes deletes an Event after an hour. */
+/**
+ * This is half of the Event recorder's rate limit. So the recorder drops none of these Events, and still has capacity
+ * for Events about pods that are waiting for a credential.
+ */
+const MAX_EVENTS_PER_SECOND = 5;
+/** Kubernetes deletes an Event after an hour, so a problem that persists is reported again before that. */
 const REPEAT_MS = 30 * 60_000;
 
-export interface AnnouncerParts {
+export interface EventReporterParts {
   readonly logger: Logger;
+  /** Hands an Event to the controller's Event recorder. */
   readonly write: (notice: PodNotice) => void;
 }
 
-interface PodRecord extends ServedPod {
+interface PodRecord extends PodIdentity {
   problems: readonly PodProblem[];
-  /** When each trouble had its last Event (ms, monotonic), by `keyOf`. */
-  readonly said: Map<string, number>;
+  /** When each current problem last got an Event (ms, monotonic), by `problemKey`. */
+  readonly reportedAt: Map<string, number>;
+  /** The pod has had a Warning Event, so it gets another Event when it recovers. */
   hasWarned: boolean;
 }
 
 /**
- * Gives each new trouble a log line and an Event, at a pace that holds when Vault fails for all pods at once. What
- * is over before its turn is never written.
+ * Writes a log line and a Kubernetes Event for each new problem of a pod. Pods wait in a rate-limited queue, because a
+ * Vault outage affects all of them at once. A problem that is resolved while its pod waits is never reported.
  */
-export class Announcer {
-  readonly #parts: AnnouncerParts;
+export class EventReporter {
+  readonly #parts: EventReporterParts;
   readonly #pods = new Map<string, PodRecord>();
-  /** The first has new problems that need action. The second has notices, repetitions and recoveries. */
-  readonly #queues = [new FairQueue<PodRecord>(), new FairQueue<PodRecord>()] as const;
+  /** Pods with a new problem that needs action. */
+  readonly #highPriority = new FairQueue<PodRecord>();
+  /** Pods that are due for a notice, a repeated warning, or the Event about their recovery. */
+  readonly #lowPriority = new FairQueue<PodRecord>();
 
-  constructor(parts: AnnouncerParts) {
+  constructor(parts: EventReporterParts) {
     this.#parts = parts;
   }
 
-  /** Takes all that problems the pod now. Call it again from time to time, for the repetitions. */
-  update({ uid, namespace, name, role }: ServedPod, all: readonly PodProblem[], now: number): void {
-    const problems = all.filter(({ isStatusOnly }) => !isStatusOnly);
-    const known = this.#pods.get(uid);
-    if (problems.length === 0 && !known?.hasWarned) return this.forget(uid);
-    const pod = known ?? {
-      uid,
-      namespace,
-      name,
-      role,
-      problems,
-      said: new Map(),
-      hasWarned: false,
-    };
+  /** Replaces the pod's problems. Call it periodically even if they are unchanged, so that warnings are repeated. */
+  update(identity: PodIdentity, allProblems: readonly PodProblem[], now: number): void {
+    const { uid, namespace, name, role } = identity;
+    const problems = allProblems.filter(({ isStatusOnly }) => !isStatusOnly);
+    let pod = this.#pods.get(uid);
+    if (problems.length === 0 && !pod?.hasWarned) return this.forget(uid);
+    pod ??= { uid, namespace, name, role, problems, reportedAt: new Map(), hasWarned: false };
     this.#pods.set(uid, pod);
     pod.problems = problems;
-    const keys = problems.map(keyOf);
-    for (const key of pod.said.keys()) if (!keys.includes(key)) pod.said.delete(key);
-    this.#enqueue(pod, now);
+    const keys = problems.map(problemKey);
+    for (const key of pod.reportedAt.keys()) if (!keys.includes(key)) pod.reportedAt.delete(key);
+    this.#requeue(pod, now);
   }
 
   forget(uid: string): void {
     const pod = this.#pods.get(uid);
     if (pod === undefined) return;
-    for (const queue of this.#queues) queue.remove(pod);
+    this.#highPriority.remove(pod);
+    this.#lowPriority.remove(pod);
     this.#pods.delete(uid);
   }
 
-  /** Writes the Events of one second. */
-  announce(now: number): void {
-    const [first, second] = this.#queues;
-    for (let written = 0; written < EVENTS_A_SECOND; written += 1) {
-      const pod = first.take(() => true) ?? second.take(() => true);
+  /** Call this once a second. Events beyond the rate limit stay queued for a later call. */
+  writeEvents(now: number): void {
+    for (let written = 0; written < MAX_EVENTS_PER_SECOND; written += 1) {
+      const pod = this.#highPriority.take(() => true) ?? this.#lowPriority.take(() => true);
       if (pod === undefined) return;
-      const trouble = nextOf(pod, now);
-      if (trouble === undefined) this.#recovered(pod);
-      else this.#warn(pod, trouble, now);
+      const problem = nextToReport(pod, now);
+      if (problem === undefined) this.#reportRecovery(pod);
+      else this.#reportProblem(pod, problem, now);
     }
   }
 
-  /** A pod that stays in the same queue keeps its place. */
-  #enqueue(pod: PodRecord, now: number): void {
-    const [first, second] = this.#queues;
-    const next = nextOf(pod, now);
-    const isDue = next !== undefined || pod.problems.length === 0;
-    const own = next !== undefined && isPressing(pod, next) ? first : second;
-    for (const queue of this.#queues) {
-      if (isDue && queue === own) queue.add(pod);
+  /** Puts the pod into the right queue, or into none. A pod that is already in the right queue keeps its place. */
+  #requeue(pod: PodRecord, now: number): void {
+    const next = nextToReport(pod, now);
+    const needsEvent = next !== undefined || pod.problems.length === 0;
+    const target = next && isHighPriority(pod, next) ? this.#highPriority : this.#lowPriority;
+    for (const queue of [this.#highPriority, this.#lowPriority]) {
+      if (needsEvent && queue === target) queue.add(pod);
       else queue.remove(pod);
     }
   }
 
-  #warn(pod: PodRecord, trouble: PodProblem, now: number): void {
+  #reportProblem(pod: PodRecord, problem: PodProblem, now: number): void {
     const { logger, write } = this.#parts;
-    const { reason, impact, message, remedy } = trouble;
-    if (!pod.said.has(keyOf(trouble))) {
-      const level = needsAction(trouble) ? 'warn' : 'info';
-      logger[level]({ ...about(pod), reason, impact, remedy }, message);
+    const { reason, impact, message, remedy } = problem;
+    if (!pod.reportedAt.has(problemKey(problem))) {
+      const level = needsAction(problem) ? 'warn' : 'info';
+      logger[level]({ ...logFields(pod), reason, impact, remedy }, message);
     }
-    pod.said.set(keyOf(trouble), now);
+    pod.reportedAt.set(problemKey(problem), now);
     pod.hasWarned = true;
-    // The name of a file or variable keeps its case.
-    const sentence = trouble.names ? message : message.charAt(0).toUpperCase() + message.slice(1);
+    // A message that begins with the name of a file or variable is not capitalized, because names are case-sensitive.
+    const sentence = problem.names ? message : message.charAt(0).toUpperCase() + message.slice(1);
     const topic = `${reason} ${impact}`;
-    write(notice(pod, 'Warning', 'VaultSecretStale', topic, `${sentence}: ${remedy}`));
-    this.#enqueue(pod, now);
+    write(podEvent(pod, 'Warning', 'VaultSecretStale', topic, `${sentence}: ${remedy}`));
+    this.#requeue(pod, now);
   }
 
-  /** Without this Event, the pod would look broken for another hour. */
-  #recovered(pod: PodRecord): void {
+  /** Without this Event, the pod would look broken until Kubernetes deletes the last warning, an hour later. */
+  #reportRecovery(pod: PodRecord): void {
     const { logger, write } = this.#parts;
-    logger.info(about(pod), "the pod's secrets are current again");
-    write(notice(pod, 'Normal', 'VaultSecretCurrent', '', "The pod's secrets are current again"));
+    logger.info(logFields(pod), "the pod's secrets are current again");
+    write(podEvent(pod, 'Normal', 'VaultSecretCurrent', '', "The pod's secrets are current again"));
     this.forget(pod.uid);
   }
 }
 
-function keyOf({ reason, impact, names }: PodProblem): string {
+function problemKey({ reason, impact, names }: PodProblem): string {
   return `${reason} ${impact} ${names}`;
 }
 
-function isPressing({ said }: PodRecord, trouble: PodProblem): boolean {
-  return needsAction(trouble) && !said.has(keyOf(trouble));
+function isHighPriority({ reportedAt }: PodRecord, problem: PodProblem): boolean {
+  return needsAction(problem) && !reportedAt.has(problemKey(problem));
 }
 
-/** The trouble that needs an Event most, if any does. A notice is not repeated. */
-function nextOf(pod: PodRecord, now: number): PodProblem | undefined {
-  const isDue = (trouble: PodProblem) => {
-    const saidAt = pod.said.get(keyOf(trouble));
-    return saidAt === undefined || (needsAction(trouble) && saidAt + REPEAT_MS <= now);
+/** Returns the most urgent problem that is due for an Event. Only problems that need action are reported repeatedly. */
+function nextToReport(pod: PodRecord, now: number): PodProblem | undefined {
+  const isDue = (problem: PodProblem) => {
+    const reportedAt = pod.reportedAt.get(problemKey(problem));
+    return reportedAt === undefined || (needsAction(problem) && reportedAt + REPEAT_MS <= now);
   };
-  return pod.problems.find((one) => isPressing(pod, one)) ?? pod.problems.find(isDue);
+  return pod.problems.find((problem) => isHighPriority(pod, problem)) ?? pod.problems.find(isDue);
 }
 
-/** With the `sharedId`, a new leader updates the Event of the last one instead of adding its own. */
-function notice(
-  { uid, namespace, name }: ServedPod,
+function podEvent(
+  { uid, namespace, name }: PodIdentity,
   type: PodNotice['type'],
   reason: string,
   topic: string,
   message: string,
 ): PodNotice {
-  const [pod, sharedId] = [{ uid, namespace, name }, `${reason} ${topic}`];
+  const pod = { uid, namespace, name };
+  // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.
+  const sharedId = `${reason} ${topic}`;
   return { pod, type, reason, topic, sharedId, message, urgency: 'usual' };
 }
 
-function about({ namespace, name, uid, role }: ServedPod) {
+function logFields({ namespace, name, uid, role }: PodIdentity) {
   return { pod: `${namespace}/${name}`, uid, role };
 }

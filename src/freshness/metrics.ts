@@ -1,24 +1,25 @@
 import type { Metrics } from '../telemetry/metrics/metrics.ts';
 import type { FreshnessMonitor } from './monitor.ts';
 
-/** Counts the troubled pods at each scrape. Only the leader has samples, and only for the reasons that apply now. */
+/** Counts the pods with problems at each scrape. Only the leader exports samples, and only for reasons that occur now. */
 export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings'>,
 ): void {
-  const { troubled, unchecked } = metrics.secrets;
+  const { troubled: withProblems, unchecked } = metrics.secrets;
   metrics.onScrape(() => {
     const findings = monitor.findings();
-    troubled.reset();
+    withProblems.reset();
     unchecked.reset();
     if (findings === undefined) return;
     unchecked.set(findings.unchecked);
-    const all = findings.podsWithProblems
-      .flatMap((one) => one.problems)
+    const reported = findings.podsWithProblems
+      .flatMap(({ problems }) => problems)
       .filter(({ isStatusOnly }) => !isStatusOnly);
-    const groups = Map.groupBy(all, ({ reason, impact }) => `${reason} ${impact}`);
-    for (const { 0: first, length } of groups.values()) {
-      if (first) troubled.set({ reason: first.reason, impact: first.impact }, length);
+    const groups = Map.groupBy(reported, ({ reason, impact }) => `${reason} ${impact}`);
+    for (const group of groups.values()) {
+      const [first] = group;
+      if (first) withProblems.set({ reason: first.reason, impact: first.impact }, group.length);
     }
   });
 }

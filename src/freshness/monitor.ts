@@ -1,41 +1,43 @@
 import type { Term } from '../base/term.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { PodKeeper } from '../kube/pod-keeper.ts';
-import { type CheckParts, Checks, type Findings } from './checker.ts';
+import { Checker, type CheckerParts, type Findings } from './checker.ts';
 import type { RunningPod } from './running-pod.ts';
 
 /**
- * Knows what keeps the secrets of running pods from being current. Every controller keeps track of the pods, and only
- * the leader asks their sidecars and writes Events.
+ * Stores the running pods that have secrets. Every controller does this, so that a new leader can start at once. Only
+ * the leader runs a Checker, which polls the sidecars and writes Events about stale secrets.
  */
-export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checks> {
-  readonly #parts: CheckParts;
+export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checker> {
+  readonly #parts: CheckerParts;
 
-  constructor(parts: CheckParts) {
+  constructor(parts: CheckerParts) {
     super();
     this.#parts = parts;
   }
 
-  /** Undefined unless this controller leads, and has listed all pods. */
+  /** Returns undefined unless this controller is the leader and has listed all pods. */
   findings(): Findings | undefined {
     return this.work?.findings();
   }
 
-  protected startWork(term: Term): Checks {
-    return new Checks(this.#parts, this.pods, term);
+  protected startWork(term: Term): Checker {
+    return new Checker(this.#parts, this.pods, term);
   }
 
   protected see({ uid, running }: PodFacts & { readonly running?: RunningPod | 'unknown' }): void {
     if (running === undefined) return this.forget(uid);
-    const before = this.pods.get(uid);
+    const previous = this.pods.get(uid);
     if (running === 'unknown') {
       this.forget(uid);
-      return void this.pods.set(uid, running);
+      this.pods.set(uid, running);
+      return;
     }
-    // Until its sidecar has started for the first time, the pod is the delivery's business.
-    if (running.kind === 'sidecar' && running.target === undefined && before === undefined) return;
+    // Until the sidecar has started for the first time, src/delivery reports the pod's problems.
+    if (running.kind === 'sidecar' && running.target === undefined && previous === undefined)
+      return;
     this.pods.set(uid, running);
-    this.work?.changed(running, before === 'unknown' ? undefined : before);
+    this.work?.update(running, previous === 'unknown' ? undefined : previous);
   }
 
   protected forget(uid: string): void {

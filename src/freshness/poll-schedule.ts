@@ -1,83 +1,85 @@
 import { FairQueue } from '../delivery/fair-queue.ts';
-import type { ServedPod } from './running-pod.ts';
+import type { PodIdentity } from './running-pod.ts';
 
-/** How long a sidecar is left alone after a question, unless there is a sign of a change. */
-const REST_MS = 30_000;
-/** Questions a second. Those to healthy sidecars are what the leader pays all the time (docs/adr/0025). */
-const BUDGET = { signalled: 20, troubled: 20, others: 10 };
+/** The shortest time between two routine polls of one sidecar. */
+const POLL_INTERVAL_MS = 30_000;
+/**
+ * Each group of sidecars has its own limit, so that no group can starve another. The limit for healthy sidecars is the
+ * lowest, because the leader spends those TLS handshakes all the time (docs/adr/0025-stale-secrets.md).
+ */
+const POLLS_PER_SECOND = { urgent: 20, unhealthy: 20, newOrHealthy: 10 };
 
-/** Decides which sidecars to ask next. Each kind has a budget of its own, so that none can starve another. */
-export class Rounds {
-  /** Fair, because anyone who may write Events in a namespace can send signals. */
-  readonly #signalled = new FairQueue<ServedPod>();
-  /** By UID, with the time of the last question, the earliest first. */
-  readonly #troubled = new Map<string, number>();
+/** Decides which sidecars the leader polls next. */
+export class PollSchedule {
+  /** Namespaces take turns here, because anyone who may write Events in a namespace can request urgent polls. */
+  readonly #urgent = new FairQueue<PodIdentity>();
+  /** These two maps hold the time of the last poll by pod UID, oldest first. */
+  readonly #unhealthy = new Map<string, number>();
   readonly #healthy = new Map<string, number>();
   readonly #notYetPolled = new Set<string>();
 
-  /** How many sidecars still wait for their first question. */
+  /** The number of sidecars that are still waiting for their first poll. */
   get notYetPolled(): number {
     return this.#notYetPolled.size;
   }
 
-  /** All sidecars have been asked since then (ms, monotonic), except the `notYetPolled`. */
-  get askedSince(): number {
-    const [[troubled = Infinity], [healthy = Infinity]] = [
-      this.#troubled.values(),
-      this.#healthy.values(),
-    ];
-    return Math.min(troubled, healthy);
+  /** The time of the least recent poll (ms, monotonic), or Infinity if no sidecar has been polled. */
+  get oldestPollAt(): number {
+    const [unhealthy = Infinity] = this.#unhealthy.values();
+    const [healthy = Infinity] = this.#healthy.values();
+    return Math.min(unhealthy, healthy);
   }
 
-  add({ uid }: ServedPod): void {
+  add({ uid }: PodIdentity): void {
     this.#notYetPolled.add(uid);
   }
 
-  /** There is a sign that the sidecar has something new to say. */
-  signal(pod: ServedPod): void {
-    this.#signalled.add(pod);
+  /** Requests a poll ahead of the routine ones, because there is a sign that the sidecar's problems have changed. */
+  pollSoon(pod: PodIdentity): void {
+    this.#urgent.add(pod);
   }
 
-  /** Puts the sidecar at the end of its round. */
-  asked({ uid }: ServedPod, isTroubled: boolean, now: number): void {
-    this.#leave(uid);
-    (isTroubled ? this.#troubled : this.#healthy).set(uid, now);
+  /** Moves the sidecar to the end of the healthy or the unhealthy group. */
+  markPolled({ uid }: PodIdentity, isUnhealthy: boolean, now: number): void {
+    this.#removeFromGroups(uid);
+    (isUnhealthy ? this.#unhealthy : this.#healthy).set(uid, now);
   }
 
-  remove(pod: ServedPod): void {
-    this.#leave(pod.uid);
-    this.#signalled.remove(pod);
+  remove(pod: PodIdentity): void {
+    this.#removeFromGroups(pod.uid);
+    this.#urgent.remove(pod);
   }
 
-  /** The UIDs of the pods to ask in this second. Their turns come again until `asked` is called. */
-  next(now: number, isBeingAsked: (uid: string) => boolean): Set<string> {
-    const chosen = new Set<string>();
-    for (let turns = 0; turns < BUDGET.signalled; turns += 1) {
-      const pod = this.#signalled.take(() => true);
-      if (pod !== undefined) chosen.add(pod.uid);
+  /** Returns the UIDs of the pods to poll in this second. A routine poll stays due until `markPolled` is called. */
+  takeBatch(now: number, isInFlight: (uid: string) => boolean): Set<string> {
+    const batch = new Set<string>();
+    for (let taken = 0; taken < POLLS_PER_SECOND.urgent; taken += 1) {
+      const pod = this.#urgent.take(() => true);
+      if (pod !== undefined) batch.add(pod.uid);
     }
-    const choose = (most: number, uids: Iterable<string>) => {
-      const full = chosen.size + most;
+    /** Returns the unused part of the limit. */
+    const addUpTo = (limit: number, uids: Iterable<string>) => {
+      const maxSize = batch.size + limit;
       for (const uid of uids) {
-        if (chosen.size === full) break;
-        if (!isBeingAsked(uid)) chosen.add(uid);
+        if (batch.size === maxSize) break;
+        if (!isInFlight(uid)) batch.add(uid);
       }
-      return full - chosen.size;
+      return maxSize - batch.size;
     };
-    choose(BUDGET.troubled, rested(this.#troubled, now));
-    const left = choose(BUDGET.others, this.#notYetPolled);
-    choose(left, rested(this.#healthy, now));
-    return chosen;
+    addUpTo(POLLS_PER_SECOND.unhealthy, dueForPoll(this.#unhealthy, now));
+    const unused = addUpTo(POLLS_PER_SECOND.newOrHealthy, this.#notYetPolled);
+    addUpTo(unused, dueForPoll(this.#healthy, now));
+    return batch;
   }
 
-  #leave(uid: string): void {
-    for (const round of [this.#troubled, this.#healthy, this.#notYetPolled]) round.delete(uid);
+  #removeFromGroups(uid: string): void {
+    for (const group of [this.#unhealthy, this.#healthy, this.#notYetPolled]) group.delete(uid);
   }
 }
 
-function* rested(round: ReadonlyMap<string, number>, now: number): Generator<string> {
-  for (const [uid, askedAt] of round) {
-    if (askedAt + REST_MS > now) return;
+function* dueForPoll(group: ReadonlyMap<string, number>, now: number): Generator<string> {
+  for (const [uid, polledAt] of group) {
+    if (polledAt + POLL_INTERVAL_MS > now) return;
     yield uid;
   }
 }

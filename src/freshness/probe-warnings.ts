@@ -1,4 +1,7 @@
-/** A sidecar whose problems change answers its probe so that the kubelet records an Event. That tells whom to ask. */
+/**
+ * When a sidecar's problems change, it answers its readiness probe in a way that makes the kubelet record a
+ * ProbeWarning Event. The leader watches these Events to learn which sidecars to poll first.
+ */
 
 import type { Timing } from '../base/clock.ts';
 import { fields, text } from '../base/json.ts';
@@ -16,7 +19,7 @@ export interface ProbeWarningParts extends Timing {
   readonly logger: Logger;
 }
 
-const RULE = '{apiGroups: [""], resources: [events], verbs: [list, watch]}';
+const RBAC_RULE = '{apiGroups: [""], resources: [events], verbs: [list, watch]}';
 const RETRY: RetryPolicy = {
   backoff: { baseMs: 1_000, capMs: 30_000 },
   slowBackoff: { baseMs: 10_000, capMs: 300_000 },
@@ -25,11 +28,11 @@ const RETRY: RetryPolicy = {
 const SHORT_WATCH_MS = 5_000;
 
 /**
- * Passes on the UID of each pod that has such an Event or gets one, until the signal aborts.
+ * Calls `onWarning` with the pod's UID for each existing and each new Event of our sidecars, until the signal aborts.
  *
  * The API server has no cache for Events, so a list with a selector reads them all from etcd, and a watch has no
- * bookmarks to resume from. That is why they are listed only once, and each watch starts at the present. An Event
- * between two watches is missed, but the sidecar repeats its warning.
+ * bookmarks to resume from. That is why the Events are listed only once, and each watch starts at the current version.
+ * An Event between two watches is missed, but the sidecar repeats its warning.
  * @throws the signal's reason
  */
 export async function followProbeWarnings(
@@ -38,7 +41,7 @@ export async function followProbeWarnings(
   signal: AbortSignal,
 ): Promise<never> {
   const { clock, random, logger } = parts;
-  const warnings = collectionOf(parts);
+  const warnings = probeWarningEvents(parts);
   const retries = new Retries(RETRY, parts, (report) => logRetry(logger, report));
   const onEvent = ({ type, object: uid }: WatchEvent<string>) => {
     if (type !== 'DELETED' && uid !== undefined) onWarning(uid);
@@ -46,25 +49,26 @@ export async function followProbeWarnings(
   let isListed = false;
   for (;;) {
     try {
-      const any = { ...warnings, selectors: {} };
-      const { version } = await listPage(any, { limit: '1' }, () => {}, signal);
+      // Listing one Event without a selector is a cheap way to get the current resource version.
+      const allEvents = { ...warnings, selectors: {} };
+      const { version } = await listPage(allEvents, { limit: '1' }, () => {}, signal);
       if (!isListed) await listEach(warnings, {}, onWarning, signal);
       isListed = true;
-      let hasLasted = false;
+      let wasStable = false;
       const onProven = () => {
-        hasLasted = true;
+        wasStable = true;
         retries.succeeded();
       };
       const watch = { clock, random, version, provenAfterMs: SHORT_WATCH_MS, onProven, onEvent };
       const { error } = await watchOnce(warnings, watch, signal);
-      if (!hasLasted) await retries.pauseAfter(error, signal);
+      if (!wasStable) await retries.pauseAfter(error, signal);
     } catch (error) {
       await retries.pauseAfter(asKubeError(error), signal);
     }
   }
 }
 
-function collectionOf({ kube, scope }: ProbeWarningParts): Collection<string> {
+function probeWarningEvents({ kube, scope }: ProbeWarningParts): Collection<string> {
   return {
     client: kube,
     name: 'events',
@@ -72,10 +76,10 @@ function collectionOf({ kube, scope }: ProbeWarningParts): Collection<string> {
     selectors: { fieldSelector: 'reason=ProbeWarning' },
     decode(event) {
       const { message, involvedObject } = fields(event);
-      const isOurs = text(message)?.includes(PROBE_WARNING_PREFIX);
-      return isOurs ? text(fields(involvedObject)['uid']) : undefined;
+      const isFromOurSidecar = text(message)?.includes(PROBE_WARNING_PREFIX);
+      return isFromOurSidecar ? text(fields(involvedObject)['uid']) : undefined;
     },
-    rbacRule: RULE,
+    rbacRule: RBAC_RULE,
     listDeadlineMs: 60_000,
   };
 }
@@ -83,10 +87,10 @@ function collectionOf({ kube, scope }: ProbeWarningParts): Collection<string> {
 function logRetry(logger: Logger, report: RetryReport): void {
   if (report.kind === 'recovered') return logger.info({}, 'can watch Events again');
   const { error, retryInMs } = report;
-  // The pod watch reports an API server that does not work.
+  // Other errors are only debug lines, because the pod watch already reports API server outages.
   if (error.kind !== 'forbidden') return logger.debug({ error, retryInMs }, 'cannot watch Events');
   logger.warn(
-    { error, retryInMs, remedy: `grant the controller's service account the rule ${RULE}` },
+    { error, retryInMs, remedy: `grant the controller's service account the rule ${RBAC_RULE}` },
     'the controller may not watch Events, so among more than 600 sidecars it can take over a minute to notice that a secret is not current',
   );
 }

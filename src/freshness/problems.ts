@@ -1,4 +1,4 @@
-/** What keeps the secrets and the token of a running pod from being current, and how much that matters. */
+/** Determines the problems with a running pod's secrets and token, and how serious each of them is. */
 
 import type { Explanation } from '../delivery/reporters/explain.ts';
 import { RISKS } from '../tokens/accessors.ts';
@@ -14,10 +14,10 @@ import {
 import type { PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
 
 /**
- * The values of a metric's label, the worst first.
+ * How serious a problem is, worst first. These are also the values of the metric label `impact`.
  * - `broken`: the app holds a secret that no longer works.
  * - `at-risk`: the secret may still work, but is not kept current.
- * - `notice`: everything works as the pod is set up, and its owner should know what that means.
+ * - `notice`: the pod works as configured, but its owner should know about a consequence of that configuration.
  */
 export const IMPACTS = ['broken', 'at-risk', 'notice'] as const;
 
@@ -26,18 +26,18 @@ export type Impact = (typeof IMPACTS)[number];
 export interface PodProblem extends Explanation {
   readonly reason: string;
   readonly impact: Impact;
-  /** Of the files and variables, as in the message. Empty if the pod does not name them. */
+  /** The affected files and variables, as listed in the message. Empty if the pod did not name them. */
   readonly names: string;
-  /** Milliseconds since the Unix epoch: when it began, or when it will happen. */
+  /** When the problem began, or when it will occur, in milliseconds since the Unix epoch. */
   readonly time: number;
   /** A renewal is overdue, and `time` is when the secret or token expires. */
   readonly isOverdue?: true;
-  /** Worth showing to someone who looks, but not an Event or an alert: it may be untrue, or repeat another one. */
+  /** Shown by the status page and `doctor`, but not in Events or metrics, because it may be wrong or a duplicate. */
   readonly isStatusOnly?: true;
 }
 
-/** All other problems put a secret at risk. */
-const IMPACT_OF: Readonly<Partial<Record<ProblemReason, Impact>>> = {
+/** Every reason that is not listed has the impact `at-risk`. */
+const IMPACT_BY_REASON: Readonly<Partial<Record<ProblemReason, Impact>>> = {
   expired: 'broken',
   revoked: 'broken',
   'variable-expired': 'broken',
@@ -51,121 +51,134 @@ export function needsAction({ impact }: PodProblem): boolean {
   return impact !== 'notice';
 }
 
-/** What a sidecar has said, and when (milliseconds since the Unix epoch). */
 export interface SidecarAnswer extends Expiry {
+  /** When the answer arrived, in milliseconds since the Unix epoch. */
   readonly at: number;
 }
 
-export function problemsWithSidecar(
-  { appStartedAt }: PodWithSidecar,
-  { problems = [], tokenMs = Infinity, secretMs = Infinity, at }: SidecarAnswer,
-): PodProblem[] {
-  // The sidecar cannot see that the app has restarted, and so has the new values.
-  const isOver = ({ reason, time }: SecretProblem) =>
-    (reason === 'variable-expired' || reason === 'variable-outdated') && appStartedAt >= time;
-  const named = problems.filter((one) => !isOver(one)).map(troubleOf);
-  const leftMs = Math.min(tokenMs, secretMs);
-  if (leftMs === Infinity) return named;
-  const isToken = tokenMs <= secretMs;
-  const what = isToken ? "the pod's token" : 'a secret of the pod';
-  const failing = overdue(at + leftMs, at, {
-    reason: isToken ? 'token-renewal-failing' : 'secret-renewal-failing',
-    message: `the sidecar cannot renew ${what}`,
-    remedy: "the sidecar's log says why; check Vault, and the policy of the role",
-  });
-  return [...named, named.some(needsAction) ? { ...failing, isStatusOnly: true } : failing];
-}
-
-/** An Event is cut after 1,024 characters, and the remedy is at its end. */
-const NAME_BYTES = 500;
-
-function troubleOf({ reason, names: all, time }: SecretProblem): PodProblem {
-  const names = fitNames(all, NAME_BYTES);
-  const words = describeProblem({ reason, names, time });
-  return {
-    reason,
-    impact: IMPACT_OF[reason] ?? 'at-risk',
-    names: names.join(', '),
-    time,
-    ...words,
-  };
-}
-
-function overdue(time: number, now: number, cause: Explanation & { reason: string }): PodProblem {
-  return { ...cause, impact: time <= now ? 'broken' : 'at-risk', names: '', time, isOverdue: true };
-}
-
-/** Undefined without `tokens.keepAlive`. */
+/** The controllers' renewal of pods' tokens. Undefined if the setting `tokens.keepAlive` is off. */
 export type TokenKeepAlive = Pick<KeepAlive, 'outlook'> | undefined;
 
+/** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */
+const MAX_NAMES_BYTES = 500;
+
+const ADD_SIDECAR =
+  'set the annotation pod.boostport.com/vault-renew to "true" (in your own init container: KEEP_RENEWING), and recreate the pod';
+
+const SEE_WORKLOAD_EVENTS =
+  "no rollout has replaced the pod: its workload's Events say why, if the controllers have rollouts.enabled";
+
+export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): PodProblem[] {
+  const { problems = [], tokenMs = Infinity, secretMs = Infinity, at } = answer;
+  // A restart gives the app the new values of its variables. The sidecar cannot see restarts, but the leader can.
+  const isFixedByRestart = ({ reason, time }: SecretProblem) =>
+    (reason === 'variable-expired' || reason === 'variable-outdated') && pod.appStartedAt >= time;
+  const reported = problems.filter((problem) => !isFixedByRestart(problem)).map(toPodProblem);
+
+  // The answer contains a remaining lifetime only if a renewal is overdue.
+  const remainingMs = Math.min(tokenMs, secretMs);
+  if (remainingMs === Infinity) return reported;
+  const isToken = tokenMs <= secretMs;
+  const overdue = overdueRenewal(at + remainingMs, at, {
+    reason: isToken ? 'token-renewal-failing' : 'secret-renewal-failing',
+    message: `the sidecar cannot renew ${isToken ? "the pod's token" : 'a secret of the pod'}`,
+    remedy: "the sidecar's log says why; check Vault, and the policy of the role",
+  });
+  // If the sidecar has also reported the cause, a second Event would only repeat it.
+  return [...reported, reported.some(needsAction) ? { ...overdue, isStatusOnly: true } : overdue];
+}
+
 /**
+ * Works out the problems from the lifetimes in the init container's termination message.
  * @param now milliseconds since the Unix epoch
- * @returns `unknown` if there is no way to tell
+ * @returns `unknown` if the leader cannot tell whether the token is still valid
  */
 export function problemsWithoutSidecar(
   pod: PodWithoutSidecar,
-  tokens: TokenKeepAlive,
+  keepAlive: TokenKeepAlive,
   now: number,
 ): PodProblem[] | 'unknown' {
-  const { problems = [], secretTtlSeconds = Infinity, ttlSeconds, use } = pod.token;
-  const outlook = tokens?.outlook(pod.uid);
-  const isLeftAlone = pod.appRenewsToken || pod.usesVaultRole || outlook?.risk === 'unconfirmed';
-  const isKeptAlive = tokens && !isLeftAlone;
-  // Leases end with their token.
-  const endsWithToken = use === 'leases' && ttlSeconds > 0 && !isKeptAlive;
-  const secretMs = Math.min(secretTtlSeconds, endsWithToken ? ttlSeconds : Infinity) * 1_000;
-  const secret = secretMs === Infinity ? [] : unrenewedSecret(pod, secretMs, now);
-  const troubles = [...secret, ...problems.map(troubleOf)];
+  const { problems: reported = [], secretTtlSeconds = Infinity, ttlSeconds, use } = pod.token;
+  const renewal = keepAlive?.outlook(pod.uid);
+  const isExempt = pod.appRenewsToken || pod.usesVaultRole || renewal?.risk === 'unconfirmed';
+  const controllersRenewToken = keepAlive !== undefined && !isExempt;
 
-  const [ttlMs, time] = [ttlSeconds * 1_000, outlook?.endsAt ?? pod.deliveredAt + ttlSeconds * 1e3];
-  const isFine = use === 'none' || ttlMs === 0 || !expiresSoon(time - now, ttlMs);
-  if (isFine || endsWithToken || secret.some(needsAction)) return troubles;
-  if (!isKeptAlive) {
-    // An app that still runs long after the end most likely renews its token.
-    const isRenewedByApp = pod.appRenewsToken || !expiresSoon(now - time, ttlMs);
-    return isRenewedByApp ? troubles : [...troubles, tokenNotRenewed(pod, time)];
+  // Vault revokes a token's leases when the token expires, so the token's TTL can limit the secrets' lifetime.
+  const leasesEndWithToken = use === 'leases' && ttlSeconds > 0 && !controllersRenewToken;
+  const secretTtlMs =
+    Math.min(secretTtlSeconds, leasesEndWithToken ? ttlSeconds : Infinity) * 1_000;
+  const expiring = secretTtlMs === Infinity ? [] : expiringSecret(pod, secretTtlMs, now);
+  const problems = [...expiring, ...reported.map(toPodProblem)];
+
+  // The token is a problem of its own only if it is in use, expires soon, and no problem above covers that.
+  const tokenTtlMs = ttlSeconds * 1_000;
+  const expiresAt = renewal?.endsAt ?? pod.deliveredAt + tokenTtlMs;
+  const isTokenFine =
+    use === 'none' || tokenTtlMs === 0 || !expiresSoon(expiresAt - now, tokenTtlMs);
+  if (isTokenFine || leasesEndWithToken || expiring.some(needsAction)) return problems;
+
+  if (!controllersRenewToken) {
+    // An app that is still running long after its token would have expired most likely renews the token itself.
+    const isRenewedByApp = pod.appRenewsToken || !expiresSoon(now - expiresAt, tokenTtlMs);
+    return isRenewedByApp ? problems : [...problems, tokenNotRenewed(pod, expiresAt)];
   }
-  if (outlook?.risk === undefined) return troubles;
-  // A previous leader may have renewed it.
-  if (outlook.risk === 'failing' && outlook.endsAt === undefined) {
-    return troubles.length === 0 ? 'unknown' : troubles;
+  if (renewal?.risk === undefined) return problems;
+  // This leader has never renewed the token, but a previous leader may have, so the time of expiry is unknown.
+  if (renewal.risk === 'failing' && renewal.endsAt === undefined) {
+    return problems.length === 0 ? 'unknown' : problems;
   }
-  const [message, remedy] = RISKS[outlook.risk];
-  return [overdue(time, now, { reason: outlook.risk, message, remedy }), ...troubles];
+  const [message, remedy] = RISKS[renewal.risk];
+  return [overdueRenewal(expiresAt, now, { reason: renewal.risk, message, remedy }), ...problems];
 }
 
-/** Quiet, because renewing its own token is what an app without a sidecar is expected to do. */
-function tokenNotRenewed({ usesVaultRole }: PodWithoutSidecar, time: number): PodProblem {
-  const renew = usesVaultRole ? ADD_SIDECAR : 'set tokens.keepAlive and recreate the pod';
+function toPodProblem({ reason, names: allNames, time }: SecretProblem): PodProblem {
+  const names = fitNames(allNames, MAX_NAMES_BYTES);
+  return {
+    reason,
+    impact: IMPACT_BY_REASON[reason] ?? 'at-risk',
+    names: names.join(', '),
+    time,
+    ...describeProblem({ reason, names, time }),
+  };
+}
+
+function overdueRenewal(
+  expiresAt: number,
+  now: number,
+  cause: Explanation & { reason: string },
+): PodProblem {
+  const impact = expiresAt <= now ? 'broken' : 'at-risk';
+  return { ...cause, impact, names: '', time: expiresAt, isOverdue: true };
+}
+
+/** This problem gets no Event, because an app without a sidecar is expected to renew its own token. */
+function tokenNotRenewed({ usesVaultRole }: PodWithoutSidecar, expiresAt: number): PodProblem {
+  const howToRenew = usesVaultRole ? ADD_SIDECAR : 'set tokens.keepAlive and recreate the pod';
   return {
     reason: 'token-not-renewed',
     impact: 'at-risk',
     names: '',
-    time,
+    time: expiresAt,
     message: "the pod's token and its leases expire unless the app renews the token",
-    remedy: `${renew}; if the app does renew it, set the annotation ${KEEP_ALIVE} to "false"`,
+    remedy: `${howToRenew}; if the app does renew it, set the annotation ${KEEP_ALIVE} to "false"`,
     isOverdue: true,
     isStatusOnly: true,
   };
 }
 
-const ADD_SIDECAR =
-  'set the annotation pod.boostport.com/vault-renew to "true" (in your own init container: KEEP_RENEWING), and recreate the pod';
-
-const SEE_WORKLOAD =
-  "no rollout has replaced the pod: its workload's Events say why, if the controllers have rollouts.enabled";
-
-function unrenewedSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number): PodProblem[] {
-  const time = pod.deliveredAt + lifetimeMs;
-  const when = new Date(time).toISOString().replace(/\.\d+/, '');
-  const names = fitNames(pod.token.expiring ?? [], NAME_BYTES).join(', ');
-  const what = `${names && `${names}: `}a secret ${time <= now ? 'expired' : 'expires'} at ${when}`;
-  const message = `${what}, and the pod has no sidecar to renew it`;
-  const remedy = pod.isRolled ? SEE_WORKLOAD : ADD_SIDECAR;
-  // A rollout starts when a third is left, and gets half of that time.
-  if (expiresSoon(time - now, pod.isRolled ? lifetimeMs / 2 : lifetimeMs)) {
-    return [{ ...overdue(time, now, { reason: 'secret-not-renewed', message, remedy }), names }];
+/** A secret that nothing renews is only a notice at first, and needs action when it is about to expire. */
+function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number): PodProblem[] {
+  const expiresAt = pod.deliveredAt + lifetimeMs;
+  const date = new Date(expiresAt).toISOString().replace(/\.\d+/, '');
+  const names = fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES).join(', ');
+  const verb = expiresAt <= now ? 'expired' : 'expires';
+  const message = `${names && `${names}: `}a secret ${verb} at ${date}, and the pod has no sidecar to renew it`;
+  const remedy = pod.usesRollouts ? SEE_WORKLOAD_EVENTS : ADD_SIDECAR;
+  // A rollout starts when a third of the lifetime is left. It gets half of that time to finish before we warn.
+  if (expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs)) {
+    const cause = { reason: 'secret-not-renewed', message, remedy };
+    return [{ ...overdueRenewal(expiresAt, now, cause), names }];
   }
-  if (pod.isRolled) return [];
-  return [{ reason: 'secret-expires', impact: 'notice', names, time, message, remedy }];
+  if (pod.usesRollouts) return [];
+  return [{ reason: 'secret-expires', impact: 'notice', names, time: expiresAt, message, remedy }];
 }

@@ -1,4 +1,7 @@
-/** What a controller keeps of a pod that has its credential. There can be tens of thousands, so it is little. */
+/**
+ * Decodes what a controller stores about a pod that has received its credential. There can be tens of thousands of
+ * such pods, so the types here have as few fields as possible.
+ */
 
 import { elements, type Fields, fields, text, time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
@@ -14,75 +17,86 @@ import type { ClaimingPod } from '../tokens/claim.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../wire/termination.ts';
 import { hasVersions } from '../wire/versions.ts';
 
-export interface ServedPod extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
-  /** Sanitised. */
+export interface PodIdentity extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
+  /** The pod's Vault role, sanitised. */
   readonly role: string;
-  /** It needs no controller, and its namespace may keep the leader out. */
+  /** The pod has the annotation `vault-role`, so it logs in to Vault by itself and needs no controller. */
   readonly usesVaultRole?: boolean;
 }
 
-/** Only a sidecar knows how its renewals are going, so it has to be asked. */
-export interface PodWithSidecar extends ServedPod {
+/** Only the sidecar knows whether its renewals succeed, so the leader has to poll it. */
+export interface PodWithSidecar extends PodIdentity {
   readonly kind: 'sidecar';
-  /** Undefined until the sidecar has started, and again while it restarts. */
+  /** The sidecar's address. Undefined until the sidecar has started, and again while it restarts. */
   readonly target: PushTarget | undefined;
   readonly isReady: boolean;
   readonly restartCount: number;
-  /** The earliest start of the running containers that take variables from the sidecar. Infinity if none runs. */
+  /**
+   * The earliest start time among the running containers that get environment variables from the sidecar, in
+   * milliseconds since the Unix epoch. Infinity if none of them is running.
+   */
   readonly appStartedAt: number;
 }
 
-/** Its init container has exited, and left all that can be known in its termination message. */
-export interface PodWithoutSidecar extends ServedPod {
+/** The init container has exited, so its termination message is all that the leader can learn from this pod. */
+export interface PodWithoutSidecar extends PodIdentity {
   readonly kind: 'no-sidecar';
   readonly token: Omit<DeliveredToken, 'accessor'>;
-  /** Milliseconds since the Unix epoch, by the node's clock. */
+  /** When the init container exited, in milliseconds since the Unix epoch by the node's clock. */
   readonly deliveredAt: number;
+  /** The pod has `vault-keep-alive: "false"`, so the controllers leave its token to the app. */
   readonly appRenewsToken: boolean;
-  /** Rollouts replace the pod before a certificate expires, and warn of the secrets that they cannot follow. */
-  readonly isRolled?: boolean;
+  /** A rollout replaces the pod before a certificate expires, and src/rollouts warns about other expiring secrets. */
+  readonly usesRollouts?: boolean;
 }
 
 export type RunningPod = PodWithSidecar | PodWithoutSidecar;
 
-/** @param json the `v1` Pod */
+/**
+ * Returns undefined if the pod has no secrets to check, and `unknown` if it has some but they cannot be checked.
+ * @param json the `v1` Pod
+ */
 export function decodeRunningPod(
   facts: ClaimingPod,
   json: Fields,
   options: EligibilityOptions,
 ): RunningPod | 'unknown' | undefined {
   const { initContainer, container, uid, namespace, name } = facts;
-  const asked = roleOf(facts);
-  if (!asked || facts.deleting || hasEnded(facts)) return undefined;
+  const role = roleOf(facts);
+  if (!role || facts.deleting || hasEnded(facts)) return undefined;
   const spec = findByName(initContainer, fields(json['spec'])['initContainers']);
   const status = findByName(initContainer, fields(json['status'])['initContainerStatuses']) ?? {};
   const pod = {
     uid,
     namespace,
     name,
-    role: sanitize(asked),
+    role: sanitize(role),
     ...(facts.vaultRole !== undefined && { usesVaultRole: true }),
   };
   if (spec?.['restartPolicy'] === 'Always') {
-    const target = targetOf(facts, options);
+    const target = sidecarAddress(facts, options);
     if (target === 'unknown') return target;
     const isReady = status['ready'] === true;
     const restartCount = 'start' in container ? container.start.restartCount : 0;
-    const appStartedAt = variablesStart(json, spec);
+    const appStartedAt = earliestAppStart(json, spec);
     return { kind: 'sidecar', ...pod, target, isReady, restartCount, appStartedAt };
   }
   const { message, finishedAt } = fields(fields(status['state'])['terminated']);
   if (container.kind !== 'ended' || container.exitCode !== 0 || message === NO_TOKEN) return;
-  const [delivered, deliveredAt] = [parseToken(text(message) ?? ''), time(finishedAt)];
+  const delivered = parseToken(text(message) ?? '');
+  const deliveredAt = time(finishedAt);
   if (delivered === undefined || deliveredAt === undefined) return 'unknown';
   const { accessor: _accessor, ...token } = delivered;
   const appRenewsToken = facts.claim === 'opted-out';
-  const rolled = hasVersions(text(message) ?? '') && { isRolled: true };
-  return { kind: 'no-sidecar', ...pod, token, deliveredAt, appRenewsToken, ...rolled };
+  const rollouts = hasVersions(text(message) ?? '') && { usesRollouts: true };
+  return { kind: 'no-sidecar', ...pod, token, deliveredAt, appRenewsToken, ...rollouts };
 }
 
-/** Of the pods with an AppRole, the controller connects only to those that it would push to if they were waiting. */
-function targetOf(
+/**
+ * Returns the sidecar's address, undefined if it has not started, or `unknown` if the controller may not connect to it.
+ * For a pod with an AppRole, the same rules apply as for pushing a credential to it.
+ */
+function sidecarAddress(
   facts: PodFacts,
   options: EligibilityOptions,
 ): PushTarget | 'unknown' | undefined {
@@ -92,24 +106,31 @@ function targetOf(
     const address = pushTargetOf(facts, container, options);
     return 'reason' in address ? 'unknown' : address;
   }
+  // Only a pod that is still waiting is eligible for a push, so check the pod as if it were.
   const waiting = { ...facts, container: { ...container, sidecarStarted: false } };
-  const found = checkEligibility(waiting, options);
-  return found.kind === 'eligible' ? { ip: found.pod.ip, port: found.pod.port } : 'unknown';
+  const eligibility = checkEligibility(waiting, options);
+  return eligibility.kind === 'eligible'
+    ? { ip: eligibility.pod.ip, port: eligibility.pod.port }
+    : 'unknown';
 }
 
-/** If no container has a `fileKeyRef` to the sidecar's volume, any of the app's may load the variables itself. */
-function variablesStart(json: Fields, sidecar: Fields): number {
-  const [spec, status] = [fields(json['spec']), fields(json['status'])];
+/**
+ * Looks at the containers with a `fileKeyRef` to one of the sidecar's volumes. If there are none, it looks at all app
+ * containers, because any of them may load the variables from the file by itself.
+ */
+function earliestAppStart(json: Fields, sidecar: Fields): number {
+  const spec = fields(json['spec']);
+  const status = fields(json['status']);
   const volumes = new Set(elements(sidecar['volumeMounts']).map((mount) => fields(mount)['name']));
-  const isOurs = (variable: unknown) => {
+  const isFromSidecar = (variable: unknown) => {
     const { volumeName } = fields(fields(fields(variable)['valueFrom'])['fileKeyRef']);
     return volumeName !== undefined && volumes.has(volumeName);
   };
   const apps = elements(spec['containers']).map(fields);
-  const takers = [...elements(spec['initContainers']).map(fields), ...apps].filter(({ env }) =>
-    elements(env).some(isOurs),
+  const consumers = [...elements(spec['initContainers']).map(fields), ...apps].filter(({ env }) =>
+    elements(env).some(isFromSidecar),
   );
-  const names = new Set((takers.length > 0 ? takers : apps).map(({ name }) => name));
+  const names = new Set((consumers.length > 0 ? consumers : apps).map(({ name }) => name));
   return [status['initContainerStatuses'], status['containerStatuses']]
     .flatMap(elements)
     .map(fields)

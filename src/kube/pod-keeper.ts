@@ -2,8 +2,8 @@ import type { Term } from '../base/term.ts';
 import type { PodEvent, PodFacts } from './pod-facts.ts';
 
 /**
- * Keeps something of each running pod in every controller, so that a new leader has it at once. The leader's work
- * begins when all pods have been listed, and ends with its term.
+ * A base class that stores one record for each pod of interest. Every controller keeps these records, so that a new
+ * leader has them at once. The leader's `work` starts when all pods have been listed, and ends with its term.
  */
 export abstract class PodKeeper<Kept, Work extends Disposable> implements Disposable {
   /** By UID. */

@@ -1,34 +1,42 @@
-/** A judgement in words, for Events, the log and the status page. */
+/** Turns a workload's status into messages and remedies for Events, the log and the status page. */
 import type { Explanation } from '../delivery/reporters/explain.ts';
-import type { Lapse, Progress } from './evaluate.ts';
-import { NAMESPACES_THAT_HALT, ROLLING_AT_ONCE, ROLLING_IN_A_NAMESPACE } from './pacing.ts';
+import type { Progress, SecretWarning } from './evaluate.ts';
+import {
+  HALT_AFTER_STUCK_NAMESPACES,
+  MAX_CONCURRENT_ROLLOUTS,
+  MAX_ROLLOUTS_PER_NAMESPACE,
+} from './pacing.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
-import { MOST_PATHS_OF_A_NAMESPACE } from './version-poller.ts';
+import { MAX_PATHS_PER_NAMESPACE } from './version-poller.ts';
 import type { Change } from './versions-annotation.ts';
 import { WORKLOADS_RBAC_RULE } from './workloads-api.ts';
 
 export interface Condition extends Explanation {
+  /** `unfollowed` means that a change of some secret would start no rollout, or that a secret is deleted. */
   readonly state: Exclude<Progress['state'], 'current' | 'due'> | 'unfollowed';
   readonly reason: string;
 }
 
-type Reason = Extract<Progress, { reason: string }>['reason'] | Lapse['reason'];
-type Words = (detail: string) => readonly [message: string, remedy: string];
+type Reason = Extract<Progress, { reason: string }>['reason'] | SecretWarning['reason'];
+type MessageTemplate = (detail: string) => readonly [message: string, remedy: string];
 
 const USE_RESTART = 'use vault-on-change: restart';
-const GO_BACK = 'if the value is wrong, write a good one or run vault kv rollback';
+const ROLL_BACK_SECRET = 'if the value is wrong, write a good one or run vault kv rollback';
 
-const WORDS: Readonly<Record<Reason, Words>> = {
+const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   'more-writes': () => ['the rollout waits until the writes have stopped', 'wait'],
   turn: () => [
     'the rollout waits for its turn',
-    `wait; one secret rolls ${ROLLING_AT_ONCE} workloads at a time, and ${ROLLING_IN_A_NAMESPACE} in a namespace, where those that are stuck count too`,
+    `wait; one secret rolls ${MAX_CONCURRENT_ROLLOUTS} workloads at a time, and ${MAX_ROLLOUTS_PER_NAMESPACE} in a namespace, where those that are stuck count too`,
   ],
   'vault-away': (error) => [
     `the rollout waits for Vault, because new pods could not start (${error})`,
     'check Vault',
   ],
-  'pod-unready': (pod) => [`the new pod ${pod} does not become ready`, `read its log; ${GO_BACK}`],
+  'pod-unready': (pod) => [
+    `the new pod ${pod} does not become ready`,
+    `read its log; ${ROLL_BACK_SECRET}`,
+  ],
   'pod-to-delete': (pod) => [
     `the StatefulSet does not replace the pod ${pod}, because it is not ready`,
     `run kubectl delete pod ${pod}`,
@@ -68,15 +76,15 @@ const WORDS: Readonly<Record<Reason, Words>> = {
   ],
   undone: () => [
     'something has removed the annotation vault-versions, which will be set again in 10 minutes',
-    `deploy with apply rather than replace; ${GO_BACK}`,
+    `deploy with apply rather than replace; ${ROLL_BACK_SECRET}`,
   ],
   'too-often': () => [
     'the workload has rolled so often that it now gets only one rollout in 10 minutes',
     'find out what keeps writing the secret; to take this version at once, run kubectl rollout restart',
   ],
   halted: () => [
-    `this version has left workloads stuck in ${NAMESPACES_THAT_HALT} namespaces or more, so no other starts`,
-    `${GO_BACK}; to take it anyway, run kubectl rollout restart`,
+    `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so no other starts`,
+    `${ROLL_BACK_SECRET}; to take it anyway, run kubectl rollout restart`,
   ],
   'needs-deleted': (path) => [
     `new pods could not start, because ${path} is deleted`,
@@ -111,13 +119,13 @@ const WORDS: Readonly<Record<Reason, Words>> = {
     "some secrets start no rollout, because their paths do not fit into the init container's termination message",
     `put the values into fewer secrets, or ${USE_RESTART}`,
   ],
-  // It names no path: nothing that a tenant writes there comes back.
+  // This message names no path, so that the controllers never repeat a tenant's text about a path that is not granted.
   'not-granted': () => [
     'some secrets start no rollout, because the controllers do not follow their paths for this namespace',
     `move them to the namespace's folder, add a prefix to rollouts.paths, or ${USE_RESTART}`,
   ],
   'too-many': () => [
-    `some secrets start no rollout, because the namespace has more than ${MOST_PATHS_OF_A_NAMESPACE} paths`,
+    `some secrets start no rollout, because the namespace has more than ${MAX_PATHS_PER_NAMESPACE} paths`,
     `put the values into fewer secrets, or ${USE_RESTART}`,
   ],
   unreadable: (pathAndError) => [
@@ -126,38 +134,44 @@ const WORDS: Readonly<Record<Reason, Words>> = {
   ],
 };
 
-const NAMED_CHANGES = 3;
+const MAX_CHANGES_IN_MESSAGE = 3;
 
-/** Such as `secret/shop/api has version 3`. */
+/** Returns a phrase such as `secret/shop/api has version 3`. */
 export function describeChanges(changes: readonly Change[]): string {
-  const named = changes.slice(0, NAMED_CHANGES).map(({ words }) => words);
-  return `${named.join(', ')}${changes.length > NAMED_CHANGES ? ', and more' : ''}`;
+  const shown = changes.slice(0, MAX_CHANGES_IN_MESSAGE).map(({ description }) => description);
+  return `${shown.join(', ')}${changes.length > MAX_CHANGES_IN_MESSAGE ? ', and more' : ''}`;
 }
 
-/** All that there is to say about a workload. Nothing for one that is current and fully followed. */
-export function conditionsOf({ judgement, hindrance }: TrackedWorkload): Condition[] {
-  const { progress, changes, lapses } = judgement;
-  const news = describeChanges(changes);
-  const unfollowed = lapses.map((lapse) => remark('unfollowed', lapse));
+/**
+ * Returns the state of the workload's rollout first, and then the warnings about its secrets. The list is empty if
+ * the workload is up to date and a change of any of its secrets would start a rollout.
+ */
+export function conditionsOf({ status, blocker }: TrackedWorkload): Condition[] {
+  const { progress } = status;
+  const changes = describeChanges(status.changes);
+  const warnings = status.warnings.map((warning) => toCondition('unfollowed', warning));
   if ('reason' in progress) {
-    const stuck = `the rollout is stuck${news && ` (${news})`}, because `;
-    const lead = progress.state === 'stuck' ? stuck : `${news}, but `;
-    return [remark(progress.state, progress, lead), ...unfollowed];
+    const prefix =
+      progress.state === 'stuck'
+        ? `the rollout is stuck${changes && ` (${changes})`}, because `
+        : `${changes}, but `;
+    return [toCondition(progress.state, progress, prefix), ...warnings];
   }
   if (progress.state !== 'current') {
-    const message = `the pods are being replaced${news && `, because ${news}`}`;
+    const message = `the pods are being replaced${changes && `, because ${changes}`}`;
     const remedy = 'follow it with kubectl rollout status';
-    return [{ state: 'rolling', reason: 'rolling', message, remedy }, ...unfollowed];
+    return [{ state: 'rolling', reason: 'rolling', message, remedy }, ...warnings];
   }
-  const lead = 'a changed secret would start no rollout, because ';
-  return hindrance ? [remark('unfollowed', hindrance, lead), ...unfollowed] : unfollowed;
+  if (blocker === undefined) return warnings;
+  const prefix = 'a changed secret would start no rollout, because ';
+  return [toCondition('unfollowed', blocker, prefix), ...warnings];
 }
 
-function remark(
+function toCondition(
   state: Condition['state'],
   { reason, detail = '' }: { readonly reason: Reason; readonly detail?: string },
-  lead = '',
+  messagePrefix = '',
 ): Condition {
-  const [message, remedy] = WORDS[reason](detail);
-  return { state, reason, message: lead + message, remedy };
+  const [message, remedy] = MESSAGES[reason](detail);
+  return { state, reason, message: messagePrefix + message, remedy };
 }

@@ -1,36 +1,31 @@
-/** What one workload needs, from its pods' reports, Vault's metadata and its template. A pure function. */
+/**
+ * Decides whether one workload needs a rollout, by comparing the secret versions that its pods have reported with
+ * the latest versions in Vault. Everything here is a pure function.
+ */
 import { displayPath, type Unfollowed } from '../wire/versions.ts';
-import type { GrantedVersion } from './granted-paths.ts';
-import type { RolledPod } from './rollout-pod.ts';
-import { isSameVersion, type Known } from './version-poller.ts';
+import type { RolloutPod } from './rollout-pod.ts';
+import { isSameVersion, type PollResult } from './version-poller.ts';
 import {
+  annotationLines,
   type Change,
-  MOST_MARKS,
-  marksOf,
-  newVersion,
-  oldCertificate,
+  certificateChange,
+  MAX_CHANGES,
+  versionChange,
 } from './versions-annotation.ts';
-import type { Obstacle, WorkloadFacts } from './workloads-api.ts';
+import type { BlockingSetting, WorkloadFacts } from './workloads-api.ts';
 
-export interface FollowedPod extends RolledPod {
-  /** Sanitised. */
-  readonly role: string;
-  readonly granted: readonly GrantedVersion[];
-  /** When this controller first saw the pod's report (ms, monotonic). */
-  readonly seenAt: number;
-}
-
-/** A reason, and the path, pod or error that its words need. */
-export interface Why<Reason extends string> {
+/** The reasons appear in logs and on the status page. conditions.ts has the message for each of them. */
+interface Cause<Reason extends string> {
   readonly reason: Reason;
+  /** The path, pod name or error that the message mentions. */
   readonly detail?: string;
 }
 
-/** What keeps any rollout from starting. */
-export type Hindrance = Why<Obstacle | 'no-workload' | 'refused'>;
+/** Why no rollout of a workload can start, whichever secret changes. */
+export type Blocker = Cause<BlockingSetting | 'no-workload' | 'refused'>;
 
-/** Why a secret is not followed, or is no longer there. */
-export type Lapse = Why<
+/** Why a change of some secret would start no rollout, or that the secret has been deleted. */
+export type SecretWarning = Cause<
   | Unfollowed['reason']
   | 'no-report'
   | 'report-cut'
@@ -40,13 +35,20 @@ export type Lapse = Why<
   | 'deleted'
 >;
 
-/** `waiting` ends by itself. `stuck` and `outdated` need a person. */
+/**
+ * - `current`: the pods have the latest versions.
+ * - `due`: a rollout should start now.
+ * - `rolling`: Kubernetes is replacing the pods.
+ * - `waiting`: a rollout is needed, and will start without anyone's help.
+ * - `stuck`: a rollout has started but makes no progress, so someone has to act.
+ * - `outdated`: a rollout is needed but cannot start, so someone has to act.
+ */
 export type Progress =
   | { readonly state: 'current' | 'due' | 'rolling' }
-  | ({ readonly state: 'waiting' } & Why<'more-writes' | 'turn' | 'vault-away'>)
-  | ({ readonly state: 'stuck' } & Why<'pod-unready' | 'pod-to-delete' | 'no-new-pod'>)
-  | ({ readonly state: 'outdated' } & Why<
-      | Hindrance['reason']
+  | ({ readonly state: 'waiting' } & Cause<'more-writes' | 'turn' | 'vault-away'>)
+  | ({ readonly state: 'stuck' } & Cause<'pod-unready' | 'pod-to-delete' | 'no-new-pod'>)
+  | ({ readonly state: 'outdated' } & Cause<
+      | Blocker['reason']
       | 'needs-deleted'
       | 'undone'
       | 'too-often'
@@ -55,147 +57,185 @@ export type Progress =
       | 'read-again'
     >);
 
-/** The leader's last try to start a rollout. Forgetting it costs one more try. */
-export interface Attempt {
-  /** The changes that it holds for. Undefined: for any. */
-  readonly marks: readonly string[] | undefined;
-  /** What it means if the same rollout is due again before `retryAt`. */
-  readonly outcome: Progress;
+/**
+ * Delays the next attempt to start a rollout. It is kept only in memory, so a new leader makes one attempt without
+ * waiting, which is harmless.
+ */
+export interface Backoff {
+  /** The changes whose rollout has to wait. Undefined if every change has to wait. */
+  readonly changeIds: readonly string[] | undefined;
+  /** What the workload shows instead of `due` until `retryAt`. */
+  readonly progress: Progress;
+  /** In milliseconds since the Unix epoch. */
   readonly retryAt: number;
 }
 
-export interface Evidence {
-  readonly pods: readonly FollowedPod[];
-  /** Undefined until it has been read. */
-  readonly workload: WorkloadFacts | undefined;
-  readonly hindrance: Hindrance | undefined;
-  readonly attempt: Attempt | undefined;
+export interface ObservedWorkload {
+  readonly pods: readonly RolloutPod[];
+  /** Undefined until the workload has been fetched from the API server. */
+  readonly facts: WorkloadFacts | undefined;
+  readonly blocker: Blocker | undefined;
+  readonly backoff: Backoff | undefined;
 }
 
-export interface Judgement {
+export interface WorkloadStatus {
   readonly progress: Progress;
-  /** What some pod lacks, the latest first. */
+  /** The changes that at least one pod does not have yet, newest first. */
   readonly changes: readonly Change[];
-  readonly lapses: readonly Lapse[];
-  /** That of the template. */
-  readonly stamp: string;
+  readonly warnings: readonly SecretWarning[];
+  /** The annotation `vault-versions` in the workload's current pod template. */
+  readonly versionsAnnotation: string;
+  /** All pods are ready. */
   readonly isReady: boolean;
 }
 
-export type KnownOf = (metadataPath: string) => Known | undefined;
+/** Returns what Vault last said about a secret, or undefined if Vault has not been asked yet. */
+type LookUp = (metadataPath: string) => PollResult | undefined;
 
-/** The default of a Deployment's progressDeadlineSeconds. */
+/** The same as the default of a Deployment's progressDeadlineSeconds. */
 export const STUCK_AFTER_MS = 600_000;
 
 /** @param now milliseconds since the Unix epoch */
-export function judge(evidence: Evidence, knownOf: KnownOf, now: number): Judgement {
-  const stamp = evidence.workload?.stamp ?? newest(evidence.pods)?.stamp ?? '';
-  // Only a Deployment makes the new pod while the old one is still there.
-  const isAwaited = (pod: FollowedPod) => pod.stamp !== stamp && pod.owner.kind !== 'Deployment';
-  const pods = evidence.pods.filter((pod) => !pod.isLeaving || isAwaited(pod));
-  const changes = changesOf(pods, knownOf, now);
-  const progress = progressOf({ ...evidence, pods }, { stamp, changes, knownOf, now });
-  const isReady = pods.every(({ unreadySince }) => unreadySince === undefined);
-  return { progress, changes, lapses: lapsesOf(pods, knownOf), stamp, isReady };
-}
+export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number): WorkloadStatus {
+  const { facts, blocker, backoff } = workload;
+  const versionsAnnotation = (facts ?? newestPod(workload.pods))?.versionsAnnotation ?? '';
+  const hasCurrentTemplate = (pod: RolloutPod) => pod.versionsAnnotation === versionsAnnotation;
+  // Terminating pods are ignored, except for the old pods of a StatefulSet or DaemonSet. Those kinds create the
+  // replacement only after the old pod is gone, so their rollout is still waiting for it.
+  const pods = workload.pods.filter(
+    (pod) => !pod.isTerminating || (!hasCurrentTemplate(pod) && pod.owner.kind !== 'Deployment'),
+  );
+  const changes = findChanges(pods, lookUp, now);
+  const status = (progress: Progress): WorkloadStatus => ({
+    progress,
+    changes,
+    warnings: findWarnings(pods, lookUp),
+    versionsAnnotation,
+    isReady: pods.every(({ unreadySince }) => unreadySince === undefined),
+  });
 
-interface Context extends Pick<Judgement, 'stamp' | 'changes'> {
-  readonly knownOf: KnownOf;
-  readonly now: number;
-}
-
-function progressOf(evidence: Evidence, context: Context): Progress {
-  const { pods, hindrance, attempt } = evidence;
-  const { stamp, changes, knownOf, now } = context;
-  const fresh = changes.filter(({ mark }) => !marksOf(stamp).includes(mark));
-  if (hindrance !== undefined) {
-    return changes.length === 0 ? { state: 'current' } : { state: 'outdated', ...hindrance };
+  if (blocker !== undefined) {
+    return status(changes.length === 0 ? { state: 'current' } : { state: 'outdated', ...blocker });
   }
-  // Kubernetes replaces the pods of earlier templates anyway, and their successors read the latest versions.
-  const needsSuccessor = (pod: FollowedPod) =>
-    pod.stamp === stamp &&
-    (pod.servedAt === undefined ? pod.isCrashing : changesOf([pod], knownOf, now).length > 0);
-  if (fresh.length === 0 || !pods.some(needsSuccessor)) return progressOfRollout(evidence, context);
 
-  const needed = pods.flatMap(({ granted }) => granted).filter(({ isOptional }) => !isOptional);
-  const gone = needed.find((held) => isGone(knownOf(held.metadataPath)));
-  if (gone) return { state: 'outdated', reason: 'needs-deleted', detail: displayPath(gone) };
-  if (!fresh.some(({ isSettled }) => isSettled)) return { state: 'waiting', reason: 'more-writes' };
-  const isTried = attempt && fresh.every(({ mark }) => attempt.marks?.includes(mark) ?? true);
-  return isTried && now < attempt.retryAt ? attempt.outcome : { state: 'due' };
+  // A change that the annotation already lists is never rolled out a second time.
+  const newChanges = changes.filter(({ id }) => !annotationLines(versionsAnnotation).includes(id));
+  // Only a pod of the current template can make a rollout necessary. Kubernetes replaces the other pods anyway, and
+  // their replacements read the latest versions.
+  const needsReplacement = (pod: RolloutPod) =>
+    hasCurrentTemplate(pod) &&
+    (pod.initFinishedAt === undefined
+      ? pod.isCrashing
+      : findChanges([pod], lookUp, now).length > 0);
+  if (newChanges.length === 0 || !pods.some(needsReplacement)) {
+    const ongoing = ongoingRollout(pods, facts, versionsAnnotation, now);
+    if (ongoing !== undefined) return status(ongoing);
+    if (changes.length === 0) return status({ state: 'current' });
+    // The rollout is over, but the new pods have read another version than the leader sees.
+    return status({ state: 'outdated', reason: 'read-again' });
+  }
+
+  const deleted = pods
+    .flatMap((pod) => pod.grantedVersions)
+    .find((secret) => !secret.isOptional && isDeleted(lookUp(secret.metadataPath)));
+  if (deleted !== undefined) {
+    return status({ state: 'outdated', reason: 'needs-deleted', detail: displayPath(deleted) });
+  }
+  if (!newChanges.some(({ isSettled }) => isSettled)) {
+    return status({ state: 'waiting', reason: 'more-writes' });
+  }
+  const isBackingOff =
+    backoff !== undefined &&
+    now < backoff.retryAt &&
+    newChanges.every(({ id }) => backoff.changeIds?.includes(id) ?? true);
+  return status(isBackingOff ? backoff.progress : { state: 'due' });
 }
 
-/** No new rollout is needed. How is the last one doing? */
-function progressOfRollout({ pods, workload }: Evidence, context: Context): Progress {
-  const { stamp, changes, now } = context;
-  const stampedAt = workload?.stampedAt ?? -Infinity;
-  const earlier = pods.filter((pod) => pod.stamp !== stamp);
-  // With no earlier pod left, a pod that fails days later is not the rollout's fault.
-  const failsUntil = earlier.length > 0 ? Infinity : stampedAt + STUCK_AFTER_MS;
-  const unready = pods.filter(({ unreadySince = Infinity }) => unreadySince < failsUntil);
-  if (earlier.length + unready.length === 0) {
-    return changes.length === 0
-      ? { state: 'current' }
-      : { state: 'outdated', reason: 'read-again' };
+/** Returns `rolling` or `stuck` while the last rollout is incomplete, and undefined otherwise. */
+function ongoingRollout(
+  pods: readonly RolloutPod[],
+  facts: WorkloadFacts | undefined,
+  versionsAnnotation: string,
+  now: number,
+): Progress | undefined {
+  const patchedAt = facts?.patchedAt ?? -Infinity;
+  const isNew = (pod: RolloutPod) => pod.versionsAnnotation === versionsAnnotation;
+  const hasOldPods = !pods.every(isNew);
+  // Once all old pods are gone, only early failures count. A pod that fails days later is not the rollout's fault.
+  const failuresCountUntil = hasOldPods ? Infinity : patchedAt + STUCK_AFTER_MS;
+  const unready = pods.filter(({ unreadySince = Infinity }) => unreadySince < failuresCountUntil);
+  if (!hasOldPods && unready.length === 0) return undefined;
+
+  const lastProgressAt = Math.max(patchedAt, newestPod(pods)?.createdAt ?? 0);
+  const isPastDeadline = lastProgressAt + STUCK_AFTER_MS <= now;
+  // An unready old pod blocks only a StatefulSet that replaces its pods in order.
+  const blockingPod = unready.find(
+    (pod) => (isNew(pod) || facts?.isOrderedStatefulSet) && (isPastDeadline || pod.isCrashing),
+  );
+  if (blockingPod !== undefined) {
+    const reason = isNew(blockingPod) ? 'pod-unready' : 'pod-to-delete';
+    return { state: 'stuck', reason, detail: blockingPod.name };
   }
-  const isLate = Math.max(stampedAt, newest(pods)?.createdAt ?? 0) + STUCK_AFTER_MS <= now;
-  const isInTheWay = (pod: FollowedPod) => pod.stamp === stamp || workload?.isOrdered;
-  const culprit = unready.find((pod) => isInTheWay(pod) && (isLate || pod.isCrashing));
-  if (culprit !== undefined) {
-    const reason = culprit.stamp === stamp ? 'pod-unready' : 'pod-to-delete';
-    return { state: 'stuck', reason, detail: culprit.name };
-  }
-  return isLate ? { state: 'stuck', reason: 'no-new-pod' } : { state: 'rolling' };
+  return isPastDeadline ? { state: 'stuck', reason: 'no-new-pod' } : { state: 'rolling' };
 }
 
-function changesOf(pods: readonly FollowedPod[], knownOf: KnownOf, now: number): Change[] {
-  const changes = new Map<string, Change>();
-  let replaceAt = Infinity;
-  for (const { granted, seenAt, servedAt = Infinity, report } of pods) {
-    replaceAt = Math.min(replaceAt, servedAt + (report?.replaceAfterSeconds ?? Infinity) * 1_000);
-    for (const held of granted) {
-      const known = knownOf(held.metadataPath);
-      if (known?.kind !== 'read' || known.askedAt < seenAt) continue;
-      // Not "is older": versions go back when Vault is restored from a snapshot.
-      if (known.isGone || isSameVersion(known, held) || changes.has(held.metadataPath)) continue;
-      changes.set(held.metadataPath, newVersion(held, known, known.isSettled));
+/** Returns the changes that at least one of the pods does not have, newest first. */
+function findChanges(pods: readonly RolloutPod[], lookUp: LookUp, now: number): Change[] {
+  const changesByPath = new Map<string, Change>();
+  let certificateDueAt = Infinity;
+  for (const { grantedVersions, reportSeenAt, initFinishedAt = Infinity, report } of pods) {
+    const replaceAfterMs = (report?.replaceAfterSeconds ?? Infinity) * 1_000;
+    certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
+    for (const secret of grantedVersions) {
+      const latest = lookUp(secret.metadataPath);
+      // If Vault was polled before the report arrived, the pod may have a newer version than the leader knows of.
+      if (latest?.kind !== 'read' || latest.polledAt < reportSeenAt) continue;
+      // Any difference counts, even a lower number, because versions go back when Vault is restored from a snapshot.
+      if (latest.isDeleted || isSameVersion(latest, secret)) continue;
+      if (changesByPath.has(secret.metadataPath)) continue;
+      changesByPath.set(secret.metadataPath, versionChange(secret, latest, latest.isSettled));
     }
   }
-  const all = [...changes.values(), ...(replaceAt <= now ? [oldCertificate(replaceAt)] : [])];
-  return all.sort((a, b) => b.time - a.time || (a.mark < b.mark ? -1 : 1)).slice(0, MOST_MARKS);
+  const changes = [...changesByPath.values()];
+  if (certificateDueAt <= now) changes.push(certificateChange(certificateDueAt));
+  return changes.sort((a, b) => b.time - a.time || (a.id < b.id ? -1 : 1)).slice(0, MAX_CHANGES);
 }
 
-/** At most one of each reason. */
-function lapsesOf(pods: readonly FollowedPod[], knownOf: KnownOf): Lapse[] {
-  const found = new Map<Lapse['reason'], Lapse>();
-  const note = (reason: Lapse['reason'], detail = '') => found.set(reason, { reason, detail });
-  for (const { servedAt, report, granted, seenAt } of pods) {
+/** Returns at most one warning for each reason. */
+function findWarnings(pods: readonly RolloutPod[], lookUp: LookUp): SecretWarning[] {
+  const warnings = new Map<SecretWarning['reason'], SecretWarning>();
+  const warn = (reason: SecretWarning['reason'], detail = '') =>
+    warnings.set(reason, { reason, detail });
+  for (const { initFinishedAt, report, grantedVersions, reportSeenAt } of pods) {
     if (report === undefined) {
-      if (servedAt !== undefined) note('no-report');
+      if (initFinishedAt !== undefined) warn('no-report');
       continue;
     }
-    if (!report.isComplete) note('report-cut');
-    if (granted.length < report.versions.length) note('not-granted');
-    for (const { reason, paths } of report.unfollowed) note(reason, paths.join(', '));
-    for (const held of granted) {
-      const known = knownOf(held.metadataPath);
-      if (known?.kind === 'too-many') note('too-many');
-      if (known?.kind === 'unreadable')
-        note('unreadable', `${held.metadataPath} (${known.detail})`);
-      const wasThere = held.version > 0 && known?.kind === 'read' && seenAt <= known.askedAt;
-      if (wasThere && known.isGone) note('deleted', displayPath(held));
+    if (!report.isComplete) warn('report-cut');
+    if (grantedVersions.length < report.versions.length) warn('not-granted');
+    for (const { reason, paths } of report.unfollowed) warn(reason, paths.join(', '));
+    for (const secret of grantedVersions) {
+      const latest = lookUp(secret.metadataPath);
+      if (latest?.kind === 'too-many') warn('too-many');
+      if (latest?.kind === 'unreadable') {
+        warn('unreadable', `${secret.metadataPath} (${latest.detail})`);
+      }
+      // Version 0 is an optional secret that was already missing when the pod started.
+      const existed = secret.version > 0;
+      const isPolledSinceReport = latest?.kind === 'read' && reportSeenAt <= latest.polledAt;
+      if (existed && isPolledSinceReport && latest.isDeleted) warn('deleted', displayPath(secret));
     }
   }
-  return [...found.values()];
+  return [...warnings.values()];
 }
 
-function isGone(known: Known | undefined): boolean {
-  return known?.kind === 'read' && known.isGone;
+function isDeleted(result: PollResult | undefined): boolean {
+  return result?.kind === 'read' && result.isDeleted;
 }
 
-function newest(pods: readonly FollowedPod[]): FollowedPod | undefined {
+function newestPod(pods: readonly RolloutPod[]): RolloutPod | undefined {
   return pods.reduce(
-    (one, other) => (one && one.createdAt > other.createdAt ? one : other),
+    (newest, pod) => (newest && newest.createdAt > pod.createdAt ? newest : pod),
     pods[0],
   );
 }

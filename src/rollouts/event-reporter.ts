@@ -2,97 +2,118 @@ import type { Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodNotice } from '../kube/events/events-api.ts';
 import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
-import { takeTurns } from './round-robin.ts';
+import { roundRobin } from './round-robin.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import type { Change } from './versions-annotation.ts';
 
-export interface HeraldParts {
+export interface EventReporterParts {
   readonly logger: Logger;
+  /** Hands an Event to the controller's Event recorder. */
   readonly write: (notice: PodNotice) => void;
 }
 
-/** Leaves the recorder room for waiting pods and stale secrets. */
-const WARNINGS_A_SECOND = 3;
-/** Kubernetes deletes an Event after an hour. */
+/** The Event recorder is rate-limited. This leaves it capacity for Events about waiting pods and stale secrets. */
+const MAX_WARNINGS_PER_SECOND = 3;
+/** Kubernetes deletes an Event after an hour, so a warning that still applies is written again before that. */
 const REPEAT_MS = 30 * 60_000;
 
-const EVENT_OF: Readonly<Partial<Record<Condition['state'], string>>> = {
+/** Conditions in other states get no Warning Event. */
+const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], string>>> = {
   stuck: 'VaultRolloutStuck',
   outdated: 'VaultRolloutBlocked',
   unfollowed: 'VaultSecretNotFollowed',
 };
 
-/** Tells of rollouts in Events on the workloads, and in the log. */
-export class Herald {
-  readonly #parts: HeraldParts;
-  /** When each warning that still holds had its last Event (ms, monotonic), by its state and reason. */
-  readonly #said = new WeakMap<TrackedWorkload, Map<string, number>>();
+/** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
+export class EventReporter {
+  readonly #parts: EventReporterParts;
+  /** When each warning that still applies was last written (ms, monotonic), by `conditionKey`. */
+  readonly #writtenAt = new WeakMap<TrackedWorkload, Map<string, number>>();
 
-  constructor(parts: HeraldParts) {
+  constructor(parts: EventReporterParts) {
     this.#parts = parts;
   }
 
-  started(one: TrackedWorkload, changes: readonly Change[]): void {
-    const why = describeChanges(changes);
-    this.#parts.logger.info(about(one), `started a rollout, because ${why}`);
-    const topic = changes.map(({ mark }) => mark).join();
-    this.#write(one, 'Normal', 'VaultRolloutStarted', topic, `Started a rollout, because ${why}`);
+  rolloutStarted(workload: TrackedWorkload, changes: readonly Change[]): void {
+    const cause = describeChanges(changes);
+    this.#parts.logger.info(logFields(workload), `started a rollout, because ${cause}`);
+    const topic = changes.map(({ id }) => id).join();
+    const message = `Started a rollout, because ${cause}`;
+    this.#write(workload, 'Normal', 'VaultRolloutStarted', topic, message);
   }
 
-  finished(one: TrackedWorkload): void {
+  rolloutCompleted(workload: TrackedWorkload): void {
+    this.#parts.logger.info(logFields(workload), 'the rollout is complete');
+    const topic = workload.status.versionsAnnotation;
     const message = 'The rollout is complete: all pods are replaced and ready';
-    this.#parts.logger.info(about(one), 'the rollout is complete');
-    this.#write(one, 'Normal', 'VaultRolloutComplete', one.judgement.stamp, message);
+    this.#write(workload, 'Normal', 'VaultRolloutComplete', topic, message);
   }
 
-  /** Writes the warnings of one second. */
-  warn(all: readonly TrackedWorkload[], now: number): void {
-    const due = all.flatMap((one) => this.#unsaid(one, now).map((remark) => ({ one, remark })));
-    const chosen = takeTurns(due, ({ one }) => one.owner.namespace, WARNINGS_A_SECOND);
-    for (const { one, remark } of chosen) {
-      const { state, reason, message, remedy } = remark;
-      const said = this.#said.get(one) ?? new Map<string, number>();
-      if (!said.has(keyOf(remark))) {
-        this.#parts.logger.warn({ ...about(one), state, reason, remedy }, message);
+  /** Call this once a second. Warnings beyond the rate limit are left for a later call. */
+  writeWarnings(workloads: readonly TrackedWorkload[], now: number): void {
+    const due = workloads.flatMap((workload) =>
+      this.#takeDueWarnings(workload, now).map((condition) => ({ workload, condition })),
+    );
+    const batch = roundRobin(
+      due,
+      ({ workload }) => workload.owner.namespace,
+      MAX_WARNINGS_PER_SECOND,
+    );
+    for (const { workload, condition } of batch) {
+      const { state, reason, message, remedy } = condition;
+      const writtenAt = this.#writtenAt.get(workload) ?? new Map<string, number>();
+      if (!writtenAt.has(conditionKey(condition))) {
+        this.#parts.logger.warn({ ...logFields(workload), state, reason, remedy }, message);
       }
-      this.#said.set(one, said.set(keyOf(remark), now));
-      const event = reason === 'deleted' ? 'VaultSecretDeleted' : (EVENT_OF[state] ?? '');
-      // A path keeps its case.
-      const sentence = message.replace(
-        /^[a-z]+ /,
-        (word) => word[0]?.toUpperCase() + word.slice(1),
-      );
-      this.#write(one, 'Warning', event, reason, `${sentence}: ${remedy}`);
+      writtenAt.set(conditionKey(condition), now);
+      this.#writtenAt.set(workload, writtenAt);
+      const eventReason =
+        reason === 'deleted' ? 'VaultSecretDeleted' : (EVENT_REASON_BY_STATE[state] ?? '');
+      const text = `${capitalizeFirstWord(message)}: ${remedy}`;
+      this.#write(workload, 'Warning', eventReason, reason, text);
     }
   }
 
-  #unsaid(one: TrackedWorkload, now: number): Condition[] {
-    const warnings = conditionsOf(one).filter(({ state }) => EVENT_OF[state]);
-    const said = this.#said.get(one);
-    for (const key of said?.keys() ?? []) if (!warnings.map(keyOf).includes(key)) said?.delete(key);
-    return warnings.filter((remark) => (said?.get(keyOf(remark)) ?? -Infinity) + REPEAT_MS <= now);
+  /** Returns the warnings that are new or have to be repeated, and forgets those that no longer apply. */
+  #takeDueWarnings(workload: TrackedWorkload, now: number): Condition[] {
+    const warnings = conditionsOf(workload).filter(({ state }) => EVENT_REASON_BY_STATE[state]);
+    const writtenAt = this.#writtenAt.get(workload);
+    if (writtenAt === undefined) return warnings;
+    const keys = warnings.map(conditionKey);
+    for (const key of writtenAt.keys()) if (!keys.includes(key)) writtenAt.delete(key);
+    return warnings.filter(
+      (warning) => (writtenAt.get(conditionKey(warning)) ?? -Infinity) + REPEAT_MS <= now,
+    );
   }
 
-  /** With the `sharedId`, a new leader updates the Event of the last one instead of adding its own. */
+  /** Writes the Event on the workload, or on one of its pods if the workload has not been fetched. */
   #write(
-    { owner, workload, pods: [first] }: TrackedWorkload,
+    { owner, facts, pods: [firstPod] }: TrackedWorkload,
     type: PodNotice['type'],
     reason: string,
     topic: string,
     message: string,
   ): void {
-    const ofPod = first && { uid: first.uid, namespace: first.namespace, name: first.name };
-    const pod = workload ? { ...owner, uid: workload.uid } : ofPod;
-    if (pod === undefined) return;
+    const involvedObject = facts
+      ? { ...owner, uid: facts.uid }
+      : firstPod && { uid: firstPod.uid, namespace: owner.namespace, name: firstPod.name };
+    if (involvedObject === undefined) return;
+    // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.
     const sharedId = `${reason} ${topic}`;
-    this.#parts.write({ pod, type, reason, topic, sharedId, message, urgency: 'usual' });
+    const notice = { pod: involvedObject, type, reason, topic, sharedId, message };
+    this.#parts.write({ ...notice, urgency: 'usual' });
   }
 }
 
-function keyOf({ state, reason }: Condition): string {
+function conditionKey({ state, reason }: Condition): string {
   return `${state} ${reason}`;
 }
 
-function about({ owner: { namespace, kind, name } }: TrackedWorkload) {
+/** Leaves the message unchanged if it begins with a Vault path, because paths are case-sensitive. */
+function capitalizeFirstWord(message: string): string {
+  return message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+}
+
+function logFields({ owner: { namespace, kind, name } }: TrackedWorkload) {
   return { workload: sanitize(`${namespace}/${name}`), kind: sanitize(kind) };
 }

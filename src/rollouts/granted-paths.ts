@@ -8,35 +8,36 @@ export interface GrantSettings extends Pick<ControllerSettings, 'namespaceRoles'
 }
 
 export interface GrantedVersion extends SecretVersion {
-  /** What the leader asks Vault for, such as `secret/metadata/shop/api`. */
+  /** The Vault path that the leader polls, such as `secret/metadata/shop/api`. */
   readonly metadataPath: string;
 }
 
-const NOT_NORMAL = /(?:^|\/)\.{0,2}(?:\/|$)/;
+/** Matches a path with an empty, `.` or `..` segment, which could lead outside of a granted prefix. */
+const UNSAFE_SEGMENT = /(?:^|\/)\.{0,2}(?:\/|$)/;
 
 /**
- * The secrets of a report that the leader may ask Vault about for this namespace. A report is the tenant's text: without
- * this limit, a tenant could learn when the secrets of others change.
+ * Returns the secrets in a pod's report whose paths the configuration grants to the pod's namespace. A tenant can
+ * write anything in a report, so without this filter it could find out when other tenants' secrets change.
  */
 export function grantedVersions(
   settings: GrantSettings,
   namespace: string,
   { versions, vaultNamespace }: VersionReport,
 ): GrantedVersion[] {
-  const child = childNamespace(settings.vault.namespace ?? '', vaultNamespace);
-  if (child === undefined) return [];
-  const prefixes = prefixesOf(settings, namespace);
-  return versions.flatMap((one) => {
-    const mount = child + one.mount;
-    const path = mount + one.name;
-    const isNormal = mount.endsWith('/') && !NOT_NORMAL.test(path) && sanitize(path) === path;
+  const namespacePrefix = relativeVaultNamespace(settings.vault.namespace ?? '', vaultNamespace);
+  if (namespacePrefix === undefined) return [];
+  const prefixes = grantedPrefixes(settings, namespace);
+  return versions.flatMap((secret) => {
+    const mount = namespacePrefix + secret.mount;
+    const path = mount + secret.name;
+    const isSafe = mount.endsWith('/') && !UNSAFE_SEGMENT.test(path) && sanitize(path) === path;
     const isGranted = prefixes.some((prefix) => `${path}/`.startsWith(`${prefix}/`));
-    const metadataPath = `${mount}metadata/${one.name}`;
-    return isNormal && isGranted ? { ...one, mount, metadataPath } : [];
+    const metadataPath = `${mount}metadata/${secret.name}`;
+    return isSafe && isGranted ? { ...secret, mount, metadataPath } : [];
   });
 }
 
-function prefixesOf({ namespaceRoles, rollouts }: GrantSettings, namespace: string): string[] {
+function grantedPrefixes({ namespaceRoles, rollouts }: GrantSettings, namespace: string): string[] {
   const ownFolder = namespaceRoles && {
     namespaces: namespaceRoles.namespaces,
     prefixes: [`${namespaceRoles.folder}/${namespace}`],
@@ -46,10 +47,13 @@ function prefixesOf({ namespaceRoles, rollouts }: GrantSettings, namespace: stri
     .flatMap(({ prefixes }) => prefixes);
 }
 
-/** The way from the controllers' Vault namespace to the pod's, such as `team/` or ''. Undefined if it is not below it. */
-function childNamespace(ours: string, theirs = ours): string | undefined {
-  const [parent = '', child = ''] = [ours, theirs]
+/**
+ * Returns the pod's Vault namespace relative to that of the controllers, such as `team/`, or '' if they are the same.
+ * Returns undefined if the pod's namespace is outside of the controllers' namespace.
+ */
+function relativeVaultNamespace(ofControllers: string, ofPod = ofControllers): string | undefined {
+  const [parent = '', child = ''] = [ofControllers, ofPod]
     .map(namespacePath)
-    .map((one) => one && `${one}/`);
+    .map((path) => path && `${path}/`);
   return child.startsWith(parent) ? child.slice(parent.length) : undefined;
 }

@@ -4,17 +4,17 @@ import { isVaultError, RetryableVaultError, vaultFailure } from '../vault/client
 import { type KvVersion, NO_VERSION } from '../wire/versions.ts';
 
 export interface LatestVersion extends KvVersion {
-  /** Deleted, destroyed, or never written: a pod cannot read it. */
-  readonly isGone: boolean;
-  /** By Vault's clock. */
+  /** The secret is deleted, destroyed or was never written, so a new pod could not read it. */
+  readonly isDeleted: boolean;
+  /** How long ago the version was written, by Vault's clock. */
   readonly ageMs: number;
 }
 
-const NO_SECRET = { ...NO_VERSION, isGone: true, ageMs: Infinity };
+const NO_SECRET = { ...NO_VERSION, isDeleted: true, ageMs: Infinity };
 
 /**
- * Vault API: `MOUNT/metadata/NAME` of KV version 2, which shows no value and no field name.
- * @param now milliseconds since the Unix epoch, for an answer without a Date header
+ * Reads `MOUNT/metadata/NAME` of a KV version 2 engine. The metadata reveals neither the secret's values nor its keys.
+ * @param now milliseconds since the Unix epoch, used if Vault's response has no Date header
  * @throws VaultError; the signal's reason
  */
 export async function readLatestVersion(
@@ -24,9 +24,9 @@ export async function readLatestVersion(
   signal: AbortSignal,
 ): Promise<LatestVersion> {
   const name = `read ${path}`;
-  let timeAtVault = now;
+  let vaultTime = now;
   const onDate = (header: string) => {
-    timeAtVault = time(header) ?? now;
+    vaultTime = time(header) ?? now;
   };
   const request = { name, method: 'GET', path } as const;
   const answer = await ask(vault, request, { signal, onDate }).catch(vaultFailure);
@@ -42,7 +42,8 @@ export async function readLatestVersion(
   if (version === undefined || createdAt === undefined) {
     throw new RetryableVaultError('malformed', name, 'the answer names no version');
   }
-  // With delete_version_after, the time of the deletion is set in advance. The header has whole seconds.
-  const isGone = destroyed === true || (time(deletion_time) ?? Infinity) < timeAtVault + 1_000;
-  return { version, createdAt, isGone, ageMs: Math.max(0, timeAtVault - createdAt) };
+  // With delete_version_after, `deletion_time` can be in the future. The Date header is rounded down to a whole
+  // second, so Vault's real time can be up to a second later.
+  const isDeleted = destroyed === true || (time(deletion_time) ?? Infinity) < vaultTime + 1_000;
+  return { version, createdAt, isDeleted, ageMs: Math.max(0, vaultTime - createdAt) };
 }

@@ -4,17 +4,20 @@ import type { RolloutController } from './rollout-controller.ts';
 
 const STATES = ['current', 'waiting', 'rolling', 'stuck', 'outdated', 'unfollowed'] as const;
 
-/** Counts the workloads at each scrape, each in one state. Only the leader has samples. */
+/** Counts the workloads by state at each scrape. A workload counts once, and only the leader exports samples. */
 export function registerRolloutMetrics(
   metrics: Pick<Metrics, 'rollouts' | 'onScrape'>,
   rollouts: Pick<RolloutController, 'workloads'>,
 ): void {
-  const { workloads } = metrics.rollouts;
+  const gauge = metrics.rollouts.workloads;
   metrics.onScrape(() => {
-    const all = rollouts.workloads();
-    workloads.reset();
-    if (all === undefined) return;
-    const byState = Map.groupBy(all, (one) => conditionsOf(one)[0]?.state ?? 'current');
-    for (const state of STATES) workloads.set({ state }, byState.get(state)?.length ?? 0);
+    const workloads = rollouts.workloads();
+    gauge.reset();
+    if (workloads === undefined) return;
+    const byState = Map.groupBy(
+      workloads,
+      (workload) => conditionsOf(workload)[0]?.state ?? 'current',
+    );
+    for (const state of STATES) gauge.set({ state }, byState.get(state)?.length ?? 0);
   });
 }

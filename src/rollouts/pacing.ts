@@ -1,91 +1,100 @@
-/** Which of the due rollouts may start now. A pure function. */
-import { type Judgement, type Progress, STUCK_AFTER_MS } from './evaluate.ts';
+/**
+ * Decides which of the due rollouts may start now, so that a wrong value in a shared secret cannot break all of its
+ * workloads at once. `pace` is a pure function.
+ */
+import { type Progress, STUCK_AFTER_MS, type WorkloadStatus } from './evaluate.ts';
 import type { Owner } from './rollout-pod.ts';
-import { takeTurns } from './round-robin.ts';
-import { type Change, marksOf, WAS_UNREADY } from './versions-annotation.ts';
+import { roundRobin } from './round-robin.ts';
+import { annotationLines, type Change, WAS_UNREADY_LINE } from './versions-annotation.ts';
 import type { WorkloadFacts } from './workloads-api.ts';
 
-export interface Judged {
+interface EvaluatedWorkload {
   readonly owner: Owner;
-  readonly workload: WorkloadFacts | undefined;
-  readonly judgement: Judgement;
+  readonly facts: WorkloadFacts | undefined;
+  readonly status: WorkloadStatus;
 }
 
-/** The limits hold for each version of each secret, so a tenant's own secrets never wait for those of another. */
-export const ROLLING_AT_ONCE = 5;
-export const ROLLING_IN_A_NAMESPACE = 3;
-/** A version that has left workloads stuck in this many namespaces is probably wrong. */
-export const NAMESPACES_THAT_HALT = 3;
-const STARTS_A_SECOND = 5;
+/**
+ * These two limits apply to each version of each secret separately, so the rollouts for one tenant's secrets never
+ * wait for those of another tenant's secrets.
+ */
+export const MAX_CONCURRENT_ROLLOUTS = 5;
+export const MAX_ROLLOUTS_PER_NAMESPACE = 3;
+/** A version that has left workloads stuck in this many namespaces is probably wrong, and starts no more rollouts. */
+export const HALT_AFTER_STUCK_NAMESPACES = 3;
+const MAX_STARTS_PER_SECOND = 5;
 
-/** The rollouts of one version. */
-class Wave {
-  rolling = 0;
-  /** Those that roll or are stuck. */
-  readonly byNamespace = new Map<string, number>();
-  readonly stuckIn = new Set<string>();
+/** Counts the unfinished rollouts of one change against the limits. */
+class RolloutCounter {
+  #clusterWide = 0;
+  readonly #byNamespace = new Map<string, number>();
+  readonly #stuckNamespaces = new Set<string>();
 
-  add(namespace: string, takesCommonPlace: boolean): void {
-    this.byNamespace.set(namespace, (this.byNamespace.get(namespace) ?? 0) + 1);
-    if (takesCommonPlace) this.rolling += 1;
+  /** A slow or stuck rollout counts only in its own namespace, so that one tenant cannot hold up the others. */
+  add(namespace: string, state: 'active' | 'slow' | 'stuck'): void {
+    this.#byNamespace.set(namespace, (this.#byNamespace.get(namespace) ?? 0) + 1);
+    if (state === 'active') this.#clusterWide += 1;
+    if (state === 'stuck') this.#stuckNamespaces.add(namespace);
   }
 
   isHalted(): boolean {
-    return this.stuckIn.size >= NAMESPACES_THAT_HALT;
+    return this.#stuckNamespaces.size >= HALT_AFTER_STUCK_NAMESPACES;
   }
 
   hasRoomFor(namespace: string): boolean {
-    const isFull = (this.byNamespace.get(namespace) ?? 0) >= ROLLING_IN_A_NAMESPACE;
-    return this.rolling < ROLLING_AT_ONCE && !isFull && !this.isHalted();
+    const isNamespaceFull = (this.#byNamespace.get(namespace) ?? 0) >= MAX_ROLLOUTS_PER_NAMESPACE;
+    return this.#clusterWide < MAX_CONCURRENT_ROLLOUTS && !isNamespaceFull && !this.isHalted();
   }
 }
 
 /**
- * Says for each due workload why it has to wait, or that it is still `due` and may start.
+ * Returns a new progress for each due workload: still `due` if its rollout may start, or else why it has to wait.
  * @param now milliseconds since the Unix epoch
  */
-export function pace<One extends Judged>(all: readonly One[], now: number): Map<One, Progress> {
-  const waves = new Map<string, Wave>();
-  const waveOf = (mark: string): Wave =>
-    waves.get(mark) ?? waves.set(mark, new Wave()).get(mark) ?? new Wave();
-  for (const one of all) countUnderWay(one, waveOf, now);
+export function pace<Workload extends EvaluatedWorkload>(
+  workloads: readonly Workload[],
+  now: number,
+): Map<Workload, Progress> {
+  const counters = new Map<string, RolloutCounter>();
+  const counterOf = (changeId: string): RolloutCounter => {
+    const counter = counters.get(changeId) ?? new RolloutCounter();
+    counters.set(changeId, counter);
+    return counter;
+  };
 
-  const due = all.filter(({ judgement }) => judgement.progress.state === 'due');
-  // The new version may be the repair of a workload that is not ready.
-  due.sort((a, b) => Number(a.judgement.isReady) - Number(b.judgement.isReady));
-  const decisions = new Map<One, Progress>();
+  for (const { owner, facts, status } of workloads) {
+    const lines = annotationLines(status.versionsAnnotation);
+    if (status.progress.state === 'rolling') {
+      const isSlow = (facts?.patchedAt ?? now) + STUCK_AFTER_MS <= now;
+      for (const id of lines) counterOf(id).add(owner.namespace, isSlow ? 'slow' : 'active');
+    } else if (status.progress.state === 'stuck' && !lines.includes(WAS_UNREADY_LINE)) {
+      for (const id of lines) counterOf(id).add(owner.namespace, 'stuck');
+    }
+  }
+
+  const due = workloads.filter(({ status }) => status.progress.state === 'due');
+  // Workloads that are not ready go first, because the new version may be what repairs them.
+  due.sort((a, b) => Number(a.status.isReady) - Number(b.status.isReady));
+  const decisions = new Map<Workload, Progress>();
   let started = 0;
-  for (const one of takeTurns(due, ({ owner }) => owner.namespace)) {
-    const { namespace } = one.owner;
-    const { changes, stamp } = one.judgement;
-    const reasons = changes.filter(({ mark, isSettled }) => isSettled && !stamp.includes(mark));
-    // A certificate that waited for others could expire.
-    const mayStart = ({ kind, mark }: Change) =>
-      kind === 'certificate' || waveOf(mark).hasRoomFor(namespace);
-    if (started < STARTS_A_SECOND && reasons.some(mayStart)) {
+  for (const workload of roundRobin(due, ({ owner }) => owner.namespace)) {
+    const { namespace } = workload.owner;
+    const { changes, versionsAnnotation } = workload.status;
+    const triggers = changes.filter(
+      ({ id, isSettled }) => isSettled && !versionsAnnotation.includes(id),
+    );
+    // Certificates are exempt from the limits, because they could expire while waiting for other workloads.
+    const mayStart = ({ kind, id }: Change) =>
+      kind === 'certificate' || counterOf(id).hasRoomFor(namespace);
+    if (started < MAX_STARTS_PER_SECOND && triggers.some(mayStart)) {
       started += 1;
-      for (const { mark } of changes) waveOf(mark).add(namespace, true);
-      decisions.set(one, { state: 'due' });
-    } else if (reasons.every(({ mark }) => waveOf(mark).isHalted())) {
-      decisions.set(one, { state: 'outdated', reason: 'halted' });
-    } else decisions.set(one, { state: 'waiting', reason: 'turn' });
+      for (const { id } of changes) counterOf(id).add(namespace, 'active');
+      decisions.set(workload, { state: 'due' });
+    } else if (triggers.every(({ id }) => counterOf(id).isHalted())) {
+      decisions.set(workload, { state: 'outdated', reason: 'halted' });
+    } else {
+      decisions.set(workload, { state: 'waiting', reason: 'turn' });
+    }
   }
   return decisions;
-}
-
-/** A rollout that is stuck or slow keeps its place only in its own namespace. */
-function countUnderWay(
-  { owner: { namespace }, workload, judgement: { progress, stamp } }: Judged,
-  waveOf: (mark: string) => Wave,
-  now: number,
-): void {
-  if (progress.state === 'rolling') {
-    const isSlow = (workload?.stampedAt ?? now) + STUCK_AFTER_MS <= now;
-    for (const mark of marksOf(stamp)) waveOf(mark).add(namespace, !isSlow);
-  }
-  if (progress.state !== 'stuck' || marksOf(stamp).includes(WAS_UNREADY)) return;
-  for (const wave of marksOf(stamp).map(waveOf)) {
-    wave.add(namespace, false);
-    wave.stuckIn.add(namespace);
-  }
 }

@@ -5,216 +5,244 @@ import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError } from '../kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { lookupSelf } from '../vault/token.ts';
-import { type FollowedPod, type Judgement, judge, type Progress } from './evaluate.ts';
-import { Herald, type HeraldParts } from './event-reporter.ts';
+import { evaluate, type Progress, type WorkloadStatus } from './evaluate.ts';
+import { EventReporter, type EventReporterParts } from './event-reporter.ts';
 import { pace } from './pacing.ts';
-import { takeTurns } from './round-robin.ts';
+import type { RolloutPod } from './rollout-pod.ts';
+import { roundRobin } from './round-robin.ts';
 import { TrackedWorkload } from './tracked-workload.ts';
 import { type PollerParts, VersionPoller } from './version-poller.ts';
-import { type Change, stampOf } from './versions-annotation.ts';
+import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
 import { getWorkload, isGuarded, patchVersionsAnnotation } from './workloads-api.ts';
 
-export interface RollerParts extends PollerParts, HeraldParts {
+export interface ReconcilerParts extends PollerParts, EventReporterParts {
   readonly kube: Pick<KubeClient, 'json'>;
+  /** Is called for each rollout that has been started. */
   readonly onStart: (cause: Change['kind']) => void;
 }
 
-const ROUND_MS = 1_000;
-/** Certificates become due while nothing else changes. */
-const ROUNDS_BETWEEN_REVIEWS = 15;
-const WORKLOADS_READ_A_SECOND = 10;
-/** Without this pause, a tool that removes the stamp at each sync would keep the workload rolling. */
-const AFTER_UNDO_MS = 600_000;
-const VAULT_AWAY_MS = 5_000;
+const TICK_MS = 1_000;
+/** Idle workloads are evaluated this often too, because a certificate becomes due without any event. */
+const RESYNC_EVERY_TICKS = 15;
+const MAX_FETCHES_PER_TICK = 10;
+/**
+ * How long to wait before setting the annotation again after something has removed it. Without this delay, a
+ * deployment tool that removes it at each sync would keep the workload rolling.
+ */
+const RETRY_AFTER_UNDO_MS = 600_000;
+const RETRY_WHILE_VAULT_IS_DOWN_MS = 5_000;
 
-/** The leader's work in one term. */
-export class Roller implements Disposable {
-  readonly #parts: RollerParts;
-  readonly #pods: ReadonlyMap<string, FollowedPod>;
+/** The leader's loop for one term: polls Vault for new versions, and patches the workloads whose pods are outdated. */
+export class Reconciler implements Disposable {
+  readonly #parts: ReconcilerParts;
+  readonly #pods: ReadonlyMap<string, RolloutPod>;
   readonly #term: Term;
-  readonly #versions: VersionPoller;
-  readonly #herald: Herald;
-  readonly #running: Disposable;
-  #followed = new Map<string, TrackedWorkload>();
-  #hasNewPods = true;
+  readonly #poller: VersionPoller;
+  readonly #events: EventReporter;
+  readonly #loop: Disposable;
+  /** The keys are `NAMESPACE/KIND/NAME`. */
+  #workloads = new Map<string, TrackedWorkload>();
+  #havePodsChanged = true;
 
-  constructor(parts: RollerParts, pods: ReadonlyMap<string, FollowedPod>, term: Term) {
+  constructor(parts: ReconcilerParts, pods: ReadonlyMap<string, RolloutPod>, term: Term) {
     this.#parts = parts;
     this.#pods = pods;
     this.#term = term;
-    this.#versions = new VersionPoller(parts);
-    this.#herald = new Herald(parts);
-    this.#running = inBackground((signal) => this.#run(signal));
+    this.#poller = new VersionPoller(parts);
+    this.#events = new EventReporter(parts);
+    this.#loop = inBackground((signal) => this.#run(signal));
   }
 
-  podsHaveChanged(): void {
-    this.#hasNewPods = true;
+  markPodsChanged(): void {
+    this.#havePodsChanged = true;
   }
 
-  all(): TrackedWorkload[] {
-    return [...this.#followed.values()];
+  workloads(): TrackedWorkload[] {
+    return [...this.#workloads.values()];
   }
 
   [Symbol.dispose](): void {
-    this.#running[Symbol.dispose]();
+    this.#loop[Symbol.dispose]();
   }
 
   async #run(signal: AbortSignal): Promise<never> {
-    const { clock } = this.#parts;
-    for (let round = 0; ; round += 1) {
-      const nextAt = clock.now() + ROUND_MS;
+    const { clock, intervalMs } = this.#parts;
+    for (let tick = 0; ; tick += 1) {
+      const nextTickAt = clock.now() + TICK_MS;
       if (this.#term.isValid(clock.now())) {
-        this.#groupPods();
+        if (this.#havePodsChanged) this.#groupPodsByOwner();
         const [hasNewVersions] = await Promise.all([
-          this.#versions.poll(signal),
-          this.#readWorkloads(signal),
+          this.#poller.poll(signal),
+          this.#fetchWorkloads(signal),
         ]);
-        const isReview = hasNewVersions || round % ROUNDS_BETWEEN_REVIEWS === 0;
-        const concerned = this.all().filter((one) => isReview || !one.isAtRest());
-        await this.#startAll(this.#decide(concerned), signal);
-        this.#warn(concerned);
+
+        const isResync = hasNewVersions || tick % RESYNC_EVERY_TICKS === 0;
+        const workloads = this.workloads().filter((workload) => isResync || !workload.isIdle());
+        this.#updateStatuses(workloads);
+        const due = workloads.filter(({ status }) => status.progress.state === 'due');
+        await this.#startRollouts(due, signal);
+
+        // A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
+        const now = clock.now();
+        const recentlyFetched = workloads.filter(
+          (workload) => !workload.needsFetch(now, intervalMs),
+        );
+        this.#events.writeWarnings(recentlyFetched, now);
       }
-      await pause(clock, nextAt - clock.now(), signal);
+      await pause(clock, nextTickAt - clock.now(), signal);
     }
   }
 
-  #groupPods(): void {
-    if (!this.#hasNewPods) return;
-    this.#hasNewPods = false;
-    const [before, now] = [this.#followed, this.#parts.clock.wallClock()];
-    const byOwner = Map.groupBy(
+  /** Also tells the poller which secrets the pods use. */
+  #groupPodsByOwner(): void {
+    this.#havePodsChanged = false;
+    const now = this.#parts.clock.wallClock();
+    const podsByOwner = Map.groupBy(
       this.#pods.values(),
       ({ owner }) => `${owner.namespace}/${owner.kind}/${owner.name}`,
     );
-    const paths = new Map<string, Set<string>>();
-    this.#followed = new Map();
-    for (const [key, own] of byOwner) {
-      if (own[0] === undefined) continue;
-      const { owner } = own[0];
-      const one = before.get(key) ?? new TrackedWorkload(owner, now);
-      one.setPods(own);
-      this.#followed.set(key, one);
-      const ofNamespace = paths.get(owner.namespace) ?? new Set();
-      for (const held of own.flatMap(({ granted }) => granted)) ofNamespace.add(held.metadataPath);
-      paths.set(owner.namespace, ofNamespace);
+    const previous = this.#workloads;
+    this.#workloads = new Map();
+    const pathsByNamespace = new Map<string, Set<string>>();
+    for (const [key, pods] of podsByOwner) {
+      if (pods[0] === undefined) continue;
+      const { owner } = pods[0];
+      const workload = previous.get(key) ?? new TrackedWorkload(owner, now);
+      workload.setPods(pods);
+      this.#workloads.set(key, workload);
+
+      const paths = pathsByNamespace.get(owner.namespace) ?? new Set();
+      for (const secret of pods.flatMap((pod) => pod.grantedVersions)) {
+        paths.add(secret.metadataPath);
+      }
+      pathsByNamespace.set(owner.namespace, paths);
     }
-    this.#versions.follow(paths);
+    this.#poller.setPaths(pathsByNamespace);
   }
 
-  async #readWorkloads(signal: AbortSignal): Promise<void> {
+  /** Workloads that are not up to date go first, beginning with the one that was fetched longest ago. */
+  async #fetchWorkloads(signal: AbortSignal): Promise<void> {
     const { clock, intervalMs } = this.#parts;
     const now = clock.now();
-    const rank = ({ judgement, readAt = 0 }: TrackedWorkload) =>
-      judgement.progress.state === 'current' ? now : readAt;
-    const due = this.all().filter((one) => one.needsReading(now, intervalMs));
-    due.sort((a, b) => rank(a) - rank(b));
-    const chosen = takeTurns(due, ({ owner }) => owner.namespace, WORKLOADS_READ_A_SECOND);
-    await Promise.all(chosen.map((one) => this.#read(one, signal)));
+    const sortKey = ({ status, fetchedAt = 0 }: TrackedWorkload) =>
+      status.progress.state === 'current' ? now : fetchedAt;
+    const candidates = this.workloads().filter((workload) => workload.needsFetch(now, intervalMs));
+    candidates.sort((a, b) => sortKey(a) - sortKey(b));
+    const batch = roundRobin(candidates, ({ owner }) => owner.namespace, MAX_FETCHES_PER_TICK);
+    await Promise.all(batch.map((workload) => this.#fetch(workload, signal)));
   }
 
-  /** Returns whether it has read the workload. */
-  async #read(one: TrackedWorkload, signal: AbortSignal): Promise<boolean> {
-    one.readAt = this.#parts.clock.now();
+  /** Returns whether the request succeeded. */
+  async #fetch(workload: TrackedWorkload, signal: AbortSignal): Promise<boolean> {
+    workload.fetchedAt = this.#parts.clock.now();
     try {
-      one.setWorkload(await getWorkload(this.#parts.kube, one.owner, signal));
+      workload.setFacts(await getWorkload(this.#parts.kube, workload.owner, signal));
       return true;
-    } catch (thrown) {
-      const { retryable, kind, detail } = asKubeError(thrown);
-      // The watch of the pods reports an API server that is away.
-      if (retryable) one.readAt = undefined;
-      else if (kind === 'notFound') one.hindrance = { reason: 'no-workload' };
-      else one.hindrance = { reason: 'refused', detail };
+    } catch (error) {
+      const { retryable, kind, detail } = asKubeError(error);
+      // A temporary error is retried without a log line, because the pod watch already reports API server outages.
+      if (retryable) workload.fetchedAt = undefined;
+      else if (kind === 'notFound') workload.blocker = { reason: 'no-workload' };
+      else workload.blocker = { reason: 'refused', detail };
       return false;
     }
   }
 
-  /** Judges the workloads, and returns those whose rollout may start. */
-  #decide(concerned: readonly TrackedWorkload[]): TrackedWorkload[] {
-    const judged = concerned.map((one) => {
-      const { owner, workload } = one;
-      return { one, owner, workload, judgement: this.#judge(one) };
+  /** Afterwards, a workload is `due` only if the pacing limits allow its rollout to start now. */
+  #updateStatuses(workloads: readonly TrackedWorkload[]): void {
+    const evaluated = workloads.map((workload) => {
+      const { owner, facts } = workload;
+      return { workload, owner, facts, status: this.#evaluate(workload) };
     });
-    const decisions = pace(judged, this.#parts.clock.wallClock());
-    for (const entry of judged) {
+    const decisions = pace(evaluated, this.#parts.clock.wallClock());
+    for (const entry of evaluated) {
       const progress = decisions.get(entry);
-      this.#adopt(entry.one, progress ? { ...entry.judgement, progress } : entry.judgement);
+      this.#setStatus(entry.workload, progress ? { ...entry.status, progress } : entry.status);
     }
-    return concerned.filter(({ judgement }) => judgement.progress.state === 'due');
   }
 
-  #judge(one: TrackedWorkload): Judgement {
-    return judge(one, (path) => this.#versions.known(path), this.#parts.clock.wallClock());
+  #evaluate(workload: TrackedWorkload): WorkloadStatus {
+    const lookUp = (path: string) => this.#poller.lastResult(path);
+    return evaluate(workload, lookUp, this.#parts.clock.wallClock());
   }
 
-  #adopt(one: TrackedWorkload, judgement: Judgement): void {
-    const [before, { state }] = [one.judgement.progress.state, judgement.progress];
-    one.judgement = judgement;
-    one.hasNews = false;
-    if (state === before) return;
-    one.since = this.#parts.clock.wallClock();
-    const wasUnderWay = before === 'rolling' || before === 'stuck';
-    const isComplete = state === 'current' && judgement.isReady && one.hindrance === undefined;
-    if (wasUnderWay && isComplete) this.#herald.finished(one);
+  #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
+    const previousState = workload.status.progress.state;
+    const { state } = status.progress;
+    workload.status = status;
+    workload.isDirty = false;
+    if (state === previousState) return;
+    workload.lastTransitionAt = this.#parts.clock.wallClock();
+    const wasInProgress = previousState === 'rolling' || previousState === 'stuck';
+    const isComplete = state === 'current' && status.isReady && workload.blocker === undefined;
+    if (wasInProgress && isComplete) this.#events.rolloutCompleted(workload);
   }
 
-  async #startAll(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
+  /** Checks first that Vault is available, because new pods could not start without it. */
+  async #startRollouts(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
     if (due.length === 0) return;
     const answer = await lookupSelf(this.#parts.vault, undefined, { signal }).catch(vaultFailure);
     if (isVaultError(answer) && answer.retryable) {
-      const outcome = { state: 'waiting', reason: 'vault-away', detail: answer.detail } as const;
-      for (const one of due) this.#tried(one, outcome, VAULT_AWAY_MS);
-    } else await Promise.all(due.map((one) => this.#start(one, signal)));
+      const progress = { state: 'waiting', reason: 'vault-away', detail: answer.detail } as const;
+      for (const workload of due) this.#backOff(workload, progress, RETRY_WHILE_VAULT_IS_DOWN_MS);
+      return;
+    }
+    await Promise.all(due.map((workload) => this.#startRollout(workload, signal)));
   }
 
-  async #start(one: TrackedWorkload, signal: AbortSignal): Promise<void> {
+  async #startRollout(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
     const { kube, clock, intervalMs, onStart } = this.#parts;
-    if (!(await this.#read(one, signal)) || one.workload === undefined) return;
-    this.#adopt(one, this.#judge(one));
-    const { progress, changes, isReady } = one.judgement;
+    const { owner, rateLimiter } = workload;
+
+    // The workload may have changed since it was last fetched, so check that the rollout is still needed.
+    if (!(await this.#fetch(workload, signal)) || workload.facts === undefined) return;
+    this.#setStatus(workload, this.#evaluate(workload));
+    const { progress, changes, isReady } = workload.status;
     if (progress.state !== 'due') return;
+
     try {
-      if (!(await isGuarded(kube, one.owner, signal))) {
-        return this.#tried(one, { state: 'outdated', reason: 'unguarded' }, intervalMs);
+      if (!(await isGuarded(kube, owner, signal))) {
+        return this.#backOff(workload, { state: 'outdated', reason: 'unguarded' }, intervalMs);
       }
       if (!this.#term.isValid(clock.now())) return;
-      const stamped = { ...one.workload, stamp: stampOf(changes, isReady) };
-      one.setWorkload(await patchVersionsAnnotation(kube, one.owner, stamped, signal));
-    } catch (thrown) {
-      const { kind, detail } = asKubeError(thrown);
-      // The next round reads the workload again, and sees whether a patch without an answer has arrived.
+      const versionsAnnotation = formatVersionsAnnotation(changes, isReady);
+      const desired = { resourceVersion: workload.facts.resourceVersion, versionsAnnotation };
+      workload.setFacts(await patchVersionsAnnotation(kube, owner, desired, signal));
+    } catch (error) {
+      const { kind, detail } = asKubeError(error);
+      // The next tick fetches the workload again. That also shows whether a patch that got no response was applied.
       if (kind === 'conflict' || kind === 'unreachable') return;
-      return this.#tried(one, { state: 'outdated', reason: 'refused', detail }, intervalMs);
+      return this.#backOff(workload, { state: 'outdated', reason: 'refused', detail }, intervalMs);
     }
-    this.#started(one);
-    this.#herald.started(one, changes);
+
+    // The backoff after a successful patch takes effect only if another rollout becomes due. For the same changes,
+    // that means that something has removed the annotation.
+    const now = clock.now();
+    rateLimiter.take(now);
+    const throttledMs = rateLimiter.allowsAt(now) - now;
+    if (throttledMs > 0) {
+      const throttled = { state: 'outdated', reason: 'too-often' } as const;
+      this.#backOff(workload, throttled, throttledMs, 'all-changes');
+    } else {
+      this.#backOff(workload, { state: 'outdated', reason: 'undone' }, RETRY_AFTER_UNDO_MS);
+    }
+    this.#events.rolloutStarted(workload, changes);
     onStart(changes[0]?.kind ?? 'version');
   }
 
-  #started(one: TrackedWorkload): void {
-    const now = this.#parts.clock.now();
-    one.starts.take(now);
-    const waitMs = one.starts.allowsAt(now) - now;
-    if (waitMs > 0) this.#tried(one, { state: 'outdated', reason: 'too-often' }, waitMs, 'any');
-    else this.#tried(one, { state: 'outdated', reason: 'undone' }, AFTER_UNDO_MS);
-  }
-
-  /** @param holdsFor which changes have to wait */
-  #tried(
-    one: TrackedWorkload,
-    outcome: Progress,
-    retryInMs: number,
-    holdsFor: 'these' | 'any' = 'these',
+  /**
+   * Starts no rollout of the workload for `delayMs`, and shows `progress` if one is due in that time.
+   * @param scope with `current-changes`, a newer change does not have to wait
+   */
+  #backOff(
+    workload: TrackedWorkload,
+    progress: Progress,
+    delayMs: number,
+    scope: 'current-changes' | 'all-changes' = 'current-changes',
   ): void {
-    const marks = holdsFor === 'any' ? undefined : one.judgement.changes.map(({ mark }) => mark);
-    one.attempt = { marks, outcome, retryAt: this.#parts.clock.wallClock() + retryInMs };
-    this.#adopt(one, this.#judge(one));
-  }
-
-  /** Only about workloads that were read lately: a warning that is untrue would stay for an hour. */
-  #warn(concerned: readonly TrackedWorkload[]): void {
-    const { clock, intervalMs } = this.#parts;
-    const now = clock.now();
-    const known = concerned.filter((one) => !one.needsReading(now, intervalMs));
-    this.#herald.warn(known, now);
+    const { changes } = workload.status;
+    const changeIds = scope === 'all-changes' ? undefined : changes.map(({ id }) => id);
+    workload.backoff = { changeIds, progress, retryAt: this.#parts.clock.wallClock() + delayMs };
+    this.#setStatus(workload, this.#evaluate(workload));
   }
 }

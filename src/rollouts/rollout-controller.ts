@@ -1,51 +1,52 @@
-import { sanitize } from '../base/sanitize.ts';
 import type { Term } from '../base/term.ts';
-import { roleOf } from '../kube/pod-facts.ts';
+import type { PodFacts } from '../kube/pod-facts.ts';
 import { PodKeeper } from '../kube/pod-keeper.ts';
-import type { FollowedPod } from './evaluate.ts';
 import { type GrantSettings, grantedVersions } from './granted-paths.ts';
-import { Roller, type RollerParts } from './reconciler.ts';
-import type { PodInRollouts } from './rollout-pod.ts';
+import { Reconciler, type ReconcilerParts } from './reconciler.ts';
+import type { decodeRolloutPod, RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 
-interface RolloutsParts extends RollerParts {
+interface RolloutControllerParts extends ReconcilerParts {
   readonly settings: GrantSettings;
 }
 
-/** Every controller keeps track of the pods that ask for rollouts. Only the leader asks Vault, and patches. */
-export class RolloutController extends PodKeeper<FollowedPod, Roller> {
-  readonly #parts: RolloutsParts;
+/**
+ * Stores the pods that ask for rollouts. Every controller does this, so that a new leader can start at once. Only the
+ * leader runs a Reconciler, which polls Vault and patches workloads.
+ */
+export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
+  readonly #parts: RolloutControllerParts;
 
-  constructor(parts: RolloutsParts) {
+  constructor(parts: RolloutControllerParts) {
     super();
     this.#parts = parts;
   }
 
-  /** Undefined unless this controller leads, and has listed all pods. */
+  /** Returns undefined unless this controller is the leader and has listed all pods. */
   workloads(): readonly TrackedWorkload[] | undefined {
-    return this.work?.all();
+    return this.work?.workloads();
   }
 
-  protected startWork(term: Term): Roller {
-    return new Roller(this.#parts, this.pods, term);
+  protected startWork(term: Term): Reconciler {
+    return new Reconciler(this.#parts, this.pods, term);
   }
 
-  protected see(facts: PodInRollouts): void {
-    const { uid, namespace, rolled } = facts;
-    if (rolled === undefined) return this.forget(uid);
+  protected see(facts: PodFacts & { rollout?: ReturnType<typeof decodeRolloutPod> }): void {
+    const { uid, namespace, rollout: pod } = facts;
+    if (pod === undefined) return this.forget(uid);
     const { settings, clock } = this.#parts;
-    const before = this.pods.get(uid);
-    this.work?.podsHaveChanged();
+    const previous = this.pods.get(uid);
+    // After a restart of the pod's node, the init container runs again and writes a new report.
+    const isSameReport = previous !== undefined && previous.initFinishedAt === pod.initFinishedAt;
     this.pods.set(uid, {
-      ...rolled,
-      role: sanitize(roleOf(facts) ?? ''),
-      granted: rolled.report ? grantedVersions(settings, namespace, rolled.report) : [],
-      // The init container runs again when the pod's node restarts.
-      seenAt: before && before.servedAt === rolled.servedAt ? before.seenAt : clock.now(),
+      ...pod,
+      grantedVersions: pod.report ? grantedVersions(settings, namespace, pod.report) : [],
+      reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
     });
+    this.work?.markPodsChanged();
   }
 
   protected forget(uid: string): void {
-    if (this.pods.delete(uid)) this.work?.podsHaveChanged();
+    if (this.pods.delete(uid)) this.work?.markPodsChanged();
   }
 }

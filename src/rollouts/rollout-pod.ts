@@ -1,89 +1,112 @@
-/** What a controller keeps of a pod with `vault-on-change: rollout`. */
+/** Decodes what a controller stores about a pod with `vault-on-change: rollout`. */
 import { bounded } from '../base/bounded.ts';
 import { count, elements, type Fields, fields, text, time } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
 import { findByName } from '../kube/init-facts.ts';
-import { ANNOTATION, hasEnded, type PodFacts } from '../kube/pod-facts.ts';
+import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
 import { parseVersions, type ReceivedReport } from '../wire/versions.ts';
-import { stampIn } from './versions-annotation.ts';
+import type { GrantedVersion } from './granted-paths.ts';
+import { readVersionsAnnotation } from './versions-annotation.ts';
 
-/** A workload, another kind of owner, or a bare pod. */
+/** The workload or other object that controls a pod. A pod without a controller is its own owner. */
 export interface Owner {
   readonly namespace: string;
   readonly kind: string;
   readonly name: string;
 }
 
-/** Times are in milliseconds since the Unix epoch. */
-export interface RolledPod extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
+/** Times are in milliseconds since the Unix epoch, unless noted otherwise. */
+export interface RolloutPod {
+  readonly uid: string;
+  readonly name: string;
   readonly owner: Owner;
-  /** That of the template from which the pod was made. */
-  readonly stamp: string;
+  /** The pod's Vault role, sanitised for the status page. */
+  readonly role: string;
+  /** The annotation `vault-versions`, which the pod inherited from its template. It shows which rollout created the pod. */
+  readonly versionsAnnotation: string;
   readonly createdAt: number;
-  readonly isLeaving: boolean;
+  readonly isTerminating: boolean;
   /** Undefined while the pod is ready. */
   readonly unreadySince: number | undefined;
-  /** It is not ready, and one of its containers has failed repeatedly. */
+  /** The pod is not ready, and one of its containers has failed repeatedly. */
   readonly isCrashing: boolean;
-  /** When the init container ended. Undefined until it has written the secrets. */
-  readonly servedAt: number | undefined;
+  /** When the init container exited successfully. Undefined until then. */
+  readonly initFinishedAt: number | undefined;
+  /** The secret versions that the init container listed in its termination message. */
   readonly report: ReceivedReport | undefined;
+  /** The versions in `report` whose paths the leader may look up for the pod's namespace. */
+  readonly grantedVersions: readonly GrantedVersion[];
+  /** When this controller first saw `report`, in milliseconds on the monotonic clock. */
+  readonly reportSeenAt: number;
 }
 
-export interface PodInRollouts extends PodFacts {
-  readonly rolled?: RolledPod;
-}
+/** A single restart is common while an app waits for a dependency, so it does not count as crashing. */
+const CRASHING_AFTER_RESTARTS = 2;
+/** The longest valid name of a workload. The API server accepts any text in ownerReferences, so we cut longer ones. */
+const MAX_OWNER_NAME_LENGTH = 253;
 
-/** One restart is common while an app waits for something that it needs. */
-const RESTARTS_OF_A_CRASH = 2;
-/** Of a workload. The API server accepts any text as an owner's kind and name. */
-const LONGEST_NAME = 253;
-
-/** Adds what rollouts need to the facts of a pod that asks for them. */
-export function withRolledPod(facts: PodFacts, json: unknown): PodInRollouts {
-  const [metadata, status] = [fields(fields(json)['metadata']), fields(fields(json)['status'])];
-  if (!asksForRollouts(metadata) || hasEnded(facts)) return facts;
-  const { uid, namespace, name, container, initContainer } = facts;
+/**
+ * Returns the fields that come from the pod itself; the RolloutController adds the other two when it stores the pod.
+ * Returns undefined if the pod does not ask for rollouts, or has ended.
+ * @param json the `v1` Pod
+ */
+export function decodeRolloutPod(
+  facts: PodFacts,
+  json: Fields,
+): Omit<RolloutPod, 'grantedVersions' | 'reportSeenAt'> | undefined {
+  const metadata = fields(json['metadata']);
+  if (!asksForRollouts(metadata) || hasEnded(facts)) return undefined;
   const createdAt = time(metadata['creationTimestamp']) ?? 0;
+
+  const status = fields(json['status']);
   const conditions = elements(status['conditions']).map(fields);
   const ready = conditions.find(({ type }) => type === 'Ready') ?? {};
   const isReady = ready['status'] === 'True';
   const statuses = [status['initContainerStatuses'], status['containerStatuses']].flatMap(elements);
-  const ours = findByName(initContainer, statuses);
-  const isServed = container.kind === 'ended' && container.exitCode === 0;
-  const { message, finishedAt } = isServed ? fields(fields(ours?.['state'])['terminated']) : {};
-  const rolled = {
-    uid,
-    namespace,
-    name,
-    owner: bounded(ownerOf(facts, metadata), LONGEST_NAME),
-    stamp: stampIn(metadata),
+
+  const initSucceeded = facts.container.kind === 'ended' && facts.container.exitCode === 0;
+  const initState = fields(findByName(facts.initContainer, statuses)?.['state']);
+  const { message, finishedAt } = initSucceeded ? fields(initState['terminated']) : {};
+
+  return {
+    uid: facts.uid,
+    name: facts.name,
+    owner: bounded(ownerOf(facts, metadata), MAX_OWNER_NAME_LENGTH),
+    role: sanitize(roleOf(facts) ?? ''),
+    versionsAnnotation: readVersionsAnnotation(metadata),
     createdAt,
-    isLeaving: facts.deleting,
+    isTerminating: facts.deleting,
     unreadySince: isReady ? undefined : (time(ready['lastTransitionTime']) ?? createdAt),
-    isCrashing: !isReady && statuses.map(fields).some(keepsFailing),
-    // On a node whose clock is far behind, each new certificate would be due at once.
-    servedAt: isServed ? Math.max(time(finishedAt) ?? 0, createdAt) : undefined,
+    isCrashing: !isReady && statuses.map(fields).some(isContainerCrashing),
+    // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
+    // for replacement, so the pod's creation time is the lower limit.
+    initFinishedAt: initSucceeded ? Math.max(time(finishedAt) ?? 0, createdAt) : undefined,
     report: parseVersions(text(message) ?? ''),
   };
-  return { ...facts, rolled };
 }
 
-/** Of a pod or a template. As strict as the guard. */
+/**
+ * The value must match exactly, because the admission policy that guards our patches accepts no other spelling.
+ * @param metadata of a pod or a pod template
+ */
 export function asksForRollouts(metadata: Fields): boolean {
   return fields(metadata['annotations'])[ANNOTATION.onChange] === 'rollout';
 }
 
-function keepsFailing({ ready, restartCount }: Fields): boolean {
-  return ready !== true && (count(restartCount) ?? 0) >= RESTARTS_OF_A_CRASH;
+function isContainerCrashing({ ready, restartCount }: Fields): boolean {
+  return ready !== true && (count(restartCount) ?? 0) >= CRASHING_AFTER_RESTARTS;
 }
 
-/** A Deployment names its ReplicaSets NAME-HASH, and labels their pods with the hash. That saves the right to read them. */
-export function ownerOf({ namespace, name: pod }: PodFacts, metadata: Fields): Owner {
+/**
+ * A Deployment names its ReplicaSets NAME-HASH, and labels their pods with the hash. We derive the Deployment's name
+ * from that, so the controllers need no permission to read ReplicaSets.
+ */
+export function ownerOf({ namespace, name: podName }: PodFacts, metadata: Fields): Owner {
   const references = elements(metadata['ownerReferences']).map(fields);
   const owner = references.find(({ controller }) => controller === true) ?? {};
   const [kind, name, apiVersion] = ['kind', 'name', 'apiVersion'].map((key) => text(owner[key]));
-  if (kind === undefined || name === undefined) return { namespace, kind: 'Pod', name: pod };
-  // Other projects have a StatefulSet of their own.
+  if (kind === undefined || name === undefined) return { namespace, kind: 'Pod', name: podName };
+  // Other API groups also have kinds named StatefulSet, which must not be mistaken for the built-in one.
   if (apiVersion !== 'apps/v1') return { namespace, kind: `${apiVersion} ${kind}`, name };
   const suffix = `-${text(fields(metadata['labels'])['pod-template-hash'])}`;
   return kind === 'ReplicaSet' && name.endsWith(suffix)

@@ -1,15 +1,18 @@
 import { FairQueue } from '../delivery/fair-queue.ts';
 
-/** The first `most` items, if their namespaces take turns. So a tenant with many of them delays no other. */
-export function takeTurns<Item>(
+/**
+ * Picks up to `limit` items, one from each namespace in turn, so that a tenant with many items cannot delay the
+ * others. The items of one namespace keep their order.
+ */
+export function roundRobin<Item>(
   items: readonly Item[],
   namespaceOf: (item: Item) => string,
-  most = Infinity,
+  limit = Infinity,
 ): Item[] {
   const queue = new FairQueue<{ namespace: string; role: ''; uid: string; item: Item }>();
-  for (const [at, item] of items.entries()) {
-    queue.add({ namespace: namespaceOf(item), role: '', uid: String(at), item });
+  for (const [index, item] of items.entries()) {
+    queue.add({ namespace: namespaceOf(item), role: '', uid: String(index), item });
   }
-  const length = Math.min(items.length, most);
-  return Array.from({ length }, () => queue.take(() => true)).flatMap((one) => one?.item ?? []);
+  const length = Math.min(items.length, limit);
+  return Array.from({ length }, () => queue.take(() => true)).flatMap((entry) => entry?.item ?? []);
 }

@@ -1,67 +1,78 @@
 import { TokenBucket } from '../base/token-bucket.ts';
-import type { Attempt, Evidence, FollowedPod, Hindrance, Judgement } from './evaluate.ts';
-import type { Owner } from './rollout-pod.ts';
+import type { Backoff, Blocker, ObservedWorkload, WorkloadStatus } from './evaluate.ts';
+import type { Owner, RolloutPod } from './rollout-pod.ts';
 import { isSupportedKind, type WorkloadFacts } from './workloads-api.ts';
 
-const UNJUDGED: Judgement = {
+const INITIAL_STATUS: WorkloadStatus = {
   progress: { state: 'current' },
   changes: [],
-  lapses: [],
-  stamp: '',
+  warnings: [],
+  versionsAnnotation: '',
   isReady: true,
 };
 
-/** Kubernetes removes old ReplicaSets only when a rollout is complete, so endless ones would fill etcd. */
-const STARTS = { burst: 20, perSecond: 1 / 600 };
+/**
+ * Limits how often one workload is rolled out. Kubernetes removes old ReplicaSets only when a rollout completes, so
+ * an endless series of unfinished rollouts would fill etcd.
+ */
+const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
 
-/** The pods of one owner, and what the leader has found out about it in this term. */
-export class TrackedWorkload implements Evidence {
+/** The pods of one owner, and what the leader has learned about that owner during its term. */
+export class TrackedWorkload implements ObservedWorkload {
   readonly owner: Owner;
-  readonly starts = new TokenBucket(STARTS.perSecond, STARTS.burst);
-  pods: readonly FollowedPod[] = [];
-  workload: WorkloadFacts | undefined;
-  hindrance: Hindrance | undefined;
-  attempt: Attempt | undefined;
-  judgement = UNJUDGED;
-  /** When its state last changed, in milliseconds since the Unix epoch. */
-  since: number;
-  /** When the workload was last read (ms, monotonic). Undefined if what was read cannot be trusted. */
-  readAt: number | undefined;
-  /** Its pods or its template have changed since it was judged. */
-  hasNews = false;
+  readonly rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
+  pods: readonly RolloutPod[] = [];
+  facts: WorkloadFacts | undefined;
+  blocker: Blocker | undefined;
+  backoff: Backoff | undefined;
+  status = INITIAL_STATUS;
+  /** When `status.progress.state` last changed, in milliseconds since the Unix epoch. */
+  lastTransitionAt: number;
+  /** When the workload was last fetched from the API server (ms, monotonic). Undefined if it must be fetched again. */
+  fetchedAt: number | undefined;
+  /** The pods or the facts have changed since `status` was computed. */
+  isDirty = false;
 
-  constructor(owner: Owner, since: number) {
+  constructor(owner: Owner, now: number) {
     this.owner = owner;
-    this.since = since;
-    if (!isSupportedKind(owner)) this.hindrance = { reason: 'no-workload' };
+    this.lastTransitionAt = now;
+    if (!isSupportedKind(owner)) this.blocker = { reason: 'no-workload' };
   }
 
-  setPods(pods: readonly FollowedPod[]): void {
-    if (pods.length === this.pods.length && pods.every((pod, at) => pod === this.pods[at])) return;
-    // Such a pod is the only sign that somebody else has changed the stamp.
-    const isNews = ({ uid, stamp }: FollowedPod) =>
-      stamp !== this.workload?.stamp && !this.pods.some((known) => known.uid === uid);
-    if (pods.some(isNews)) this.readAt = undefined;
+  setPods(pods: readonly RolloutPod[]): void {
+    const isUnchanged =
+      pods.length === this.pods.length && pods.every((pod, index) => pod === this.pods[index]);
+    if (isUnchanged) return;
+    // Workloads are not watched. A new pod with an unexpected annotation is the only sign that someone else has
+    // changed the annotation in the template.
+    const isUnexpected = (pod: RolloutPod) =>
+      pod.versionsAnnotation !== this.facts?.versionsAnnotation &&
+      !this.pods.some((known) => known.uid === pod.uid);
+    if (pods.some(isUnexpected)) this.fetchedAt = undefined;
     this.pods = pods;
-    this.hasNews = true;
+    this.isDirty = true;
   }
 
-  setWorkload(workload: WorkloadFacts): void {
-    this.workload = workload;
-    this.hasNews = true;
-    this.hindrance = workload.obstacle && { reason: workload.obstacle };
+  setFacts(facts: WorkloadFacts): void {
+    this.facts = facts;
+    this.isDirty = true;
+    this.blocker = facts.blockedBy && { reason: facts.blockedBy };
   }
 
-  /** Only a new version or the time can change the judgement, and there is nothing to say about the workload. */
-  isAtRest(): boolean {
-    const { progress, lapses } = this.judgement;
-    return !this.hasNews && progress.state === 'current' && lapses.length === 0 && !this.hindrance;
+  /**
+   * An idle workload is up to date and has no warnings. Only a new secret version or an ageing certificate can change
+   * its status, so it does not have to be evaluated every second.
+   */
+  isIdle(): boolean {
+    const { progress, warnings } = this.status;
+    return !this.isDirty && progress.state === 'current' && warnings.length === 0 && !this.blocker;
   }
 
-  /** A workload that needs nothing is read once. */
-  needsReading(now: number, intervalMs: number): boolean {
+  /** A workload that is up to date and not blocked is fetched only once. Any other is fetched once per interval. */
+  needsFetch(now: number, intervalMs: number): boolean {
     if (!isSupportedKind(this.owner)) return false;
-    const isQuiet = this.judgement.progress.state === 'current' && this.hindrance === undefined;
-    return this.readAt === undefined || (!isQuiet && this.readAt + intervalMs <= now);
+    if (this.fetchedAt === undefined) return true;
+    const isHealthy = this.status.progress.state === 'current' && this.blocker === undefined;
+    return !isHealthy && this.fetchedAt + intervalMs <= now;
   }
 }

@@ -4,131 +4,142 @@ import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import type { KvVersion } from '../wire/versions.ts';
 import { type LatestVersion, readLatestVersion } from './kv-metadata.ts';
-import { takeTurns } from './round-robin.ts';
+import { roundRobin } from './round-robin.ts';
 
 export interface PollerParts {
   readonly vault: VaultClient;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** The setting `rollouts.interval`. */
   readonly intervalMs: number;
 }
 
-/** What the leader knows about one secret. */
-export type Known =
+/** The outcome of the last poll of one secret. */
+export type PollResult =
   | (LatestVersion & {
       readonly kind: 'read';
-      /** A pod that was seen later may hold a newer version (ms, monotonic). */
-      readonly askedAt: number;
-      /** False while more writes may follow. */
+      /** When the request was sent (ms, monotonic). A pod that reported later may have a newer version. */
+      readonly polledAt: number;
+      /** False while the secret was written so recently that more writes may follow. */
       readonly isSettled: boolean;
     })
   | { readonly kind: 'unreadable'; readonly detail: string }
+  /** The secret is not polled, because its namespace exceeds `MAX_PATHS_PER_NAMESPACE`. */
   | { readonly kind: 'too-many' };
 
-interface Entry {
+interface PolledSecret {
   readonly path: string;
-  /** In whose turn it is read. */
+  /** The Kubernetes namespace whose share of the requests this secret uses. */
   readonly namespace: string;
-  known: Known | undefined;
-  dueAt: number;
-  /** Since when new versions have kept coming. */
-  changingSince?: number | undefined;
+  result: PollResult | undefined;
+  nextPollAt: number;
+  /** When the current burst of writes was first noticed. Undefined once the latest version has settled. */
+  unsettledSince?: number | undefined;
+  /** The last poll failed with a temporary error. */
   hasFailed?: boolean;
 }
 
-/** With the one request before a round of patches, Vault gets at most 10 a second. */
-export const READS_A_SECOND = 9;
-export const MOST_PATHS_OF_A_NAMESPACE = 1_000;
-/** A version counts once it has stayed the latest for this long, or for half of the interval. */
-const QUIET_MS = 10_000;
-/** A secret that is written all the time counts after this long. */
-const LONGEST_UNSETTLED_MS = 600_000;
+/** The leader makes one more request before it starts rollouts, so Vault gets at most 10 a second in total. */
+const MAX_READS_PER_SECOND = 9;
+export const MAX_PATHS_PER_NAMESPACE = 1_000;
+/**
+ * Several writes in a row should cause one rollout. So a version has settled only when it has been the latest for
+ * this long, or for half of the polling interval if that is shorter.
+ */
+const SETTLE_MS = 10_000;
+/** A secret that is written continuously is treated as settled after this long, or it would never be rolled out. */
+const MAX_UNSETTLED_MS = 600_000;
 const RETRY_MS = 5_000;
 
-/** Reads the metadata of each distinct path once an interval, for all pods. */
+/** Reads each secret's metadata from Vault once per interval, however many pods use the secret. */
 export class VersionPoller {
   readonly #parts: PollerParts;
-  #entries = new Map<string, Entry>();
-  #isFailing = false;
+  #secrets = new Map<string, PolledSecret>();
+  /** The most recent request, for whichever secret, failed with a temporary error. */
+  #isVaultFailing = false;
 
   constructor(parts: PollerParts) {
     this.#parts = parts;
   }
 
-  /** Undefined until the path has been read. */
-  known(path: string): Known | undefined {
-    const entry = this.#entries.get(path);
-    return entry === undefined ? { kind: 'too-many' } : entry.known;
+  /** Returns undefined until the path has been polled. */
+  lastResult(path: string): PollResult | undefined {
+    const secret = this.#secrets.get(path);
+    return secret === undefined ? { kind: 'too-many' } : secret.result;
   }
 
-  /** Follows these paths from now on, and no others. */
-  follow(pathsByNamespace: ReadonlyMap<string, ReadonlySet<string>>): void {
-    const [before, dueAt] = [this.#entries, this.#parts.clock.now()];
-    this.#entries = new Map();
+  /** Replaces the set of metadata paths to poll. A path that was already in the set keeps its result. */
+  setPaths(pathsByNamespace: ReadonlyMap<string, ReadonlySet<string>>): void {
+    const now = this.#parts.clock.now();
+    const previous = this.#secrets;
+    this.#secrets = new Map();
     for (const [namespace, paths] of pathsByNamespace) {
-      for (const path of [...paths].slice(0, MOST_PATHS_OF_A_NAMESPACE)) {
-        const added = { path, namespace, known: undefined, dueAt };
-        this.#entries.set(path, before.get(path) ?? added);
+      for (const path of [...paths].slice(0, MAX_PATHS_PER_NAMESPACE)) {
+        const added = { path, namespace, result: undefined, nextPollAt: now };
+        this.#secrets.set(path, previous.get(path) ?? added);
       }
     }
   }
 
   /**
-   * Does the reads of one second, and returns whether they have brought anything new.
+   * Call this once a second. It reads the secrets that are due, up to the rate limit, and returns whether any
+   * result has changed.
    * @throws the signal's reason
    */
   async poll(signal: AbortSignal): Promise<boolean> {
     const now = this.#parts.clock.now();
-    const due = [...this.#entries.values()].filter(({ dueAt }) => dueAt <= now);
-    due.sort((a, b) => a.dueAt - b.dueAt);
-    const chosen = takeTurns(due, ({ namespace }) => namespace, READS_A_SECOND);
-    const before = chosen.map(({ known }) => gistOf(known));
-    await Promise.all(chosen.map((entry) => this.#read(entry, signal)));
-    return chosen.some(({ known }, at) => gistOf(known) !== before[at]);
+    const due = [...this.#secrets.values()].filter(({ nextPollAt }) => nextPollAt <= now);
+    due.sort((a, b) => a.nextPollAt - b.nextPollAt);
+    const batch = roundRobin(due, ({ namespace }) => namespace, MAX_READS_PER_SECOND);
+    const before = batch.map(({ result }) => fingerprint(result));
+    await Promise.all(batch.map((secret) => this.#read(secret, signal)));
+    return batch.some(({ result }, index) => fingerprint(result) !== before[index]);
   }
 
-  async #read(entry: Entry, signal: AbortSignal): Promise<void> {
+  async #read(secret: PolledSecret, signal: AbortSignal): Promise<void> {
     const { vault, clock, intervalMs } = this.#parts;
-    const askedAt = clock.now();
-    const reading = readLatestVersion(vault, entry.path, clock.wallClock(), signal);
-    const latest = await reading.catch(vaultFailure);
-    // A second is left for the patch.
-    entry.dueAt = askedAt + intervalMs - 1_000;
-    if (isVaultError(latest)) return this.#failed(entry, latest);
-    this.#isFailing = false;
-    entry.hasFailed = false;
-    const before = entry.known?.kind === 'read' ? entry.known : undefined;
-    const isNew = before === undefined || !isSameVersion(before, latest);
-    const waitMs = isNew ? Math.min(QUIET_MS, intervalMs / 2) - latest.ageMs : 0;
-    entry.changingSince = waitMs > 0 ? (entry.changingSince ?? askedAt) : undefined;
-    const isSettled = (entry.changingSince ?? -Infinity) + LONGEST_UNSETTLED_MS <= askedAt;
-    if (isSettled) entry.changingSince = undefined;
-    else entry.dueAt = askedAt + waitMs;
-    entry.known = { kind: 'read', ...latest, askedAt, isSettled };
+    const polledAt = clock.now();
+    const request = readLatestVersion(vault, secret.path, clock.wallClock(), signal);
+    const latest = await request.catch(vaultFailure);
+    // Polling a second early leaves time for the patch, so a rollout starts within one interval of the write.
+    secret.nextPollAt = polledAt + intervalMs - 1_000;
+    if (isVaultError(latest)) return this.#handleError(secret, latest);
+    this.#isVaultFailing = false;
+    secret.hasFailed = false;
+
+    const previous = secret.result?.kind === 'read' ? secret.result : undefined;
+    const isNewVersion = previous === undefined || !isSameVersion(previous, latest);
+    const settlesInMs = isNewVersion ? Math.min(SETTLE_MS, intervalMs / 2) - latest.ageMs : 0;
+    const unsettledSince = secret.unsettledSince ?? polledAt;
+    const isSettled = settlesInMs <= 0 || unsettledSince + MAX_UNSETTLED_MS <= polledAt;
+    secret.unsettledSince = isSettled ? undefined : unsettledSince;
+    if (!isSettled) secret.nextPollAt = polledAt + settlesInMs;
+    secret.result = { kind: 'read', ...latest, polledAt, isSettled };
   }
 
-  #failed(entry: Entry, error: VaultError): void {
+  #handleError(secret: PolledSecret, error: VaultError): void {
     const { clock, logger } = this.#parts;
-    // A tenant can name a path whose answer is no metadata. That must not look like an outage.
-    if (!error.retryable || (error.kind === 'malformed' && entry.known?.kind !== 'read')) {
-      entry.known = { kind: 'unreadable', detail: error.detail };
+    // A tenant can report a path that returns something other than KV metadata. That must not look like an outage.
+    if (!error.retryable || (error.kind === 'malformed' && secret.result?.kind !== 'read')) {
+      secret.result = { kind: 'unreadable', detail: error.detail };
       return;
     }
-    entry.dueAt = Math.min(entry.dueAt, clock.now() + RETRY_MS);
-    if (!this.#isFailing && !entry.hasFailed) {
+    secret.nextPollAt = Math.min(secret.nextPollAt, clock.now() + RETRY_MS);
+    // An outage is logged once, and so is a single secret that keeps failing while the others work.
+    if (!this.#isVaultFailing && !secret.hasFailed) {
       logger.warn({ error }, `cannot ask Vault for new versions of secrets: ${error.detail}`);
     }
-    this.#isFailing = true;
-    entry.hasFailed = true;
+    this.#isVaultFailing = true;
+    secret.hasFailed = true;
   }
 }
 
-export function isSameVersion(one: KvVersion, other: KvVersion): boolean {
-  return one.version === other.version && one.createdAt === other.createdAt;
+export function isSameVersion(a: KvVersion, b: KvVersion): boolean {
+  return a.version === b.version && a.createdAt === b.createdAt;
 }
 
-function gistOf(known: Known | undefined): string | undefined {
-  return known?.kind === 'read'
-    ? `${known.version} ${known.createdAt} ${known.isGone}`
-    : known?.kind;
+function fingerprint(result: PollResult | undefined): string | undefined {
+  return result?.kind === 'read'
+    ? `${result.version} ${result.createdAt} ${result.isDeleted}`
+    : result?.kind;
 }

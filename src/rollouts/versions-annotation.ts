@@ -1,53 +1,62 @@
 /**
- * The stamp is the value of `pod.boostport.com/vault-versions`: one mark on each line, for each change that the rollout
- * brings. It is all that a new leader needs to know about the rollouts of the last one.
+ * The leader starts a rollout by setting the annotation `pod.boostport.com/vault-versions` in the pod template. Each
+ * line of its value identifies one change that the rollout delivers. The leader keeps no other record of rollouts, so
+ * a new leader learns from the annotation what has been done.
  */
 import { LONGEST_TEXT } from '../base/bounded.ts';
 import { type Fields, fields, text } from '../base/json.ts';
 import { ANNOTATION } from '../kube/pod-facts.ts';
 import { displayPath, type KvPath, type KvVersion } from '../wire/versions.ts';
 
-/** Why a pod has to be replaced. */
+/** A reason to replace a pod: a secret has a new version, or a certificate is getting old. */
 export interface Change {
   readonly kind: 'version' | 'certificate';
-  readonly mark: string;
-  /** For people, such as `secret/shop/api has version 3`. */
-  readonly words: string;
-  /** When it happened, in milliseconds since the Unix epoch. */
+  /** The line that identifies this change in the annotation. */
+  readonly id: string;
+  /** The text for Events and logs, such as `secret/shop/api has version 3`. */
+  readonly description: string;
+  /** When the change happened, in milliseconds since the Unix epoch. */
   readonly time: number;
-  /** False while more writes may follow. */
+  /** False while the secret was written so recently that more writes may follow. */
   readonly isSettled: boolean;
 }
 
-export function newVersion(path: KvPath, current: KvVersion, isSettled: boolean): Change {
-  const { version, createdAt: time } = current;
-  const mark = `${displayPath(path)} version ${version} of ${new Date(time).toISOString()}`;
-  const words = `${displayPath(path)} has version ${version}`;
-  return { kind: 'version', mark, words, time, isSettled };
+export function versionChange(path: KvPath, latest: KvVersion, isSettled: boolean): Change {
+  const { version, createdAt: time } = latest;
+  const id = `${displayPath(path)} version ${version} of ${new Date(time).toISOString()}`;
+  const description = `${displayPath(path)} has version ${version}`;
+  return { kind: 'version', id, description, time, isSettled };
 }
 
-export function oldCertificate(time: number): Change {
-  const mark = `certificate due at ${new Date(time).toISOString()}`;
-  const words = 'a certificate has passed two thirds of its life';
-  return { kind: 'certificate', mark, words, time, isSettled: true };
+export function certificateChange(dueAt: number): Change {
+  const id = `certificate due at ${new Date(dueAt).toISOString()}`;
+  const description = 'a certificate has passed two thirds of its life';
+  return { kind: 'certificate', id, description, time: dueAt, isSettled: true };
 }
 
-/** If such a rollout gets stuck, that says nothing about the secret. */
-export const WAS_UNREADY = 'some pods were not ready before';
+/**
+ * An extra line for a workload that was already unhealthy. If its rollout gets stuck, that is no evidence that the
+ * secret's new value is wrong.
+ */
+export const WAS_UNREADY_LINE = 'some pods were not ready before';
 
-/** The stamp names the latest changes, and stays below `LONGEST_TEXT`. */
-export const MOST_MARKS = 10;
+/** The annotation lists only this many of the latest changes, which keeps it shorter than `LONGEST_TEXT`. */
+export const MAX_CHANGES = 10;
 
-export function stampOf(changes: readonly Change[], wasReady: boolean): string {
-  return [...changes.map(({ mark }) => mark), ...(wasReady ? [] : [WAS_UNREADY])].join('\n');
+export function formatVersionsAnnotation(changes: readonly Change[], wasReady: boolean): string {
+  return [...changes.map(({ id }) => id), ...(wasReady ? [] : [WAS_UNREADY_LINE])].join('\n');
 }
 
-export function marksOf(stamp: string): string[] {
-  return stamp.split('\n');
+export function annotationLines(versionsAnnotation: string): string[] {
+  return versionsAnnotation.split('\n');
 }
 
-/** The stamp in the metadata of a pod or template, or ''. Anyone can write a longer one, and it is not kept. */
-export function stampIn(metadata: Fields): string {
-  const stamp = text(fields(metadata['annotations'])[ANNOTATION.versions]) ?? '';
-  return stamp.length > LONGEST_TEXT ? '' : stamp;
+/**
+ * Returns '' if the annotation is missing. A tenant can set it to a huge value, which is treated as missing so that
+ * it uses no memory.
+ * @param metadata of a pod or a pod template
+ */
+export function readVersionsAnnotation(metadata: Fields): string {
+  const value = text(fields(metadata['annotations'])[ANNOTATION.versions]) ?? '';
+  return value.length > LONGEST_TEXT ? '' : value;
 }

@@ -1,3 +1,7 @@
+/**
+ * Gets and patches Deployments, StatefulSets and DaemonSets. RBAC cannot limit a patch to one field, so a
+ * ValidatingAdmissionPolicy, called the guard, lets the controllers change only the annotation `vault-versions`.
+ */
 import { bounded } from '../base/bounded.ts';
 import { count, elements, type Fields, fields, text, time } from '../base/json.ts';
 import { parseTenantJson } from '../kube/api/json-stream.ts';
@@ -5,28 +9,32 @@ import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError } from '../kube/api/kube-error.ts';
 import { ANNOTATION } from '../kube/pod-facts.ts';
 import { asksForRollouts, type Owner } from './rollout-pod.ts';
-import { stampIn } from './versions-annotation.ts';
+import { readVersionsAnnotation } from './versions-annotation.ts';
 
-/** Why a new template would not replace the pods one by one, or may not be set. */
-export type Obstacle = 'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked';
+/**
+ * A setting of the workload with which a patch would not replace the pods gradually. `not-asked` means that the pod
+ * template lacks `vault-on-change: rollout`, so the guard would refuse the patch.
+ */
+export type BlockingSetting = 'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked';
 
 export interface WorkloadFacts {
   readonly uid: string;
   readonly resourceVersion: string;
-  readonly stamp: string;
-  /** When a controller set the stamp (ms since the Unix epoch). Undefined if somebody else did. */
-  readonly stampedAt: number | undefined;
-  readonly obstacle: Obstacle | undefined;
-  /** A StatefulSet that replaces no pod while one is not ready, not even that one. */
-  readonly isOrdered: boolean;
+  /** The annotation `vault-versions` in the pod template, or ''. */
+  readonly versionsAnnotation: string;
+  /** When one of our controllers set that annotation (ms since the Unix epoch). Undefined if none of them did. */
+  readonly patchedAt: number | undefined;
+  readonly blockedBy: BlockingSetting | undefined;
+  /** Such a StatefulSet replaces no pod while any pod is not ready, not even the unready pod itself. */
+  readonly isOrderedStatefulSet: boolean;
 }
 
 type Kube = Pick<KubeClient, 'json'>;
 
-const ROLLED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
+const SUPPORTED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
 const FIELD_MANAGER = 'kubernetes-vault';
-/** All messages of the guard begin like this. */
-const GUARD_SAYS = 'the controllers of kubernetes-vault may change only';
+/** Every denial by the guard begins with this text. */
+const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
 const DRY_RUN = { dryRun: 'All' };
 const DEADLINE_MS = 10_000;
 
@@ -34,7 +42,7 @@ export const WORKLOADS_RBAC_RULE =
   '{apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch]}';
 
 export function isSupportedKind({ kind }: Owner): boolean {
-  return ROLLED_KINDS.includes(kind);
+  return SUPPORTED_KINDS.includes(kind);
 }
 
 /** @throws KubeError; the signal's reason */
@@ -43,53 +51,64 @@ export async function getWorkload(
   owner: Owner,
   signal: AbortSignal,
 ): Promise<WorkloadFacts> {
-  const request = { name: `get a ${owner.kind}`, path: pathOf(owner), deadlineMs: DEADLINE_MS };
+  const request = { name: `get a ${owner.kind}`, path: apiPath(owner), deadlineMs: DEADLINE_MS };
   return decodeWorkload(owner, await kube.json({ ...request, parse: parseTenantJson, signal }));
 }
 
 /**
- * Whether the API server refuses the controllers a second annotation in this workload, because of the guard. This is a dry
- * run, and changes nothing.
- * @throws KubeError if it is refused for another reason; the signal's reason
+ * Checks that the guard is in force for this workload: a dry run that sets a different annotation must be denied by it.
+ * @throws KubeError if the dry run fails for another reason; the signal's reason
  */
 export async function isGuarded(kube: Kube, owner: Owner, signal: AbortSignal): Promise<boolean> {
-  const change = annotating({ 'pod.boostport.com/guard-check': 'dry run' });
+  const change = templateAnnotationsPatch({ 'pod.boostport.com/guard-check': 'dry run' });
   try {
     await patch(kube, owner, change, DRY_RUN, signal);
     return false;
   } catch (error) {
-    if (asKubeError(error).detail.includes(GUARD_SAYS)) return true;
+    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
     throw error;
   }
 }
 
 /**
- * A dry run of `patchVersionsAnnotation`.
- * @throws KubeError if it would be refused; the signal's reason
+ * Checks with a dry run that the controllers may set the annotation `vault-versions`.
+ * @throws KubeError if the patch would be refused; the signal's reason
  */
 export async function dryRunVersionsPatch(
   kube: Kube,
   owner: Owner,
   signal: AbortSignal,
 ): Promise<void> {
-  await patch(kube, owner, annotating({ [ANNOTATION.versions]: 'dry run' }), DRY_RUN, signal);
+  await patch(
+    kube,
+    owner,
+    templateAnnotationsPatch({ [ANNOTATION.versions]: 'dry run' }),
+    DRY_RUN,
+    signal,
+  );
 }
 
 /**
- * Sets the stamp, unless the workload has changed since it was read.
- * @throws KubeError, `conflict` in that case; the signal's reason
+ * Starts a rollout by setting the annotation `vault-versions` in the pod template.
+ * @throws KubeError, of kind `conflict` if the workload has changed since `resourceVersion`; the signal's reason
  */
 export async function patchVersionsAnnotation(
   kube: Kube,
   owner: Owner,
-  { resourceVersion, stamp }: Pick<WorkloadFacts, 'resourceVersion' | 'stamp'>,
+  {
+    resourceVersion,
+    versionsAnnotation,
+  }: Pick<WorkloadFacts, 'resourceVersion' | 'versionsAnnotation'>,
   signal: AbortSignal,
 ): Promise<WorkloadFacts> {
-  const change = { metadata: { resourceVersion }, ...annotating({ [ANNOTATION.versions]: stamp }) };
+  const change = {
+    metadata: { resourceVersion },
+    ...templateAnnotationsPatch({ [ANNOTATION.versions]: versionsAnnotation }),
+  };
   return decodeWorkload(owner, await patch(kube, owner, change, {}, signal));
 }
 
-function annotating(annotations: Readonly<Record<string, string>>): Fields {
+function templateAnnotationsPatch(annotations: Readonly<Record<string, string>>): Fields {
   return { spec: { template: { metadata: { annotations } } } };
 }
 
@@ -103,7 +122,7 @@ function patch(
   return kube.json({
     name: `patch a ${owner.kind}`,
     method: 'PATCH',
-    path: pathOf(owner),
+    path: apiPath(owner),
     query: { fieldManager: FIELD_MANAGER, ...query },
     body: { contentType: 'application/merge-patch+json', value },
     parse: parseTenantJson,
@@ -112,27 +131,31 @@ function patch(
   });
 }
 
-/** The name is from a pod's ownerReferences, where it can be any text. A URL would resolve `.` and `..`. */
-function pathOf({ namespace, kind, name }: Owner): string {
+/**
+ * The name comes from a pod's ownerReferences, where it can be any text, so it is escaped. A name that consists of
+ * dots is replaced, because a URL would resolve `.` and `..` to another path.
+ */
+function apiPath({ namespace, kind, name }: Owner): string {
   const segment = encodeURIComponent(name.toWellFormed().replace(/^\.+$/, '-'));
   return `/apis/apps/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${segment}`;
 }
 
 function decodeWorkload({ kind }: Owner, json: unknown): WorkloadFacts {
-  const [metadata, spec] = [fields(fields(json)['metadata']), fields(fields(json)['spec'])];
+  const metadata = fields(fields(json)['metadata']);
+  const spec = fields(fields(json)['spec']);
   const template = fields(fields(spec['template'])['metadata']);
   const managers = elements(metadata['managedFields']).map(fields);
   return bounded({
     uid: text(metadata['uid']) ?? '',
     resourceVersion: text(metadata['resourceVersion']) ?? '',
-    stamp: stampIn(template),
-    stampedAt: time(managers.find(({ manager }) => manager === FIELD_MANAGER)?.['time']),
-    obstacle: obstacleIn(spec, template),
-    isOrdered: kind === 'StatefulSet' && spec['podManagementPolicy'] !== 'Parallel',
+    versionsAnnotation: readVersionsAnnotation(template),
+    patchedAt: time(managers.find(({ manager }) => manager === FIELD_MANAGER)?.['time']),
+    blockedBy: findBlockingSetting(spec, template),
+    isOrderedStatefulSet: kind === 'StatefulSet' && spec['podManagementPolicy'] !== 'Parallel',
   });
 }
 
-function obstacleIn(spec: Fields, template: Fields): Obstacle | undefined {
+function findBlockingSetting(spec: Fields, template: Fields): BlockingSetting | undefined {
   const { type, rollingUpdate } = fields(spec['strategy'] ?? spec['updateStrategy']);
   if (!asksForRollouts(template)) return 'not-asked';
   if (type === 'Recreate') return 'recreate';

@@ -1,12 +1,13 @@
 /**
- * What keeps a running pod's secrets from being current. Anyone who reaches the sidecar's port can read these, so a
- * problem has only the names of files and variables, a reason and a time: no path, no value and no text from Vault.
+ * The problems with its secrets that a pod reports to the leader. Anyone who can reach the sidecar's port can read
+ * them, so a problem contains only a reason, a time, and the names of files and variables. It never contains a Vault
+ * path, a secret's value, or text from Vault.
  */
 
 import { count, elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 
-/** Why a secret is not current. The values of a metric's label. */
+/** Why a secret is not up to date. These are also values of the metric label `reason`. */
 export const PROBLEM_REASONS = [
   'expired',
   'revoked',
@@ -30,36 +31,37 @@ export type ProblemReason = (typeof PROBLEM_REASONS)[number];
 
 export interface SecretProblem {
   readonly reason: ProblemReason;
-  /** Of files and variables. */
+  /** The names of the affected files and variables. */
   readonly names: readonly string[];
   /**
-   * In milliseconds since the Unix epoch. For `variable-expired` and `variable-outdated`, when the value changed:
-   * a container that has started since then has the new one. For `variable-expires` and `restart-postponed`, when that
-   * will happen. For all others, when the problem began.
+   * In milliseconds since the Unix epoch. Its meaning depends on the reason:
+   * - `variable-expired`, `variable-outdated`: when the value changed. A container that started later has the new value.
+   * - `variable-expires`, `restart-postponed`: when the expiry or the restart will happen.
+   * - all others: when the problem began.
    */
   readonly time: number;
 }
 
-const READ_THE_LOG = "the log of the pod's kubernetes-vault container";
-const FOLLOW_CHANGES = 'add the annotation pod.boostport.com/vault-on-change: restart';
+const SIDECAR_LOG = "the log of the pod's kubernetes-vault container";
+const ADD_RESTART_ANNOTATION = 'add the annotation pod.boostport.com/vault-on-change: restart';
 
-/** What has happened, and what to do. */
-const TEXTS: Readonly<Record<ProblemReason, (time: string) => readonly [string, string]>> = {
+/** For each reason, a message that says what has happened, and a remedy that says what to do. */
+const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [string, string]>> = {
   expired: () => [
     'the secret has expired, and could not be replaced',
-    `check Vault and the policy of the role; ${READ_THE_LOG} says what fails`,
+    `check Vault and the policy of the role; ${SIDECAR_LOG} says what fails`,
   ],
   revoked: () => [
     'the lease was revoked, and the secret could not be replaced',
-    `check the policy of the role and the secrets engine; ${READ_THE_LOG} says what fails`,
+    `check the policy of the role and the secrets engine; ${SIDECAR_LOG} says what fails`,
   ],
   'variable-expired': (time) => [
     `containers that started before ${time} hold a value that no longer works`,
-    `restart the pod, and ${FOLLOW_CHANGES}`,
+    `restart the pod, and ${ADD_RESTART_ANNOTATION}`,
   ],
   denied: () => [
     'Vault denies access to the secret, so the app keeps the last value',
-    `correct the policy of the role; ${READ_THE_LOG} has the missing rule; after a change of the AppRole's list of policies, recreate the pod`,
+    `correct the policy of the role; ${SIDECAR_LOG} has the missing rule; after a change of the AppRole's list of policies, recreate the pod`,
   ],
   missing: () => [
     'the secret is no longer in Vault, so the app keeps the last value',
@@ -67,11 +69,11 @@ const TEXTS: Readonly<Record<ProblemReason, (time: string) => readonly [string, 
   ],
   rejected: () => [
     'Vault rejects the request for the secret, so the app keeps the last value',
-    `correct the request or the secrets engine; ${READ_THE_LOG} has Vault's reason`,
+    `correct the request or the secrets engine; ${SIDECAR_LOG} has Vault's reason`,
   ],
   unusable: () => [
     'the new value in Vault does not fit this file or variable, so the app keeps the last value',
-    `correct the secret; ${READ_THE_LOG} says what is wrong with it`,
+    `correct the secret; ${SIDECAR_LOG} says what is wrong with it`,
   ],
   'vault-unavailable': (time) => [
     `Vault has not answered since ${time}, so the secret is not kept fresh`,
@@ -79,7 +81,7 @@ const TEXTS: Readonly<Record<ProblemReason, (time: string) => readonly [string, 
   ],
   'write-failed': () => [
     'the new value cannot be written, so the app keeps the last value',
-    `check that the pod's volume has room; ${READ_THE_LOG} says what fails`,
+    `check that the pod's volume has room; ${SIDECAR_LOG} says what fails`,
   ],
   'engine-changed': () => [
     'the secrets engine was moved, removed or upgraded, so the app keeps the last value',
@@ -87,11 +89,11 @@ const TEXTS: Readonly<Record<ProblemReason, (time: string) => readonly [string, 
   ],
   'renewal-denied': () => [
     'the token may not renew the lease, so the secret is replaced at every half TTL',
-    `allow "update" on sys/leases/renew in the policy of the role; ${READ_THE_LOG} has the exact rule`,
+    `allow "update" on sys/leases/renew in the policy of the role; ${SIDECAR_LOG} has the exact rule`,
   ],
   'notify-failed': () => [
     'the file has changed, but the app has not confirmed that at NOTIFY_URL, so it may still use the old value',
-    `check that the app answers a POST there with 2xx; ${READ_THE_LOG} says what fails`,
+    `check that the app answers a POST there with 2xx; ${SIDECAR_LOG} says what fails`,
   ],
   'restart-postponed': (time) => [
     `the secret has changed, and the app keeps the old value until its restart at about ${time}`,
@@ -103,7 +105,7 @@ const TEXTS: Readonly<Record<ProblemReason, (time: string) => readonly [string, 
   ],
   'variable-expires': (time) => [
     `the value stops working at ${time} at the latest, and a running container cannot get a new one`,
-    `${FOLLOW_CHANGES}, or let the app read a file from vault-secrets`,
+    `${ADD_RESTART_ANNOTATION}, or let the app read a file from vault-secrets`,
   ],
   'variable-empty': () => [
     'the value in Vault is empty, and the kubelet does not set an empty variable from a file',
@@ -111,19 +113,19 @@ const TEXTS: Readonly<Record<ProblemReason, (time: string) => readonly [string, 
   ],
 };
 
-/** The words for a problem, in an Event, on the status page and in the doctor's report. */
+/** Returns the text that Events, the status page and `doctor` show for a problem. */
 export function describeProblem({ reason, names, time }: SecretProblem): {
   readonly message: string;
   readonly remedy: string;
 } {
-  const [what, remedy] = TEXTS[reason](new Date(time).toISOString().replace(/\.\d+/, ''));
+  const [what, remedy] = MESSAGES[reason](new Date(time).toISOString().replace(/\.\d+/, ''));
   return { message: `${names.join(', ')}: ${what}`, remedy };
 }
 
-/** Begins the body of a probe's answer, so that its ProbeWarning Event can be told from those of other containers. */
+/** The sidecar's probe responses begin with this, so the leader can distinguish its ProbeWarning Events from others. */
 export const PROBE_WARNING_PREFIX = 'kubernetes-vault: ';
 
-/** The kubelet counts this status as a success, and records the body in a Warning Event. */
+/** The kubelet counts a probe with this HTTP status as successful, but records the response body in a Warning Event. */
 export const PROBE_WARNING_STATUS = 300;
 
 export function encodeProbeWarning(problems: readonly SecretProblem[]): string {
@@ -131,13 +133,13 @@ export function encodeProbeWarning(problems: readonly SecretProblem[]): string {
   return `${PROBE_WARNING_PREFIX}${lines.join('\n')}`;
 }
 
-/** With these limits, all problems of a pod fit into an answer that a controller reads. */
-const NAME_BYTES = 2_000;
-const LONGEST_NAME = 100;
+/** With these limits, all problems of a pod fit into the largest response that a controller accepts. */
+const MAX_NAMES_BYTES = 2_000;
+const MAX_NAME_LENGTH = 100;
 
-/** Shortens lists of names that would not fit into an answer. */
+/** Shortens each problem's list of names to an equal share of `MAX_NAMES_BYTES`. */
 export function fitProblems(problems: readonly SecretProblem[]): SecretProblem[] {
-  const bytes = NAME_BYTES / problems.length;
+  const bytes = MAX_NAMES_BYTES / problems.length;
   return problems.map(({ reason, names, time }) => ({
     reason,
     names: fitNames(names, bytes),
@@ -145,11 +147,11 @@ export function fitProblems(problems: readonly SecretProblem[]): SecretProblem[]
   }));
 }
 
-/** The names that fit into this many bytes of JSON, and then how many are left out. */
+/** Returns the names that fit into this many bytes of JSON, followed by an entry such as `3 more` if some do not. */
 export function fitNames(names: readonly string[], bytes: number): string[] {
   let room = bytes;
   const shown = names
-    .map((name) => sanitize(name.slice(0, LONGEST_NAME)))
+    .map((name) => sanitize(name.slice(0, MAX_NAME_LENGTH)))
     .filter((name) => {
       room -= Buffer.byteLength(JSON.stringify(name)) + 1;
       return room >= 0;
@@ -158,17 +160,17 @@ export function fitNames(names: readonly string[], bytes: number): string[] {
   return more === 0 ? shown : [...shown, `${more} more`];
 }
 
-/** The last time that a Date can hold. */
-const LATEST_TIME = 8.64e15;
+/** The largest timestamp that a Date can represent. */
+const MAX_TIMESTAMP = 8.64e15;
 
-/** The pod can say anything. What is no plausible problem is left out, such as a reason of a later version. */
+/** A pod can send anything, so invalid entries are skipped. So are unknown reasons, which a newer sidecar may send. */
 export function parseProblems(json: unknown): SecretProblem[] {
-  const all = elements(json).map(fields);
+  const entries = elements(json).map(fields);
   return PROBLEM_REASONS.flatMap((reason) => {
-    const found = all.find((one) => one['reason'] === reason) ?? {};
+    const found = entries.find((entry) => entry['reason'] === reason) ?? {};
     const names = parseNames(found['names']);
     const time = count(found['time']);
-    return names.length > 0 && time !== undefined && time <= LATEST_TIME
+    return names.length > 0 && time !== undefined && time <= MAX_TIMESTAMP
       ? [{ reason, names, time }]
       : [];
   });

@@ -1,9 +1,13 @@
+/**
+ * The format of the init container's termination message. The kubelet copies that message into the pod's status,
+ * where the controllers read whether the container has failed, or what it has delivered.
+ */
 import { fieldsIn } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { fitNames, parseNames, parseProblems, type SecretProblem } from './secret-problem.ts';
 import { encodeVersions, type VersionReport } from './versions.ts';
 
-/** Why an init container ended without its files. The values of a metric's label. */
+/** Why an init container exited without writing its files. These are also values of a metric's label. */
 export const FAILURE_REASONS = [
   'bad-settings',
   'login-refused',
@@ -18,7 +22,7 @@ export const FAILURE_REASONS = [
 
 export type FailureReason = (typeof FAILURE_REASONS)[number];
 
-/** Ends the init container. The message is for people, and contains no secret. */
+/** An error that makes the init container exit. Users see the message in the pod's status, so it must contain no secret. */
 export class InitError extends Error {
   override readonly name = 'InitError';
   readonly reason: FailureReason;
@@ -29,68 +33,73 @@ export class InitError extends Error {
   }
 }
 
-/** Of a longer termination message, the kubelet keeps only the end, which lacks the reason. */
-const LONGEST_END_BYTES = 4_096;
-const CUT = "… (the rest is in the container's log)";
+/** The kubelet keeps only the last 4,096 bytes of a termination message, which would lose the reason at its start. */
+const MAX_MESSAGE_BYTES = 4_096;
+const TRUNCATION_SUFFIX = "… (the rest is in the container's log)";
 
-/** The container's termination message, which the kubelet copies into the pod's status. */
+/** Returns the termination message for a failure, as `REASON: MESSAGE`. */
 export function encodeFailure({ reason, message }: Pick<InitError, 'reason' | 'message'>): string {
   const text = `${reason}: ${message}`;
-  if (Buffer.byteLength(text) <= LONGEST_END_BYTES) return text;
-  const room = new Uint8Array(LONGEST_END_BYTES - Buffer.byteLength(CUT));
-  return text.slice(0, new TextEncoder().encodeInto(text, room).read) + CUT;
+  if (Buffer.byteLength(text) <= MAX_MESSAGE_BYTES) return text;
+  const room = new Uint8Array(MAX_MESSAGE_BYTES - Buffer.byteLength(TRUNCATION_SUFFIX));
+  return text.slice(0, new TextEncoder().encodeInto(text, room).read) + TRUNCATION_SUFFIX;
 }
 
-/** What a termination message says; undefined if another program wrote it. The message is sanitised. */
+/** Returns the reason and the sanitised message, or undefined if the text is not a failure of our init container. */
 export function parseFailure(text: string): Pick<InitError, 'reason' | 'message'> | undefined {
-  const at = text.indexOf(': ');
-  const reason = FAILURE_REASONS.find((known) => known === text.slice(0, at));
-  return reason === undefined ? undefined : { reason, message: sanitize(text.slice(at + 2)) };
+  const separator = text.indexOf(': ');
+  const reason = FAILURE_REASONS.find((known) => known === text.slice(0, separator));
+  return reason === undefined
+    ? undefined
+    : { reason, message: sanitize(text.slice(separator + 2)) };
 }
 
 export interface DeliveredToken {
-  /** Empty for a batch token. */
+  /** Empty for a batch token, which has no accessor. */
   readonly accessor: string;
   readonly ttlSeconds: number;
-  /** Of the secret that expires first, if any does. */
+  /** The TTL of the secret that expires first. Undefined if no secret expires. */
   readonly secretTtlSeconds?: number | undefined;
   /** The names of the files and variables that expire. */
   readonly expiring?: readonly string[] | undefined;
-  /** What depends on a token that the app does not have. Undefined if the app has it. */
+  /**
+   * Undefined if the app was given the token. Otherwise it says what still depends on the token: the `leases` of the
+   * pod's secrets, or `none`.
+   */
   readonly use?: 'leases' | 'none' | undefined;
-  /** What is known to go wrong with the secrets of a pod that has no sidecar to say so later. */
+  /** Problems that are already known at the start. Without a sidecar, the pod cannot report them later. */
   readonly problems?: readonly SecretProblem[] | undefined;
 }
 
-/** The termination message after a success, if the app logs in by itself. */
+/** The termination message after a success, if the app was given a secret_id and logs in by itself. */
 export const NO_TOKEN = 'delivered: secret_id';
 
-/** The same, if a sidecar follows. It renews and revokes the token, so the controllers must not. */
+/** The termination message if a sidecar takes over. The sidecar renews and revokes the token, so the controllers must not. */
 export const HANDED_OVER = 'delivered: to the sidecar';
 
-/** Leaves room for the problems in a termination message. */
-const EXPIRING_BYTES = 400;
+/** Limits the list of expiring names, to leave room for the problems in the termination message. */
+const MAX_EXPIRING_BYTES = 400;
 
-/** The termination message after a login. With `tokens.keepAlive`, the controllers renew and revoke that token. */
+/** Returns the termination message after a login. With `tokens.keepAlive`, the controllers renew and revoke that token. */
 export function encodeToken(token: DeliveredToken, versions?: VersionReport): string {
   const { accessor, ttlSeconds, secretTtlSeconds, use, expiring = [], problems = [] } = token;
   const secret = secretTtlSeconds === undefined ? '' : ` secret-ttl=${secretTtlSeconds}`;
   const line = `delivered: token accessor=${accessor} ttl=${ttlSeconds}${secret}${use ? ` use=${use}` : ''}`;
   const lists = {
-    ...(expiring.length > 0 && { expiring: fitNames(expiring, EXPIRING_BYTES) }),
+    ...(expiring.length > 0 && { expiring: fitNames(expiring, MAX_EXPIRING_BYTES) }),
     ...(problems.length > 0 && { problems }),
   };
   const head = Object.keys(lists).length === 0 ? line : `${line}\n${JSON.stringify(lists)}`;
-  const room = LONGEST_END_BYTES - Buffer.byteLength(head);
+  const room = MAX_MESSAGE_BYTES - Buffer.byteLength(head);
   return versions === undefined ? head : head + encodeVersions(versions, room);
 }
 
 /**
- * Later versions may add fields at the end of the first line, and to the JSON in the second. A message that is
- * too long for the kubelet is not from an init container.
+ * Ignores unknown fields at the end of the first line and in the JSON of the second line, because a newer init
+ * container may add some. Returns undefined for any other message, and for one that is longer than the kubelet allows.
  */
 export function parseToken(message: string): DeliveredToken | undefined {
-  if (message.length > LONGEST_END_BYTES) return undefined;
+  if (message.length > MAX_MESSAGE_BYTES) return undefined;
   const [text = '', json = '{}'] = message.split('\n', 2);
   const [, accessor, ttl] =
     /^delivered: token accessor=([\w.-]{0,128}) ttl=(\d{1,10})\b/.exec(text) ?? [];

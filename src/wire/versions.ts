@@ -1,10 +1,13 @@
-/** What an init container with REPORT_VERSIONS adds to its termination message, for the leader's rollouts. */
+/**
+ * An init container with REPORT_VERSIONS appends a report of the secret versions that it has read to its termination
+ * message. The leader compares the report with Vault, and starts a rollout when a secret has changed.
+ */
 import { LONGEST_TEXT, MOST_ELEMENTS, shortened } from '../base/bounded.ts';
 import { count, elements, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { fitNames, parseNames } from './secret-problem.ts';
 
-/** A version of a KV secret. Versions begin at 1 again after `kv metadata delete`, so the time is part of it. */
+/** Identifies a version of a KV secret. The number is not enough, because it restarts at 1 after `kv metadata delete`. */
 export interface KvVersion {
   /** 0 if there is no such secret. */
   readonly version: number;
@@ -20,6 +23,7 @@ export interface KvPath {
   readonly name: string;
 }
 
+/** The version of one secret that a pod has read. */
 export interface SecretVersion extends KvPath, KvVersion {
   /** Whether a new pod would start without the secret. */
   readonly isOptional: boolean;
@@ -28,51 +32,49 @@ export interface SecretVersion extends KvPath, KvVersion {
 /** Why a rollout cannot keep a secret current. */
 export const UNFOLLOWED_REASONS = ['lease', 'static-role', 'short-lived', 'unversioned'] as const;
 
+/** The secrets of a pod whose changes start no rollout, for one reason. */
 export interface Unfollowed {
   readonly reason: (typeof UNFOLLOWED_REASONS)[number];
   readonly paths: readonly string[];
 }
 
 export interface VersionReport {
-  /** The Vault namespace that the paths are relative to, '' for the root. Undefined: that of the controllers. */
+  /** The Vault namespace that the paths are relative to: '' for the root, undefined for the controllers' namespace. */
   readonly vaultNamespace: string | undefined;
-  /** When the first certificate has lived two thirds of its life, counted from the end of the init container. */
+  /** The time from the init container's exit until the first certificate reaches two thirds of its lifetime. */
   readonly replaceAfterSeconds: number | undefined;
   readonly unfollowed: readonly Unfollowed[];
   readonly versions: readonly SecretVersion[];
 }
 
 export interface ReceivedReport extends VersionReport {
-  /** False if some of it did not fit into the termination message. */
+  /** False if part of the report did not fit into the termination message. */
   readonly isComplete: boolean;
 }
 
-/** Anything shorter would keep a workload rolling. A certificate for an hour has a little less when it arrives. */
+/**
+ * A certificate with a shorter lifetime would keep its workload rolling all the time. The limit is just under an hour,
+ * because a one-hour certificate has slightly less left when it arrives.
+ */
 export const SHORTEST_LIFE_SECONDS = 59 * 60;
-const SOONEST_SECONDS = (SHORTEST_LIFE_SECONDS * 2) / 3;
+const MIN_REPLACE_AFTER_SECONDS = (SHORTEST_LIFE_SECONDS * 2) / 3;
 
 const FIRST_LINE = '\n["versions"';
 const LAST_LINE = '["end"]';
-const PATHS_BYTES = 200;
+const MAX_PATHS_BYTES = 200;
 
 /**
- * One JSON array on each line, and a last line that marks the end. The kubelet cuts the messages of a pod with many
- * containers, and then the leader can still use the whole lines, and knows that others are missing.
+ * Writes one JSON array on each line, and a last line that marks the end. The kubelet truncates termination messages
+ * in a pod with many containers. With this format, the leader can still use the complete lines, and can tell that
+ * others are missing.
  * @param bytes the room that is left in the termination message
  */
 export function encodeVersions(report: VersionReport, bytes: number): string {
   const { vaultNamespace, replaceAfterSeconds, unfollowed, versions } = report;
   const rows = [
     ['versions', vaultNamespace, replaceAfterSeconds],
-    ...unfollowed.map(({ reason, paths }) => [reason, fitNames(paths, PATHS_BYTES)]),
-    ...versions.map((one) => [
-      'kv',
-      one.mount,
-      one.name,
-      one.version,
-      one.createdAt,
-      one.isOptional,
-    ]),
+    ...unfollowed.map(({ reason, paths }) => [reason, fitNames(paths, MAX_PATHS_BYTES)]),
+    ...versions.map((kv) => ['kv', kv.mount, kv.name, kv.version, kv.createdAt, kv.isOptional]),
     ['end'],
   ];
   let room = bytes;
@@ -90,26 +92,27 @@ export function hasVersions(message: string): boolean {
   return message.includes(FIRST_LINE);
 }
 
-/** Undefined if the message has no report. The pod can say anything: what is not plausible is left out. */
+/** Returns undefined if the message has no report. A pod can write anything there, so invalid lines are skipped. */
 export function parseVersions(message: string): ReceivedReport | undefined {
   if (!hasVersions(message)) return undefined;
   const report = shortened(message.slice(message.indexOf(FIRST_LINE) + 1), LONGEST_TEXT);
   const lines = report.split('\n', MOST_ELEMENTS);
-  const [[, vaultNamespace, replaceAfter] = [], ...rows] = lines.map(rowIn);
+  const [[, vaultNamespace, replaceAfter] = [], ...rows] = lines.map(parseRow);
   const seconds = count(replaceAfter);
   return {
     vaultNamespace: typeof vaultNamespace === 'string' ? vaultNamespace : undefined,
-    replaceAfterSeconds: seconds === undefined ? undefined : Math.max(seconds, SOONEST_SECONDS),
+    replaceAfterSeconds:
+      seconds === undefined ? undefined : Math.max(seconds, MIN_REPLACE_AFTER_SECONDS),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
       const row = rows.find(([kind]) => kind === reason);
       return row === undefined ? [] : { reason, paths: parseNames(row[1]) };
     }),
-    versions: rows.flatMap((row) => heldIn(row) ?? []),
+    versions: rows.flatMap((row) => parseSecretVersion(row) ?? []),
     isComplete: lines.includes(LAST_LINE),
   };
 }
 
-function rowIn(line: string): readonly unknown[] {
+function parseRow(line: string): readonly unknown[] {
   try {
     return elements(JSON.parse(line));
   } catch {
@@ -117,14 +120,14 @@ function rowIn(line: string): readonly unknown[] {
   }
 }
 
-function heldIn([kind, ...row]: readonly unknown[]): SecretVersion | undefined {
+function parseSecretVersion([kind, ...row]: readonly unknown[]): SecretVersion | undefined {
   const [mount, name] = [text(row[0]), text(row[1])];
   const [version, createdAt] = [count(row[2]), count(row[3])];
   if (kind !== 'kv' || !mount || !name || version === undefined || createdAt === undefined) return;
   return { mount, name, version, createdAt, isOptional: row[4] === true };
 }
 
-/** The path as people write it, sanitised. */
+/** Returns the path as users write it, such as `secret/shop/api`, sanitised for logs and Events. */
 export function displayPath({ mount, name }: KvPath): string {
   return sanitize(mount + name);
 }

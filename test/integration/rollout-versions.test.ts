@@ -77,7 +77,8 @@ test('the leader finds the version that the pod has read, however the path was w
       ['secret/metadata/shared/later', 0, true],
     ],
   );
-  for (const held of granted) assert.ok(isSameVersion(held, await latestAt(held.metadataPath)));
+  for (const secret of granted)
+    assert.ok(isSameVersion(secret, await latestAt(secret.metadataPath)));
   assert.deepEqual([report.unfollowed, report.isComplete], [[], true]);
 });
 
@@ -103,20 +104,20 @@ test('the first certificate of at least an hour sets the time, and the rest is n
 
 test('a version is gone when it is deleted or destroyed, but not while its deletion is only planned', async () => {
   await post('secret/metadata/shared/key', { delete_version_after: '1h' });
-  assert.partialDeepStrictEqual(await latestOf('key'), { version: 0, isGone: true });
+  assert.partialDeepStrictEqual(await latestOf('key'), { version: 0, isDeleted: true });
   await it.put('shared/key', { a: 'one' });
   const first = await latestOf('key');
-  assert.ok(!first.isGone && first.ageMs < 60_000);
-  for (const [verb, isGone] of [
+  assert.ok(!first.isDeleted && first.ageMs < 60_000);
+  for (const [verb, isDeleted] of [
     ['delete', true],
     ['undelete', false],
     ['destroy', true],
   ] as const) {
     await post(`secret/${verb}/shared/key`, { versions: [1] });
-    assert.partialDeepStrictEqual(await latestOf('key'), { version: 1, isGone }, verb);
+    assert.partialDeepStrictEqual(await latestOf('key'), { version: 1, isDeleted }, verb);
   }
   await it.vault.request('DELETE', 'secret/metadata/shared/key');
-  assert.ok((await latestOf('key')).isGone);
+  assert.ok((await latestOf('key')).isDeleted);
   await it.put('shared/key', { a: 'anew' });
   const anew = await latestOf('key');
   assert.deepEqual([anew.version, isSameVersion(anew, first)], [1, false]);
@@ -143,8 +144,8 @@ test('the leader finds a secret in a child namespace, whether the pod logs in th
     await messageOf('a = secret/shared/db#a', { ...REPORTING, VAULT_NAMESPACE: 'team' }),
     await messageOf('a = team/secret/shared/db#a'),
   ]) {
-    const [held] = grantedVersions(grants(), 'shop', parseVersions(message) ?? assert.fail());
-    assert.equal(held?.metadataPath, 'team/secret/metadata/shared/db');
-    assert.ok(isSameVersion(held, await latestAt(held.metadataPath)));
+    const [secret] = grantedVersions(grants(), 'shop', parseVersions(message) ?? assert.fail());
+    assert.equal(secret?.metadataPath, 'team/secret/metadata/shared/db');
+    assert.ok(isSameVersion(secret, await latestAt(secret.metadataPath)));
   }
 });

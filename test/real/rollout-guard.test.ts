@@ -71,12 +71,12 @@ function patch(path: string, value: object, method: 'PATCH' | 'DELETE' = 'PATCH'
   });
 }
 
-async function stamp(kind: string, text: string, name = 'web') {
+async function setAnnotation(kind: string, text: string, name = 'web') {
   const read = await getWorkload(controller, ownerOf(kind, name), signal);
   return await patchVersionsAnnotation(
     controller,
     ownerOf(kind, name),
-    { ...read, stamp: text },
+    { ...read, versionsAnnotation: text },
     signal,
   );
 }
@@ -98,9 +98,12 @@ const REFUSED = /^422 the controllers of kubernetes-vault may change only/;
 
 for (const kind of KINDS) {
   test(`in a ${kind}, the controllers can set their annotation, and nothing else`, async () => {
-    const stamped = await stamp(kind, 'one\ntwo');
-    assert.partialDeepStrictEqual(stamped, { stamp: 'one\ntwo', obstacle: undefined });
-    assert.ok(Math.abs(Date.now() - (stamped.stampedAt ?? 0)) < 60_000);
+    const patched = await setAnnotation(kind, 'one\ntwo');
+    assert.partialDeepStrictEqual(patched, {
+      versionsAnnotation: 'one\ntwo',
+      blockedBy: undefined,
+    });
+    assert.ok(Math.abs(Date.now() - (patched.patchedAt ?? 0)) < 60_000);
     assert.ok(await isGuarded(controller, ownerOf(kind), signal));
     const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'a', uid: 'a' };
     for (const change of [
@@ -125,23 +128,27 @@ for (const kind of KINDS) {
 }
 
 test('they cannot touch a workload that has not asked, nor one that has changed since they read it', async () => {
-  await assert.rejects(stamp('Deployment', 'one', 'other'), /only workloads with vault-on-change/);
+  await assert.rejects(
+    setAnnotation('Deployment', 'one', 'other'),
+    /only workloads with vault-on-change/,
+  );
   const read = await getWorkload(controller, ownerOf('Deployment'), signal);
-  await stamp('Deployment', 'newer');
+  await setAnnotation('Deployment', 'newer');
   await assert.rejects(patchVersionsAnnotation(controller, ownerOf('Deployment'), read, signal), {
     kind: 'conflict',
   });
 });
 
 test('kubectl apply keeps the annotation, also on the server, and kubectl replace removes it', async () => {
-  const stampNow = async () => (await getWorkload(controller, ownerOf('Deployment'), signal)).stamp;
+  const currentAnnotation = async () =>
+    (await getWorkload(controller, ownerOf('Deployment'), signal)).versionsAnnotation;
   const manifest = manifestOf('Deployment');
-  await stamp('Deployment', 'kept');
+  await setAnnotation('Deployment', 'kept');
   assert.match((await asAdministrator(manifest, 'apply')).stdout, /unchanged/);
   await asAdministrator(manifest, 'apply', '--server-side', '--field-manager=gitops');
-  assert.equal(await stampNow(), 'kept');
+  assert.equal(await currentAnnotation(), 'kept');
   await asAdministrator(manifest, 'replace');
-  assert.equal(await stampNow(), '');
+  assert.equal(await currentAnnotation(), '');
 });
 
 test('the right ends at the watched namespace, and the guard also holds where another role grants more', async () => {

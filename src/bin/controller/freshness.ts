@@ -7,7 +7,7 @@ import type { PodNotice } from '../../kube/events/events-api.ts';
 import { podScope } from '../../kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
 
-/** Tells what keeps the secrets of running pods from being current, while this controller leads. */
+/** Reports stale secrets of running pods, while this controller is the leader. */
 export function monitorFreshness(
   context: ControllerContext,
   tokens: TokenKeepAlive,

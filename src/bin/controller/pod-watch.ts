@@ -8,7 +8,6 @@ import {
   podScope,
 } from '../../kube/follow-pods.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
-import { withRolledPod } from '../../rollouts/rollout-pod.ts';
 import { Readiness } from '../../telemetry/health.ts';
 import type { ControllerContext } from './context.ts';
 import { decodeWatchedPod } from './watched-pod.ts';
@@ -29,10 +28,7 @@ export function watchPods(
   const { settings, kube, clock, random } = context;
   const { watch, podSelector } = settings.kubernetes;
   const options = eligibilityOptions(settings, context.variables);
-  const decode = (json: unknown) => {
-    const pod = decodeWatchedPod(json, options);
-    return pod && settings.rollouts.enabled ? withRolledPod(pod, json) : pod;
-  };
+  const decode = (json: unknown) => decodeWatchedPod(json, options, settings.rollouts.enabled);
   const pods = createPodsApi(kube, podScope(watch), podSelector, decode);
   const report = (one: PodWatchReport) => reportPodWatch(context, readiness, one);
   return followPods({ pods, clock, random, sink, report });

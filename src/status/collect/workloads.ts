@@ -1,4 +1,4 @@
-/** The verdicts on workloads that ask for rollouts, as the status shows them. */
+/** The conditions of workloads that ask for rollouts, as the status shows them. */
 import { sanitize } from '../../base/sanitize.ts';
 import { type Condition, conditionsOf } from '../../rollouts/conditions.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
@@ -14,13 +14,13 @@ const SEVERITY: Readonly<Record<Condition['state'], Severity>> = {
 };
 
 export function listWorkloads(all: readonly TrackedWorkload[]): ListedPod[] {
-  return all.flatMap((one) => {
-    const { namespace, kind, name } = one.owner;
-    const role = one.pods[0]?.role ?? '';
+  return all.flatMap((workload) => {
+    const { namespace, kind, name } = workload.owner;
+    const role = workload.pods[0]?.role ?? '';
     const pod = { namespace, name: sanitize(`${kind.toLowerCase()}/${name}`), role };
-    return conditionsOf(one).map(({ state, reason, message, remedy }) => {
+    return conditionsOf(workload).map(({ state, reason, message, remedy }) => {
       const cause = { reason, severity: SEVERITY[state], about: message, message, remedy };
-      return { pod, cause, time: one.since };
+      return { pod, cause, time: workload.lastTransitionAt };
     });
   });
 }

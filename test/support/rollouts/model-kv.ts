@@ -10,7 +10,7 @@ interface StoredVersion extends KvVersion {
 
 /** The latest versions of the engine `secret/`, on virtual time. test/integration/rollout-versions.test.ts has the real one. */
 export class ModelKv {
-  isAway = false;
+  isDown = false;
   /** By name, such as `apps/shop/api`. */
   readonly latest = new Map<string, StoredVersion>();
   readonly denied = new Set<string>();
@@ -45,7 +45,7 @@ export class ModelKv {
 
   #answer({ name, path }: VaultRequest): object {
     this.requests.push({ path, at: this.#clock.now() });
-    if (this.isAway) throw new RetryableVaultError('unavailable', name, 'Vault is sealed');
+    if (this.isDown) throw new RetryableVaultError('unavailable', name, 'Vault is sealed');
     if (path === 'auth/token/lookup-self') return { policies: [], ttl: 60, creation_ttl: 60 };
     if (this.denied.has(path)) throw new FinalVaultError('denied', name, 'permission denied');
     const latest = this.latest.get(path.replace(/^.*?secret\/metadata\//, ''));

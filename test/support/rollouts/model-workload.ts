@@ -22,9 +22,9 @@ export interface WorkloadSpec {
 
 interface ModelledPod {
   readonly name: string;
-  readonly stamp: string | undefined;
+  readonly versionsAnnotation: string | undefined;
   readonly createdAt: number;
-  served?: { readonly at: number; readonly message: string; readonly values: string };
+  init?: { readonly at: number; readonly message: string; readonly values: string };
   state: 'starting' | 'ready' | 'crashing';
 }
 
@@ -36,8 +36,8 @@ const iso = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
  */
 export class ModelWorkload {
   pods: ModelledPod[] = [];
-  stamp: string | undefined;
-  stampedAt: number | undefined;
+  versionsAnnotation: string | undefined;
+  patchedAt: number | undefined;
   resourceVersion = 1;
   /** No new pod can be made. */
   isOverQuota = false;
@@ -53,34 +53,39 @@ export class ModelWorkload {
 
   /** The values of its ready pods. */
   serving(): string[] {
-    return this.pods.flatMap(({ state, served }) => (state === 'ready' && served?.values) || []);
+    return this.pods.flatMap(({ state, init }) => (state === 'ready' && init?.values) || []);
   }
 
-  setStamp(stamp: string | undefined, isByController = false): void {
-    this.stamp = stamp;
-    this.stampedAt = isByController ? this.#clock.wallClock() : undefined;
+  setVersionsAnnotation(versionsAnnotation: string | undefined, isByController = false): void {
+    this.versionsAnnotation = versionsAnnotation;
+    this.patchedAt = isByController ? this.#clock.wallClock() : undefined;
     this.resourceVersion += 1;
   }
 
   addPod(): ModelledPod {
     const name = `${this.spec.name}-${++this.#made}`;
     const createdAt = this.#clock.wallClock();
-    const pod = { name, stamp: this.stamp, createdAt, state: 'starting' } as const;
+    const pod = {
+      name,
+      versionsAnnotation: this.versionsAnnotation,
+      createdAt,
+      state: 'starting',
+    } as const;
     this.pods.push(pod);
     return pod;
   }
 
-  /** One second of its life. */
+  /** Simulates one second. */
   step(): void {
     const { kind, replicas, readsAfterMs, readyAfterMs } = this.spec;
     for (const pod of this.pods) {
       const ageMs = this.#clock.wallClock() - pod.createdAt;
       if (pod.state !== 'starting') continue;
-      if (pod.served === undefined && ageMs >= readsAfterMs) this.#read(pod, 'starting');
+      if (pod.init === undefined && ageMs >= readsAfterMs) this.#read(pod, 'starting');
       else if (ageMs >= readyAfterMs)
-        pod.state = pod.served?.values.includes('bad') ? 'crashing' : 'ready';
+        pod.state = pod.init?.values.includes('bad') ? 'crashing' : 'ready';
     }
-    const isOld = (pod: ModelledPod) => pod.stamp !== this.stamp;
+    const isOld = (pod: ModelledPod) => pod.versionsAnnotation !== this.versionsAnnotation;
     if (kind !== 'StatefulSet')
       this.pods = this.pods.filter((pod) => !isOld(pod) || pod.state === 'ready');
     const surge = kind === 'Deployment' ? 1 : 0;
@@ -93,62 +98,67 @@ export class ModelWorkload {
 
   json(): object {
     const { kind, namespace, name, spec } = this.spec;
-    const ours = this.stampedAt && { manager: 'kubernetes-vault', time: iso(this.stampedAt) };
+    const ours = this.patchedAt && { manager: 'kubernetes-vault', time: iso(this.patchedAt) };
     const [uid, resourceVersion] = [`${namespace}/${name}`, String(this.resourceVersion)];
     return {
       kind,
       metadata: { uid, namespace, name, resourceVersion, managedFields: ours ? [ours] : [] },
-      spec: { template: { metadata: { annotations: annotationsWith(this.stamp) } }, ...spec },
+      spec: {
+        template: { metadata: { annotations: annotationsWith(this.versionsAnnotation) } },
+        ...spec,
+      },
     };
   }
 
-  podJson({ name, stamp, createdAt, served, state }: ModelledPod) {
+  podJson({ name, versionsAnnotation, createdAt, init, state }: ModelledPod) {
     const { kind, namespace, name: own } = this.spec;
     const owner =
       kind === 'Deployment' ? { kind: 'ReplicaSet', name: `${own}-5d8f` } : { kind, name: own };
     const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';
-    const ended = served && { exitCode: 0, message: served.message, finishedAt: iso(served.at) };
+    const ended = init && { exitCode: 0, message: init.message, finishedAt: iso(init.at) };
     const restartCount = state === 'crashing' ? 2 : 0;
-    const init = ended ? { ready: true, state: { terminated: ended } } : { restartCount };
+    const initStatus = ended ? { ready: true, state: { terminated: ended } } : { restartCount };
     const isReady = state === 'ready';
     return {
       metadata: {
         ...{ uid: `${namespace}/${name}`, namespace, name, creationTimestamp: iso(createdAt) },
         labels: { 'pod-template-hash': '5d8f' },
-        annotations: annotationsWith(stamp),
+        annotations: annotationsWith(versionsAnnotation),
         ownerReferences: kind === 'Pod' ? [] : [{ ...owner, apiVersion, controller: true }],
       },
       spec: { initContainers: [{ name: 'kubernetes-vault' }] },
       status: {
-        phase: served ? 'Running' : 'Pending',
+        phase: init ? 'Running' : 'Pending',
         conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }],
-        initContainerStatuses: [{ name: 'kubernetes-vault', ...init }],
-        containerStatuses: served ? [{ name: 'app', ready: isReady, restartCount }] : [],
+        initContainerStatuses: [{ name: 'kubernetes-vault', ...initStatus }],
+        containerStatuses: init ? [{ name: 'app', ready: isReady, restartCount }] : [],
       },
     };
   }
 
   #read(pod: ModelledPod, state: ModelledPod['state']): void {
-    const held = this.spec.secrets.map((line) => {
+    const versions = this.spec.secrets.map((line) => {
       const name = line.replace('?', '');
       return { mount: 'secret/', name, isOptional: name !== line, ...this.#kv.read(name) };
     });
-    const fails = held.some((one) => one.value === 'unusable' || !(one.version || one.isOptional));
+    const fails = versions.some(
+      (one) => one.value === 'unusable' || !(one.version || one.isOptional),
+    );
     pod.state = fails ? 'crashing' : state;
     if (fails) return;
     const nothing = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };
     const token = { accessor: 'a', ttlSeconds: 3_600, use: 'none' } as const;
-    const message = encodeToken(token, { ...nothing, versions: held, ...this.spec.report });
-    const values = held.map(({ value }) => value).join() || 'none';
-    pod.served = { at: this.#clock.wallClock(), message, values };
+    const message = encodeToken(token, { ...nothing, versions, ...this.spec.report });
+    const values = versions.map(({ value }) => value).join() || 'none';
+    pod.init = { at: this.#clock.wallClock(), message, values };
   }
 }
 
-function annotationsWith(stamp: string | undefined) {
+function annotationsWith(versionsAnnotation: string | undefined) {
   return {
     [ANNOTATION.approle]: 'web',
     [ANNOTATION.initContainer]: 'kubernetes-vault',
     [ANNOTATION.onChange]: 'rollout',
-    [ANNOTATION.versions]: stamp,
+    [ANNOTATION.versions]: versionsAnnotation,
   };
 }

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { every } from '../../../src/base/clock.ts';
 import { compileGlob } from '../../../src/base/pattern.ts';
+import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
 import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { refusalError } from '../../../src/kube/api/kube-error.ts';
 import type { PodNotice } from '../../../src/kube/events/events-api.ts';
-import { ANNOTATION, decodePod } from '../../../src/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
 import { conditionsOf } from '../../../src/rollouts/conditions.ts';
 import type { GrantSettings } from '../../../src/rollouts/granted-paths.ts';
 import { registerRolloutMetrics } from '../../../src/rollouts/metrics.ts';
 import { RolloutController } from '../../../src/rollouts/rollout-controller.ts';
-import { withRolledPod } from '../../../src/rollouts/rollout-pod.ts';
 import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
@@ -18,10 +18,11 @@ import { ModelKv } from './model-kv.ts';
 import { ModelWorkload, type WorkloadSpec } from './model-workload.ts';
 
 const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
+const ANY_POD = { authorization: undefined, allowLoopback: false };
 const ALL = [compileGlob('*')];
 const REFUSAL = `deployments.apps "web" is forbidden: ValidatingAdmissionPolicy 'guard' with binding 'guard' denied request: the controllers of kubernetes-vault may change only the annotation`;
 
-/** The secret of a workload in `shop` that names no other. */
+/** The secret that a workload uses by default. */
 export const API = 'apps/shop/api';
 
 /** Each namespace may follow its folder below `secret/apps`, and `secret/shared`. */
@@ -41,7 +42,7 @@ export class RolloutWorld {
   readonly kv = new ModelKv(this.clock);
   readonly log = recordedLog(this.clock);
   readonly workloads: ModelWorkload[] = [];
-  /** The patches that were no dry runs, as `NAMESPACE/NAME`. */
+  /** The patches that were not dry runs, as `NAMESPACE/NAME`. */
   readonly patches: string[] = [];
   readonly notices: PodNotice[] = [];
   hasGuard = true;
@@ -49,7 +50,7 @@ export class RolloutWorld {
   intercept = (_request: KubeRequest): void => {};
   readonly #intervalMs: number;
   /** The JSON of each pod that the controller knows. */
-  readonly #told = new Map<string, string>();
+  readonly #sentPods = new Map<string, string>();
   #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #term = new AbortController();
   #isTermValid = true;
@@ -59,7 +60,7 @@ export class RolloutWorld {
     this.#intervalMs = intervalSeconds * 1_000;
     every(this.clock, 1_000, () => {
       for (const workload of this.workloads) workload.step();
-      this.#tell();
+      this.#sendPodEvents();
     });
     this.newLeader();
   }
@@ -84,7 +85,7 @@ export class RolloutWorld {
 
   passes = (seconds: number) => this.clock.advanceAsync(seconds * 1_000);
 
-  /** Kills the leader. Its successor has only what it lists. */
+  /** Kills the leader. Its successor knows only the pods that it lists. */
   newLeader(): void {
     this.killLeader();
     const { clock, kv, log } = this;
@@ -111,20 +112,20 @@ export class RolloutWorld {
 
   /** The watch has missed events, and all pods are listed again. */
   relist(): void {
-    this.#told.clear();
+    this.#sentPods.clear();
     this.#rollouts?.take({ kind: 'sync-started' });
-    this.#tell();
+    this.#sendPodEvents();
     this.#rollouts?.take({ kind: 'sync-finished' });
   }
 
   followed = () => this.#rollouts?.workloads() ?? [];
 
-  /** Of each workload: `current`, or its remarks as `STATE REASON`. */
-  verdicts(): string[] {
-    const words = this.followed().map((one) =>
+  /** For each workload: `current`, or its conditions as `STATE REASON`. */
+  conditions(): string[] {
+    const conditions = this.followed().map((one) =>
       conditionsOf(one).map((it) => `${it.state} ${it.reason}`),
     );
-    return words.map((remarks) => remarks.join(', ') || 'current');
+    return conditions.map((texts) => texts.join(', ') || 'current');
   }
 
   /** The Events since the last call, as `KIND/NAME REASON MESSAGE`. */
@@ -141,18 +142,18 @@ export class RolloutWorld {
     return lines.flatMap((line) => /^kubernetesvault_(rollout.* [1-9]\d*)$/.exec(line)?.[1] ?? []);
   }
 
-  #tell(): void {
-    const gone = new Set(this.#told.keys());
+  #sendPodEvents(): void {
+    const gone = new Set(this.#sentPods.keys());
     for (const json of this.workloads.flatMap((one) => one.pods.map((pod) => one.podJson(pod)))) {
       const [{ uid }, text] = [json.metadata, JSON.stringify(json)];
       gone.delete(uid);
-      if (this.#told.get(uid) === text) continue;
-      this.#told.set(uid, text);
-      const facts = withRolledPod(decodePod(json) ?? assert.fail(), json);
+      if (this.#sentPods.get(uid) === text) continue;
+      this.#sentPods.set(uid, text);
+      const facts = decodeWatchedPod(json, ANY_POD, true) ?? assert.fail();
       this.#rollouts?.take({ kind: 'pod', facts });
     }
     for (const uid of gone) {
-      this.#told.delete(uid);
+      this.#sentPods.delete(uid);
       this.#rollouts?.take({ kind: 'gone', uid });
     }
   }
@@ -167,12 +168,13 @@ export class RolloutWorld {
     if (workload === undefined) throw refusal(404, 'not found');
     if (request.method !== 'PATCH') return workload.json();
     const { metadata, spec }: KubeObject = request.body?.value ?? {};
-    const { [ANNOTATION.versions]: stamp, ...others } = spec.template.metadata.annotations;
+    const { [ANNOTATION.versions]: versionsAnnotation, ...others } =
+      spec.template.metadata.annotations;
     if (this.hasGuard && Object.keys(others).length > 0) throw refusal(422, REFUSAL);
     if (request.query?.['dryRun'] === 'All') return workload.json();
     if (metadata.resourceVersion !== String(workload.resourceVersion))
       throw refusal(409, 'modified');
-    workload.setStamp(stamp, true);
+    workload.setVersionsAnnotation(versionsAnnotation, true);
     this.patches.push(`${workload.spec.namespace}/${workload.spec.name}`);
     return workload.json();
   }

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fields } from '../../../src/base/json.ts';
 import { podReadiness, watchPods } from '../../../src/bin/controller/pod-watch.ts';
+import type { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
 import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { ANNOTATION, type PodEvent } from '../../../src/kube/pod-facts.ts';
-import type { PodInRollouts } from '../../../src/rollouts/rollout-pod.ts';
 import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
 import { KEEP_ALIVE } from '../../../src/tokens/claim.ts';
 import { encodeFailure, encodeToken } from '../../../src/wire/termination.ts';
@@ -34,7 +34,7 @@ const context = {
 
 /** What the controller's parts get of these pods, which are in a list or in a watch. */
 async function factsOf(pods: readonly string[], from: 'list' | 'watch' = 'list') {
-  const all: PodInRollouts[] = [];
+  const all: ReturnType<typeof decodeWatchedPod>[] = [];
   const { promise: isOver, resolve } = Promise.withResolvers<void>();
   async function* stream({ query = {} }: KubeRequest) {
     const isWatch = query['watch'] !== undefined;
@@ -113,12 +113,12 @@ const PODS = {
 test('the pods of this file reach every part of the decoder', async () => {
   const facts = await factsOf(Object.values(PODS).map((pod) => JSON.stringify(pod)));
   assert.partialDeepStrictEqual(facts, [
-    { warnings: {}, rolled: { owner: { kind: 'example.com/v1 Thing' } } },
+    { warnings: {}, rollout: { owner: { kind: 'example.com/v1 Thing' } } },
     { failure: { reason: 'secret-denied' } },
     {
       claim: { ttlMs: 3_600_000 },
-      running: { kind: 'delivered' },
-      rolled: { report: { versions: [HELD] } },
+      running: { kind: 'no-sidecar' },
+      rollout: { report: { versions: [HELD] } },
     },
     { running: { kind: 'sidecar', target: { port: 8_443 } } },
   ]);
@@ -148,7 +148,7 @@ function costliest(pod: PodJson): string {
   const annotations = {
     ...Object.fromEntries(Object.values(ANNOTATION).map((key) => [key, text(key)])),
     [ANNOTATION.onChange]: 'rollout',
-    [ANNOTATION.versions]: text('stamp', 4_096),
+    [ANNOTATION.versions]: text('versions', 4_096),
   };
   const owner = { apiVersion: text('version'), kind: text('kind'), name: text('name') };
   const metadata = { ...pod.metadata, name: 'n'.repeat(253), annotations };
@@ -175,7 +175,7 @@ test('a text that is cut does not become another valid value', async () => {
   );
   const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a'.repeat(254) };
   const [facts] = await factsOf([JSON.stringify(complete(pod.build(), owner))]);
-  for (const cut of [facts?.approle, facts?.initPort, facts?.rolled?.owner.name]) {
+  for (const cut of [facts?.approle, facts?.initPort, facts?.rollout?.owner.name]) {
     assert.match(cut ?? '', /…$/);
   }
 });

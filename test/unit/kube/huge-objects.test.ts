@@ -24,7 +24,7 @@ const hugeVariantsOf = (object: unknown) =>
   hugePartsOf(object).flatMap(({ variants }) => variants(HUGE));
 
 test('little stays in memory of a workload, whichever text, list or map is huge', async () => {
-  const annotations = { [ANNOTATION.onChange]: 'rollout', [ANNOTATION.versions]: 'a stamp' };
+  const annotations = { [ANNOTATION.onChange]: 'rollout', [ANNOTATION.versions]: 'a version' };
   const managedFields = [{ manager: 'kubernetes-vault', time: '2026-01-01T00:00:00Z' }];
   const variants = hugeVariantsOf({
     metadata: { uid: 'uid', resourceVersion: '1', managedFields },

@@ -22,7 +22,7 @@ for (const [value, what] of [
     assert.equal((await world.samples()).at(-1), 'rollout_workloads{state="stuck"} 1');
     kv.put(API, 'good');
     await passes(40);
-    assert.deepEqual([web.serving(), world.verdicts()], [three('good'), ['current']]);
+    assert.deepEqual([web.serving(), world.conditions()], [three('good'), ['current']]);
   });
 }
 
@@ -74,7 +74,7 @@ test('a pod that was deleted while the watch was broken is forgotten', async () 
   world.workloads.pop();
   world.relist();
   await passes(1);
-  assert.deepEqual(world.verdicts(), []);
+  assert.deepEqual(world.conditions(), []);
 });
 
 test('an Event says which pod of a StatefulSet to delete', async () => {
@@ -86,14 +86,14 @@ test('an Event says which pod of a StatefulSet to delete', async () => {
   assert.match(world.events().at(-1) ?? '', /Stuck .*version 3.*: run kubectl delete pod web-4$/);
   web.pods = web.pods.filter(({ name }) => name !== 'web-4');
   await passes(60);
-  assert.deepEqual([web.serving(), world.verdicts()], [three('good'), ['current']]);
+  assert.deepEqual([web.serving(), world.conditions()], [three('good'), ['current']]);
 });
 
 test('the only pod of a workload is stuck although its version is current', async () => {
   const { world, kv, passes } = await aRunningWorkload({ kind: 'DaemonSet', replicas: 1 });
   kv.put(API, 'bad');
   await passes(2_000);
-  assert.deepEqual(world.verdicts(), ['stuck pod-unready']);
+  assert.deepEqual(world.conditions(), ['stuck pod-unready']);
 });
 
 test('a pod that fails long after the rollout is not its fault', async () => {
@@ -102,14 +102,14 @@ test('a pod that fails long after the rollout is not its fault', async () => {
   await passes(1_000);
   web.addPod().state = 'crashing';
   await passes(10);
-  assert.deepEqual(world.verdicts(), ['current']);
+  assert.deepEqual(world.conditions(), ['current']);
 });
 
 test('if the annotation is removed after the rollout, the pods that follow are left alone', async () => {
   const { world, web, kv, passes } = await aRunningWorkload();
   kv.put(API, 'second');
   await passes(100);
-  web.setStamp(undefined);
+  web.setVersionsAnnotation(undefined);
   await passes(1_500);
   assert.deepEqual([web.serving(), world.patches.length], [three('second'), 1]);
   assert.deepEqual(
@@ -122,7 +122,7 @@ test('if it is removed at once, or by rollout undo, it is set again only after t
   const { world, web, kv, passes } = await aRunningWorkload({}, 5);
   kv.put(API, 'bad');
   await passes(20);
-  web.setStamp(undefined);
+  web.setVersionsAnnotation(undefined);
   await passes(570);
   assert.equal(world.patches.length, 1);
   assert.match(world.events().at(-1) ?? '', /Blocked .*something has removed the annotation/);
@@ -134,7 +134,7 @@ test('after rollout undo, the next version does not wait', async () => {
   const { web, kv, passes } = await aRunningWorkload({}, 5);
   kv.put(API, 'bad');
   await passes(20);
-  web.setStamp(undefined);
+  web.setVersionsAnnotation(undefined);
   kv.put(API, 'good');
   await passes(40);
   assert.deepEqual(web.serving(), three('good'));
@@ -157,7 +157,7 @@ test('without the guard nothing is patched, and with it the rollout starts', asy
   world.hasGuard = false;
   kv.put(API);
   await passes(300);
-  assert.deepEqual([world.patches, world.verdicts()], [[], ['outdated unguarded']]);
+  assert.deepEqual([world.patches, world.conditions()], [[], ['outdated unguarded']]);
   assert.equal(world.events().length, 1);
   world.hasGuard = true;
   await passes(60);

@@ -54,7 +54,7 @@ for (const kind of ['Deployment', 'DaemonSet']) {
     world.newLeader();
     await world.passes(100);
     assert.equal(world.patches.length, 5);
-    assert.equal(world.verdicts().filter((one) => one === 'outdated halted').length, 55);
+    assert.equal(world.conditions().filter((one) => one === 'outdated halted').length, 55);
     const stuck = world.patches.splice(0);
     world.kv.put(SHARED, 'new');
     await world.passes(200);
@@ -91,9 +91,9 @@ test('slow rollouts of several tenants give up their places after ten minutes', 
   addSharing(world, 1, 1, { namespace: 'late' });
   await changed(world, 'new');
   await world.passes(590);
-  assert.equal(world.verdicts().at(-1), 'waiting turn');
+  assert.equal(world.conditions().at(-1), 'waiting turn');
   await world.passes(30);
-  assert.equal(world.verdicts().at(-1), 'current');
+  assert.equal(world.conditions().at(-1), 'current');
 });
 
 test('workloads that were broken before do not halt a good version', async () => {

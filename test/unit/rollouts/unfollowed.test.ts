@@ -63,7 +63,7 @@ test('a Deployment that was paused in the meantime rolls when it is resumed', as
   web.spec = { ...web.spec, spec: { paused: true } };
   kv.put(API);
   await passes(100);
-  assert.deepEqual([world.patches, world.verdicts()], [[], ['outdated paused']]);
+  assert.deepEqual([world.patches, world.conditions()], [[], ['outdated paused']]);
   web.spec = { ...web.spec, spec: {} };
   await passes(60);
   assert.equal(world.patches.length, 1);
@@ -105,9 +105,9 @@ test('the init container reports a static role as such, however long its passwor
 
 test('an init container that reports no versions is named', async () => {
   const { world, web, passes } = await aRunningWorkload();
-  for (const pod of web.pods) pod.served = { at: 0, values: '', message: 'delivered: secret_id' };
+  for (const pod of web.pods) pod.init = { at: 0, values: '', message: 'delivered: secret_id' };
   await passes(2);
-  assert.deepEqual(world.verdicts(), ['unfollowed no-report']);
+  assert.deepEqual(world.conditions(), ['unfollowed no-report']);
 });
 
 test("a path that the controllers' policy denies is named, until it is allowed", async () => {
@@ -120,7 +120,7 @@ test("a path that the controllers' policy denies is named, until it is allowed",
   );
   kv.denied.clear();
   await passes(60);
-  assert.deepEqual(world.verdicts(), ['current']);
+  assert.deepEqual(world.conditions(), ['current']);
 });
 
 test("another tenant's path gets one Event that does not name it, and no request", async () => {
@@ -169,12 +169,12 @@ test("a namespace with too many paths is told so, and delays no other's", async 
   world.kv.put(API);
   await world.passes(5);
   assert.deepEqual(world.patches, ['shop/web']);
-  assert.deepEqual(world.verdicts().slice(19, 21), ['current', 'unfollowed too-many']);
+  assert.deepEqual(world.conditions().slice(19, 21), ['current', 'unfollowed too-many']);
 });
 
 test('a report that does not fit into the termination message says so, and the rest is followed', async () => {
   const { world, web, kv, passes } = await aRunningWorkload({ secrets: names(100, API) });
-  const { message = '' } = web.pods[0]?.served ?? {};
+  const { message = '' } = web.pods[0]?.init ?? {};
   assert.ok(Buffer.byteLength(message) <= 4_096 && message.length > 4_000);
   assert.equal(parseToken(message)?.accessor, 'a');
   assert.match(world.events().join(), /do not fit into the init container's termination message/);

@@ -9,7 +9,7 @@ test('a workload whose secrets do not change is never patched, whoever leads', a
   const { world, passes } = await aRunningWorkload();
   world.newLeader();
   await passes(600);
-  assert.deepEqual([world.patches, world.events(), world.verdicts()], [[], [], ['current']]);
+  assert.deepEqual([world.patches, world.events(), world.conditions()], [[], [], ['current']]);
 });
 
 for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
@@ -47,7 +47,7 @@ test('several writes in a row make one rollout, also to several secrets', async 
     for (const name of web.spec.secrets) kv.put(name, `${write}`);
     await passes(8);
   }
-  assert.deepEqual(world.verdicts(), ['waiting more-writes']);
+  assert.deepEqual(world.conditions(), ['waiting more-writes']);
   await passes(300);
   assert.deepEqual([web.serving(), world.patches.length], [three('20,20'), 1]);
 });
@@ -132,20 +132,20 @@ for (const how of ['delete', 'metadata delete']) {
     assert.deepEqual(world.patches, []);
     kv.put(API, 'back');
     await passes(100);
-    assert.deepEqual([web.serving(), world.verdicts()], [three('back,second'), ['current']]);
+    assert.deepEqual([web.serving(), world.conditions()], [three('back,second'), ['current']]);
   });
 }
 
 test('an optional secret rolls when it appears, and holds up nothing when it is deleted', async () => {
   const { world, web, kv, passes } = await aRunningWorkload({ secrets: [API, 'shared/flag?'] });
-  assert.deepEqual(world.verdicts(), ['current']);
+  assert.deepEqual(world.conditions(), ['current']);
   kv.put('shared/flag', 'on');
   await passes(100);
   assert.deepEqual(web.serving(), three('first,on'));
   kv.delete('shared/flag');
   kv.put(API, 'second');
   await passes(200);
-  assert.deepEqual([web.serving(), world.verdicts()], [three('second,missing'), ['current']]);
+  assert.deepEqual([web.serving(), world.conditions()], [three('second,missing'), ['current']]);
 });
 
 test('a certificate rolls at two thirds of its life, each time', async () => {
@@ -172,13 +172,13 @@ test('a pod cannot keep its workload rolling by reporting a short life', async (
 
 test('nothing rolls while Vault is away, not even for a certificate, and all does afterwards', async () => {
   const { world, kv, passes } = await aRunningWorkload({ report: { replaceAfterSeconds: 2_400 } });
-  kv.isAway = true;
+  kv.isDown = true;
   await passes(2_500);
-  assert.deepEqual([world.patches, world.verdicts()], [[], ['waiting vault-away']]);
+  assert.deepEqual([world.patches, world.conditions()], [[], ['waiting vault-away']]);
   assert.deepEqual(world.log.lines, [
     'warn: cannot ask Vault for new versions of secrets: Vault is sealed',
   ]);
-  kv.isAway = false;
+  kv.isDown = false;
   await passes(6);
   assert.equal(world.patches.length, 1);
 });
@@ -188,7 +188,7 @@ test('pods that always read another version than the leader are replaced once', 
   const { world, passes } = await aRunningWorkload({ report: { versions: held } });
   world.newLeader();
   await passes(1_500);
-  assert.deepEqual([world.patches.length, world.verdicts()], [1, ['outdated read-again']]);
+  assert.deepEqual([world.patches.length, world.conditions()], [1, ['outdated read-again']]);
 });
 
 test('500 paths are each read once a minute, and Vault never gets more than 10 requests in a second', async () => {
