@@ -6,23 +6,23 @@ import { type Call, leading, REFUSED, type Rig, replied, vaultError } from './ri
 
 /** How the process at a pod's address behaves. Times in ms. */
 export interface Peer {
-  /** How long the TLS handshake takes. Or there is never an answer, or the connection is refused. */
+  /** How long the TLS handshake takes, unless the peer never answers or refuses the connection. */
   readonly connects: number | 'never' | 'refused';
-  /** How long the answer takes after that. */
+  /** How long the answer takes after the handshake. */
   readonly answers?: number | 'never';
   readonly result?: Result;
 }
 
 export const GOOD: Peer = { connects: 2, answers: 20, result: 'exchanged' };
 
-/** Vault's answer to a mint for a role. Undefined: it mints. */
+/** Returns the error with which Vault answers a mint for the role, or undefined if the mint succeeds. */
 type VaultModel = (role: string) => VaultErrorKind | undefined;
 
 const FAILS_AFTER_MS = { never: 3_000, refused: 1 };
 /** Vault serves one request at a time, about 1,250 a second, and each takes another 4 ms on the network. */
 const VAULT_SERVICE_MS = 0.8;
 const VAULT_WAY_MS = 4;
-/** From the container's end to the event of the watch. */
+/** The delay between a container's exit and the watch event that reports it. */
 const STATUS_MS = 30;
 
 /** A leader whose calls are answered by models of Vault and of init containers, for thousands of pods. */

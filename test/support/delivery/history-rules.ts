@@ -11,7 +11,7 @@ const AUTHORIZATION = [
   { approles: [compileGlob('db')], namespaces: [compileGlob('evil')], hostNetwork: true },
 ];
 
-/** The same in another form. */
+/** The same permissions, written as a function that does not depend on the code under test. */
 export function isAllowed(namespace: string, role: string): boolean {
   return role === 'db' || (role === 'web' && namespace !== 'evil');
 }
@@ -29,7 +29,7 @@ interface Fate {
 
 /** Keeps track of all pods and tokens, and checks each call of the controller against the rules that always hold. */
 export class HistoryRules {
-  /** Collected, because the controller would take an exception for a failure of Vault. */
+  /** Violations are collected instead of thrown, because the controller would treat an exception as a Vault failure. */
   readonly broken: string[] = [];
   readonly pods = new Map<string, PodBuilder>();
   /** Pods whose init container could not write its files: they wait for a new start of it. */
@@ -124,7 +124,7 @@ export class HistoryRules {
     this.#fateOf(push.token).sentTo = container.start.restartCount;
   }
 
-  /** Without an answer, or before it has connected, the push breaks. */
+  /** The push breaks if it gets no answer, or if it has not connected yet. */
   endPush(push: Call<'push'> | undefined, outcome?: PushOutcome): void {
     if (push === undefined) return;
     const { token } = push;

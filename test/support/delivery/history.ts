@@ -22,7 +22,7 @@ const REPLIES = [
 ];
 const PAUSES = [1, 20, 300, 1_000, 5_000, 30_000, 60_000, 90_000, 600_000];
 
-/** `which` and `how` choose the move's object and its kind, by remainder. */
+/** `which` chooses the object of a move and `how` its variant, each modulo the number of choices. */
 type Move = (history: History, which: number, how: number) => unknown;
 
 const MOVES: Readonly<Record<string, readonly [weight: number, Move]>> = {
@@ -46,7 +46,7 @@ const MOVES: Readonly<Record<string, readonly [weight: number, Move]>> = {
   'token is gone': [2, ({ rig }, how) => rig.open('isGone')[0]?.end(how % 2 === 0)],
   'destroy ends': [3, ({ rig }, how) => rig.open('destroy')[0]?.end(FAILURES[how % 15])],
   'term begins': [2, ({ rig }) => rig.leads()],
-  'term ends': [1, ({ rig }) => rig.lapses()],
+  'term ends': [1, ({ rig }) => rig.losesLeadership()],
   'term ends unnoticed': [1, ({ rig }) => Object.assign(rig.term, { isOver: true })],
   'time passes': [8, ({ rig }, how) => rig.advance(pick(PAUSES, how))],
 };

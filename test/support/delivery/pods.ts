@@ -33,20 +33,20 @@ export class PodBuilder {
   naming = (initContainer: string | undefined) => this.#but({ initContainer });
   /** The spec has no init container of the annotated name. */
   withoutContainer = () => this.#but({ container: 'absent' });
-  /** Not running yet, or between two starts. */
+  /** The init container has not started yet, or is between two starts. */
   waiting = () => this.#but({ container: 'waiting' });
-  /** Running, but its status has no container id yet. */
+  /** The init container is running, but its status has no container ID yet. */
   runningWithoutId = () => this.#but({ container: 'running without id' });
   ended = (exitCode = 0) => this.#but({ container: 'ended', exitCode });
 
-  /** The last start has explained its failure. */
+  /** The init container's last start failed with a termination message. */
   saying(reason: FailureReason, message: string): PodBuilder {
     const pod = this.#pod;
     const last = pod.container === 'ended' ? pod.starts : pod.starts - 1;
     return this.#but({ failure: { containerId: containerId(pod, last), reason, message } });
   }
 
-  /** Running again, after the start before ended with `exitCode`. */
+  /** The init container is running again, after its previous start ended with `exitCode`. */
   restarted = (exitCode = 1) =>
     this.#but({ container: 'running', exitCode, starts: this.#pod.starts + 1 });
   /** Running as a native sidecar that has or has not reported that it is started. */

@@ -53,9 +53,9 @@ export type Call<Kind extends keyof Requests> = Requests[Kind][0] & {
 
 interface RigOptions extends Pick<EligibilityOptions, 'namespaceRoles'> {
   readonly authorization?: readonly AuthorizationRule[];
-  /** For jitter; without it, the middle. */
+  /** The source of jitter. By default, it always returns 0.5. */
   readonly random?: () => number;
-  /** Of every wrapping token. */
+  /** The TTL of every wrapping token. */
   readonly ttlMs?: number;
   readonly onCall?: { readonly [Kind in keyof Requests]?: (call: Call<Kind>) => void };
   readonly onReport?: (report: DeliveryReport) => void;
@@ -68,7 +68,7 @@ export class Rig {
   readonly reported: DeliveryReport[] = [];
   /** The tokens that have left the controller. */
   readonly sent = new Set<WrappingToken>();
-  /** `isOver` ends it without a signal, as a pause of the process does. */
+  /** Setting `isOver` ends the term without a signal, as happens when the process is paused. */
   term = { abort: new AbortController(), isOver: true };
   isStopped = false;
   readonly #calls: { [Kind in keyof Requests]: Call<Kind>[] } = {
@@ -160,18 +160,18 @@ export class Rig {
   }
 
   /** The term ends unexpectedly. */
-  lapses(): Promise<void> {
+  losesLeadership(): Promise<void> {
     this.term.isOver = true;
     this.term.abort.abort();
     return this.advance();
   }
 
-  /** SIGTERM, with 5 s for what is in flight. */
+  /** Stops the controller as SIGTERM does, with 5 s for the work in flight. */
   stops(): Promise<void> {
     void this.controller.stop(5_000).then(() => {
       this.isStopped = true;
     });
-    return this.lapses();
+    return this.losesLeadership();
   }
 
   watchSays(...events: readonly PodEvent[]): Promise<void> {
@@ -183,7 +183,7 @@ export class Rig {
     for (const pod of pods) await this.watchSays({ kind: 'pod', facts: pod.facts() });
   }
 
-  /** The same for pods as the API server has them. */
+  /** Works like `sees`, but takes pods in the API server's JSON. */
   async reads(...pods: readonly PodJson[]): Promise<void> {
     for (const pod of pods)
       await this.watchSays({ kind: 'pod', facts: decodePod(pod) ?? assert.fail() });

@@ -11,12 +11,12 @@ export function ourPod(annotations: Texts = {}, spec: object = {}): KubeObject {
   return pod('pod.boostport.com/vault-', { approle: 'web', ...annotations }, spec);
 }
 
-/** The same without an AppRole. */
+/** Like `ourPod`, but without an AppRole. */
 export function podAskingFor(annotations: Texts, spec: object = {}): KubeObject {
   return pod('pod.boostport.com/vault-', annotations, spec);
 }
 
-/** The same with the annotations of the Vault Agent Injector, and one secret. */
+/** Like `ourPod`, but with the annotations of the Vault Agent Injector, and one secret. */
 export function agentPod(annotations: Texts = {}, spec: object = {}): KubeObject {
   const usual = { 'agent-inject': 'true', role: 'web', 'agent-inject-secret-db': 'secret/shop/db' };
   return pod('vault.hashicorp.com/', { ...usual, ...annotations }, spec);
@@ -184,7 +184,7 @@ export const SERVED_WITH_LOGINS = {
   agentRole: agentPod({ role: 'other' }),
 };
 
-/** Pods that it leaves alone, without a word. */
+/** Pods that the policy leaves unchanged, without a warning. */
 export const UNTOUCHED = {
   plain: pod('', {}, {}),
   foreign: pod('', { 'example.com/vault-env': 'prod', 'boostport.com/team': 'a' }, {}),

@@ -89,7 +89,7 @@ export const KEEP_THEIR_ROLE = {
   }),
 };
 
-/** These work with either login. */
+/** These pods work with an AppRole as well as with the Kubernetes auth role. */
 export function awkwardPods(role: string) {
   const jenkins = agentPod({ role }, withApp({ ports: [{ containerPort: 50_000 }] }));
   const volumeMounts = [{ name: 'vault-secrets', mountPath: '/etc/app.conf', subPath: 'db' }];

@@ -6,14 +6,17 @@ import { answered, leading, minted, WEB } from '../../support/delivery/rig.ts';
 
 /** Half of a backoff of 1 s is jitter, and the rig uses the middle. */
 const BACKOFF = 750;
-/** Then the pod's status has not confirmed the answer, and the backoff follows. */
+/** The time until the next mint if the pod's status does not confirm the answer: the timeout, and then the backoff. */
 const UNPROVEN = 30_000 + BACKOFF;
 
 const FOREIGN = [200, 302, 404, 500].map(
   (status): Reply => ({ kind: 'foreign', status, text: '' }),
 );
 
-/** `asks`: of Vault, at once. `nextMint`: ms after the answer; undefined if not in the next two hours. */
+/**
+ * `asks` lists the requests that go to Vault at once. `nextMint` is the time in ms from the answer to the next mint, or
+ * undefined if there is none within two hours.
+ */
 type Row = [Result | Reply, tokenUsed: boolean, asks: string[], nextMint: number | undefined];
 
 const ANSWERS: readonly Row[] = [
@@ -47,7 +50,7 @@ for (const [reply, tokenUsed, asks, nextMint] of ANSWERS) {
   });
 }
 
-test('S21 a sidecar that is not native gets one secret_id, raises no alarm, and is told of restartPolicy', async () => {
+test('S21 a sidecar that is not native gets one secret_id, raises no alarm, and gets advice about restartPolicy', async () => {
   const rig = await minted({ onCall: { probe: (call) => call.end({ kind: 'ready' }) } });
   await rig.answers(WEB, 'exchanged');
   assert.equal(await rig.until('mint', 'destroy'), undefined);

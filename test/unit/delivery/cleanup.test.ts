@@ -37,7 +37,7 @@ test('S11 after a push with an unknown outcome, the secret_id is destroyed when 
   }
 });
 
-test('S11 it is destroyed later if the init container or its pod ends later', async () => {
+test('S11 a secret_id that was sent is destroyed later if the init container or its pod ends later', async () => {
   for (const end of [WEB.ended(1), WEB.restarted(1)]) {
     const rig = await minted();
     await rig.resets(WEB);
@@ -47,7 +47,7 @@ test('S11 it is destroyed later if the init container or its pod ends later', as
   }
 });
 
-test('S11 it is kept while the watch shows nothing of the pod, which may have succeeded', async () => {
+test('S11 a secret_id that was sent is kept while the watch shows nothing of the pod, which may have succeeded', async () => {
   const rig = await minted();
   await rig.resets(WEB);
   await rig.advance(1_000);
@@ -64,7 +64,7 @@ test('S11 it is kept while the watch shows nothing of the pod, which may have su
   assert.deepEqual(rig.destroyed(), ['accessor-3']);
 });
 
-test('S11 it is destroyed if the init container still listens after the first push must have ended', async () => {
+test('S11 a secret_id that was sent is destroyed if the init container still listens after the first push must have ended', async () => {
   const rig = await minted();
   await rig.resets(WEB);
   await rig.advance(25_000);
@@ -74,7 +74,7 @@ test('S11 it is destroyed if the init container still listens after the first pu
   assert.deepEqual(rig.destroyed(), ['accessor-1']);
 });
 
-test('S11 it is kept if that init container has succeeded', async () => {
+test('S11 a secret_id that was sent is kept if its init container has succeeded', async () => {
   const rig = await minted();
   await rig.resets(WEB);
   await rig.sees(WEB.ended(0));
@@ -82,7 +82,7 @@ test('S11 it is kept if that init container has succeeded', async () => {
   assert.equal(rig.reports('delivered')[0]?.accessor, 'accessor-1');
 });
 
-test('S11 it is kept then even if the pod now asks for another role', async () => {
+test('S11 a secret_id that was sent is kept after a success, even if the pod now asks for another role', async () => {
   const changed = WEB.asking('other');
   for (const meanwhile of [changed, WEB.asking('../bad'), WEB.at('10.0.0.9')]) {
     const rig = await minted();
@@ -92,14 +92,14 @@ test('S11 it is kept then even if the pod now asks for another role', async () =
   }
 });
 
-test('S11 it is kept if a later start succeeded, which may have received the push', async () => {
+test('S11 a secret_id that was sent is kept if a later start succeeded, which may have received the push', async () => {
   const rig = await minted();
   await rig.resets(WEB);
   await rig.sees(WEB.ended(1), WEB.restarted(1), WEB.restarted(1).ended(0));
   assert.equal(await rig.until('destroy'), undefined);
 });
 
-test('S11 it is kept also if the watch shows that later start only after its end', async () => {
+test('S11 a secret_id that was sent is kept even if the watch shows a later, successful start only after its end', async () => {
   for (const outcome of ['connects', 'resets'] as const) {
     const rig = await minted();
     await rig[outcome](WEB);
@@ -108,7 +108,7 @@ test('S11 it is kept also if the watch shows that later start only after its end
   }
 });
 
-test('S11 it is kept if the next push follows right after a push that timed out', async () => {
+test('S11 a secret_id that was sent is kept if the next push follows right after a push that timed out', async () => {
   const rig = await minted();
   await rig.connects(WEB);
   await rig.advance(25_000);
@@ -119,7 +119,7 @@ test('S11 it is kept if the next push follows right after a push that timed out'
   assert.equal(await rig.until('destroy'), undefined);
 });
 
-test('S11 it is destroyed at once if the later start is known to use another secret_id', async () => {
+test('S11 a secret_id that was sent is destroyed at once if the later start is known to use another secret_id', async () => {
   const again = WEB.restarted(1);
   const rig = await minted();
   await rig.resets(WEB);
@@ -231,7 +231,7 @@ test('S15 no secret_id is destroyed while Vault is unavailable', async () => {
   await rig.sees(a, b);
   await rig.mintFails(a, 'unreachable');
   await rig.mintFails(b, 'unreachable');
-  await rig.lapses();
+  await rig.losesLeadership();
   assert.deepEqual(rig.asked('destroy'), []);
   await rig.advance(500);
   assert.equal(rig.asked('destroy').length, 8);

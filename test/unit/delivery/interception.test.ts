@@ -10,7 +10,7 @@ function alarms(rig: Rig): string[] {
 const UNUSED = ['bad-push', 'pin-mismatch', 'busy', 'done', 'token-gone'] as const;
 
 for (const result of [...UNUSED, 'vault-unreachable'] as const) {
-  test(`S23 after ${result} a token that is gone before its time is a suspected interception`, async () => {
+  test(`S23 after ${result} a token that is gone before it expires is a suspected interception`, async () => {
     const rig = await answered(result);
     await rig.ends('isGone', true);
     assert.deepEqual(alarms(rig), ['suspected']);
@@ -84,7 +84,7 @@ test('S23 an init container that answered exchanged and then fails is reported',
   assert.deepEqual(alarms(hangs), ['delivered-but-not-seen-to-finish']);
 });
 
-test("S23 one that answered done, or is the original's, and then fails is not reported", async () => {
+test("S23 an init container that answered done, or is the original's, and then fails is not reported", async () => {
   for (const reply of ['done', { kind: 'taken' }] as const) {
     const rig = await answered(reply);
     await rig.sees(WEB.ended(1));

@@ -65,7 +65,7 @@ test('S17 releasing a slot that is not held throws an error', () => {
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
-test('S11 a pod is minted for six times within any minute, and thirty times within any hour', () => {
+test('S11 a pod gets at most six mints within any minute, and thirty within any hour', () => {
   const anyPauses = fc.array(fc.integer({ min: 0, max: 200_000 }), { maxLength: 120 });
   fc.assert(
     fc.property(anyPauses, (pauses) => {

@@ -101,7 +101,7 @@ test('a policy that the API server is still loading is waited for, but not for e
   assert.deepEqual(await probeOf({}).ask('shop'), ['not-in-effect']);
 });
 
-test('a cluster without the kind of policy is told from one where the policy is not installed', async () => {
+test('a cluster without the kind of policy is distinguished from one where the policy is not installed', async () => {
   const old = probeOf({ isInstalled: false, kinds: ['validatingadmissionpolicies'] });
   assert.deepEqual(await old.ask('shop'), ['unsupported']);
   assert.deepEqual(await probeOf({ isInstalled: false }).ask('shop'), ['not-installed']);

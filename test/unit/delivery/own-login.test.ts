@@ -18,7 +18,7 @@ test('a pod with vault-role gets no push, and no Event while all is well', async
   assert.deepEqual([rig.underway(), rig.events(), rig.remembered()], [[], [], []]);
 });
 
-test('its failure becomes one Event, and is listed on the status page', async () => {
+test('the failure of a pod with vault-role becomes one Event, and is listed on the status page', async () => {
   const rig = await leading();
   const failed = POD.withInitEnded(1, 'secret-missing: secret/shop/db does not exist');
   await rig.reads(POD.build(), failed.build(), failed.build());
@@ -35,7 +35,7 @@ test('a login that takes minutes is a problem on the status page', async () => {
   assert.deepEqual([listed?.cause.reason, listed?.cause.severity], ['own-login', 'problem']);
 });
 
-test('its sidecar does not count as waiting after the kubelet has forgotten its start', async () => {
+test('the sidecar of a pod with vault-role does not count as waiting after the kubelet has forgotten its start', async () => {
   const rig = await leading();
   await rig.reads(POD.nativeSidecar().running().sidecarForgotten().build());
   assert.deepEqual([...rig.controller.waitingPods()], []);
@@ -50,7 +50,7 @@ test('the leader reports the stale secret of a sidecar that it can reach, and no
   assert.equal(rig.monitor.findings()?.unchecked, 0);
 });
 
-test('the controllers do not keep its token alive, so its leases need the sidecar', () => {
+test('the controllers do not keep the token of a pod with vault-role alive, so its leases need the sidecar', () => {
   const done = POD.withInitEnded(0, 'delivered: token accessor=a ttl=60 use=leases').running();
   const options = { authorization: undefined, allowLoopback: false };
   const { claim, running } = decodeWatchedPod(done.build(), options) ?? assert.fail();

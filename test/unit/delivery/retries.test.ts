@@ -35,7 +35,7 @@ test('S13 jitter keeps each pause between half and its full length', async () =>
   }
 });
 
-test('S13 it is reported once, after about five seconds', async () => {
+test('S13 a container that does not listen is reported once, after about five seconds', async () => {
   const rig = await minted();
   await refusedPauses(rig, 8);
   assert.equal(rig.reports('waiting').length, 0);
@@ -82,7 +82,7 @@ test('S11 a token whose mint took most of its TTL is not pushed twice', async ()
   assert.deepEqual(rig.underway(WEB), ['probe']);
 });
 
-test('S11 a pod is minted for six times a minute and thirty times an hour at most, whatever happens', async () => {
+test('S11 a pod gets at most six mints a minute and thirty an hour, whatever happens', async () => {
   const rig = await leading();
   const mintedAt: number[] = [];
   let pod = WEB;

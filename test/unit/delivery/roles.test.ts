@@ -25,7 +25,7 @@ function refuseUnknown(rig: Rig): number {
   return mints.length;
 }
 
-test('S14 a missing role is tried again with backoff; role, pod and Vault’s words are named', async () => {
+test('S14 a missing role is tried again with backoff; role, pod and Vault’s message are named', async () => {
   const rig = await leading([TYPO]);
   const pauses: unknown[] = [];
   for (let n = 0; n < 7; n += 1) {
@@ -94,7 +94,7 @@ test('S14 five thousand roles that do not exist cost a bounded number of mints a
   }
 });
 
-test('S14 meanwhile all other roles are served at full speed, and new ones in their turn', async () => {
+test('S14 while thousands of roles are missing, all other roles are served at full speed, and new ones in their turn', async () => {
   const rig = await answered('exchanged');
   await rig.lists(...strangers(5_000));
   for (let n = 0; n < 200; n += 1) {
@@ -145,7 +145,7 @@ test("S30 if the controller's token is invalid, all mints pause until there is a
   assert.equal(rig.reports('vault-resumed').length, 1);
 });
 
-test('S15 if that lookup fails, all mints wait for Vault', async () => {
+test('S15 if the lookup of the own token fails, all mints wait for Vault', async () => {
   const rig = await leading([WEB]);
   await rig.mintFails(WEB, 'denied');
   await rig.ends('lookUpSelf', vaultProblem('unavailable'));

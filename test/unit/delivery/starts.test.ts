@@ -224,7 +224,7 @@ test('S3 a served pod leaves no state behind', async () => {
 
 const FAILED = WEB.ended(1).saying('secret-denied', 'the policy needs …');
 
-test('a failure that the init container explains is reported once for each start, with its words', async () => {
+test('a failure that the init container explains is reported once for each start, with its message', async () => {
   const rig = await leading([WEB, FAILED, FAILED, FAILED.waiting(), FAILED]);
   const [report, ...others] = rig.reports('init-failed');
   assert.equal(others.length, 0);
@@ -242,7 +242,7 @@ test('a failure that ended before the pod showed as running is reported, too', a
   assert.equal(rig.reports('init-failed').length, 1);
 });
 
-test('what an answer to the push has said already is marked as told', async () => {
+test('a failure that the answer to the push has already explained is marked as reported', async () => {
   const rig = await answered('write-failed', { tokenUsed: true });
   await rig.sees(FAILED);
   assert.deepEqual(

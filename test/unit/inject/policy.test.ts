@@ -245,7 +245,7 @@ test('annotations beside the pod template are named, those of the injector only 
   assert.equal((await inject(policy, agent)).stderr, '');
 });
 
-test('the init container refuses the folded lines that the policy warns of, and both accept their likes', async () => {
+test('the init container refuses the folded lines that the policy warns of, and both accept similar lines', async () => {
   for (const line of FOLDED)
     assert.match(parseSecrets(line, '{{').problems.join(), /several lines/);
   for (const env of [

@@ -40,7 +40,7 @@ test('Lists can be nested, and the items of a typed one need no kind', async () 
   assert.deepEqual(pods.items[0].spec, (await injected(policy, SERVED.token)).spec);
 });
 
-test('objects without a pod pass without a word, whatever their kind', async () => {
+test('objects without a pod pass without a warning, whatever their kind', async () => {
   const { annotations } = template.metadata;
   for (const object of [
     custom('Job', { tasks: [] }),

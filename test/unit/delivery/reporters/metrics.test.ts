@@ -199,7 +199,7 @@ test('S42 a standby counts no pods, because it does not know what they wait for'
   await rig.sees(web, lost);
   assert.deepEqual(await series('pods_waiting'), ['in-progress 1']);
   assert.deepEqual(await series('pods_hindered'), ['init-container-absent 1']);
-  await rig.lapses();
+  await rig.losesLeadership();
   assert.deepEqual(await series('pods_waiting'), []);
   assert.deepEqual(await series('oldest_wait_seconds'), []);
   assert.deepEqual(await series('pods_hindered'), []);
