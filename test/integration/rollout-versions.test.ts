@@ -41,7 +41,7 @@ async function reportOf(lines: string) {
   return parseVersions(await messageOf(lines)) ?? assert.fail('there is no report');
 }
 
-/** As the controllers, whose policy allows only the metadata. */
+/** Reads with the controllers' policy, which allows only the metadata. */
 async function latestAt(path: string) {
   const allowed = ['secret/metadata/shared/*', 'team/secret/metadata/shared/*'];
   using leader = await realReader(it.vault, { allowed });
@@ -50,7 +50,7 @@ async function latestAt(path: string) {
     ...vault,
     send: (request, how) => vault.send({ ...request, token: login.token }, how),
   } satisfies typeof vault;
-  // A wrong time, because Vault's own must count.
+  // The local time is deliberately wrong, because the age must come from Vault's clock.
   return await readLatestVersion(client, path, 0, signal);
 }
 

@@ -59,7 +59,7 @@ test('an Event is repeated before Kubernetes deletes it, unless it is a notice',
   );
 });
 
-test('another secret with the same problem is news', async () => {
+test('another secret with the same problem gets a new Event', async () => {
   const { rig } = await leading([WEB], 5, DENIED);
   rig.answer = () => saying('denied', 'db.json', 'tls.key');
   await rig.passes(35);
@@ -78,7 +78,7 @@ test('550 sidecars are covered within a minute without any signal', async () => 
 const MANY = sidecarPods(10_000);
 const LAST = aSidecarPod(9_999);
 
-test('10,000 healthy sidecars get 10 questions a second, each in its turn', async () => {
+test('10,000 healthy sidecars are polled in turn, 10 a second', async () => {
   const { rig } = await leading(MANY, 1_000);
   assert.deepEqual([rig.questions.length, new Set(rig.questions).size], [10_000, 10_000]);
   await rig.passes(100);
@@ -152,7 +152,7 @@ for (const [how, end] of Object.entries<(rig: FreshnessRig) => void>({
   'has succeeded': (rig) => rig.sees(WEB.succeeded()),
   'is missing from a new list': (rig) => rig.lists([]),
 })) {
-  test(`a pod that ${how} leaves no sample, and is asked no more`, async () => {
+  test(`a pod that ${how} leaves no sample, and is no longer polled`, async () => {
     const { rig } = await leading([WEB], 5, DENIED);
     end(rig);
     await rig.passes(3_600);
@@ -175,7 +175,7 @@ test('only the leader asks, writes and has samples, and its successor writes the
   assert.deepEqual(standby.notices, rig.notices);
 });
 
-test('a pod without a sidecar is told at its start when a secret will expire, and when it has', async () => {
+test('a pod without a sidecar gets an Event at its start about an expiring secret, and another when it has expired', async () => {
   const message = encodeToken({
     accessor: 'a',
     ttlSeconds: 3_600,

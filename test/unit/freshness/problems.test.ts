@@ -81,7 +81,7 @@ test('with keepAlive, a token is listed only when its renewals have failed for l
   assert.equal(await after(DAY * 0.1), 'failing');
 });
 
-function said(answer: Expiry, json: object = SIDECAR.build()) {
+function problemsFrom(answer: Expiry, json: object = SIDECAR.build()) {
   const pod = decodeWatchedPod(json, RULES)?.running;
   assert.ok(typeof pod === 'object' && pod.kind === 'sidecar');
   return problemsWithSidecar(pod, { ...answer, at: 0 });
@@ -93,8 +93,10 @@ const problem = (reason: SecretProblem['reason'], time = 0, names = ['DB_PASSWOR
   time,
 });
 
-test('only a secret that no longer works counts as broken, and what is set up so as a notice', () => {
-  const problems = said({ problems: PROBLEM_REASONS.map((reason) => problem(reason, 8e15)) });
+test('only a secret that no longer works counts as broken, and a consequence of the configuration is a notice', () => {
+  const problems = problemsFrom({
+    problems: PROBLEM_REASONS.map((reason) => problem(reason, 8e15)),
+  });
   const having = (impact: string) =>
     problems.filter((one) => one.impact === impact).map((one) => one.reason);
   assert.deepEqual(having('broken'), ['expired', 'revoked', 'variable-expired']);
@@ -108,7 +110,7 @@ test('only a secret that no longer works counts as broken, and what is set up so
 
 test('an overdue renewal gets an Event only if the sidecar does not name the cause', () => {
   const loud = (answer: Expiry) =>
-    said(answer).flatMap(({ reason, impact, isStatusOnly }) =>
+    problemsFrom(answer).flatMap(({ reason, impact, isStatusOnly }) =>
       isStatusOnly ? [] : `${reason} ${impact}`,
     );
   assert.deepEqual(loud({ secretMs: 5_000 }), ['secret-renewal-failing at-risk']);
@@ -120,7 +122,7 @@ test('an overdue renewal gets an Event only if the sidecar does not name the cau
 test('many long names leave room for the remedy in an Event', () => {
   const names = Array.from({ length: 20 }, (_, at) => `${at}`.padEnd(90, 'x'));
   for (const reason of PROBLEM_REASONS) {
-    const [{ message, remedy } = assert.fail()] = said({
+    const [{ message, remedy } = assert.fail()] = problemsFrom({
       problems: [problem(reason, 8e15, names)],
     });
     assert.match(message, /^0x+, .*, 15 more: /);
@@ -128,7 +130,7 @@ test('many long names leave room for the remedy in an Event', () => {
   }
 });
 
-/** Each container has its start in seconds, or none if it does not run, and the volume that its variable comes from. */
+/** Each container is given by its start time in seconds, if it runs, and by the volume that its variable comes from. */
 function podWith(containers: Record<string, readonly [number | undefined, string?]>) {
   const json = SIDECAR.build();
   const all = Object.entries(containers);
@@ -160,7 +162,7 @@ for (const [what, containers, holdsOldValue] of [
   test(`a changed variable is ${holdsOldValue ? 'reported' : 'dropped'} if ${what}`, () => {
     const reasons = ['expired', 'variable-expired', 'variable-outdated'] as const;
     const problems = reasons.map((reason) => problem(reason, 100_000));
-    const left = said({ problems }, podWith(containers)).map(({ reason }) => reason);
+    const left = problemsFrom({ problems }, podWith(containers)).map(({ reason }) => reason);
     assert.deepEqual(left, holdsOldValue ? reasons : ['expired']);
   });
 }

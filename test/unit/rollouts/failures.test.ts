@@ -1,4 +1,4 @@
-/** Bad values, takeovers, and what others do to a workload. */
+/** Rollouts with bad values, with a change of leader, and with workloads that others modify. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusalError } from '../../../src/kube/api/kube-error.ts';
@@ -38,7 +38,7 @@ test('a takeover at any moment repeats no rollout and forgets none', async () =>
   }
 });
 
-test('a change while nobody leads rolls when somebody does', async () => {
+test('a change while there is no leader is rolled out by the next leader', async () => {
   const { world, kv, passes } = await aRunningWorkload();
   world.killLeader();
   kv.put(API);
@@ -96,7 +96,7 @@ test('the only pod of a workload is stuck although its version is current', asyn
   assert.deepEqual(world.conditions(), ['stuck pod-unready']);
 });
 
-test('a pod that fails long after the rollout is not its fault', async () => {
+test('a pod that fails long after the rollout does not make the rollout stuck', async () => {
   const { world, web, kv, passes } = await aRunningWorkload();
   kv.put(API);
   await passes(1_000);
@@ -118,7 +118,7 @@ test('if the annotation is removed after the rollout, the pods that follow are l
   );
 });
 
-test('if it is removed at once, or by rollout undo, it is set again only after ten minutes', async () => {
+test('if the annotation is removed at once, or by rollout undo, it is set again only after ten minutes', async () => {
   const { world, web, kv, passes } = await aRunningWorkload({}, 5);
   kv.put(API, 'bad');
   await passes(20);
@@ -140,7 +140,7 @@ test('after rollout undo, the next version does not wait', async () => {
   assert.deepEqual(web.serving(), three('good'));
 });
 
-test('a patch that meets a change by someone else is sent again', async () => {
+test('a patch that conflicts with another change is sent again', async () => {
   const { world, web, kv, passes } = await aRunningWorkload({}, 5);
   let conflicts = 2;
   world.intercept = ({ query }) => {

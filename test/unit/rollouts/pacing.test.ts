@@ -1,4 +1,4 @@
-/** A secret that many workloads share. */
+/** The limits on rollouts for a secret that many workloads share. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { WorkloadSpec } from '../../support/rollouts/model-workload.ts';
@@ -6,7 +6,7 @@ import { API, RolloutWorld } from '../../support/rollouts/rollout-world.ts';
 
 const SHARED = 'shared/ca';
 
-/** Adds workloads of one pod each, in turn to so many namespaces. */
+/** Adds workloads of one pod each, spread evenly over the given number of namespaces. */
 function addSharing(
   world: RolloutWorld,
   count: number,
@@ -75,7 +75,7 @@ for (const [what, spec] of [
   ['never become ready', { readyAfterMs: Infinity }],
   ['take hours', { replicas: 20, readyAfterMs: 500_000 }],
 ] as const) {
-  test(`a tenant whose workloads ${what} holds up no other`, async () => {
+  test(`a tenant whose workloads ${what} does not delay other tenants`, async () => {
     const world = new RolloutWorld(5);
     addSharing(world, 10, 1, { ...spec, namespace: 'slow' });
     addSharing(world, 20, 2);
@@ -85,7 +85,7 @@ for (const [what, spec] of [
   });
 }
 
-test('slow rollouts of several tenants give up their places after ten minutes', async () => {
+test('slow rollouts of several tenants stop counting against the limit after ten minutes', async () => {
   const world = new RolloutWorld(5);
   addSharing(world, 5, 5, { replicas: 5, readyAfterMs: 500_000 });
   addSharing(world, 1, 1, { namespace: 'late' });

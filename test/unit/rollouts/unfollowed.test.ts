@@ -1,4 +1,4 @@
-/** What rollouts cannot follow, and how people hear of it. */
+/** The secrets and workloads that rollouts cannot handle, and the warnings about them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { grantedVersions } from '../../../src/rollouts/granted-paths.ts';
@@ -70,7 +70,7 @@ test('a Deployment that was paused in the meantime rolls when it is resumed', as
 });
 
 for (const reason of UNFOLLOWED_REASONS) {
-  test(`a secret that is not followed (${reason}) is named twice an hour, and the others roll`, async () => {
+  test(`a secret that is not followed (${reason}) gets an Event twice an hour, and the others roll`, async () => {
     const unfollowed = [{ reason, paths: ['other/path'] }];
     const { world, kv, passes } = await aRunningWorkload({ report: { unfollowed } });
     await passes(3_400);
@@ -103,14 +103,14 @@ test('the init container reports a static role as such, however long its passwor
   });
 });
 
-test('an init container that reports no versions is named', async () => {
+test('an init container that reports no versions gets a warning', async () => {
   const { world, web, passes } = await aRunningWorkload();
   for (const pod of web.pods) pod.init = { at: 0, values: '', message: 'delivered: secret_id' };
   await passes(2);
   assert.deepEqual(world.conditions(), ['unfollowed no-report']);
 });
 
-test("a path that the controllers' policy denies is named, until it is allowed", async () => {
+test("a path that the controllers' policy denies gets a warning, until it is allowed", async () => {
   const { world, kv, passes } = await aRunningWorkload();
   kv.denied.add(`secret/metadata/${API}`);
   await passes(60);
@@ -154,7 +154,7 @@ for (const [mount, name, ours, theirs, expected] of [
   });
 }
 
-test("a namespace with too many paths is told so, and delays no other's", async () => {
+test('a namespace with too many paths gets a warning, and does not delay other namespaces', async () => {
   const world = new RolloutWorld(5);
   for (let at = 0; at < 21; at += 1) {
     world.add({

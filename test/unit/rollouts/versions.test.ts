@@ -5,7 +5,7 @@ import { API, aRunningWorkload, RolloutWorld } from '../../support/rollouts/roll
 
 const three = (value: string) => [value, value, value];
 
-test('a workload whose secrets do not change is never patched, whoever leads', async () => {
+test('a workload whose secrets do not change is never patched, not even by a new leader', async () => {
   const { world, passes } = await aRunningWorkload();
   world.newLeader();
   await passes(600);
@@ -93,7 +93,7 @@ test('a version that comes after the first new pod has read gets a second rollou
   assert.deepEqual([web.serving(), world.patches.length], [three('third'), 2]);
 });
 
-test('a pod with a version that the leader has not seen yet is not taken for outdated', async () => {
+test('a pod with a version that the leader has not seen yet is not treated as outdated', async () => {
   const { world, kv, passes } = await aRunningWorkload();
   kv.put(API, 'second');
   world.add({ name: 'new' });
@@ -101,13 +101,13 @@ test('a pod with a version that the leader has not seen yet is not taken for out
   assert.deepEqual(world.patches, ['shop/web']);
 });
 
-test('version 1 of a secret that was made anew, and an older one from a snapshot, both roll', async () => {
+test('version 1 of a secret that was recreated, and an older one from a snapshot, both roll', async () => {
   const { web, kv, passes } = await aRunningWorkload();
   const restored = kv.read(API);
   kv.latest.delete(API);
-  kv.put(API, 'anew');
+  kv.put(API, 'recreated');
   await passes(100);
-  assert.deepEqual(web.serving(), three('anew'));
+  assert.deepEqual(web.serving(), three('recreated'));
   kv.latest.set(API, restored);
   await passes(100);
   assert.deepEqual(web.serving(), three('first'));
@@ -170,7 +170,7 @@ test('a pod cannot keep its workload rolling by reporting a short life', async (
   assert.equal(world.patches.length, 1);
 });
 
-test('nothing rolls while Vault is away, not even for a certificate, and all does afterwards', async () => {
+test('nothing rolls while Vault is down, not even for a certificate, and the rollouts start when it is back', async () => {
   const { world, kv, passes } = await aRunningWorkload({ report: { replaceAfterSeconds: 2_400 } });
   kv.isDown = true;
   await passes(2_500);
