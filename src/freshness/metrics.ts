@@ -6,7 +6,7 @@ export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings'>,
 ): void {
-  const { troubled: withProblems, unchecked } = metrics.secrets;
+  const { withProblems, unchecked } = metrics.secrets;
   metrics.onScrape(() => {
     const findings = monitor.findings();
     withProblems.reset();

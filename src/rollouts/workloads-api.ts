@@ -12,7 +12,7 @@ import { asksForRollouts, type Owner } from './rollout-pod.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
 
 /**
- * A setting of the workload with which a patch would not replace the pods gradually. `not-asked` means that the pod
+ * A setting that keeps Kubernetes from replacing the pods gradually after a patch. `not-asked` means that the pod
  * template lacks `vault-on-change: rollout`, so the guard would refuse the patch.
  */
 export type BlockingSetting = 'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked';
@@ -79,31 +79,23 @@ export async function dryRunVersionsPatch(
   owner: Owner,
   signal: AbortSignal,
 ): Promise<void> {
-  await patch(
-    kube,
-    owner,
-    templateAnnotationsPatch({ [ANNOTATION.versions]: 'dry run' }),
-    DRY_RUN,
-    signal,
-  );
+  const change = templateAnnotationsPatch({ [ANNOTATION.versions]: 'dry run' });
+  await patch(kube, owner, change, DRY_RUN, signal);
 }
 
 /**
  * Starts a rollout by setting the annotation `vault-versions` in the pod template.
- * @throws KubeError, of kind `conflict` if the workload has changed since `resourceVersion`; the signal's reason
+ * @throws KubeError, of kind `conflict` if the workload has changed since that resource version; the signal's reason
  */
 export async function patchVersionsAnnotation(
   kube: Kube,
   owner: Owner,
-  {
-    resourceVersion,
-    versionsAnnotation,
-  }: Pick<WorkloadFacts, 'resourceVersion' | 'versionsAnnotation'>,
+  desired: Pick<WorkloadFacts, 'resourceVersion' | 'versionsAnnotation'>,
   signal: AbortSignal,
 ): Promise<WorkloadFacts> {
   const change = {
-    metadata: { resourceVersion },
-    ...templateAnnotationsPatch({ [ANNOTATION.versions]: versionsAnnotation }),
+    metadata: { resourceVersion: desired.resourceVersion },
+    ...templateAnnotationsPatch({ [ANNOTATION.versions]: desired.versionsAnnotation }),
   };
   return decodeWorkload(owner, await patch(kube, owner, change, {}, signal));
 }

@@ -74,7 +74,7 @@ export interface DeliveredToken {
 /** The termination message after a success, if the app was given a secret_id and logs in by itself. */
 export const NO_TOKEN = 'delivered: secret_id';
 
-/** The termination message if a sidecar takes over. The sidecar renews and revokes the token, so the controllers must not. */
+/** The termination message if a sidecar takes over. It renews and revokes the token, so the controllers must not. */
 export const HANDED_OVER = 'delivered: to the sidecar';
 
 /** Limits the list of expiring names, to leave room for the problems in the termination message. */

@@ -181,7 +181,7 @@ function tokenMetrics({ counter, gauge }: MetricKit) {
 /** Metrics of the secrets of running pods. Only the leader has samples. */
 function secretMetrics({ gauge, unknownGauge }: MetricKit) {
   return {
-    troubled: gauge(
+    withProblems: gauge(
       'pods_with_stale_secrets',
       'Running pods with a secret that is not kept current. broken: it no longer works; at-risk: it may still work; notice: all works as the pod is set up',
       ['reason', 'impact'],
