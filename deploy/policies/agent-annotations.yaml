@@ -34,27 +34,27 @@ spec:
     # include pieces/agent-request.yaml
 
     # WHAT THE INIT CONTAINER IS TOLD. It reads these annotations, each from a file of its name.
-    - name: projected
+    - name: projectedAnnotations
       expression: |-
         variables.agent.filter(key, key.matches('^(agent-inject-|preserve-secret-case)') ||
           (variables.keepsRole && key.startsWith('secret-volume-path'))).sort().map(key, 'vault.hashicorp.com/' + key)
     # The fields of the pod that templates can read with `env`.
-    - name: podEnv
+    - name: podFields
       expression: |-
         {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
           'NAMESPACE': 'metadata.namespace', 'HOST_IP': 'status.hostIP'}
-    - name: timeout
-      expression: '300'
+    - name: timeoutSeconds
+      expression: 5 * 60
     # Where it logs in with the pod's service account, and the audience of that token.
     - name: account
       expression: |-
         !variables.keepsRole ? {} : {
           'mount': variables.options[?'auth-path'].orValue('auth/' + variables.login[?'mount'].orValue(''))
-            .findAll('[^/]+', 100).join('/').substring(5),
+            .findAll('[^/]+', 100).join('/').substring(size('auth/')),
           'audience': string(variables.audiences[?0].orValue(''))
         }
     # Its variables. Those that are empty are left out.
-    - name: ownEnv
+    - name: initEnv
       expression: |-
         {
           # include pieces/env.cel
@@ -85,23 +85,33 @@ spec:
         variables.agent.filter(key, key.matches('^agent-(requests|limits)-(cpu|mem|ephemeral)$') &&
           variables.agent[key].matches(r'^(\d{0,12}\.?\d{1,3}(m|[kMGT]|[KMGT]i)?)?$'))
           .transformMapEntry(i, key, {
-            key.substring(6) + (key.endsWith('mem') ? 'ory' : key.endsWith('cpu') ? '' : '-storage'): variables.agent[key]})
+            key.substring(size('agent-')) + (key.endsWith('mem') ? 'ory' : key.endsWith('cpu') ? '' : '-storage'): variables.agent[key]})
+
+    # include pieces/resources.yaml
 
     # include pieces/init-container.yaml
+
+    # THE PATCH
+    # include pieces/pod-patch.yaml
+    # The injector lets a pod run the agent as root, which the security context of the settings would forbid.
+    - name: rootPatch
+      expression: |-
+        variables.runAsUser != 0 ? [] : variables.ourContainers.transformList(i, container,
+          {'/spec/initContainers/' + string(i) + '/securityContext/runAsNonRoot': dyn(false)})
     # Each folder of single secrets is a volume.
     - name: folders
       expression: |-
         variables.otherFolders.transformList(i, path, {'name': 'kubernetes-vault-folder-' + string(i), 'folder': string(path)})
-    - name: toApps
+    - name: appPatch
       expression: |-
-        variables.ownMounts.map(one, {one.path + '/name': dyn('kubernetes-vault')}) +
+        variables.injectorVolumeMounts.map(one, {one.path + '/name': dyn('kubernetes-vault')}) +
         variables.apps.map(c,
           (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
           ([{'name': 'kubernetes-vault', 'folder': string(variables.folder)}] + variables.folders).map(one,
             {c.path + '/volumeMounts/-': dyn({'name': dyn(one.name), 'mountPath': dyn(one.folder), 'readOnly': dyn(false)})})
         ).flatten()
     # For an app with its own role, our containers also get the agent's volumes, at its paths below a folder of ours.
-    - name: forRole
+    - name: rolePatch
       expression: |-
         !variables.keepsRole ? []
         : variables.folders.map(one, {'/spec/volumes/-': dyn({'name': dyn(one.name), 'emptyDir': dyn({'medium': 'Memory'})})}) +
@@ -118,13 +128,13 @@ spec:
               'readOnly': dyn('subPath' in one)
             })})
           ).flatten()
-    # toPod comes after toApps, because it shifts the app's init containers.
+    # podPatch comes after appPatch, because it shifts the positions of the pod's own init containers.
     - name: patch
       expression: |-
         !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
-        : variables.toApps + variables.toPod + variables.forRole +
+        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch +
           [{
-            '/metadata/annotations/pod.boostport.com~1vault-' + variables.way: dyn(variables.role),
+            '/metadata/annotations/pod.boostport.com~1vault-' + variables.loginMethod: dyn(variables.role),
             // The injector leaves a pod with this status alone.
             '/metadata/annotations/vault.hashicorp.com~1agent-inject-status': dyn('injected')
           }]

@@ -1,4 +1,4 @@
-# Writes the oversights that `kubectl apply` warns of into the pod's annotation pod.boostport.com/warnings, one on each
+# Writes the ignored annotations that `kubectl apply` warns of into the pod's annotation pod.boostport.com/warnings, one on each
 # line. A controller makes an Event of them, because no one reads the warnings of a GitOps tool. Mistakes that keep a
 # pod from starting are not among them: the init container reports those.
 #
@@ -28,12 +28,12 @@ spec:
         object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
   variables:
     # include pieces/settings.yaml
-    # include pieces/oversights.yaml
+    # include pieces/ignored-annotations.yaml
 
     # THE PATCH. A copy of a pod may have the annotation already.
     - name: text
       expression: |-
-        (variables.oversights + variables.overruled + variables.overridden + variables.unreadable)
+        (variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
           .transformList(i, line, i < 5 ? line.findAll('^.{0,300}', 1) : [])
           .flatten().join('\n')
   mutations:

@@ -1,22 +1,40 @@
-# Adds the init container to pods with the annotations pod.boostport.com/vault-*: docs/guide/annotations.md.
+# Adds the init container to new pods that have the annotations pod.boostport.com/vault-*.
+# docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
-# What it sees: new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect.
-# It calls no server.
-# What it adds to an annotated pod:
-#   - one init container or sidecar (both, with restartPolicy Never), with the image and security context of the
-#     settings, and resources that fit the pod. If a file's mode needs it, the container runs with an app's user or
-#     group, but never as root;
-#   - a volume in memory, which the apps mount read-only unless they mount another one inside it;
-#   - the volumes that only the init container mounts: its annotations, templates, CA, client certificate and service
-#     account token, and a sidecar's state;
-#   - the annotation vault-init-container, and to the apps the variables of vault-env;
-#   - with vault-on-change: restart, liveness probes that ask the sidecar, in place of the apps' own.
-# What it refuses: nothing. A pod with a mistake is admitted, and its init container fails with the explanation.
-# What it decides: nothing. Whether the pod may have its role is up to the controllers and to Vault.
+# The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect.
+# It calls no server, and refuses no pod: a pod with a mistake gets an init container that fails with the explanation.
+# It grants nothing: the controllers and Vault decide whether a pod may have the role that it asks for.
 #
-# It reads from top to bottom: the settings, the pod, what the pod asks for, what is wrong with that, and what is added.
-# No expression may fail, because the API server would refuse the pod with the expression's source. Lists and maps must
-# have values of one type, which is what dyn() is for.
+# THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
+# whose names begin with kubernetes-vault, and APP is a container of the pod. [NAME] selects from a list by name.
+#   metadata.annotations[pod.boostport.com/vault-init-container]: The name of our first container.
+#   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
+#   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
+#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
+#   spec.volumes[kubernetes-vault-templates].configMap: The ConfigMap that vault-templates names.
+#   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
+#   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
+#   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes.
+#   OURS.image: The image of the settings. The pod can't choose the image, the command or the arguments.
+#   OURS.env: The variables of the settings, and what the pod asks for.
+#   OURS.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
+#   OURS.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
+#   OURS.securityContext: That of the settings, which by default has no privileges and a read-only root.
+#   OURS.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. Never 0.
+#   OURS.securityContext.runAsGroup: An app's group if a private file needs it.
+#   OURS.volumeMounts: The volumes above, and none of the pod's own.
+#   OURS.restartPolicy: Always, if the container stays as a sidecar.
+#   OURS.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
+#   OURS.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
+#   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
+#   APP.env: The variables of vault-env, before the app's own, which stay as they are.
+#   APP.livenessProbe: With vault-on-change: restart, the probe asks the sidecar, which forwards it to the app.
+#
+# HOW TO READ IT. Each variable uses only those above it. Parts 1 to 5 only read the pod. Part 6 builds our containers
+# and volumes, and part 7 is the JSON patch. No expression may fail, because the API server would then refuse the pod.
+# CEL has three quirks. The values of a list or map must have one type, so mixed values are wrapped in dyn(). There are
+# no local variables, so `[value].map(name, …)[0]` gives a value a name. And `findAll(regex, n)` takes at most n matches,
+# which keeps the cost of an expression within the API server's budget.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -42,136 +60,132 @@ spec:
         has(object.metadata.annotations) && ['approle', 'role', 'env', 'secrets', 'templates']
           .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)
   variables:
+    # ---- 1. SETTINGS
     # include pieces/settings.yaml
 
+    # ---- 2. THE POD
     # include pieces/pod.yaml
 
+    # ---- 3. WHAT THE POD ASKS FOR
     # include pieces/own-request.yaml
 
-    # WHAT THE INIT CONTAINER IS TOLD. It reads these annotations, each from a file of its name.
-    - name: projected
+    # ---- 4. WHO OWNS THE FILES
+    # include pieces/own-files.yaml
+
+    # ---- 5. MISTAKES
+    # include pieces/own-problems.yaml
+
+    # ---- 6. OUR CONTAINERS AND VOLUMES
+    # The annotations that the init container reads, each from a file of the same name.
+    - name: projectedAnnotations
       expression: |-
-        ['env', 'secrets', 'templates'].filter(key, key == 'templates' ? key in variables.ours : size(variables.lines[key]) > 0)
+        ['env', 'secrets', 'templates'].filter(key, key == 'templates' ? key in variables.ourAnnotations : size(variables.lines[key]) > 0)
           .map(key, 'pod.boostport.com/vault-' + key)
-    # The fields of the pod that their lines can use, as $(POD_NAME).
-    - name: podEnv
+    # The fields of the pod that a line of those annotations can use, as in $(POD_NAME).
+    - name: podFields
       expression: |-
         {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
           'POD_SERVICE_ACCOUNT': 'spec.serviceAccountName', 'HOST_IP': 'status.hostIP'}
-    # For how many seconds the init container waits for its credential. With vault-on-change it waits for a day: while
-    # a sidecar that has given up is not running, the apps' liveness probes fail, and the apps would restart.
-    - name: timeout
-      expression: 'variables.restarts ? 86400 : 300'
-    # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `inject`, whose request has
-    # no operation, must not do that: server-side apply refuses a manifest that has a name twice.
-    - name: keepsEmpty
-      expression: has(request.operation) && size(variables.names) > 0
-    # Where it logs in with the pod's service account, and the audience of that token.
+    # The init container waits five minutes for its credential, or a day with vault-on-change: restart. While a sidecar
+    # that has given up is not running, the apps' liveness probes fail, and the apps would restart.
+    - name: timeoutSeconds
+      expression: 'variables.restartsOnChange ? 24 * 60 * 60 : 5 * 60'
+    # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `kubernetes-vault inject`,
+    # whose request has no operation, must not do that: server-side apply refuses a manifest that has a name twice.
+    - name: definesEmptyDefaults
+      expression: has(request.operation) && size(variables.envNames) > 0
+    # The auth mount at which the init container logs in with the pod's service account, and the audience of that token.
     - name: account
       expression: |-
-        variables.way == 'namespace'
+        variables.loginMethod == 'namespace'
           ? dyn({'mount': variables.namespaceRoles.loginMount, 'audience': variables.namespaceRoles.audience})
-          : dyn(variables.way == 'role' ? variables.login : {})
-    # How many seconds their probes give the slowest of the restarted apps to start.
-    - name: startSeconds
-      expression: |-
-        ([0] + variables.restarted.map(one, [
-          int(one.app.spec.?readinessProbe.?initialDelaySeconds.orValue(0)),
-          int(one.probe.?initialDelaySeconds.orValue(0)),
-          !has(one.app.spec.startupProbe) ? 0 : int(one.app.spec.startupProbe.?initialDelaySeconds.orValue(0)) +
-            int(one.app.spec.startupProbe.?periodSeconds.orValue(10)) * int(one.app.spec.startupProbe.?failureThreshold.orValue(3))
-        ]).flatten()).max()
-    # Its variables. Those that are empty are left out.
-    - name: ownEnv
+          : dyn(variables.loginMethod == 'role' ? variables.login : {})
+    # include pieces/restart-probes.yaml
+    # The init container's variables: docs/guide/init-container.md. Those that are empty are left out.
+    - name: initEnv
       expression: |-
         {
           # include pieces/env.cel
-          'TIMEOUT': variables.restarts ? string(variables.timeout) + 's' : '',
-          'TEMPLATES_PATH': 'templates' in variables.ours ? '/var/run/kubernetes-vault/templates' : '',
+          'TIMEOUT': variables.restartsOnChange ? string(variables.timeoutSeconds) + 's' : '',
+          'TEMPLATES_PATH': 'templates' in variables.ourAnnotations ? '/var/run/kubernetes-vault/templates' : '',
           'SECRETS_REFRESH': variables.refresh,
-          'REPORT_VERSIONS': variables.rolls ? 'true' : '',
-          // For the next `inject`, which has to find the apps' mounts.
-          'APP_FOLDER': 'folder' in variables.ours ? variables.folder : '',
-          'KEEPS_EMPTY_VALUES': variables.keepsEmpty ? 'true' : '',
+          'REPORT_VERSIONS': variables.rollsOutOnChange ? 'true' : '',
+          // This one is for the next run of `inject`, which has to find the apps' mounts.
+          'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
+          'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults ? 'true' : '',
           'APP_START_SECONDS': variables.startSeconds > 0 ? string(variables.startSeconds) : '',
-          // For each app, `web 10 1 30`: the probe's period and timeout, and the grace period. Then `web Host: shop`.
-          'RESTART_PROBES': variables.restarted.map(one,
-            ([[one.probe.?periodSeconds.orValue(10), one.timeout, one.probe.?terminationGracePeriodSeconds
-                .orValue(variables.pod.spec.?terminationGracePeriodSeconds.orValue(30))].map(n, string(n)).join(' ')] +
-              one.headers.map(h, string(h.name) + ': ' + string(h.value)))
-              .map(line, string(one.app.name) + ' ' + line).join('\n')).join('\n'),
-          // For each app, `web 3 HTTP 8080 /healthz`: the probe's threshold, and the app's own probe, if it has one.
-          'RESTART_CONTAINERS': variables.restarted.map(one,
-            string(one.app.name) + ' ' + string(one.threshold) + (!has(one.action.port) ? '' : ' ' +
-              (has(one.probe.httpGet) ? one.action.?scheme.orValue('HTTP') : 'TCP') + ' ' +
-              string(one.app.spec.?ports.orValue([]).filter(port, port.?name.orValue('') == string(one.action.port))
-                .map(port, port.containerPort)[?0].orValue(one.action.port)) +
-              (has(one.probe.httpGet) ? ' ' + one.action.?path.orValue('/') : ''))).join('\n')
+          'RESTART_PROBES': variables.probeTimes,
+          'RESTART_CONTAINERS': variables.probeTargets
         }
-    # The annotations that set its resources, such as {'limits-cpu': '1'}. Those with a mistake are left out.
+    # The annotations that set the init container's resources, such as {'limits-cpu': '1'}, without malformed ones.
     - name: sizes
       expression: |-
-        variables.ours.filter(key, key.matches('^(requests|limits)-') &&
-          variables.forms.exists(form, key.matches(form[0]) && variables.ours[key].matches(form[1])))
-          .transformMapEntry(i, key, {key: variables.ours[key]})
+        variables.ourAnnotations.filter(key, key.matches('^(requests|limits)-') &&
+          variables.formats.exists(format, key.matches(format.key) && variables.ourAnnotations[key].matches(format.value)))
+          .transformMapEntry(i, key, {key: variables.ourAnnotations[key]})
+
+    # include pieces/resources.yaml
 
     # include pieces/init-container.yaml
-    # The apps' variables. Each is optional, because the kubelet takes an empty value for a missing one. One that is
-    # [optional] in vault-env is not defined as empty, so that it stays unset, or keeps a default, without its secret.
+
+    # ---- 7. THE PATCH
+    # include pieces/pod-patch.yaml
+    # The kubelet reads the apps' variables from a file that the init container writes. Each reference is optional,
+    # because the kubelet takes an empty value for a missing one. A variable that is [optional] in vault-env gets no
+    # empty default, so that without its secret it stays unset, or keeps the image's value.
     - name: appEnv
       expression: |-
-        variables.names.map(name,
-          (!variables.keepsEmpty || name in variables.optionalNames ? [] : [{'name': dyn(name)}]) +
+        variables.envNames.map(name,
+          (!variables.definesEmptyDefaults || name in variables.optionalEnvNames ? [] : [{'name': dyn(name)}]) +
           [{'name': dyn(name), 'valueFrom': dyn({'fileKeyRef': {
             'volumeName': dyn('kubernetes-vault'), 'path': dyn('.vault-env'), 'key': dyn(name), 'optional': dyn(true)}})}]
         ).flatten()
-    # The apps with another volume inside their folder, as the service account's token is inside /run/secrets. A
-    # read-only folder has no room for its mount point. In most images, /var/run is a link to /run.
-    - name: nested
+    # The apps that mount another volume inside the secrets' folder, as the service account's token is inside
+    # /run/secrets. That mount point can't be created in a read-only folder. In most images, /var/run is a link to /run.
+    - name: appsWithNestedMounts
       expression: |-
-        variables.apps.filter(c, 'folder' in variables.ours &&
-          (c.spec.?volumeMounts.orValue([]).map(one, string(one.mountPath)) + ['/var/run/secrets/kubernetes.io']).exists(path,
+        variables.apps.filter(c, 'folder' in variables.ourAnnotations &&
+          (c.spec.?volumeMounts.orValue([]).map(mount, string(mount.mountPath)) + ['/var/run/secrets/kubernetes.io']).exists(path,
             path.startsWith(variables.folder + '/') || path.startsWith('/var' + variables.folder + '/') ||
             ('/var' + path).startsWith(variables.folder + '/'))).map(c, c.name)
-    # The variables come before the app's own, which can refer to them.
-    - name: toApps
+    # Each app gets the folder and the variables. They come before the app's own variables, which can refer to them.
+    - name: appPatch
       expression: |-
         variables.apps.map(c,
           (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
-          [{c.path + '/volumeMounts/-': dyn({
-            'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder), 'readOnly': dyn(!(c.name in variables.nested))})}] +
-          (has(c.spec.env) || size(variables.names) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
-          variables.appEnv.filter(one, !(one.name in c.env)).transformList(i, one, {c.path + '/env/' + string(i): dyn(one)})
+          [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder),
+            'readOnly': dyn(!(c.name in variables.appsWithNestedMounts))})}] +
+          (has(c.spec.env) || size(variables.envNames) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
+          variables.appEnv.filter(entry, !(entry.name in c.env)).transformList(i, entry, {c.path + '/env/' + string(i): dyn(entry)})
         ).flatten()
-    # The sidecar gives the app's own probe its whole timeout, and needs a moment itself.
-    - name: toProbes
+    # A restarted app's liveness probe asks the sidecar. If the sidecar forwards it to the app, it gets one more second.
+    - name: probePatch
       expression: |-
-        variables.restarted.map(one,
-          (has(one.app.spec.livenessProbe) ? [] : [{one.app.path + '/livenessProbe': dyn(one.probe)}]) +
+        variables.restartedApps.map(app,
+          (has(app.container.spec.livenessProbe) ? [] : [{app.container.path + '/livenessProbe': dyn(app.probe)}]) +
           [{
-            one.app.path + '/livenessProbe/timeoutSeconds': dyn(one.timeout + (has(one.action.port) ? 1 : 0)),
-            one.app.path + '/livenessProbe/failureThreshold': dyn(one.threshold),
-            one.app.path + '/livenessProbe/tcpSocket': dyn(null),
-            one.app.path + '/livenessProbe/httpGet': dyn({
-              'path': dyn('/livez/' + one.app.name), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
-              'httpHeaders': dyn(one.headers)})
+            app.container.path + '/livenessProbe/timeoutSeconds': dyn(app.timeout + (has(app.action.port) ? 1 : 0)),
+            app.container.path + '/livenessProbe/failureThreshold': dyn(app.threshold),
+            app.container.path + '/livenessProbe/tcpSocket': dyn(null),
+            app.container.path + '/livenessProbe/httpGet': dyn({
+              'path': dyn('/livez/' + app.container.name), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
+              'httpHeaders': dyn(app.headers)})
           }]
         ).flatten()
-    # toPod comes last, because it shifts the app's init containers. With a problem, the apps stay as they are, and the
-    # init container fails with the problem's text, which becomes an Event of the pod.
+    # podPatch comes last, because it shifts the positions of the pod's own init containers. In a pod with a mistake,
+    # the apps stay as they are.
     - name: patch
       expression: |-
         request.kind.kind == 'Event' ? [{'/message': dyn(variables.asksUs ? 'served' : 'not served')}]
         : !variables.asksUs ? []
-        : size(variables.problems) > 0 ? variables.toPod
-        : variables.toApps + variables.toProbes + variables.toPod
+        : size(variables.problems) > 0 ? variables.podPatch
+        : variables.appPatch + variables.probePatch + variables.podPatch
 
-    # FOR AN OLDER `kubernetes-vault inject`, which reads only this policy. The API server never evaluates these two,
-    # so the first one may fail.
-    # Rather than skip an app of the injector without a word, that program fails with the name of the missing key.
+    # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
+    # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.
     - name: asksAgent
       expression: |-
-        'vault.hashicorp.com/agent-inject' in variables.annotations && variables.isUntouched && !variables.asksUs &&
+        'vault.hashicorp.com/agent-inject' in variables.annotations && variables.canInject && !variables.asksUs &&
         'pod.boostport.com/vault-agent-annotations' in dyn(namespaceObject).metadata.labels &&
         {'': false}['upgrade this program, which is too old to serve the annotations of the injector with this policy']
     - name: warnings

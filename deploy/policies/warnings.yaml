@@ -24,10 +24,10 @@ spec:
           object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue())
   variables:
     # include pieces/settings.yaml
-    # include pieces/oversights.yaml
+    # include pieces/ignored-annotations.yaml
 
     # ANNOTATIONS IN THE WRONG PLACE: on a workload or its job template, and not on its pods.
-    - name: misplaced
+    - name: misplacedAnnotations
       expression: |-
         (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
           .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
@@ -39,12 +39,12 @@ spec:
 
     # MISTAKES that keep the pod from starting. A pod arrives here after its mutation, with its problems in the init
     # container. A folded line has swallowed the next one: after a path, after a comma, or after a template.
-    - name: folded
+    - name: foldedLine
       expression: |-
         [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
           r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
           r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
-    - name: malformed
+    - name: malformedLines
       expression: |-
         ['env', 'secrets'].map(key, variables.lines[key].map(line,
           (key == 'env' && !line.contains('{{') &&
@@ -52,13 +52,13 @@ spec:
             ? ['a pod gets only the variables that it names, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
               'for all fields, ask for a .env file in vault-secrets']
             : key == 'env' && line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
-              && !line.findAll('^.{0,400}', 1)[0].matches(variables.folded)
+              && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
             ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
             : !line.matches(key == 'env' ? r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'
               : r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
             ? [key == 'env' ? 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password'
               : 'write FILE = PATH, such as db.json = database/creds/shop']
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.folded)
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
               ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
           ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
         ).flatten()).flatten()
@@ -66,34 +66,34 @@ spec:
     # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
     - name: warnings
       expression: |-
-        variables.misplaced + variables.oversights +
+        variables.misplacedAnnotations + variables.ignoredAnnotations +
         (variables.asksUs ? variables.problems
           : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
             .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
-        variables.malformed
+        variables.malformedLines
     - name: remarks
       expression: |-
         (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
           ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
             'policies had run: write them into the manifest'] : []) +
         // Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
-        (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ours) &&
+        (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) &&
           ((variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
             (variables.agentAnnotations && variables.injector_asksAgent && variables.injector_isSidecar))
           ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
             'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "50001"'] : []) +
-        (!variables.rolls || !variables.rollouts ? []
+        (!variables.rollsOutOnChange || !variables.rollouts ? []
           : request.kind.kind in ['Pod', 'Job', 'CronJob']
             ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
           : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))
             .filter(name, name in ['Recreate', 'OnDelete'])
             .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')) +
-        variables.overruled + variables.overridden + variables.unreadable
-    - name: all
+        variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles
+    - name: messages
       expression: variables.warnings + variables.remarks
   validations:
-    - expression: size(variables.all) == 0
+    - expression: size(variables.messages) == 0
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
-        variables.all.slice(0, [8, size(variables.all)].min()).join('; ')
+        variables.messages.slice(0, [8, size(variables.messages)].min()).join('; ')
       message: the kubernetes-vault annotations are invalid; run `kubernetes-vault inject` for details

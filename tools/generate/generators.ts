@@ -3,6 +3,7 @@ import { FULL_REPORT, SUMMARY } from '../../bench/report/report-file.ts';
 import { summary } from '../../bench/report/summary.ts';
 import { version } from '../../src/base/version.ts';
 import { writeValuesSchema } from '../chart/write-values-schema.ts';
+import { withAdmittedPod } from '../docs/admitted-pod.ts';
 import { withGeneratedParts } from '../docs/configuration.ts';
 import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
@@ -26,7 +27,7 @@ const read = (path: string) => readFileSync(path, 'utf8');
 export const GENERATORS: readonly Generator[] = [
   { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
   { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
-  // Before the image tags, which their sources get only in the same run.
+  // The policies and their page come before the image tags, which their sources get only in the same run.
   { files: `${POLICIES}/policy.yaml`, rewrite: () => policyFrom('own-annotations.yaml') },
   {
     files: `${POLICIES}/agent-annotations/policy.yaml`,
@@ -37,6 +38,7 @@ export const GENERATORS: readonly Generator[] = [
     files: `${POLICIES}/event-warnings/policy.yaml`,
     rewrite: () => policyFrom('event-warnings.yaml'),
   },
+  { files: 'docs/guide/admission-policy.md', rewrite: withAdmittedPod },
   {
     files: '{README.md,docs/guide/*.md,deploy/**/*.{yaml,md}}',
     rewrite: (text) => withImageTags(text, version()),

@@ -2,14 +2,14 @@
 - name: agent
   expression: |-
     variables.annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
-      .transformMapEntry(i, key, {key.substring(20): string(variables.annotations[key])})
+      .transformMapEntry(i, key, {key.substring(size('vault.hashicorp.com/')): string(variables.annotations[key])})
 - name: agentFlags
   expression: variables.agent.filter(key, variables.agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
 # The label is checked here, too: the warnings cover all namespaces, and an overlay may replace the selector. Any other
 # annotation of ours leaves the pod to our own policy or, like vault-agent-annotations: disabled, to the injector.
 - name: asksAgent
   expression: |-
-    variables.isUntouched && variables.ours.all(key, key in ['keep-alive', 'init-port']) &&
+    variables.canInject && variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
     'agent-inject' in variables.agentFlags && variables.agent[?'agent-inject-status'].orValue('') != 'injected' &&
     dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
 - name: role
@@ -20,19 +20,19 @@
 # Where the apps find their files.
 - name: folder
   expression: variables.agent[?'secret-volume-path'].orValue('/vault/secrets')
-- name: chosen
+- name: listedContainers
   expression: variables.agent[?'agent-inject-containers'].orValue('').findAll(r'[^,\s]+', 100)
 # The containers that get the secrets. As with the injector, the init containers always do.
 - name: apps
-  expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen || c.isInit)
+  expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers || c.isInit)
 # include pieces/port-and-role-id.yaml
 # How the pod logs in. An app that has moved to an AppRole stays there, and the others keep their role, if they can.
-- name: way
+- name: loginMethod
   expression: "variables.roleId == '' && size(variables.login) > 0 ? 'role' : 'approle'"
 - name: keepsRole
-  expression: variables.way == 'role'
+  expression: variables.loginMethod == 'role'
 # The mounts of the injector's own volume that the pod has declared: [{'path': '/spec/…/volumeMounts/0', 'subPath': 'db'}]
-- name: ownMounts
+- name: injectorVolumeMounts
   expression: |-
     variables.pod.spec.?volumes.orValue([]).exists(one, one.name == 'vault-secrets') ? []
     : variables.containers.map(c, c.spec.?volumeMounts.orValue([]).transformList(i, one, one.name != 'vault-secrets' ? []
@@ -44,10 +44,10 @@
 - name: files
   expression: |-
     variables.agent.filter(key, key.startsWith('agent-inject-perms-') && variables.agent[key] != '').sort()
-      .map(key, {'name': key.substring(19), 'mode': string(variables.agent[key])}) +
+      .map(key, {'name': key.substring(size('agent-inject-perms-')), 'mode': string(variables.agent[key])}) +
     ('agent-inject-token' in variables.agentFlags ? [{'name': 'the token', 'mode': '0640'}] : [])
-# Our container has the user and group of the agent. Without a security context, it has those of the settings, or else
-# those of the pod, unless the pod's user is root.
+# Our container has the user and group of the agent, whose defaults are 100 and 1000. Without a security context, it has
+# those of the settings, or else those of the pod, unless the pod's user is root.
 - name: setsContext
   expression: "!('agent-set-security-context' in variables.agent) || 'agent-set-security-context' in variables.agentFlags"
 - name: fixedIds
@@ -56,20 +56,33 @@
       : 'runAs' + id in variables.securityContext).map(id, 'runAs' + id)
 - name: presetUser
   expression: |-
-    !variables.setsContext ? (variables.podContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds) ? 65532 : -1)
+    !variables.setsContext
+      ? (variables.podSecurityContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds) ? variables.imageUser : -1)
     : int('agent-run-as-same-user' in variables.agentFlags
       ? variables.pod.spec.containers[?0].?securityContext.?runAsUser
-        .orValue(variables.keepsRole ? variables.podContext.?runAsUser.orValue(100) : 100)
+        .orValue(variables.keepsRole ? variables.podSecurityContext.?runAsUser.orValue(100) : 100)
       : dyn(variables.agent[?'agent-run-as-user'].orValue('100')))
 - name: presetGroup
   expression: "variables.setsContext ? int(variables.agent[?'agent-run-as-group'].orValue('1000')) : -1"
-
+- name: defaultUser
+  expression: 'variables.presetUser >= 0 ? variables.presetUser : int(variables.podSecurityContext.?runAsUser.orValue(variables.imageUser))'
+- name: defaultGroup
+  expression: |-
+    variables.presetGroup >= 0 ? variables.presetGroup
+    : int(variables.securityContext[?'runAsGroup'].orValue(variables.podSecurityContext.?runAsGroup.orValue(-1)))
 # include pieces/file-owner.yaml
+# What the patch writes into the securityContext of our containers.
+- name: runAsUser
+  expression: 'variables.userForFiles >= 0 ? variables.userForFiles : variables.presetUser'
+- name: runAsGroup
+  expression: 'variables.groupForFiles >= 0 ? variables.groupForFiles : variables.presetGroup'
 
 # WHY THE POD STAYS WITH THE INJECTOR: it has a problem, or asks for something unsupported.
+- name: roleIdAdvice
+  expression: "''"
+# include pieces/conflicts.yaml
 - name: problems
-  expression: |-
-    # include pieces/problems.cel
+  expression: variables.conflicts
 # The functions and keywords of src/secrets/template.
 - name: templateWords
   expression: |-
@@ -80,19 +93,19 @@
     add subtract multiply divide modulo'''.findAll(r'\w+', 200)
 - name: templates
   expression: variables.agent.filter(key, key.startsWith('agent-inject-template-')).sort().map(key, variables.agent[key])
-- name: refused
+- name: unsupportedAnnotations
   expression: |-
     variables.agent.filter(key, [string(variables.agent[key])].exists(value,
       key.matches('^agent-run-as-(user|group)$') ? !value.matches(r'^\d{1,9}$')
       : key == 'agent-pre-populate' ? !(key in variables.agentFlags)
-      : variables.keepsRole && value == '' ? key in variables.refusedWithRole
+      : variables.keepsRole && value == '' ? key in variables.unsupportedRoleAnnotations
       : key.startsWith('agent-inject-file-') ? value.contains('..') ||
         // With an AppRole, a sidecar replaces such a folder as a whole, and the mount would keep the old one.
-        (!variables.keepsRole && variables.isSidecar && variables.ownMounts.exists(one,
+        (!variables.keepsRole && variables.isSidecar && variables.injectorVolumeMounts.exists(one,
           one.subPath != '' && ('/' + value).contains('/' + one.subPath + '/')))
       : key.startsWith('agent-inject-perms-') ? !value.matches('^0?[4-7][0-7]{2}$')
       : key == 'template-static-secret-render-interval' ? !(value.matches(r'^(\d+[hms])+$') && value.matches('[1-9]'))
-      : variables.keepsRole ? key in variables.refusedWithRole
+      : variables.keepsRole ? key in variables.unsupportedRoleAnnotations
       : key == 'auth-type' ? value != 'kubernetes'
       : key == 'service' ? value != variables.address
       : key == 'namespace' ? value != variables.env[?'VAULT_NAMESPACE'].orValue('')
@@ -104,7 +117,7 @@
         key.matches('^(agent-(image|init-first|revoke-.+)|log-.+|tls-.+|ca-cert|auth-path)$'))))
 - name: unsupported
   expression: |-
-    variables.refused.sort().map(key, 'the annotation vault.hashicorp.com/' + key) + variables.unsupportedWithRole +
+    variables.unsupportedAnnotations.sort().map(key, 'the annotation vault.hashicorp.com/' + key) + variables.unsupportedWithRole +
     (size(variables.templates.join('')) > 16384 ? ['more than 16 KiB of templates']
       : variables.templates.join('').findAll(r'\{\{[\s\S]*?\}\}', 16384).join('')
         .findAll(r'"(?:\\.|[^"\\])*"|`[^`]*`|/\*[\s\S]*?\*/|[.$]?\w+', 16384)

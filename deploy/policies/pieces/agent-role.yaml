@@ -17,7 +17,7 @@
 - name: otherFolders
   expression: |-
     variables.options.filter(key, key.startsWith('secret-volume-path-') &&
-      ['secret-', 'template-', 'template-file-'].exists(kind, ('agent-inject-' + kind + key.substring(19)) in variables.options))
+      ['secret-', 'template-', 'template-file-'].exists(kind, ('agent-inject-' + kind + key.substring(size('secret-volume-path-'))) in variables.options))
       .map(key, '/' + variables.options[key].findAll('[^/]+', 100).join('/')).sort().distinct()
       .filter(path, path != '/' + variables.folder.findAll('[^/]+', 100).join('/'))
 
@@ -29,7 +29,7 @@
       'folder': '/' + string(one.mountPath).findAll('[^/]+', 100).join('/') + '/'})).flatten()
 - name: podVolumes
   expression: variables.pod.spec.?volumes.orValue([])
-- name: hasUsualToken
+- name: automountsToken
   expression: variables.pod.spec.?automountServiceAccountToken.orValue(true)
 
 # THE TOKEN. Ours gets the audience of the one that the agent would use, which is what the role expects.
@@ -54,7 +54,7 @@
       : variables.tokenVolume != '' ? variables.tokens.filter(token, token.volume == variables.tokenVolume)
       // The injector takes the first such mount, and Kubernetes gives each container one.
       : variables.mounts.filter(one, one.folder.contains('serviceaccount') &&
-          (!variables.hasUsualToken || one.container == variables.pod.spec.containers[?0].?name.orValue('')))
+          (!variables.automountsToken || one.container == variables.pod.spec.containers[?0].?name.orValue('')))
         .map(one, variables.tokens.filter(token, token.volume == one.name)).flatten()
     ).map(token, string(token.audience)) +
     ((variables.tokenPath == '' ? variables.tokenVolume == ''
@@ -65,10 +65,10 @@
 # THE FILES THAT THE AGENT READS: the annotations that name one, other than in the folder that every container gets.
 - name: fileKeys
   expression: |-
-    variables.tls.filter(key, key != 'tls-server-name' && !(variables.hasUsualToken &&
+    variables.tls.filter(key, key != 'tls-server-name' && !(variables.automountsToken &&
       variables.options[key].matches(r'^(/var)?/run/secrets/kubernetes\.io/serviceaccount/[\w.-]+$'))) +
     variables.options.filter(key, key.startsWith('agent-inject-template-file-') &&
-      !(('agent-inject-template-' + key.substring(27)) in variables.options))
+      !(('agent-inject-template-' + key.substring(size('agent-inject-template-file-'))) in variables.options))
 # The agent's mounts that hold those files. A volume that the app's init containers may fill would still be empty for ours.
 - name: borrowed
   expression: |-
@@ -81,7 +81,7 @@
     ).filter(one, variables.fileKeys.exists(key, (variables.options[key] + '/').startsWith(one.folder)))
 
 # The annotations that keep such an app with the injector. All others only tune the agent, or mean nothing to the injector.
-- name: refusedWithRole
+- name: unsupportedRoleAnnotations
   expression: |-
     variables.agent.filter(key, [string(variables.agent[key])].exists(value,
       key.startsWith('secret-volume-path')

@@ -1,4 +1,9 @@
-# THE POD. For the warnings and for `kubernetes-vault inject`, it can also be the template of a workload.
+# The user of our image, and the port on which our container listens unless the pod names another.
+- name: imageUser
+  expression: '65532'
+- name: defaultPort
+  expression: '50000'
+# For the warnings and for `kubernetes-vault inject`, the pod can also be the template of a workload.
 - name: pod
   expression: |-
     request.kind.kind in ['Pod', 'Event'] ? dyn(object)
@@ -7,26 +12,27 @@
 - name: annotations
   expression: variables.pod.?metadata.?annotations.orValue({})
 # The annotations pod.boostport.com/vault-*, without that prefix.
-- name: ours
+- name: ourAnnotations
   expression: |-
     variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
-      .transformMapEntry(i, key, {key.substring(24): string(variables.annotations[key]).trim()})
-- name: podContext
+      .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+- name: podSecurityContext
   expression: variables.pod.spec.?securityContext.orValue({})
-# A container's user is -1 if only its image has one.
+# All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
+# that the manifest doesn't set.
 - name: containers
   expression: |-
     ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
       'name': dyn(c.?name.orValue('')),
       'path': dyn('/spec/' + kind + '/' + string(i)),
       'isInit': dyn(kind == 'initContainers'),
-      'env': dyn(c.?env.orValue([]).map(one, one.?name.orValue(''))),
-      'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podContext.?runAsUser.orValue(-1))),
-      'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-        variables.podContext.?supplementalGroups.orValue([])),
+      'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
+      'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
+      'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+        variables.podSecurityContext.?supplementalGroups.orValue([])),
       'spec': dyn(c)
     })).flatten()
-# A pod that names an init container already has one, its own or another policy's. So no pod gets two, in whichever
-# order the policies run. A mirror pod only shows what a kubelet runs from a file.
-- name: isUntouched
-  expression: "!('init-container' in variables.ours || 'kubernetes.io/config.mirror' in variables.annotations)"
+# A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
+# whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
+- name: canInject
+  expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"

@@ -1,53 +1,54 @@
-# THE RESOURCES of the init container follow the shape of the pod, so that a quota accepts the pod, and its QoS class stays.
+# The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
+# its QoS class. docs/guide/annotations.md#resources has the rules as a table.
 - name: podLevel
   expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
-# The resources for which the pod as a whole has a budget, from which the init container must take nothing.
-- name: shared
+# The resources for which the pod as a whole has a budget. The init container must not change that budget.
+- name: podBudgeted
   expression: "size(variables.podLevel.requests) + size(variables.podLevel.limits) > 0 ? ['cpu', 'memory'] : []"
-# The resources that every container limits.
-- name: limited
+- name: limitedEverywhere
   expression: |-
     variables.matchingLimits.filter(name, variables.containers.all(c, c.spec.?resources.?limits[?name].hasValue()))
-# With a budget, this only says that the pod may be Guaranteed: Kubernetes 1.37 completes the budget after admission.
+# With a budget, this only says that the pod may be Guaranteed, because Kubernetes 1.37 completes the budget after admission.
 - name: isGuaranteed
   expression: |-
-    ['cpu', 'memory'].all(name, name in variables.shared
-      ? name in variables.podLevel.limits || name in variables.limited
-      : name in variables.limited && variables.containers.map(c, c.spec.resources).all(own,
+    ['cpu', 'memory'].all(name, name in variables.podBudgeted
+      ? name in variables.podLevel.limits || name in variables.limitedEverywhere
+      : name in variables.limitedEverywhere && variables.containers.map(c, c.spec.resources).all(own,
         quantity(string(own.?requests[?name].orValue(own.limits[name]))) == quantity(string(own.limits[name]))))
-# The request and the limit that each resource gets if no annotation sets them. '' is none.
-- name: usualSizes
+# The request and the limit that each resource gets if no annotation sets them. An empty text means none.
+- name: defaultSizes
   expression: |-
     (['cpu', 'memory', 'ephemeral-storage'] + dyn(variables.resources).map(kind, variables.resources[kind].map(name, name)).flatten())
       .distinct().map(name, [{
         'name': string(name),
         'request': string(dyn(variables.resources).?requests[?name].orValue('')),
         'limit': string(dyn(variables.resources).?limits[?name]
-          .orValue(name in variables.limited ? variables.matchingLimits[name] : ''))
-      }].map(usual,
-        !(name in variables.shared) ? usual
-        // The pod's request will be its limit, as long as no container mentions the resource.
+          .orValue(name in variables.limitedEverywhere ? variables.matchingLimits[name] : ''))
+      }].map(setting,
+        !(name in variables.podBudgeted) ? setting
+        // Kubernetes sets the pod's request to its limit, but only as long as no container mentions the resource.
         : name in variables.podLevel.limits && !(name in variables.podLevel.requests) &&
           !variables.containers.exists(c, ['requests', 'limits'].exists(kind, c.spec.?resources[?kind][?name].hasValue()))
-          ? {'name': usual.name, 'request': '', 'limit': ''}
-        // The pod's limit will be the sum of its containers' limits. With 0, the pod's limit applies to ours.
-        : {'name': usual.name, 'request': '0',
-          'limit': variables.isGuaranteed && !(name in variables.podLevel.limits) ? '0' : usual.limit})[0])
-# Annotations come first. A request above its limit raises the limit, unless an annotation has set that.
-- name: ownSizes
+          ? {'name': setting.name, 'request': '', 'limit': ''}
+        // Kubernetes sets the pod's limit to the sum of its containers' limits. With 0, ours shares the pod's limit.
+        : {'name': setting.name, 'request': '0',
+          'limit': variables.isGuaranteed && !(name in variables.podLevel.limits) ? '0' : setting.limit})[0])
+# An annotation wins over the default, and a limit of 0 removes the limit. A request above its limit raises the limit,
+# unless an annotation has set the limit.
+- name: finalSizes
   expression: |-
-    variables.usualSizes.map(usual, [{
-      'request': variables.sizes[?('requests-' + usual.name)].orValue(usual.request),
-      'limit': ('limits-' + usual.name) in variables.sizes
-        ? variables.sizes['limits-' + usual.name].findAll('^.*[1-9].*$', 1).join('') : usual.limit
-    }].map(one, [one.request != '' && one.limit != '' && quantity(one.request).isGreaterThan(quantity(one.limit))].map(exceeds,
-      exceeds && !(('limits-' + usual.name) in variables.sizes) ? {'name': usual.name, 'requests': one.request, 'limits': one.request}
-      : exceeds || (variables.isGuaranteed && size(variables.shared) == 0 && usual.name in ['cpu', 'memory'] && one.limit != '')
-        ? {'name': usual.name, 'requests': one.limit, 'limits': one.limit}
-      : {'name': usual.name, 'requests': one.request, 'limits': one.limit})[0])[0])
-# The `inject` of 1.0.0-alpha.4, whose request has no dryRun, cannot compare quantities.
-- name: ownResources
+    variables.defaultSizes.map(base, [{
+      'request': variables.sizes[?('requests-' + base.name)].orValue(base.request),
+      'limit': ('limits-' + base.name) in variables.sizes
+        ? variables.sizes['limits-' + base.name].findAll('^.*[1-9].*$', 1).join('') : base.limit
+    }].map(asked, [asked.request != '' && asked.limit != '' && quantity(asked.request).isGreaterThan(quantity(asked.limit))].map(exceeds,
+      exceeds && !(('limits-' + base.name) in variables.sizes) ? {'name': base.name, 'requests': asked.request, 'limits': asked.request}
+      : exceeds || (variables.isGuaranteed && size(variables.podBudgeted) == 0 && base.name in ['cpu', 'memory'] && asked.limit != '')
+        ? {'name': base.name, 'requests': asked.limit, 'limits': asked.limit}
+      : {'name': base.name, 'requests': asked.request, 'limits': asked.limit})[0])[0])
+# A request without dryRun comes from the `inject` of 1.0.0-alpha.4, which can't compare quantities.
+- name: initResources
   expression: |-
     !has(request.dryRun) ? dyn(variables.resources)
-    : dyn(['requests', 'limits'].filter(kind, variables.ownSizes.exists(one, one[kind] != '')).transformMapEntry(i, kind, {kind:
-      variables.ownSizes.filter(one, one[kind] != '').transformMapEntry(j, one, {one.name: one[kind]})}))
+    : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
+      variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))

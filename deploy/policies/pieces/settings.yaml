@@ -1,5 +1,6 @@
-# SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
-# the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+# The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+# parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
+# Overlays patch the settings by their position, so a new one goes last.
 - name: image
   expression: "'kubernetes-vault-init:1.0.0-alpha.6'"
 - name: env

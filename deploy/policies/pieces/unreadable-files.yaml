@@ -1,7 +1,7 @@
 # FILES THAT AN APP CAN'T READ. First, what the policy that serves the pod has found out about its files.
 - name: servesAgent
   expression: |-
-    variables.isInjected ? variables.projected.exists(key, key.startsWith('vault.hashicorp.com/'))
+    variables.isInjected ? variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
     : variables.agentAnnotations && variables.injector_asksAgent && size(variables.injector_unsupported + variables.injector_problems) == 0
 - name: access
   expression: |-
@@ -17,9 +17,9 @@
   expression: |-
     ['runAsUser', 'runAsGroup'].transformMapEntry(i, key, {key: int(
       variables.isInjected ? variables.containers.filter(c, c.name == 'kubernetes-vault')[0].spec.?securityContext[?key]
-        .orValue(variables.podContext[?key].orValue(key == 'runAsUser' ? 65532 : -1))
+        .orValue(variables.podSecurityContext[?key].orValue(key == 'runAsUser' ? variables.imageUser : -1))
       : variables.access[key] >= 0 ? variables.access[key]
-      : variables.securityContext[?key].orValue(variables.podContext[?key].orValue(key == 'runAsUser' ? 65532 : -1)))})
+      : variables.securityContext[?key].orValue(variables.podSecurityContext[?key].orValue(key == 'runAsUser' ? variables.imageUser : -1)))})
 # The readers, without our own containers and those that others have added to the pod after ours.
 - name: appReaders
   expression: |-
@@ -40,7 +40,7 @@
         !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
       .filter(c, size(c.files) > 0)
 # An fsGroup always helps. So does the owner's user, but that is bad advice if it is root, or the app sees the sidecar.
-- name: unreadable
+- name: unreadableFiles
   expression: |-
     variables.lockedOut.map(c,
       'the container ' + c.name + " can't read " + c.files[0].name +
@@ -50,5 +50,5 @@
         : !('runAsUser' in variables.access.fixedIds) && variables.appReaders.all(one, one.user < 0)
           ? "set the pod's runAsUser to the image's user, or "
         : 'set its runAsUser to ' + string(variables.owner.runAsUser) + ', or ') +
-      ((has(variables.podContext.fsGroup) ? [] : ["set the pod's fsGroup"]) +
+      ((has(variables.podSecurityContext.fsGroup) ? [] : ["set the pod's fsGroup"]) +
         (c.files.all(file, file.mode.matches('[4-7].$')) ? [] : ['use the mode 0440'])).join(' and '))

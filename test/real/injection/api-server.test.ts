@@ -20,10 +20,10 @@ import { envOf, inject, injected } from '../../support/inject/inject.ts';
 import {
   agentPod,
   ENV,
+  IGNORED_ANNOTATIONS,
   LEFT_TO_THE_INJECTOR,
   MISTAKES,
   manyVariables,
-  OVERSIGHTS,
   ourPod,
   RESTART,
   SERVED,
@@ -181,7 +181,7 @@ test('a pod that starts despite a warning carries it, for the Event', async () =
   const largest = manyVariables(20, 100);
   largest.spec.containers[19].env = [{ name: 'V99' }];
   for (const [pod, warning] of [
-    ...OVERSIGHTS,
+    ...IGNORED_ANNOTATIONS,
     ...LEFT_TO_THE_INJECTOR,
     [largest, 'sets V99'] as const,
   ]) {

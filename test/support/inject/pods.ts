@@ -217,7 +217,7 @@ const setting = (entry: object) =>
 const labels = { 'pod.boostport.com/vault-approle': 'web' };
 
 /** Pods that start although their author meant something else, and a part of the warning. */
-export const OVERSIGHTS: readonly (readonly [KubeObject, string])[] = [
+export const IGNORED_ANNOTATIONS: readonly (readonly [KubeObject, string])[] = [
   misspelt('pod.boostport.com/vault-secret', 'secrets'),
   misspelt('pod.boostport.com/vault_env', 'env'),
   misspelt('pod.boostport.com/vault-envs', 'env'),
@@ -301,7 +301,7 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
   ],
   [ourPod(RESTART, withApp({ restartPolicy: 'Never' })), 'would end the container app for good'],
   [ourPod({ env: ENV, 'on-change': 'rollout', renew: 'true' }), 'rollout has no sidecar'],
-  ...OVERSIGHTS,
+  ...IGNORED_ANNOTATIONS,
   [
     ourPod({}, { ...withApp({ volumeMounts: [FOLDER] }), volumes: [{ name: 'own' }] }),
     'already has a volume at',

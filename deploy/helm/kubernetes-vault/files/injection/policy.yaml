@@ -1,24 +1,42 @@
 # Written by `make generate` from deploy/policies/own-annotations.yaml and its pieces. Change those.
 #
-# Adds the init container to pods with the annotations pod.boostport.com/vault-*: docs/guide/annotations.md.
+# Adds the init container to new pods that have the annotations pod.boostport.com/vault-*.
+# docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
-# What it sees: new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect.
-# It calls no server.
-# What it adds to an annotated pod:
-#   - one init container or sidecar (both, with restartPolicy Never), with the image and security context of the
-#     settings, and resources that fit the pod. If a file's mode needs it, the container runs with an app's user or
-#     group, but never as root;
-#   - a volume in memory, which the apps mount read-only unless they mount another one inside it;
-#   - the volumes that only the init container mounts: its annotations, templates, CA, client certificate and service
-#     account token, and a sidecar's state;
-#   - the annotation vault-init-container, and to the apps the variables of vault-env;
-#   - with vault-on-change: restart, liveness probes that ask the sidecar, in place of the apps' own.
-# What it refuses: nothing. A pod with a mistake is admitted, and its init container fails with the explanation.
-# What it decides: nothing. Whether the pod may have its role is up to the controllers and to Vault.
+# The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect.
+# It calls no server, and refuses no pod: a pod with a mistake gets an init container that fails with the explanation.
+# It grants nothing: the controllers and Vault decide whether a pod may have the role that it asks for.
 #
-# It reads from top to bottom: the settings, the pod, what the pod asks for, what is wrong with that, and what is added.
-# No expression may fail, because the API server would refuse the pod with the expression's source. Lists and maps must
-# have values of one type, which is what dyn() is for.
+# THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
+# whose names begin with kubernetes-vault, and APP is a container of the pod. [NAME] selects from a list by name.
+#   metadata.annotations[pod.boostport.com/vault-init-container]: The name of our first container.
+#   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
+#   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
+#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
+#   spec.volumes[kubernetes-vault-templates].configMap: The ConfigMap that vault-templates names.
+#   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
+#   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
+#   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes.
+#   OURS.image: The image of the settings. The pod can't choose the image, the command or the arguments.
+#   OURS.env: The variables of the settings, and what the pod asks for.
+#   OURS.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
+#   OURS.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
+#   OURS.securityContext: That of the settings, which by default has no privileges and a read-only root.
+#   OURS.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. Never 0.
+#   OURS.securityContext.runAsGroup: An app's group if a private file needs it.
+#   OURS.volumeMounts: The volumes above, and none of the pod's own.
+#   OURS.restartPolicy: Always, if the container stays as a sidecar.
+#   OURS.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
+#   OURS.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
+#   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
+#   APP.env: The variables of vault-env, before the app's own, which stay as they are.
+#   APP.livenessProbe: With vault-on-change: restart, the probe asks the sidecar, which forwards it to the app.
+#
+# HOW TO READ IT. Each variable uses only those above it. Parts 1 to 5 only read the pod. Part 6 builds our containers
+# and volumes, and part 7 is the JSON patch. No expression may fail, because the API server would then refuse the pod.
+# CEL has three quirks. The values of a list or map must have one type, so mixed values are wrapped in dyn(). There are
+# no local variables, so `[value].map(name, …)[0]` gives a value a name. And `findAll(regex, n)` takes at most n matches,
+# which keeps the cost of an expression within the API server's budget.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -46,8 +64,10 @@ spec:
         has(object.metadata.annotations) && ['approle', 'role', 'env', 'secrets', 'templates']
           .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)
   variables:
-    # SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
-    # the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+    # ---- 1. SETTINGS
+    # The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+    # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
+    # Overlays patch the settings by their position, so a new one goes last.
     - name: image
       expression: "'kubernetes-vault-init:1.0.0-alpha.6'"
     - name: env
@@ -81,7 +101,13 @@ spec:
     - name: namespaceRoles
       expression: '{}'
 
-    # THE POD. For the warnings and for `kubernetes-vault inject`, it can also be the template of a workload.
+    # ---- 2. THE POD
+    # The user of our image, and the port on which our container listens unless the pod names another.
+    - name: imageUser
+      expression: '65532'
+    - name: defaultPort
+      expression: '50000'
+    # For the warnings and for `kubernetes-vault inject`, the pod can also be the template of a workload.
     - name: pod
       expression: |-
         request.kind.kind in ['Pod', 'Event'] ? dyn(object)
@@ -90,508 +116,547 @@ spec:
     - name: annotations
       expression: variables.pod.?metadata.?annotations.orValue({})
     # The annotations pod.boostport.com/vault-*, without that prefix.
-    - name: ours
+    - name: ourAnnotations
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
-          .transformMapEntry(i, key, {key.substring(24): string(variables.annotations[key]).trim()})
-    - name: podContext
+          .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
-    # A container's user is -1 if only its image has one.
+    # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
+    # that the manifest doesn't set.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
           'name': dyn(c.?name.orValue('')),
           'path': dyn('/spec/' + kind + '/' + string(i)),
           'isInit': dyn(kind == 'initContainers'),
-          'env': dyn(c.?env.orValue([]).map(one, one.?name.orValue(''))),
-          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podContext.?runAsUser.orValue(-1))),
-          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-            variables.podContext.?supplementalGroups.orValue([])),
+          'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
+          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.podSecurityContext.?supplementalGroups.orValue([])),
           'spec': dyn(c)
         })).flatten()
-    # A pod that names an init container already has one, its own or another policy's. So no pod gets two, in whichever
-    # order the policies run. A mirror pod only shows what a kubelet runs from a file.
-    - name: isUntouched
-      expression: "!('init-container' in variables.ours || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
+    # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
+    - name: canInject
+      expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
 
-    # WHAT THE POD ASKS FOR with the annotations pod.boostport.com/vault-*.
+    # ---- 3. WHAT THE POD ASKS FOR
+    # Whether the pod asks for something that this installation offers.
     - name: asksUs
       expression: |-
-        variables.isUntouched && ('approle' in variables.ours || ('role' in variables.ours && size(variables.login) > 0) ||
-          (size(variables.namespaceRoles) > 0 && ['env', 'secrets', 'templates'].exists(key, key in variables.ours)))
-    # Empty for the role of the pod's namespace.
+        variables.canInject && ('approle' in variables.ourAnnotations || ('role' in variables.ourAnnotations && size(variables.login) > 0) ||
+          (size(variables.namespaceRoles) > 0 && ['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations)))
+    # The role is empty if the pod uses the role of its namespace.
     - name: role
-      expression: "'approle' in variables.ours ? variables.ours.approle.lowerAscii() : variables.ours[?'role'].orValue('')"
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
+      expression: |-
+        'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
+    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
     - name: port
       expression: |-
-        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
-    # The role_id of a named AppRole is an identifier, not a secret: it stands in the spec of every pod that is served.
+        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
+    # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: roleId
       expression: |-
-        variables.ours[?'role-id'].orValue(
-          variables.roleIds.filter(one, one.approle == variables.role && request.namespace.matches(one.namespaces))
-            .map(one, string(one.roleId))[?0].orValue(''))
-    # How the pod logs in: with a named AppRole, a role of its namespace, or an existing role and its service account.
-    - name: way
+        variables.ourAnnotations[?'role-id'].orValue(
+          variables.roleIds.filter(entry, entry.approle == variables.role && request.namespace.matches(entry.namespaces))
+            .map(entry, string(entry.roleId))[?0].orValue(''))
+    # 'approle' for a named AppRole, 'namespace' for a role of the pod's namespace, and 'role' for an existing role of the
+    # Kubernetes or JWT auth method.
+    - name: loginMethod
       expression: |-
-        !('approle' in variables.ours) ? ('role' in variables.ours ? 'role' : 'namespace')
+        !('approle' in variables.ourAnnotations) ? ('role' in variables.ourAnnotations ? 'role' : 'namespace')
         : variables.roleId == '' && size(variables.namespaceRoles) > 0 && (variables.role + '.').startsWith(request.namespace + '.')
           ? 'namespace' : 'approle'
     # The lines of vault-env and vault-secrets, without comments. The init container refuses more than 100.
     - name: lines
       expression: |-
         ['env', 'secrets'].transformMapEntry(i, key, {key:
-          ('\n' + variables.ours[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
-    # The names of the variables in vault-env. A line can have several: A, B = PATH.
-    - name: names
+          ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+    # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
+    - name: envNames
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
           .join(',').findAll(r'[\w.-]+', 100).distinct()
-    - name: optionalNames
+    - name: optionalEnvNames
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
           .join(',').findAll(r'[\w.-]+', 100)
     - name: hasSecrets
-      expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ours
-    - name: restarts
-      expression: variables.ours[?'on-change'].orValue('') == 'restart'
-    - name: rolls
-      expression: variables.ours[?'on-change'].orValue('') == 'rollout'
+      expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
+    - name: restartsOnChange
+      expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
+    - name: rollsOutOnChange
+      expression: variables.ourAnnotations[?'on-change'].orValue('') == 'rollout'
     - name: isSidecar
       expression: |-
-        'renew' in variables.ours ? variables.ours.renew == 'true'
-        : variables.restarts || (variables.hasSecrets && variables.renew && !variables.rolls)
-    # How often the sidecar reads the secrets again, if the pod says so.
+        'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'
+        : variables.restartsOnChange || (variables.hasSecrets && variables.renew && !variables.rollsOutOnChange)
+    # How often the sidecar reads the secrets again. It is empty unless the pod has a valid vault-refresh.
     - name: refresh
       expression: |-
-        variables.ours[?'refresh'].orValue('').findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
+        variables.ourAnnotations[?'refresh'].orValue('').findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
           .map(time, duration(time) < duration(variables.minRefresh) ? variables.minRefresh : time).join('')
-    # Where the apps find their files.
+    # The folder in which the apps find their files, without a slash at its end.
     - name: folder
-      expression: variables.ours[?'folder'].orValue('/var/run/secrets/boostport.com').findAll(r'^.*[^/]', 1).join('')
-    - name: chosen
-      expression: variables.ours[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
-    # The containers that get the secrets.
+      expression: variables.ourAnnotations[?'folder'].orValue('/var/run/secrets/boostport.com').findAll(r'^.*[^/]', 1).join('')
+    - name: listedContainers
+      expression: variables.ourAnnotations[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The apps are the containers that get the secrets.
     - name: apps
-      expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen)
-    # The containers that restart after a change, by a liveness probe that asks the sidecar. Its failures must span 15
-    # seconds, so that a restart of the sidecar does not restart the app: n failures span n - 1 periods.
-    # CEL has no local variables, so `[value].map(name, …)[0]` gives a value a name.
-    - name: restarted
+      expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get.
+    # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
+    # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
+    # a period of 10 seconds and a threshold of 3.
+    - name: restartedApps
       expression: |-
-        variables.apps.filter(c, variables.restarts && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
+        variables.apps.filter(c, variables.restartsOnChange && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
           .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5, 'timeoutSeconds': 3})].map(probe, {
-            'app': dyn(c),
+            'container': dyn(c),
             'probe': dyn(probe),
             'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
             'headers': dyn(probe.?httpGet.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.?value.orValue('')})),
             'timeout': dyn([1, int(probe.?timeoutSeconds.orValue(1))].max()),
-            'threshold': dyn([3, int(probe.?failureThreshold.orValue(3)),
-              2 + 14 / [1, int(probe.?periodSeconds.orValue(10))].max()].max())
+            'threshold': dyn([[1, int(probe.?periodSeconds.orValue(10))].max()].map(period,
+              [3, int(probe.?failureThreshold.orValue(3)), (15 + period - 1) / period + 1].max())[0])
           })[0])
-    # The mode of a file that has none of its own. Helm turns an unquoted 0440 into 288.
+
+    # ---- 4. WHO OWNS THE FILES
+    # The mode of a file that has none of its own. Helm reads an unquoted 0440 as a number, and writes it in decimal: 288.
     - name: defaultMode
       expression: |-
         [variables.env[?'CREDENTIALS_MODE'].orValue('0444')].map(mode,
           {'256': '0400', '288': '0440', '292': '0444', '384': '0600', '416': '0640', '432': '0660', '436': '0664'}[?mode].orValue(mode))[0]
-    # The files with their modes, as in `tls.key [0600] = PATH`. Variables need no file that the apps can read.
+    # The files with their modes, as in `tls.key [0600] = PATH`. The name is only for warnings, so 60 characters are enough.
     - name: files
       expression: |-
         variables.lines.secrets.map(line, {
           'name': line.findAll(r'^[^\s=\[]{0,60}', 1).join(''),
           'mode': line.findAll(r'^[^=\[]*\[([^\]]*\s)?0?[0-7]{3}\b', 1).map(text, '0' + text.findAll('...$', 1)[0])[?0]
             .orValue(variables.defaultMode)}) +
-        ('templates' in variables.ours ? [{'name': 'the files of vault-templates', 'mode': string(variables.defaultMode)}] : []) +
+        ('templates' in variables.ourAnnotations ? [{'name': 'the files of vault-templates', 'mode': string(variables.defaultMode)}] : []) +
         (!variables.hasSecrets || 'WRITE_TOKEN' in variables.env || 'TOKEN_FILE' in variables.env
           ? [{'name': 'the token', 'mode': string(variables.defaultMode)}] : [])
-    # Our container has the user and group of the settings, or else those of the pod, unless the pod's user is root. The
-    # presets are what the policy sets without regard to the files, and the files can't change an ID that is fixed.
+    # A user or group in the settings is fixed: no file changes it.
     - name: fixedIds
       expression: "['runAsUser', 'runAsGroup'].filter(key, key in variables.securityContext)"
-    - name: presetUser
-      expression: "variables.podContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds) ? 65532 : -1"
-    - name: presetGroup
-      expression: '-1'
-
-    # WHO OWNS THE FILES. Our container can't give a file away, so to let an app read a private file, it runs with the app's
-    # group or user. It never becomes root that way. -1 stands for an ID that the manifest doesn't set.
-    # A file is private if some containers can't read it. With an fsGroup, all files and containers have that group.
+    # Otherwise our container inherits the pod's user and group, except that it doesn't become root.
+    - name: leavesRoot
+      expression: variables.podSecurityContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds)
+    - name: defaultUser
+      expression: 'variables.leavesRoot ? variables.imageUser : int(variables.podSecurityContext.?runAsUser.orValue(variables.imageUser))'
+    - name: defaultGroup
+      expression: int(variables.securityContext[?'runAsGroup'].orValue(variables.podSecurityContext.?runAsGroup.orValue(-1)))
+    # Our container has no right to change a file's owner. To let an app read a private file, it runs with the app's group or
+    # user instead. A file is private if its mode locks some containers out. With an fsGroup, all containers share the group.
     - name: privateFiles
       expression: |-
-        variables.files.filter(file, !file.mode.matches(has(variables.podContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
+        variables.files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
     # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
-    # A mesh's containers must keep users of their own, so they count only if they are chosen, or are the app, as in a gateway.
+    # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: readers
       expression: |-
         (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
-          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.chosen ||
+          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
           !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
             c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
             !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
-    # The group that our container would have without regard to the files.
-    - name: usualGroup
-      expression: |-
-        variables.presetGroup >= 0 ? variables.presetGroup
-        : int(variables.securityContext[?'runAsGroup'].orValue(variables.podContext.?runAsGroup.orValue(-1)))
-    # For a file that its group can read, the groups that all readers have. Only three are tried, which bounds the cost.
+    # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: sharedGroups
       expression: |-
         'runAsGroup' in variables.fixedIds || !variables.privateFiles.exists(file, file.mode.matches('[4-7].$')) ? []
-        : [variables.usualGroup, int(variables.readers[?0].?groups[?0].orValue(-1)), int(variables.podContext.?supplementalGroups[?0].orValue(-1))]
+        : [variables.defaultGroup, int(variables.readers[?0].?groups[?0].orValue(-1)),
+            int(variables.podSecurityContext.?supplementalGroups[?0].orValue(-1))]
           .filter(group, variables.readers.all(c, group in c.groups))
-    - name: runAsGroup
-      expression: |-
-        size(variables.sharedGroups) == 0 || variables.usualGroup in variables.sharedGroups ? variables.presetGroup : variables.sharedGroups[0]
-    # The users of the readers for which the group is not enough.
-    - name: wantedUsers
+    # The group that our container takes for the sake of the files, or -1 if it keeps its default.
+    - name: groupForFiles
+      expression: 'size(variables.sharedGroups) == 0 || variables.defaultGroup in variables.sharedGroups ? -1 : variables.sharedGroups[0]'
+    # The users of the readers for which that group is not enough.
+    - name: lockedOutUsers
       expression: |-
         variables.readers.filter(c, variables.privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
-          !((variables.runAsGroup >= 0 ? variables.runAsGroup : variables.usualGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process, and has its user too, could read the sidecar's own token.
+          !((variables.groupForFiles >= 0 ? variables.groupForFiles : variables.defaultGroup) in c.groups))).map(c, int(c.user))
+    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
-    # The first of the wanted users that isn't root gets the files, unless one of them has the files anyway.
-    - name: firstUser
-      expression: variables.wantedUsers.filter(user, user != 0)[?0].orValue(-1)
-    # 65532 is the user of our image.
-    - name: runAsUser
+    # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
+    - name: userForFiles
       expression: |-
-        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.firstUser < 0 ||
-        (variables.presetUser >= 0 ? variables.presetUser : int(variables.podContext.?runAsUser.orValue(65532))) in variables.wantedUsers
-          ? variables.presetUser : variables.firstUser
+        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.defaultUser in variables.lockedOutUsers ? -1
+        : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
+    # What the patch writes into the securityContext of our containers.
+    - name: runAsUser
+      expression: 'variables.userForFiles < 0 && variables.leavesRoot ? variables.imageUser : variables.userForFiles'
+    - name: runAsGroup
+      expression: variables.groupForFiles
 
-    # WHAT IS WRONG with that. First, the form that the value of each annotation must have.
-    - name: forms
+    # ---- 5. MISTAKES
+    # This part only produces text. The init container fails with that text, and `kubectl apply` prints it as a warning,
+    # which is why these checks are not left to the init container. First, the format that each annotation must have.
+    - name: formats
       expression: |-
         [
-          ['^renew$', '^(true|false)$', '"true" or "false"'],
-          ['^on-change$', '^(restart|rollout)$', '"restart" or "rollout"'],
-          ['^folder$', r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'the absolute path of a folder, such as /etc/shop/secrets'],
-          ['^templates$', '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'the name of one ConfigMap, such as shop-templates'],
-          ['^refresh$', r'^(\d{1,5}[hms]){1,3}$', 'a time with a unit, such as 30s or 1h'],
-          ['^(requests|limits)-cpu$', r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'an amount of CPU, such as 100m'],
-          ['^(requests|limits)-(memory|ephemeral-storage)$', r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'a size, such as 128Mi']
+          {'key': '^renew$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
+          {'key': '^on-change$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
+          {'key': '^folder$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'key': '^templates$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'key': '^refresh$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'key': '^(requests|limits)-cpu$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
+          {'key': '^(requests|limits)-(memory|ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
         ]
-    - name: problems
+    - name: formatProblems
       expression: |-
-        (variables.way != 'approle' || variables.roleId != '' ? []
-          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' +
-            request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
-            (!('approle' in variables.ours) ? '' : ', or set the annotation pod.boostport.com/vault-role-id' +
-              (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role"))]) +
-        (variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-          // A pod may declare our volume in memory itself, to mount single files from it.
-          variables.pod.spec.?volumes.orValue([])
-            .filter(one, one.?name.orValue('') != 'kubernetes-vault' || one.?emptyDir.?medium.orValue('') != 'Memory')
-            .map(one, 'volume ' + one.?name.orValue('')).filter(what,
-            what.matches('^volume kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (what == 'volume kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (what == 'volume kubernetes-vault-client' && variables.clientCertificateSecret != '')))
-          .map(what, 'the pod already has a ' + what + ', and kubernetes-vault needs that name: rename yours') +
-        variables.chosen.filter(name, !variables.containers.exists(c, c.name == name))
+        variables.formats.map(format,
+          variables.ourAnnotations.filter(key, key.matches(format.key) && !variables.ourAnnotations[key].matches(format.value)).sort()
+            .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
+    - name: roleIdAdvice
+      expression: |-
+        ', or set the annotation pod.boostport.com/vault-role-id' +
+        (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role")
+    # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
+    - name: takenNames
+      expression: |-
+        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([])
+          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
+          .map(volume, volume.?name.orValue(''))
+          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
+            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(name, 'volume ' + name)
+    # Where the request doesn't fit the settings, or the rest of the pod.
+    - name: conflicts
+      expression: |-
+        (variables.loginMethod != 'approle' || variables.roleId != '' ? []
+          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
+            ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath in [variables.folder, variables.folder + '/']))
+        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
         variables.containers
-          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.port))
+          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
             ': choose another one with pod.boostport.com/vault-init-port')
-        + (size(variables.apps) * size(variables.names) <= 2000 ? []
-          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
-        (variables.way == 'role' && size(variables.login) == 0
-          ? ['vault-role is not switched on in this cluster: remove it, or set injection.login.mount in the chart']
-          : variables.way == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
-          : variables.way != 'approle' && 'role-id' in variables.ours
-            ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []) +
-        variables.forms.map(form,
-          variables.ours.filter(key, key.matches(form[0]) && !variables.ours[key].matches(form[1])).sort()
-            .map(key, 'vault-' + key + ' must be ' + form[2])).flatten() +
-        (!variables.restarts && !variables.rolls ? []
-          : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
-          : variables.rolls ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : [])
-          : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
-          : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
-            ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
-          : variables.restarted.filter(one, one.app.spec.?restartPolicy.orValue('') == 'Never')
-            .map(one, 'vault-on-change would end the container ' + one.app.name +
-              ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
-          variables.restarted
-            .filter(one, has(one.probe.exec) || has(one.probe.grpc) || has(one.action.host) ||
-              one.action.?protocol.orValue('HTTP1') != 'HTTP1')
-            .map(one, 'vault-on-change cannot forward the liveness probe of the container ' + one.app.name +
-              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2'))
-
-    # WHAT THE INIT CONTAINER IS TOLD. It reads these annotations, each from a file of its name.
-    - name: projected
+    - name: loginProblems
       expression: |-
-        ['env', 'secrets', 'templates'].filter(key, key == 'templates' ? key in variables.ours : size(variables.lines[key]) > 0)
+        variables.loginMethod == 'role' && size(variables.login) == 0
+          ? ['vault-role is not switched on in this cluster: remove it, or set injection.login.mount in the chart']
+        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
+        : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
+          ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
+    - name: onChangeProblems
+      expression: |-
+        !variables.restartsOnChange && !variables.rollsOutOnChange ? []
+        : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
+        : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : [])
+        : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
+        : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
+          ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
+        : variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
+            .map(app, 'vault-on-change would end the container ' + app.container.name +
+              ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
+          variables.restartedApps
+            .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
+              app.action.?protocol.orValue('HTTP1') != 'HTTP1')
+            .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
+              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
+    # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
+    - name: problems
+      expression: |-
+        variables.conflicts +
+        (size(variables.apps) * size(variables.envNames) <= 2000 ? []
+          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
+        variables.loginProblems + variables.formatProblems + variables.onChangeProblems
+
+    # ---- 6. OUR CONTAINERS AND VOLUMES
+    # The annotations that the init container reads, each from a file of the same name.
+    - name: projectedAnnotations
+      expression: |-
+        ['env', 'secrets', 'templates'].filter(key, key == 'templates' ? key in variables.ourAnnotations : size(variables.lines[key]) > 0)
           .map(key, 'pod.boostport.com/vault-' + key)
-    # The fields of the pod that their lines can use, as $(POD_NAME).
-    - name: podEnv
+    # The fields of the pod that a line of those annotations can use, as in $(POD_NAME).
+    - name: podFields
       expression: |-
         {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
           'POD_SERVICE_ACCOUNT': 'spec.serviceAccountName', 'HOST_IP': 'status.hostIP'}
-    # For how many seconds the init container waits for its credential. With vault-on-change it waits for a day: while
-    # a sidecar that has given up is not running, the apps' liveness probes fail, and the apps would restart.
-    - name: timeout
-      expression: 'variables.restarts ? 86400 : 300'
-    # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `inject`, whose request has
-    # no operation, must not do that: server-side apply refuses a manifest that has a name twice.
-    - name: keepsEmpty
-      expression: has(request.operation) && size(variables.names) > 0
-    # Where it logs in with the pod's service account, and the audience of that token.
+    # The init container waits five minutes for its credential, or a day with vault-on-change: restart. While a sidecar
+    # that has given up is not running, the apps' liveness probes fail, and the apps would restart.
+    - name: timeoutSeconds
+      expression: 'variables.restartsOnChange ? 24 * 60 * 60 : 5 * 60'
+    # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `kubernetes-vault inject`,
+    # whose request has no operation, must not do that: server-side apply refuses a manifest that has a name twice.
+    - name: definesEmptyDefaults
+      expression: has(request.operation) && size(variables.envNames) > 0
+    # The auth mount at which the init container logs in with the pod's service account, and the audience of that token.
     - name: account
       expression: |-
-        variables.way == 'namespace'
+        variables.loginMethod == 'namespace'
           ? dyn({'mount': variables.namespaceRoles.loginMount, 'audience': variables.namespaceRoles.audience})
-          : dyn(variables.way == 'role' ? variables.login : {})
-    # How many seconds their probes give the slowest of the restarted apps to start.
+          : dyn(variables.loginMethod == 'role' ? variables.login : {})
+    # The sidecar can't read the pod, so the next three variables describe the restarted apps' probes to it. The numbers in
+    # orValue() are Kubernetes' defaults. First, how many seconds the probes give the slowest app to start.
     - name: startSeconds
       expression: |-
-        ([0] + variables.restarted.map(one, [
-          int(one.app.spec.?readinessProbe.?initialDelaySeconds.orValue(0)),
-          int(one.probe.?initialDelaySeconds.orValue(0)),
-          !has(one.app.spec.startupProbe) ? 0 : int(one.app.spec.startupProbe.?initialDelaySeconds.orValue(0)) +
-            int(one.app.spec.startupProbe.?periodSeconds.orValue(10)) * int(one.app.spec.startupProbe.?failureThreshold.orValue(3))
+        ([0] + variables.restartedApps.map(app, [
+          int(app.container.spec.?readinessProbe.?initialDelaySeconds.orValue(0)),
+          int(app.probe.?initialDelaySeconds.orValue(0)),
+          !has(app.container.spec.startupProbe) ? 0 : [app.container.spec.startupProbe].map(probe,
+            int(probe.?initialDelaySeconds.orValue(0)) + int(probe.?periodSeconds.orValue(10)) * int(probe.?failureThreshold.orValue(3)))[0]
         ]).flatten()).max()
-    # Its variables. Those that are empty are left out.
-    - name: ownEnv
+    # For each app, a line such as `web 10 1 30` with the probe's period, timeout and grace period, and a line such as
+    # `web Host: shop` for each header.
+    - name: probeTimes
+      expression: |-
+        variables.restartedApps.map(app,
+          ([[app.probe.?periodSeconds.orValue(10), app.timeout, app.probe.?terminationGracePeriodSeconds
+              .orValue(variables.pod.spec.?terminationGracePeriodSeconds.orValue(30))].map(n, string(n)).join(' ')] +
+            app.headers.map(h, string(h.name) + ': ' + string(h.value)))
+            .map(line, string(app.container.name) + ' ' + line).join('\n')).join('\n')
+    # For each app, a line such as `web 3 HTTP 8080 /healthz` with the probe's threshold and, if the app has a probe of its
+    # own, where the sidecar forwards it.
+    - name: probeTargets
+      expression: |-
+        variables.restartedApps.map(app,
+          string(app.container.name) + ' ' + string(app.threshold) + (!has(app.action.port) ? '' : ' ' +
+            (has(app.probe.httpGet) ? app.action.?scheme.orValue('HTTP') : 'TCP') + ' ' +
+            string(app.container.spec.?ports.orValue([]).filter(port, port.?name.orValue('') == string(app.action.port))
+              .map(port, port.containerPort)[?0].orValue(app.action.port)) +
+            (has(app.probe.httpGet) ? ' ' + app.action.?path.orValue('/') : ''))).join('\n')
+    # The init container's variables: docs/guide/init-container.md. Those that are empty are left out.
+    - name: initEnv
       expression: |-
         {
-          'VAULT_APPROLE': variables.way == 'role' ? '' : string(variables.role),
-          'VAULT_ROLE_ID': variables.way == 'approle' ? string(variables.roleId) : '',
-          'VAULT_ROLE': variables.way == 'role' ? string(variables.role) : '',
-          'VAULT_ROLE_ID_LOGIN': variables.way == 'namespace' ? 'role-id' : '',
-          'VAULT_APPROLE_MOUNT': variables.way == 'namespace' ? string(variables.namespaceRoles.mount) : '',
-          'VAULT_KV_FOLDER': variables.way == 'namespace' ? string(variables.namespaceRoles.folder) : '',
+          'VAULT_APPROLE': variables.loginMethod == 'role' ? '' : string(variables.role),
+          'VAULT_ROLE_ID': variables.loginMethod == 'approle' ? string(variables.roleId) : '',
+          'VAULT_ROLE': variables.loginMethod == 'role' ? string(variables.role) : '',
+          'VAULT_ROLE_ID_LOGIN': variables.loginMethod == 'namespace' ? 'role-id' : '',
+          'VAULT_APPROLE_MOUNT': variables.loginMethod == 'namespace' ? string(variables.namespaceRoles.mount) : '',
+          'VAULT_KV_FOLDER': variables.loginMethod == 'namespace' ? string(variables.namespaceRoles.folder) : '',
           'VAULT_LOGIN_MOUNT': string(variables.account[?'mount'].orValue('')),
           'VAULT_LOGIN_TOKEN_FILE': size(variables.account) == 0 ? '' : '/var/run/kubernetes-vault/login/token',
           'VAULT_CACERT': variables.caConfigMap == '' ? '' : '/var/run/kubernetes-vault/ca/' + variables.caKey,
           'VAULT_CLIENT_CERT': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.crt',
           'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
-          'ANNOTATIONS_PATH': size(variables.projected) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
+          'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
-          // A restarted sidecar gets no push that names Vault, so it can go on only with VAULT_ADDR.
+          // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
-          'LISTEN_PORT': variables.port == 50000 ? '' : string(variables.port),
+          'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
           'INJECTION_PROBLEMS': variables.problems.join('; '),
-          'TIMEOUT': variables.restarts ? string(variables.timeout) + 's' : '',
-          'TEMPLATES_PATH': 'templates' in variables.ours ? '/var/run/kubernetes-vault/templates' : '',
+          'TIMEOUT': variables.restartsOnChange ? string(variables.timeoutSeconds) + 's' : '',
+          'TEMPLATES_PATH': 'templates' in variables.ourAnnotations ? '/var/run/kubernetes-vault/templates' : '',
           'SECRETS_REFRESH': variables.refresh,
-          'REPORT_VERSIONS': variables.rolls ? 'true' : '',
-          // For the next `inject`, which has to find the apps' mounts.
-          'APP_FOLDER': 'folder' in variables.ours ? variables.folder : '',
-          'KEEPS_EMPTY_VALUES': variables.keepsEmpty ? 'true' : '',
+          'REPORT_VERSIONS': variables.rollsOutOnChange ? 'true' : '',
+          // This one is for the next run of `inject`, which has to find the apps' mounts.
+          'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
+          'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults ? 'true' : '',
           'APP_START_SECONDS': variables.startSeconds > 0 ? string(variables.startSeconds) : '',
-          // For each app, `web 10 1 30`: the probe's period and timeout, and the grace period. Then `web Host: shop`.
-          'RESTART_PROBES': variables.restarted.map(one,
-            ([[one.probe.?periodSeconds.orValue(10), one.timeout, one.probe.?terminationGracePeriodSeconds
-                .orValue(variables.pod.spec.?terminationGracePeriodSeconds.orValue(30))].map(n, string(n)).join(' ')] +
-              one.headers.map(h, string(h.name) + ': ' + string(h.value)))
-              .map(line, string(one.app.name) + ' ' + line).join('\n')).join('\n'),
-          // For each app, `web 3 HTTP 8080 /healthz`: the probe's threshold, and the app's own probe, if it has one.
-          'RESTART_CONTAINERS': variables.restarted.map(one,
-            string(one.app.name) + ' ' + string(one.threshold) + (!has(one.action.port) ? '' : ' ' +
-              (has(one.probe.httpGet) ? one.action.?scheme.orValue('HTTP') : 'TCP') + ' ' +
-              string(one.app.spec.?ports.orValue([]).filter(port, port.?name.orValue('') == string(one.action.port))
-                .map(port, port.containerPort)[?0].orValue(one.action.port)) +
-              (has(one.probe.httpGet) ? ' ' + one.action.?path.orValue('/') : ''))).join('\n')
+          'RESTART_PROBES': variables.probeTimes,
+          'RESTART_CONTAINERS': variables.probeTargets
         }
-    # The annotations that set its resources, such as {'limits-cpu': '1'}. Those with a mistake are left out.
+    # The annotations that set the init container's resources, such as {'limits-cpu': '1'}, without malformed ones.
     - name: sizes
       expression: |-
-        variables.ours.filter(key, key.matches('^(requests|limits)-') &&
-          variables.forms.exists(form, key.matches(form[0]) && variables.ours[key].matches(form[1])))
-          .transformMapEntry(i, key, {key: variables.ours[key]})
+        variables.ourAnnotations.filter(key, key.matches('^(requests|limits)-') &&
+          variables.formats.exists(format, key.matches(format.key) && variables.ourAnnotations[key].matches(format.value)))
+          .transformMapEntry(i, key, {key: variables.ourAnnotations[key]})
 
-    # THE RESOURCES of the init container follow the shape of the pod, so that a quota accepts the pod, and its QoS class stays.
+    # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
+    # its QoS class. docs/guide/annotations.md#resources has the rules as a table.
     - name: podLevel
       expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
-    # The resources for which the pod as a whole has a budget, from which the init container must take nothing.
-    - name: shared
+    # The resources for which the pod as a whole has a budget. The init container must not change that budget.
+    - name: podBudgeted
       expression: "size(variables.podLevel.requests) + size(variables.podLevel.limits) > 0 ? ['cpu', 'memory'] : []"
-    # The resources that every container limits.
-    - name: limited
+    - name: limitedEverywhere
       expression: |-
         variables.matchingLimits.filter(name, variables.containers.all(c, c.spec.?resources.?limits[?name].hasValue()))
-    # With a budget, this only says that the pod may be Guaranteed: Kubernetes 1.37 completes the budget after admission.
+    # With a budget, this only says that the pod may be Guaranteed, because Kubernetes 1.37 completes the budget after admission.
     - name: isGuaranteed
       expression: |-
-        ['cpu', 'memory'].all(name, name in variables.shared
-          ? name in variables.podLevel.limits || name in variables.limited
-          : name in variables.limited && variables.containers.map(c, c.spec.resources).all(own,
+        ['cpu', 'memory'].all(name, name in variables.podBudgeted
+          ? name in variables.podLevel.limits || name in variables.limitedEverywhere
+          : name in variables.limitedEverywhere && variables.containers.map(c, c.spec.resources).all(own,
             quantity(string(own.?requests[?name].orValue(own.limits[name]))) == quantity(string(own.limits[name]))))
-    # The request and the limit that each resource gets if no annotation sets them. '' is none.
-    - name: usualSizes
+    # The request and the limit that each resource gets if no annotation sets them. An empty text means none.
+    - name: defaultSizes
       expression: |-
         (['cpu', 'memory', 'ephemeral-storage'] + dyn(variables.resources).map(kind, variables.resources[kind].map(name, name)).flatten())
           .distinct().map(name, [{
             'name': string(name),
             'request': string(dyn(variables.resources).?requests[?name].orValue('')),
             'limit': string(dyn(variables.resources).?limits[?name]
-              .orValue(name in variables.limited ? variables.matchingLimits[name] : ''))
-          }].map(usual,
-            !(name in variables.shared) ? usual
-            // The pod's request will be its limit, as long as no container mentions the resource.
+              .orValue(name in variables.limitedEverywhere ? variables.matchingLimits[name] : ''))
+          }].map(setting,
+            !(name in variables.podBudgeted) ? setting
+            // Kubernetes sets the pod's request to its limit, but only as long as no container mentions the resource.
             : name in variables.podLevel.limits && !(name in variables.podLevel.requests) &&
               !variables.containers.exists(c, ['requests', 'limits'].exists(kind, c.spec.?resources[?kind][?name].hasValue()))
-              ? {'name': usual.name, 'request': '', 'limit': ''}
-            // The pod's limit will be the sum of its containers' limits. With 0, the pod's limit applies to ours.
-            : {'name': usual.name, 'request': '0',
-              'limit': variables.isGuaranteed && !(name in variables.podLevel.limits) ? '0' : usual.limit})[0])
-    # Annotations come first. A request above its limit raises the limit, unless an annotation has set that.
-    - name: ownSizes
+              ? {'name': setting.name, 'request': '', 'limit': ''}
+            // Kubernetes sets the pod's limit to the sum of its containers' limits. With 0, ours shares the pod's limit.
+            : {'name': setting.name, 'request': '0',
+              'limit': variables.isGuaranteed && !(name in variables.podLevel.limits) ? '0' : setting.limit})[0])
+    # An annotation wins over the default, and a limit of 0 removes the limit. A request above its limit raises the limit,
+    # unless an annotation has set the limit.
+    - name: finalSizes
       expression: |-
-        variables.usualSizes.map(usual, [{
-          'request': variables.sizes[?('requests-' + usual.name)].orValue(usual.request),
-          'limit': ('limits-' + usual.name) in variables.sizes
-            ? variables.sizes['limits-' + usual.name].findAll('^.*[1-9].*$', 1).join('') : usual.limit
-        }].map(one, [one.request != '' && one.limit != '' && quantity(one.request).isGreaterThan(quantity(one.limit))].map(exceeds,
-          exceeds && !(('limits-' + usual.name) in variables.sizes) ? {'name': usual.name, 'requests': one.request, 'limits': one.request}
-          : exceeds || (variables.isGuaranteed && size(variables.shared) == 0 && usual.name in ['cpu', 'memory'] && one.limit != '')
-            ? {'name': usual.name, 'requests': one.limit, 'limits': one.limit}
-          : {'name': usual.name, 'requests': one.request, 'limits': one.limit})[0])[0])
-    # The `inject` of 1.0.0-alpha.4, whose request has no dryRun, cannot compare quantities.
-    - name: ownResources
+        variables.defaultSizes.map(base, [{
+          'request': variables.sizes[?('requests-' + base.name)].orValue(base.request),
+          'limit': ('limits-' + base.name) in variables.sizes
+            ? variables.sizes['limits-' + base.name].findAll('^.*[1-9].*$', 1).join('') : base.limit
+        }].map(asked, [asked.request != '' && asked.limit != '' && quantity(asked.request).isGreaterThan(quantity(asked.limit))].map(exceeds,
+          exceeds && !(('limits-' + base.name) in variables.sizes) ? {'name': base.name, 'requests': asked.request, 'limits': asked.request}
+          : exceeds || (variables.isGuaranteed && size(variables.podBudgeted) == 0 && base.name in ['cpu', 'memory'] && asked.limit != '')
+            ? {'name': base.name, 'requests': asked.limit, 'limits': asked.limit}
+          : {'name': base.name, 'requests': asked.request, 'limits': asked.limit})[0])[0])
+    # A request without dryRun comes from the `inject` of 1.0.0-alpha.4, which can't compare quantities.
+    - name: initResources
       expression: |-
         !has(request.dryRun) ? dyn(variables.resources)
-        : dyn(['requests', 'limits'].filter(kind, variables.ownSizes.exists(one, one[kind] != '')).transformMapEntry(i, kind, {kind:
-          variables.ownSizes.filter(one, one[kind] != '').transformMapEntry(j, one, {one.name: one[kind]})}))
+        : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
+          variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
-    # THE INIT CONTAINER, and first the volumes that only it mounts: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
-    - name: inputs
+    # The volumes that only our containers mount: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+    - name: privateVolumes
       expression: |-
-        (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
-          variables.projected.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
+        (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
+          variables.projectedAnnotations.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
         })}]) +
-        // Optional, so that the init container fails if it is missing. The kubelet would let a Job wait for ever.
-        (!('templates' in variables.ours) ? [] : [{'name': dyn('kubernetes-vault-templates'),
-          'configMap': dyn({'name': dyn(variables.ours.templates), 'optional': dyn(true)})}]) +
+        // The ConfigMap is optional so that our container reports it if it is missing. The kubelet would wait forever.
+        (!('templates' in variables.ourAnnotations) ? [] : [{'name': dyn('kubernetes-vault-templates'),
+          'configMap': dyn({'name': dyn(variables.ourAnnotations.templates), 'optional': dyn(true)})}]) +
         (variables.caConfigMap == '' ? []
           : [{'name': dyn('kubernetes-vault-ca'), 'configMap': dyn({'name': variables.caConfigMap})}]) +
         (variables.clientCertificateSecret == '' ? []
           : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}]) +
+        // Ten minutes is the shortest life that Kubernetes allows for a token.
         (size(variables.account) == 0 ? [] : [{'name': dyn('kubernetes-vault-login'), 'projected': dyn({'sources': [{
-          'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(600), 'audience': dyn(variables.account.audience)}
+          'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(10 * 60), 'audience': dyn(variables.account.audience)}
         }]})}]) +
         (!variables.isSidecar ? [] : [{'name': dyn('kubernetes-vault-state'), 'emptyDir': dyn({'medium': 'Memory'})}])
-    # A sidecar that fails is restarted for ever, even with restartPolicy Never. So in such a pod, an ordinary init container
-    # gets the secrets or fails the pod, and the sidecar goes on from its state. With a problem, nothing gets that far.
-    - name: stages
-      expression: |-
-        size(variables.problems) > 0
-          ? [{'name': dyn(variables.containers.exists(c, c.name == 'kubernetes-vault') ? 'kubernetes-vault-error' : 'kubernetes-vault'),
-            'stays': dyn(false)}]
-        : variables.ownEnv.STATE_PATH != '' && variables.pod.spec.?restartPolicy.orValue('') == 'Never'
-          ? [{'name': dyn('kubernetes-vault'), 'stays': dyn(false)}, {'name': dyn('kubernetes-vault-sidecar'), 'stays': dyn(true)}]
-        : [{'name': dyn('kubernetes-vault'), 'stays': dyn(variables.isSidecar)}]
     - name: volumes
       expression: |-
         size(variables.problems) > 0 ? []
-        : [{'name': dyn('kubernetes-vault'), 'emptyDir': dyn({'medium': 'Memory'})}] + variables.inputs
+        : [{'name': dyn('kubernetes-vault'), 'emptyDir': dyn({'medium': 'Memory'})}] + variables.privateVolumes
+    # Most pods get one container. But the kubelet restarts a failed sidecar forever, even with restartPolicy Never. So in
+    # such a pod, an ordinary init container gets the secrets or fails the pod, and the sidecar resumes from its state.
+    - name: ourContainers
+      expression: |-
+        size(variables.problems) > 0
+          ? [{'name': dyn(variables.containers.exists(c, c.name == 'kubernetes-vault') ? 'kubernetes-vault-error' : 'kubernetes-vault'),
+            'isSidecar': dyn(false)}]
+        : variables.initEnv.STATE_PATH != '' && variables.pod.spec.?restartPolicy.orValue('') == 'Never'
+          ? [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(false)}, {'name': dyn('kubernetes-vault-sidecar'), 'isSidecar': dyn(true)}]
+        : [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(variables.isSidecar)}]
     - name: initContainers
       expression: |-
-        variables.stages.map(stage, {
-          'name': stage.name,
+        variables.ourContainers.map(container, {
+          'name': container.name,
           'image': dyn(variables.image),
           'env': dyn(
-            variables.podEnv.filter(name, size(variables.projected) > 0 || (name == 'POD_NAMESPACE' && variables.way == 'namespace')).sort()
-              .map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podEnv[name]}})})) +
-            variables.env.filter(name, variables.ownEnv[?name].orValue('') == '').sort()
+            variables.podFields
+              .filter(name, size(variables.projectedAnnotations) > 0 || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
+              .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
+            variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
-            // The kubelet would expand $(NAME) in text from the pod.
-            variables.ownEnv.filter(name, variables.ownEnv[name] != '' && (stage.stays || name != 'KEEP_RENEWING')).sort()
-              .map(name, dyn({'name': dyn(name), 'value': dyn(variables.ownEnv[name].split('$').join('$$'))}))),
-          // The API server warns if both containers declare a port, and the controllers know the usual one anyway.
-          'ports': dyn(stage.stays || (variables.way != 'role' && (size(variables.stages) == 1 || variables.port != 50000))
+            // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
+            variables.initEnv.filter(name, variables.initEnv[name] != '' && (container.isSidecar || name != 'KEEP_RENEWING')).sort()
+              .map(name, dyn({'name': dyn(name), 'value': dyn(variables.initEnv[name].split('$').join('$$'))}))),
+          // The API server warns if two containers declare the same port, and the controllers know the default anyway.
+          'ports': dyn(container.isSidecar ||
+            (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
             ? [{'containerPort': variables.port}] : []),
-          'resources': variables.ownResources,
+          'resources': variables.initResources,
           'securityContext': dyn(variables.securityContext),
-          'volumeMounts': dyn(variables.volumes.map(one, {'name': string(one.name), 'mountPath':
-            one.name == 'kubernetes-vault' ? '/var/run/secrets/boostport.com' : '/var/run/kubernetes-vault/' + one.name.substring(17)}))
+          'volumeMounts': dyn(variables.volumes.map(volume, {'name': string(volume.name), 'mountPath':
+            volume.name == 'kubernetes-vault' ? '/var/run/secrets/boostport.com'
+            : '/var/run/kubernetes-vault/' + volume.name.substring(size('kubernetes-vault-'))}))
         })
     - name: readyz
       expression: "{'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}"
 
-    # THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths. Adding null clears a field.
-    - name: toPod
+    # ---- 7. THE PATCH
+    # A patch is a list of maps, and each entry of a map adds its value at a JSON path. Adding null clears a field.
+    # The pod gets the annotation, our volumes, and our containers, which go before its own init containers.
+    - name: podPatch
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
-        [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.stages[0].name}] +
+        [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
-        variables.stages.transformList(i, stage, ['/spec/initContainers/' + string(i)].map(path,
+        variables.ourContainers.transformList(i, container, ['/spec/initContainers/' + string(i)].map(path,
           [{path: dyn(variables.initContainers[i])}] +
           (variables.runAsUser < 0 ? [] : [{path + '/securityContext/runAsUser': dyn(variables.runAsUser)}]) +
           (variables.runAsGroup < 0 ? [] : [{path + '/securityContext/runAsGroup': dyn(variables.runAsGroup)}]) +
-          (variables.runAsUser != 0 ? [] : [{path + '/securityContext/runAsNonRoot': dyn(false)}]) +
-          (!stage.stays ? [] : [{
+          (!container.isSidecar ? [] : [{
             path + '/restartPolicy': dyn('Always'),
             path + '/readinessProbe': dyn({'httpGet': variables.readyz}),
-            // Longer than TIMEOUT, so that the sidecar says why it gives up before the kubelet kills it.
+            // The probe waits 30 seconds longer than the sidecar, which can then say why it gives up before it is killed.
             path + '/startupProbe': dyn({
-              'httpGet': dyn(variables.readyz), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeout + 30)})
+              'httpGet': dyn(variables.readyz), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeoutSeconds + 30)})
           }]))[0]).flatten()
-    # The apps' variables. Each is optional, because the kubelet takes an empty value for a missing one. One that is
-    # [optional] in vault-env is not defined as empty, so that it stays unset, or keeps a default, without its secret.
+    # The kubelet reads the apps' variables from a file that the init container writes. Each reference is optional,
+    # because the kubelet takes an empty value for a missing one. A variable that is [optional] in vault-env gets no
+    # empty default, so that without its secret it stays unset, or keeps the image's value.
     - name: appEnv
       expression: |-
-        variables.names.map(name,
-          (!variables.keepsEmpty || name in variables.optionalNames ? [] : [{'name': dyn(name)}]) +
+        variables.envNames.map(name,
+          (!variables.definesEmptyDefaults || name in variables.optionalEnvNames ? [] : [{'name': dyn(name)}]) +
           [{'name': dyn(name), 'valueFrom': dyn({'fileKeyRef': {
             'volumeName': dyn('kubernetes-vault'), 'path': dyn('.vault-env'), 'key': dyn(name), 'optional': dyn(true)}})}]
         ).flatten()
-    # The apps with another volume inside their folder, as the service account's token is inside /run/secrets. A
-    # read-only folder has no room for its mount point. In most images, /var/run is a link to /run.
-    - name: nested
+    # The apps that mount another volume inside the secrets' folder, as the service account's token is inside
+    # /run/secrets. That mount point can't be created in a read-only folder. In most images, /var/run is a link to /run.
+    - name: appsWithNestedMounts
       expression: |-
-        variables.apps.filter(c, 'folder' in variables.ours &&
-          (c.spec.?volumeMounts.orValue([]).map(one, string(one.mountPath)) + ['/var/run/secrets/kubernetes.io']).exists(path,
+        variables.apps.filter(c, 'folder' in variables.ourAnnotations &&
+          (c.spec.?volumeMounts.orValue([]).map(mount, string(mount.mountPath)) + ['/var/run/secrets/kubernetes.io']).exists(path,
             path.startsWith(variables.folder + '/') || path.startsWith('/var' + variables.folder + '/') ||
             ('/var' + path).startsWith(variables.folder + '/'))).map(c, c.name)
-    # The variables come before the app's own, which can refer to them.
-    - name: toApps
+    # Each app gets the folder and the variables. They come before the app's own variables, which can refer to them.
+    - name: appPatch
       expression: |-
         variables.apps.map(c,
           (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
-          [{c.path + '/volumeMounts/-': dyn({
-            'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder), 'readOnly': dyn(!(c.name in variables.nested))})}] +
-          (has(c.spec.env) || size(variables.names) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
-          variables.appEnv.filter(one, !(one.name in c.env)).transformList(i, one, {c.path + '/env/' + string(i): dyn(one)})
+          [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder),
+            'readOnly': dyn(!(c.name in variables.appsWithNestedMounts))})}] +
+          (has(c.spec.env) || size(variables.envNames) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
+          variables.appEnv.filter(entry, !(entry.name in c.env)).transformList(i, entry, {c.path + '/env/' + string(i): dyn(entry)})
         ).flatten()
-    # The sidecar gives the app's own probe its whole timeout, and needs a moment itself.
-    - name: toProbes
+    # A restarted app's liveness probe asks the sidecar. If the sidecar forwards it to the app, it gets one more second.
+    - name: probePatch
       expression: |-
-        variables.restarted.map(one,
-          (has(one.app.spec.livenessProbe) ? [] : [{one.app.path + '/livenessProbe': dyn(one.probe)}]) +
+        variables.restartedApps.map(app,
+          (has(app.container.spec.livenessProbe) ? [] : [{app.container.path + '/livenessProbe': dyn(app.probe)}]) +
           [{
-            one.app.path + '/livenessProbe/timeoutSeconds': dyn(one.timeout + (has(one.action.port) ? 1 : 0)),
-            one.app.path + '/livenessProbe/failureThreshold': dyn(one.threshold),
-            one.app.path + '/livenessProbe/tcpSocket': dyn(null),
-            one.app.path + '/livenessProbe/httpGet': dyn({
-              'path': dyn('/livez/' + one.app.name), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
-              'httpHeaders': dyn(one.headers)})
+            app.container.path + '/livenessProbe/timeoutSeconds': dyn(app.timeout + (has(app.action.port) ? 1 : 0)),
+            app.container.path + '/livenessProbe/failureThreshold': dyn(app.threshold),
+            app.container.path + '/livenessProbe/tcpSocket': dyn(null),
+            app.container.path + '/livenessProbe/httpGet': dyn({
+              'path': dyn('/livez/' + app.container.name), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
+              'httpHeaders': dyn(app.headers)})
           }]
         ).flatten()
-    # toPod comes last, because it shifts the app's init containers. With a problem, the apps stay as they are, and the
-    # init container fails with the problem's text, which becomes an Event of the pod.
+    # podPatch comes last, because it shifts the positions of the pod's own init containers. In a pod with a mistake,
+    # the apps stay as they are.
     - name: patch
       expression: |-
         request.kind.kind == 'Event' ? [{'/message': dyn(variables.asksUs ? 'served' : 'not served')}]
         : !variables.asksUs ? []
-        : size(variables.problems) > 0 ? variables.toPod
-        : variables.toApps + variables.toProbes + variables.toPod
+        : size(variables.problems) > 0 ? variables.podPatch
+        : variables.appPatch + variables.probePatch + variables.podPatch
 
-    # FOR AN OLDER `kubernetes-vault inject`, which reads only this policy. The API server never evaluates these two,
-    # so the first one may fail.
-    # Rather than skip an app of the injector without a word, that program fails with the name of the missing key.
+    # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
+    # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.
     - name: asksAgent
       expression: |-
-        'vault.hashicorp.com/agent-inject' in variables.annotations && variables.isUntouched && !variables.asksUs &&
+        'vault.hashicorp.com/agent-inject' in variables.annotations && variables.canInject && !variables.asksUs &&
         'pod.boostport.com/vault-agent-annotations' in dyn(namespaceObject).metadata.labels &&
         {'': false}['upgrade this program, which is too old to serve the annotations of the injector with this policy']
     - name: warnings

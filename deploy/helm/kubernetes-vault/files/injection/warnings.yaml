@@ -27,8 +27,9 @@ spec:
         !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
           object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue())
   variables:
-    # SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
-    # the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+    # The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+    # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
+    # Overlays patch the settings by their position, so a new one goes last.
     - name: image
       expression: "'kubernetes-vault-init:1.0.0-alpha.6'"
     - name: env
@@ -68,7 +69,12 @@ spec:
     - name: rollouts
       expression: 'true'
 
-    # THE POD. For the warnings and for `kubernetes-vault inject`, it can also be the template of a workload.
+    # The user of our image, and the port on which our container listens unless the pod names another.
+    - name: imageUser
+      expression: '65532'
+    - name: defaultPort
+      expression: '50000'
+    # For the warnings and for `kubernetes-vault inject`, the pod can also be the template of a workload.
     - name: pod
       expression: |-
         request.kind.kind in ['Pod', 'Event'] ? dyn(object)
@@ -77,253 +83,273 @@ spec:
     - name: annotations
       expression: variables.pod.?metadata.?annotations.orValue({})
     # The annotations pod.boostport.com/vault-*, without that prefix.
-    - name: ours
+    - name: ourAnnotations
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
-          .transformMapEntry(i, key, {key.substring(24): string(variables.annotations[key]).trim()})
-    - name: podContext
+          .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
-    # A container's user is -1 if only its image has one.
+    # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
+    # that the manifest doesn't set.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
           'name': dyn(c.?name.orValue('')),
           'path': dyn('/spec/' + kind + '/' + string(i)),
           'isInit': dyn(kind == 'initContainers'),
-          'env': dyn(c.?env.orValue([]).map(one, one.?name.orValue(''))),
-          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podContext.?runAsUser.orValue(-1))),
-          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-            variables.podContext.?supplementalGroups.orValue([])),
+          'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
+          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.podSecurityContext.?supplementalGroups.orValue([])),
           'spec': dyn(c)
         })).flatten()
-    # A pod that names an init container already has one, its own or another policy's. So no pod gets two, in whichever
-    # order the policies run. A mirror pod only shows what a kubelet runs from a file.
-    - name: isUntouched
-      expression: "!('init-container' in variables.ours || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
+    # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
+    - name: canInject
+      expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
 
-    # WHAT THE POD ASKS FOR with the annotations pod.boostport.com/vault-*.
+    # Whether the pod asks for something that this installation offers.
     - name: asksUs
       expression: |-
-        variables.isUntouched && ('approle' in variables.ours || ('role' in variables.ours && size(variables.login) > 0) ||
-          (size(variables.namespaceRoles) > 0 && ['env', 'secrets', 'templates'].exists(key, key in variables.ours)))
-    # Empty for the role of the pod's namespace.
+        variables.canInject && ('approle' in variables.ourAnnotations || ('role' in variables.ourAnnotations && size(variables.login) > 0) ||
+          (size(variables.namespaceRoles) > 0 && ['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations)))
+    # The role is empty if the pod uses the role of its namespace.
     - name: role
-      expression: "'approle' in variables.ours ? variables.ours.approle.lowerAscii() : variables.ours[?'role'].orValue('')"
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
+      expression: |-
+        'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
+    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
     - name: port
       expression: |-
-        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
-    # The role_id of a named AppRole is an identifier, not a secret: it stands in the spec of every pod that is served.
+        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
+    # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: roleId
       expression: |-
-        variables.ours[?'role-id'].orValue(
-          variables.roleIds.filter(one, one.approle == variables.role && request.namespace.matches(one.namespaces))
-            .map(one, string(one.roleId))[?0].orValue(''))
-    # How the pod logs in: with a named AppRole, a role of its namespace, or an existing role and its service account.
-    - name: way
+        variables.ourAnnotations[?'role-id'].orValue(
+          variables.roleIds.filter(entry, entry.approle == variables.role && request.namespace.matches(entry.namespaces))
+            .map(entry, string(entry.roleId))[?0].orValue(''))
+    # 'approle' for a named AppRole, 'namespace' for a role of the pod's namespace, and 'role' for an existing role of the
+    # Kubernetes or JWT auth method.
+    - name: loginMethod
       expression: |-
-        !('approle' in variables.ours) ? ('role' in variables.ours ? 'role' : 'namespace')
+        !('approle' in variables.ourAnnotations) ? ('role' in variables.ourAnnotations ? 'role' : 'namespace')
         : variables.roleId == '' && size(variables.namespaceRoles) > 0 && (variables.role + '.').startsWith(request.namespace + '.')
           ? 'namespace' : 'approle'
     # The lines of vault-env and vault-secrets, without comments. The init container refuses more than 100.
     - name: lines
       expression: |-
         ['env', 'secrets'].transformMapEntry(i, key, {key:
-          ('\n' + variables.ours[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
-    # The names of the variables in vault-env. A line can have several: A, B = PATH.
-    - name: names
+          ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+    # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
+    - name: envNames
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
           .join(',').findAll(r'[\w.-]+', 100).distinct()
-    - name: optionalNames
+    - name: optionalEnvNames
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
           .join(',').findAll(r'[\w.-]+', 100)
     - name: hasSecrets
-      expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ours
-    - name: restarts
-      expression: variables.ours[?'on-change'].orValue('') == 'restart'
-    - name: rolls
-      expression: variables.ours[?'on-change'].orValue('') == 'rollout'
+      expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
+    - name: restartsOnChange
+      expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
+    - name: rollsOutOnChange
+      expression: variables.ourAnnotations[?'on-change'].orValue('') == 'rollout'
     - name: isSidecar
       expression: |-
-        'renew' in variables.ours ? variables.ours.renew == 'true'
-        : variables.restarts || (variables.hasSecrets && variables.renew && !variables.rolls)
-    # How often the sidecar reads the secrets again, if the pod says so.
+        'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'
+        : variables.restartsOnChange || (variables.hasSecrets && variables.renew && !variables.rollsOutOnChange)
+    # How often the sidecar reads the secrets again. It is empty unless the pod has a valid vault-refresh.
     - name: refresh
       expression: |-
-        variables.ours[?'refresh'].orValue('').findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
+        variables.ourAnnotations[?'refresh'].orValue('').findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
           .map(time, duration(time) < duration(variables.minRefresh) ? variables.minRefresh : time).join('')
-    # Where the apps find their files.
+    # The folder in which the apps find their files, without a slash at its end.
     - name: folder
-      expression: variables.ours[?'folder'].orValue('/var/run/secrets/boostport.com').findAll(r'^.*[^/]', 1).join('')
-    - name: chosen
-      expression: variables.ours[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
-    # The containers that get the secrets.
+      expression: variables.ourAnnotations[?'folder'].orValue('/var/run/secrets/boostport.com').findAll(r'^.*[^/]', 1).join('')
+    - name: listedContainers
+      expression: variables.ourAnnotations[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The apps are the containers that get the secrets.
     - name: apps
-      expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen)
-    # The containers that restart after a change, by a liveness probe that asks the sidecar. Its failures must span 15
-    # seconds, so that a restart of the sidecar does not restart the app: n failures span n - 1 periods.
-    # CEL has no local variables, so `[value].map(name, …)[0]` gives a value a name.
-    - name: restarted
+      expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get.
+    # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
+    # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
+    # a period of 10 seconds and a threshold of 3.
+    - name: restartedApps
       expression: |-
-        variables.apps.filter(c, variables.restarts && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
+        variables.apps.filter(c, variables.restartsOnChange && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
           .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5, 'timeoutSeconds': 3})].map(probe, {
-            'app': dyn(c),
+            'container': dyn(c),
             'probe': dyn(probe),
             'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
             'headers': dyn(probe.?httpGet.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.?value.orValue('')})),
             'timeout': dyn([1, int(probe.?timeoutSeconds.orValue(1))].max()),
-            'threshold': dyn([3, int(probe.?failureThreshold.orValue(3)),
-              2 + 14 / [1, int(probe.?periodSeconds.orValue(10))].max()].max())
+            'threshold': dyn([[1, int(probe.?periodSeconds.orValue(10))].max()].map(period,
+              [3, int(probe.?failureThreshold.orValue(3)), (15 + period - 1) / period + 1].max())[0])
           })[0])
-    # The mode of a file that has none of its own. Helm turns an unquoted 0440 into 288.
+
+    # The mode of a file that has none of its own. Helm reads an unquoted 0440 as a number, and writes it in decimal: 288.
     - name: defaultMode
       expression: |-
         [variables.env[?'CREDENTIALS_MODE'].orValue('0444')].map(mode,
           {'256': '0400', '288': '0440', '292': '0444', '384': '0600', '416': '0640', '432': '0660', '436': '0664'}[?mode].orValue(mode))[0]
-    # The files with their modes, as in `tls.key [0600] = PATH`. Variables need no file that the apps can read.
+    # The files with their modes, as in `tls.key [0600] = PATH`. The name is only for warnings, so 60 characters are enough.
     - name: files
       expression: |-
         variables.lines.secrets.map(line, {
           'name': line.findAll(r'^[^\s=\[]{0,60}', 1).join(''),
           'mode': line.findAll(r'^[^=\[]*\[([^\]]*\s)?0?[0-7]{3}\b', 1).map(text, '0' + text.findAll('...$', 1)[0])[?0]
             .orValue(variables.defaultMode)}) +
-        ('templates' in variables.ours ? [{'name': 'the files of vault-templates', 'mode': string(variables.defaultMode)}] : []) +
+        ('templates' in variables.ourAnnotations ? [{'name': 'the files of vault-templates', 'mode': string(variables.defaultMode)}] : []) +
         (!variables.hasSecrets || 'WRITE_TOKEN' in variables.env || 'TOKEN_FILE' in variables.env
           ? [{'name': 'the token', 'mode': string(variables.defaultMode)}] : [])
-    # Our container has the user and group of the settings, or else those of the pod, unless the pod's user is root. The
-    # presets are what the policy sets without regard to the files, and the files can't change an ID that is fixed.
+    # A user or group in the settings is fixed: no file changes it.
     - name: fixedIds
       expression: "['runAsUser', 'runAsGroup'].filter(key, key in variables.securityContext)"
-    - name: presetUser
-      expression: "variables.podContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds) ? 65532 : -1"
-    - name: presetGroup
-      expression: '-1'
-
-    # WHO OWNS THE FILES. Our container can't give a file away, so to let an app read a private file, it runs with the app's
-    # group or user. It never becomes root that way. -1 stands for an ID that the manifest doesn't set.
-    # A file is private if some containers can't read it. With an fsGroup, all files and containers have that group.
+    # Otherwise our container inherits the pod's user and group, except that it doesn't become root.
+    - name: leavesRoot
+      expression: variables.podSecurityContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds)
+    - name: defaultUser
+      expression: 'variables.leavesRoot ? variables.imageUser : int(variables.podSecurityContext.?runAsUser.orValue(variables.imageUser))'
+    - name: defaultGroup
+      expression: int(variables.securityContext[?'runAsGroup'].orValue(variables.podSecurityContext.?runAsGroup.orValue(-1)))
+    # Our container has no right to change a file's owner. To let an app read a private file, it runs with the app's group or
+    # user instead. A file is private if its mode locks some containers out. With an fsGroup, all containers share the group.
     - name: privateFiles
       expression: |-
-        variables.files.filter(file, !file.mode.matches(has(variables.podContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
+        variables.files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
     # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
-    # A mesh's containers must keep users of their own, so they count only if they are chosen, or are the app, as in a gateway.
+    # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: readers
       expression: |-
         (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
-          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.chosen ||
+          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
           !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
             c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
             !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
-    # The group that our container would have without regard to the files.
-    - name: usualGroup
-      expression: |-
-        variables.presetGroup >= 0 ? variables.presetGroup
-        : int(variables.securityContext[?'runAsGroup'].orValue(variables.podContext.?runAsGroup.orValue(-1)))
-    # For a file that its group can read, the groups that all readers have. Only three are tried, which bounds the cost.
+    # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: sharedGroups
       expression: |-
         'runAsGroup' in variables.fixedIds || !variables.privateFiles.exists(file, file.mode.matches('[4-7].$')) ? []
-        : [variables.usualGroup, int(variables.readers[?0].?groups[?0].orValue(-1)), int(variables.podContext.?supplementalGroups[?0].orValue(-1))]
+        : [variables.defaultGroup, int(variables.readers[?0].?groups[?0].orValue(-1)),
+            int(variables.podSecurityContext.?supplementalGroups[?0].orValue(-1))]
           .filter(group, variables.readers.all(c, group in c.groups))
-    - name: runAsGroup
-      expression: |-
-        size(variables.sharedGroups) == 0 || variables.usualGroup in variables.sharedGroups ? variables.presetGroup : variables.sharedGroups[0]
-    # The users of the readers for which the group is not enough.
-    - name: wantedUsers
+    # The group that our container takes for the sake of the files, or -1 if it keeps its default.
+    - name: groupForFiles
+      expression: 'size(variables.sharedGroups) == 0 || variables.defaultGroup in variables.sharedGroups ? -1 : variables.sharedGroups[0]'
+    # The users of the readers for which that group is not enough.
+    - name: lockedOutUsers
       expression: |-
         variables.readers.filter(c, variables.privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
-          !((variables.runAsGroup >= 0 ? variables.runAsGroup : variables.usualGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process, and has its user too, could read the sidecar's own token.
+          !((variables.groupForFiles >= 0 ? variables.groupForFiles : variables.defaultGroup) in c.groups))).map(c, int(c.user))
+    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
-    # The first of the wanted users that isn't root gets the files, unless one of them has the files anyway.
-    - name: firstUser
-      expression: variables.wantedUsers.filter(user, user != 0)[?0].orValue(-1)
-    # 65532 is the user of our image.
-    - name: runAsUser
+    # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
+    - name: userForFiles
       expression: |-
-        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.firstUser < 0 ||
-        (variables.presetUser >= 0 ? variables.presetUser : int(variables.podContext.?runAsUser.orValue(65532))) in variables.wantedUsers
-          ? variables.presetUser : variables.firstUser
+        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.defaultUser in variables.lockedOutUsers ? -1
+        : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
+    # What the patch writes into the securityContext of our containers.
+    - name: runAsUser
+      expression: 'variables.userForFiles < 0 && variables.leavesRoot ? variables.imageUser : variables.userForFiles'
+    - name: runAsGroup
+      expression: variables.groupForFiles
 
-    # WHAT IS WRONG with that. First, the form that the value of each annotation must have.
-    - name: forms
+    # This part only produces text. The init container fails with that text, and `kubectl apply` prints it as a warning,
+    # which is why these checks are not left to the init container. First, the format that each annotation must have.
+    - name: formats
       expression: |-
         [
-          ['^renew$', '^(true|false)$', '"true" or "false"'],
-          ['^on-change$', '^(restart|rollout)$', '"restart" or "rollout"'],
-          ['^folder$', r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'the absolute path of a folder, such as /etc/shop/secrets'],
-          ['^templates$', '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'the name of one ConfigMap, such as shop-templates'],
-          ['^refresh$', r'^(\d{1,5}[hms]){1,3}$', 'a time with a unit, such as 30s or 1h'],
-          ['^(requests|limits)-cpu$', r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'an amount of CPU, such as 100m'],
-          ['^(requests|limits)-(memory|ephemeral-storage)$', r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'a size, such as 128Mi']
+          {'key': '^renew$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
+          {'key': '^on-change$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
+          {'key': '^folder$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'key': '^templates$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'key': '^refresh$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'key': '^(requests|limits)-cpu$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
+          {'key': '^(requests|limits)-(memory|ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
         ]
-    - name: problems
+    - name: formatProblems
       expression: |-
-        (variables.way != 'approle' || variables.roleId != '' ? []
-          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' +
-            request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
-            (!('approle' in variables.ours) ? '' : ', or set the annotation pod.boostport.com/vault-role-id' +
-              (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role"))]) +
-        (variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-          // A pod may declare our volume in memory itself, to mount single files from it.
-          variables.pod.spec.?volumes.orValue([])
-            .filter(one, one.?name.orValue('') != 'kubernetes-vault' || one.?emptyDir.?medium.orValue('') != 'Memory')
-            .map(one, 'volume ' + one.?name.orValue('')).filter(what,
-            what.matches('^volume kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (what == 'volume kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (what == 'volume kubernetes-vault-client' && variables.clientCertificateSecret != '')))
-          .map(what, 'the pod already has a ' + what + ', and kubernetes-vault needs that name: rename yours') +
-        variables.chosen.filter(name, !variables.containers.exists(c, c.name == name))
+        variables.formats.map(format,
+          variables.ourAnnotations.filter(key, key.matches(format.key) && !variables.ourAnnotations[key].matches(format.value)).sort()
+            .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
+    - name: roleIdAdvice
+      expression: |-
+        ', or set the annotation pod.boostport.com/vault-role-id' +
+        (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role")
+    # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
+    - name: takenNames
+      expression: |-
+        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([])
+          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
+          .map(volume, volume.?name.orValue(''))
+          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
+            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(name, 'volume ' + name)
+    # Where the request doesn't fit the settings, or the rest of the pod.
+    - name: conflicts
+      expression: |-
+        (variables.loginMethod != 'approle' || variables.roleId != '' ? []
+          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
+            ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath in [variables.folder, variables.folder + '/']))
+        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
         variables.containers
-          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.port))
+          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
             ': choose another one with pod.boostport.com/vault-init-port')
-        + (size(variables.apps) * size(variables.names) <= 2000 ? []
-          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
-        (variables.way == 'role' && size(variables.login) == 0
+    - name: loginProblems
+      expression: |-
+        variables.loginMethod == 'role' && size(variables.login) == 0
           ? ['vault-role is not switched on in this cluster: remove it, or set injection.login.mount in the chart']
-          : variables.way == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
-          : variables.way != 'approle' && 'role-id' in variables.ours
-            ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []) +
-        variables.forms.map(form,
-          variables.ours.filter(key, key.matches(form[0]) && !variables.ours[key].matches(form[1])).sort()
-            .map(key, 'vault-' + key + ' must be ' + form[2])).flatten() +
-        (!variables.restarts && !variables.rolls ? []
-          : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
-          : variables.rolls ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : [])
-          : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
-          : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
-            ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
-          : variables.restarted.filter(one, one.app.spec.?restartPolicy.orValue('') == 'Never')
-            .map(one, 'vault-on-change would end the container ' + one.app.name +
+        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
+        : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
+          ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
+    - name: onChangeProblems
+      expression: |-
+        !variables.restartsOnChange && !variables.rollsOutOnChange ? []
+        : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
+        : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : [])
+        : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
+        : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
+          ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
+        : variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
+            .map(app, 'vault-on-change would end the container ' + app.container.name +
               ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
-          variables.restarted
-            .filter(one, has(one.probe.exec) || has(one.probe.grpc) || has(one.action.host) ||
-              one.action.?protocol.orValue('HTTP1') != 'HTTP1')
-            .map(one, 'vault-on-change cannot forward the liveness probe of the container ' + one.app.name +
-              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2'))
+          variables.restartedApps
+            .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
+              app.action.?protocol.orValue('HTTP1') != 'HTTP1')
+            .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
+              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
+    # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
+    - name: problems
+      expression: |-
+        variables.conflicts +
+        (size(variables.apps) * size(variables.envNames) <= 2000 ? []
+          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
+        variables.loginProblems + variables.formatProblems + variables.onChangeProblems
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: injector_agent
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
-          .transformMapEntry(i, key, {key.substring(20): string(variables.annotations[key])})
+          .transformMapEntry(i, key, {key.substring(size('vault.hashicorp.com/')): string(variables.annotations[key])})
     - name: injector_agentFlags
       expression: variables.injector_agent.filter(key, variables.injector_agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
     # The label is checked here, too: the warnings cover all namespaces, and an overlay may replace the selector. Any other
     # annotation of ours leaves the pod to our own policy or, like vault-agent-annotations: disabled, to the injector.
     - name: injector_asksAgent
       expression: |-
-        variables.isUntouched && variables.ours.all(key, key in ['keep-alive', 'init-port']) &&
+        variables.canInject && variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
         'agent-inject' in variables.injector_agentFlags && variables.injector_agent[?'agent-inject-status'].orValue('') != 'injected' &&
         dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
     - name: injector_role
@@ -334,29 +360,29 @@ spec:
     # Where the apps find their files.
     - name: injector_folder
       expression: variables.injector_agent[?'secret-volume-path'].orValue('/vault/secrets')
-    - name: injector_chosen
+    - name: injector_listedContainers
       expression: variables.injector_agent[?'agent-inject-containers'].orValue('').findAll(r'[^,\s]+', 100)
     # The containers that get the secrets. As with the injector, the init containers always do.
     - name: injector_apps
-      expression: variables.containers.filter(c, size(variables.injector_chosen) == 0 || c.name in variables.injector_chosen || c.isInit)
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
+      expression: variables.containers.filter(c, size(variables.injector_listedContainers) == 0 || c.name in variables.injector_listedContainers || c.isInit)
+    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
     - name: injector_port
       expression: |-
-        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
-    # The role_id of a named AppRole is an identifier, not a secret: it stands in the spec of every pod that is served.
+        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
+    # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: injector_roleId
       expression: |-
-        variables.ours[?'role-id'].orValue(
-          variables.roleIds.filter(one, one.approle == variables.injector_role && request.namespace.matches(one.namespaces))
-            .map(one, string(one.roleId))[?0].orValue(''))
+        variables.ourAnnotations[?'role-id'].orValue(
+          variables.roleIds.filter(entry, entry.approle == variables.injector_role && request.namespace.matches(entry.namespaces))
+            .map(entry, string(entry.roleId))[?0].orValue(''))
     # How the pod logs in. An app that has moved to an AppRole stays there, and the others keep their role, if they can.
-    - name: injector_way
+    - name: injector_loginMethod
       expression: "variables.injector_roleId == '' && size(variables.login) > 0 ? 'role' : 'approle'"
     - name: injector_keepsRole
-      expression: variables.injector_way == 'role'
+      expression: variables.injector_loginMethod == 'role'
     # The mounts of the injector's own volume that the pod has declared: [{'path': '/spec/…/volumeMounts/0', 'subPath': 'db'}]
-    - name: injector_ownMounts
+    - name: injector_injectorVolumeMounts
       expression: |-
         variables.pod.spec.?volumes.orValue([]).exists(one, one.name == 'vault-secrets') ? []
         : variables.containers.map(c, c.spec.?volumeMounts.orValue([]).transformList(i, one, one.name != 'vault-secrets' ? []
@@ -381,7 +407,7 @@ spec:
     - name: injector_otherFolders
       expression: |-
         variables.injector_options.filter(key, key.startsWith('secret-volume-path-') &&
-          ['secret-', 'template-', 'template-file-'].exists(kind, ('agent-inject-' + kind + key.substring(19)) in variables.injector_options))
+          ['secret-', 'template-', 'template-file-'].exists(kind, ('agent-inject-' + kind + key.substring(size('secret-volume-path-'))) in variables.injector_options))
           .map(key, '/' + variables.injector_options[key].findAll('[^/]+', 100).join('/')).sort().distinct()
           .filter(path, path != '/' + variables.injector_folder.findAll('[^/]+', 100).join('/'))
 
@@ -393,7 +419,7 @@ spec:
           'folder': '/' + string(one.mountPath).findAll('[^/]+', 100).join('/') + '/'})).flatten()
     - name: injector_podVolumes
       expression: variables.pod.spec.?volumes.orValue([])
-    - name: injector_hasUsualToken
+    - name: injector_automountsToken
       expression: variables.pod.spec.?automountServiceAccountToken.orValue(true)
 
     # THE TOKEN. Ours gets the audience of the one that the agent would use, which is what the role expects.
@@ -418,7 +444,7 @@ spec:
           : variables.injector_tokenVolume != '' ? variables.injector_tokens.filter(token, token.volume == variables.injector_tokenVolume)
           // The injector takes the first such mount, and Kubernetes gives each container one.
           : variables.injector_mounts.filter(one, one.folder.contains('serviceaccount') &&
-              (!variables.injector_hasUsualToken || one.container == variables.pod.spec.containers[?0].?name.orValue('')))
+              (!variables.injector_automountsToken || one.container == variables.pod.spec.containers[?0].?name.orValue('')))
             .map(one, variables.injector_tokens.filter(token, token.volume == one.name)).flatten()
         ).map(token, string(token.audience)) +
         ((variables.injector_tokenPath == '' ? variables.injector_tokenVolume == ''
@@ -429,10 +455,10 @@ spec:
     # THE FILES THAT THE AGENT READS: the annotations that name one, other than in the folder that every container gets.
     - name: injector_fileKeys
       expression: |-
-        variables.injector_tls.filter(key, key != 'tls-server-name' && !(variables.injector_hasUsualToken &&
+        variables.injector_tls.filter(key, key != 'tls-server-name' && !(variables.injector_automountsToken &&
           variables.injector_options[key].matches(r'^(/var)?/run/secrets/kubernetes\.io/serviceaccount/[\w.-]+$'))) +
         variables.injector_options.filter(key, key.startsWith('agent-inject-template-file-') &&
-          !(('agent-inject-template-' + key.substring(27)) in variables.injector_options))
+          !(('agent-inject-template-' + key.substring(size('agent-inject-template-file-'))) in variables.injector_options))
     # The agent's mounts that hold those files. A volume that the app's init containers may fill would still be empty for ours.
     - name: injector_borrowed
       expression: |-
@@ -445,7 +471,7 @@ spec:
         ).filter(one, variables.injector_fileKeys.exists(key, (variables.injector_options[key] + '/').startsWith(one.folder)))
 
     # The annotations that keep such an app with the injector. All others only tune the agent, or mean nothing to the injector.
-    - name: injector_refusedWithRole
+    - name: injector_unsupportedRoleAnnotations
       expression: |-
         variables.injector_agent.filter(key, [string(variables.injector_agent[key])].exists(value,
           key.startsWith('secret-volume-path')
@@ -479,10 +505,10 @@ spec:
     - name: injector_files
       expression: |-
         variables.injector_agent.filter(key, key.startsWith('agent-inject-perms-') && variables.injector_agent[key] != '').sort()
-          .map(key, {'name': key.substring(19), 'mode': string(variables.injector_agent[key])}) +
+          .map(key, {'name': key.substring(size('agent-inject-perms-')), 'mode': string(variables.injector_agent[key])}) +
         ('agent-inject-token' in variables.injector_agentFlags ? [{'name': 'the token', 'mode': '0640'}] : [])
-    # Our container has the user and group of the agent. Without a security context, it has those of the settings, or else
-    # those of the pod, unless the pod's user is root.
+    # Our container has the user and group of the agent, whose defaults are 100 and 1000. Without a security context, it has
+    # those of the settings, or else those of the pod, unless the pod's user is root.
     - name: injector_setsContext
       expression: "!('agent-set-security-context' in variables.injector_agent) || 'agent-set-security-context' in variables.injector_agentFlags"
     - name: injector_fixedIds
@@ -491,88 +517,96 @@ spec:
           : 'runAs' + id in variables.securityContext).map(id, 'runAs' + id)
     - name: injector_presetUser
       expression: |-
-        !variables.injector_setsContext ? (variables.podContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.injector_fixedIds) ? 65532 : -1)
+        !variables.injector_setsContext
+          ? (variables.podSecurityContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.injector_fixedIds) ? variables.imageUser : -1)
         : int('agent-run-as-same-user' in variables.injector_agentFlags
           ? variables.pod.spec.containers[?0].?securityContext.?runAsUser
-            .orValue(variables.injector_keepsRole ? variables.podContext.?runAsUser.orValue(100) : 100)
+            .orValue(variables.injector_keepsRole ? variables.podSecurityContext.?runAsUser.orValue(100) : 100)
           : dyn(variables.injector_agent[?'agent-run-as-user'].orValue('100')))
     - name: injector_presetGroup
       expression: "variables.injector_setsContext ? int(variables.injector_agent[?'agent-run-as-group'].orValue('1000')) : -1"
-
-    # WHO OWNS THE FILES. Our container can't give a file away, so to let an app read a private file, it runs with the app's
-    # group or user. It never becomes root that way. -1 stands for an ID that the manifest doesn't set.
-    # A file is private if some containers can't read it. With an fsGroup, all files and containers have that group.
+    - name: injector_defaultUser
+      expression: 'variables.injector_presetUser >= 0 ? variables.injector_presetUser : int(variables.podSecurityContext.?runAsUser.orValue(variables.imageUser))'
+    - name: injector_defaultGroup
+      expression: |-
+        variables.injector_presetGroup >= 0 ? variables.injector_presetGroup
+        : int(variables.securityContext[?'runAsGroup'].orValue(variables.podSecurityContext.?runAsGroup.orValue(-1)))
+    # Our container has no right to change a file's owner. To let an app read a private file, it runs with the app's group or
+    # user instead. A file is private if its mode locks some containers out. With an fsGroup, all containers share the group.
     - name: injector_privateFiles
       expression: |-
-        variables.injector_files.filter(file, !file.mode.matches(has(variables.podContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
+        variables.injector_files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
     # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
-    # A mesh's containers must keep users of their own, so they count only if they are chosen, or are the app, as in a gateway.
+    # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: injector_readers
       expression: |-
         (variables.injector_apps.filter(c, !c.isInit) + variables.injector_apps.filter(c, c.isInit)).filter(c, size(variables.injector_privateFiles) > 0 &&
-          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.injector_chosen ||
+          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.injector_listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
           !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
             c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
             !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
-    # The group that our container would have without regard to the files.
-    - name: injector_usualGroup
-      expression: |-
-        variables.injector_presetGroup >= 0 ? variables.injector_presetGroup
-        : int(variables.securityContext[?'runAsGroup'].orValue(variables.podContext.?runAsGroup.orValue(-1)))
-    # For a file that its group can read, the groups that all readers have. Only three are tried, which bounds the cost.
+    # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: injector_sharedGroups
       expression: |-
         'runAsGroup' in variables.injector_fixedIds || !variables.injector_privateFiles.exists(file, file.mode.matches('[4-7].$')) ? []
-        : [variables.injector_usualGroup, int(variables.injector_readers[?0].?groups[?0].orValue(-1)), int(variables.podContext.?supplementalGroups[?0].orValue(-1))]
+        : [variables.injector_defaultGroup, int(variables.injector_readers[?0].?groups[?0].orValue(-1)),
+            int(variables.podSecurityContext.?supplementalGroups[?0].orValue(-1))]
           .filter(group, variables.injector_readers.all(c, group in c.groups))
-    - name: injector_runAsGroup
-      expression: |-
-        size(variables.injector_sharedGroups) == 0 || variables.injector_usualGroup in variables.injector_sharedGroups ? variables.injector_presetGroup : variables.injector_sharedGroups[0]
-    # The users of the readers for which the group is not enough.
-    - name: injector_wantedUsers
+    # The group that our container takes for the sake of the files, or -1 if it keeps its default.
+    - name: injector_groupForFiles
+      expression: 'size(variables.injector_sharedGroups) == 0 || variables.injector_defaultGroup in variables.injector_sharedGroups ? -1 : variables.injector_sharedGroups[0]'
+    # The users of the readers for which that group is not enough.
+    - name: injector_lockedOutUsers
       expression: |-
         variables.injector_readers.filter(c, variables.injector_privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
-          !((variables.injector_runAsGroup >= 0 ? variables.injector_runAsGroup : variables.injector_usualGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process, and has its user too, could read the sidecar's own token.
+          !((variables.injector_groupForFiles >= 0 ? variables.injector_groupForFiles : variables.injector_defaultGroup) in c.groups))).map(c, int(c.user))
+    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
     - name: injector_seesSidecar
       expression: |-
         variables.injector_isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
-    # The first of the wanted users that isn't root gets the files, unless one of them has the files anyway.
-    - name: injector_firstUser
-      expression: variables.injector_wantedUsers.filter(user, user != 0)[?0].orValue(-1)
-    # 65532 is the user of our image.
-    - name: injector_runAsUser
+    # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
+    - name: injector_userForFiles
       expression: |-
-        'runAsUser' in variables.injector_fixedIds || variables.injector_seesSidecar || variables.injector_firstUser < 0 ||
-        (variables.injector_presetUser >= 0 ? variables.injector_presetUser : int(variables.podContext.?runAsUser.orValue(65532))) in variables.injector_wantedUsers
-          ? variables.injector_presetUser : variables.injector_firstUser
+        'runAsUser' in variables.injector_fixedIds || variables.injector_seesSidecar || variables.injector_defaultUser in variables.injector_lockedOutUsers ? -1
+        : variables.injector_lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
+    # What the patch writes into the securityContext of our containers.
+    - name: injector_runAsUser
+      expression: 'variables.injector_userForFiles >= 0 ? variables.injector_userForFiles : variables.injector_presetUser'
+    - name: injector_runAsGroup
+      expression: 'variables.injector_groupForFiles >= 0 ? variables.injector_groupForFiles : variables.injector_presetGroup'
 
     # WHY THE POD STAYS WITH THE INJECTOR: it has a problem, or asks for something unsupported.
-    - name: injector_problems
+    - name: injector_roleIdAdvice
+      expression: "''"
+    # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
+    - name: injector_takenNames
       expression: |-
-        (variables.injector_way != 'approle' || variables.injector_roleId != '' ? []
-          : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' +
-            request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
-            (!('approle' in variables.ours) ? '' : ', or set the annotation pod.boostport.com/vault-role-id' +
-              (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role"))]) +
-        (variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-          // A pod may declare our volume in memory itself, to mount single files from it.
-          variables.pod.spec.?volumes.orValue([])
-            .filter(one, one.?name.orValue('') != 'kubernetes-vault' || one.?emptyDir.?medium.orValue('') != 'Memory')
-            .map(one, 'volume ' + one.?name.orValue('')).filter(what,
-            what.matches('^volume kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (what == 'volume kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (what == 'volume kubernetes-vault-client' && variables.clientCertificateSecret != '')))
-          .map(what, 'the pod already has a ' + what + ', and kubernetes-vault needs that name: rename yours') +
-        variables.injector_chosen.filter(name, !variables.containers.exists(c, c.name == name))
+        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([])
+          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
+          .map(volume, volume.?name.orValue(''))
+          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
+            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(name, 'volume ' + name)
+    # Where the request doesn't fit the settings, or the rest of the pod.
+    - name: injector_conflicts
+      expression: |-
+        (variables.injector_loginMethod != 'approle' || variables.injector_roleId != '' ? []
+          : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' + request.namespace +
+            ': add it to roleIds in the authorization rule that allows the role' + variables.injector_roleIdAdvice]) +
+        variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.injector_listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.injector_apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath in [variables.injector_folder, variables.injector_folder + '/']))
+        variables.injector_apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.injector_folder, variables.injector_folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount, or choose another folder') +
         variables.containers
-          .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.injector_port))
+          .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.injector_port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.injector_port) +
             ': choose another one with pod.boostport.com/vault-init-port')
+    - name: injector_problems
+      expression: variables.injector_conflicts
     # The functions and keywords of src/secrets/template.
     - name: injector_templateWords
       expression: |-
@@ -583,19 +617,19 @@ spec:
         add subtract multiply divide modulo'''.findAll(r'\w+', 200)
     - name: injector_templates
       expression: variables.injector_agent.filter(key, key.startsWith('agent-inject-template-')).sort().map(key, variables.injector_agent[key])
-    - name: injector_refused
+    - name: injector_unsupportedAnnotations
       expression: |-
         variables.injector_agent.filter(key, [string(variables.injector_agent[key])].exists(value,
           key.matches('^agent-run-as-(user|group)$') ? !value.matches(r'^\d{1,9}$')
           : key == 'agent-pre-populate' ? !(key in variables.injector_agentFlags)
-          : variables.injector_keepsRole && value == '' ? key in variables.injector_refusedWithRole
+          : variables.injector_keepsRole && value == '' ? key in variables.injector_unsupportedRoleAnnotations
           : key.startsWith('agent-inject-file-') ? value.contains('..') ||
             // With an AppRole, a sidecar replaces such a folder as a whole, and the mount would keep the old one.
-            (!variables.injector_keepsRole && variables.injector_isSidecar && variables.injector_ownMounts.exists(one,
+            (!variables.injector_keepsRole && variables.injector_isSidecar && variables.injector_injectorVolumeMounts.exists(one,
               one.subPath != '' && ('/' + value).contains('/' + one.subPath + '/')))
           : key.startsWith('agent-inject-perms-') ? !value.matches('^0?[4-7][0-7]{2}$')
           : key == 'template-static-secret-render-interval' ? !(value.matches(r'^(\d+[hms])+$') && value.matches('[1-9]'))
-          : variables.injector_keepsRole ? key in variables.injector_refusedWithRole
+          : variables.injector_keepsRole ? key in variables.injector_unsupportedRoleAnnotations
           : key == 'auth-type' ? value != 'kubernetes'
           : key == 'service' ? value != variables.injector_address
           : key == 'namespace' ? value != variables.env[?'VAULT_NAMESPACE'].orValue('')
@@ -607,7 +641,7 @@ spec:
             key.matches('^(agent-(image|init-first|revoke-.+)|log-.+|tls-.+|ca-cert|auth-path)$'))))
     - name: injector_unsupported
       expression: |-
-        variables.injector_refused.sort().map(key, 'the annotation vault.hashicorp.com/' + key) + variables.injector_unsupportedWithRole +
+        variables.injector_unsupportedAnnotations.sort().map(key, 'the annotation vault.hashicorp.com/' + key) + variables.injector_unsupportedWithRole +
         (size(variables.injector_templates.join('')) > 16384 ? ['more than 16 KiB of templates']
           : variables.injector_templates.join('').findAll(r'\{\{[\s\S]*?\}\}', 16384).join('')
             .findAll(r'"(?:\\.|[^"\\])*"|`[^`]*`|/\*[\s\S]*?\*/|[.$]?\w+', 16384)
@@ -616,7 +650,7 @@ spec:
         ('agent-inject-token' in variables.injector_agentFlags || size(variables.injector_templates) > 0 ||
           variables.injector_agent.exists(key, key.startsWith('agent-inject-secret-')) ? [] : ['an agent that writes no file'])
 
-    # OVERSIGHTS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
+    # IGNORED ANNOTATIONS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
     - name: misspelt
       expression: |-
         variables.annotations.map(key, string(key)).filter(key,
@@ -626,8 +660,8 @@ spec:
           !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|vault-agent-annotations|warnings)$') &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
-    # Our annotations, each with what a misspelling of it tends to keep. The first that matches is the nearest.
-    - name: likenesses
+    # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
+    - name: spellingHints
       expression: |-
         [['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
           ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
@@ -635,91 +669,91 @@ spec:
           ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
           ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
           ['containers', 'con|ainer'], ['init-port', 'port']]
-    - name: unknown
+    - name: unknownAnnotations
       expression: |-
         variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
-          variables.likenesses.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
+          variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
             .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
             .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
     # The variables of our init container, if a policy or `inject` has added it and found no problem.
     - name: injectedEnv
       expression: |-
-        variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ours[?'init-container'].orValue('') &&
+        variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
           ['VAULT_APPROLE', 'VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN'].exists(name, name in c.env) &&
           !('INJECTION_PROBLEMS' in c.env) &&
           c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
     - name: isInjected
       expression: size(variables.injectedEnv) > 0
-    - name: projected
+    - name: projectedAnnotations
       expression: |-
         variables.pod.spec.?volumes.orValue([]).filter(one, one.name == 'kubernetes-vault-annotations')
           .map(one, one.?downwardAPI.?items.orValue([]).map(item, item.path)).flatten()
     # The apps, without the containers that others have added to the pod after ours.
-    - name: served
+    - name: injectedApps
       expression: |-
         variables.apps.filter(c, !c.name.matches('^kubernetes-vault(-sidecar)?$') && (!variables.isInjected || request.kind.kind != 'Pod' ||
-          c.name in variables.chosen || c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')))
+          c.name in variables.listedContainers || c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')))
     # The annotations that have changed since that container was added, as in a copy of a pod.
-    - name: outdated
+    - name: changedAnnotations
       expression: |-
         !variables.isInjected ? [] : [
           variables.role.matches(r'^[\w.-]+$') && !variables.injectedEnv.exists(one,
             one.name in ['VAULT_APPROLE', 'VAULT_ROLE'] && one.?value.orValue('') == variables.role)
-            ? ('approle' in variables.ours ? 'vault-approle' : 'vault-role') : '',
+            ? ('approle' in variables.ourAnnotations ? 'vault-approle' : 'vault-role') : '',
           variables.injectedEnv.filter(one, one.name == 'APP_FOLDER').map(one, one.?value.orValue('')).join('') !=
-            ('folder' in variables.ours ? variables.folder : '') ? 'vault-folder' : '',
-          ('templates' in variables.ours) != variables.injectedEnv.exists(one, one.name == 'TEMPLATES_PATH') ? 'vault-templates' : '',
-          variables.served.exists(c, variables.names.exists(name, !(name in c.env))) ? 'vault-env' : '',
-          size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projected) ? 'vault-secrets' : '',
-          variables.restarts != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ||
-            variables.rolls != variables.injectedEnv.exists(one, one.name == 'REPORT_VERSIONS') ? 'vault-on-change' : '',
-          'renew' in variables.ours && variables.isSidecar != variables.injectedEnv.exists(one, one.name in ['KEEP_RENEWING', 'STATE_PATH'])
+            ('folder' in variables.ourAnnotations ? variables.folder : '') ? 'vault-folder' : '',
+          ('templates' in variables.ourAnnotations) != variables.injectedEnv.exists(one, one.name == 'TEMPLATES_PATH') ? 'vault-templates' : '',
+          variables.injectedApps.exists(c, variables.envNames.exists(name, !(name in c.env))) ? 'vault-env' : '',
+          size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projectedAnnotations) ? 'vault-secrets' : '',
+          variables.restartsOnChange != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ||
+            variables.rollsOutOnChange != variables.injectedEnv.exists(one, one.name == 'REPORT_VERSIONS') ? 'vault-on-change' : '',
+          'renew' in variables.ourAnnotations && variables.isSidecar != variables.injectedEnv.exists(one, one.name in ['KEEP_RENEWING', 'STATE_PATH'])
             ? 'vault-renew' : '',
-          variables.projected.exists(key, key.startsWith('vault.hashicorp.com/'))
+          variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
             ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
-              !('vault.hashicorp.com/' + key in variables.projected)).sort()[?0].orValue('') : ''
+              !('vault.hashicorp.com/' + key in variables.projectedAnnotations)).sort()[?0].orValue('') : ''
         ].filter(key, key != '')
-    - name: oversights
+    - name: ignoredAnnotations
       expression: |-
-        variables.unknown +
+        variables.unknownAnnotations +
         (variables.agentAnnotations && variables.injector_asksAgent
           ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
             .map(why, 'left to the Vault Agent Injector, because ' + why)
-          : !('approle' in variables.ours) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+          : !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
             ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
-          : variables.asksUs || size(variables.ours) == 0 || 'agent-annotations' in variables.ours ? []
+          : variables.asksUs || size(variables.ourAnnotations) == 0 || 'agent-annotations' in variables.ourAnnotations ? []
           // A pod with an init container of its own can log in without an AppRole.
-          : !('approle' in variables.ours) && !variables.containers.exists(c, c.name == variables.ours[?'init-container'].orValue('') &&
+          : !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
             ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
-            ? ['role' in variables.ours && size(variables.login) == 0
+            ? ['role' in variables.ourAnnotations && size(variables.login) == 0
               ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
-              : size(variables.namespaceRoles) > 0 && variables.isUntouched
+              : size(variables.namespaceRoles) > 0 && variables.canInject
                 ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
               : 'the pod names no AppRole: add pod.boostport.com/vault-approle']
-          : size(variables.outdated) > 0
-            ? ['our init container was added before the last change of ' + variables.outdated.join(' and ') +
+          : size(variables.changedAnnotations) > 0
+            ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
               ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
           : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
             ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
           : [])
     # Annotations that give way to another one, or to the platform's settings.
-    - name: overruled
+    - name: ineffectiveAnnotations
       expression: |-
         !variables.asksUs && !variables.isInjected ? []
-        : ('role' in variables.ours && variables.way != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
-          (variables.rolls && !variables.rollouts
+        : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
+          (variables.rollsOutOnChange && !variables.rollouts
             ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart: the pod keeps its first secrets'] : []) +
           (variables.refresh == '' ? []
             : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
-            : variables.refresh != variables.ours.refresh
+            : variables.refresh != variables.ourAnnotations.refresh
               ? ['vault-refresh is raised to ' + variables.minRefresh + ', the shortest time that this cluster allows'] : [])
     # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file.
-    - name: overridden
+    - name: shadowedVariables
       expression: |-
-        variables.served.filter(c, size(variables.names) > 0 && (variables.asksUs || variables.isInjected)).map(c,
+        variables.injectedApps.filter(c, size(variables.envNames) > 0 && (variables.asksUs || variables.isInjected)).map(c,
           c.env.transformList(i, name,
             [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.?fileKeyRef.?key.orValue('') == name) ||
-              !(name in variables.names) ? []
+              !(name in variables.envNames) ? []
             : ['the container ' + c.name + ' sets ' + name + ' in its own env, which replaces the secret' +
               (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
                 ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
@@ -728,7 +762,7 @@ spec:
     # FILES THAT AN APP CAN'T READ. First, what the policy that serves the pod has found out about its files.
     - name: servesAgent
       expression: |-
-        variables.isInjected ? variables.projected.exists(key, key.startsWith('vault.hashicorp.com/'))
+        variables.isInjected ? variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
         : variables.agentAnnotations && variables.injector_asksAgent && size(variables.injector_unsupported + variables.injector_problems) == 0
     - name: access
       expression: |-
@@ -744,9 +778,9 @@ spec:
       expression: |-
         ['runAsUser', 'runAsGroup'].transformMapEntry(i, key, {key: int(
           variables.isInjected ? variables.containers.filter(c, c.name == 'kubernetes-vault')[0].spec.?securityContext[?key]
-            .orValue(variables.podContext[?key].orValue(key == 'runAsUser' ? 65532 : -1))
+            .orValue(variables.podSecurityContext[?key].orValue(key == 'runAsUser' ? variables.imageUser : -1))
           : variables.access[key] >= 0 ? variables.access[key]
-          : variables.securityContext[?key].orValue(variables.podContext[?key].orValue(key == 'runAsUser' ? 65532 : -1)))})
+          : variables.securityContext[?key].orValue(variables.podSecurityContext[?key].orValue(key == 'runAsUser' ? variables.imageUser : -1)))})
     # The readers, without our own containers and those that others have added to the pod after ours.
     - name: appReaders
       expression: |-
@@ -767,7 +801,7 @@ spec:
             !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
           .filter(c, size(c.files) > 0)
     # An fsGroup always helps. So does the owner's user, but that is bad advice if it is root, or the app sees the sidecar.
-    - name: unreadable
+    - name: unreadableFiles
       expression: |-
         variables.lockedOut.map(c,
           'the container ' + c.name + " can't read " + c.files[0].name +
@@ -777,11 +811,11 @@ spec:
             : !('runAsUser' in variables.access.fixedIds) && variables.appReaders.all(one, one.user < 0)
               ? "set the pod's runAsUser to the image's user, or "
             : 'set its runAsUser to ' + string(variables.owner.runAsUser) + ', or ') +
-          ((has(variables.podContext.fsGroup) ? [] : ["set the pod's fsGroup"]) +
+          ((has(variables.podSecurityContext.fsGroup) ? [] : ["set the pod's fsGroup"]) +
             (c.files.all(file, file.mode.matches('[4-7].$')) ? [] : ['use the mode 0440'])).join(' and '))
 
     # ANNOTATIONS IN THE WRONG PLACE: on a workload or its job template, and not on its pods.
-    - name: misplaced
+    - name: misplacedAnnotations
       expression: |-
         (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
           .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
@@ -793,12 +827,12 @@ spec:
 
     # MISTAKES that keep the pod from starting. A pod arrives here after its mutation, with its problems in the init
     # container. A folded line has swallowed the next one: after a path, after a comma, or after a template.
-    - name: folded
+    - name: foldedLine
       expression: |-
         [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
           r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
           r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
-    - name: malformed
+    - name: malformedLines
       expression: |-
         ['env', 'secrets'].map(key, variables.lines[key].map(line,
           (key == 'env' && !line.contains('{{') &&
@@ -806,13 +840,13 @@ spec:
             ? ['a pod gets only the variables that it names, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
               'for all fields, ask for a .env file in vault-secrets']
             : key == 'env' && line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
-              && !line.findAll('^.{0,400}', 1)[0].matches(variables.folded)
+              && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
             ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
             : !line.matches(key == 'env' ? r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'
               : r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
             ? [key == 'env' ? 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password'
               : 'write FILE = PATH, such as db.json = database/creds/shop']
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.folded)
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
               ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
           ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
         ).flatten()).flatten()
@@ -820,34 +854,34 @@ spec:
     # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
     - name: warnings
       expression: |-
-        variables.misplaced + variables.oversights +
+        variables.misplacedAnnotations + variables.ignoredAnnotations +
         (variables.asksUs ? variables.problems
           : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
             .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
-        variables.malformed
+        variables.malformedLines
     - name: remarks
       expression: |-
         (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
           ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
             'policies had run: write them into the manifest'] : []) +
         // Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
-        (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ours) &&
+        (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) &&
           ((variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
             (variables.agentAnnotations && variables.injector_asksAgent && variables.injector_isSidecar))
           ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
             'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "50001"'] : []) +
-        (!variables.rolls || !variables.rollouts ? []
+        (!variables.rollsOutOnChange || !variables.rollouts ? []
           : request.kind.kind in ['Pod', 'Job', 'CronJob']
             ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
           : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))
             .filter(name, name in ['Recreate', 'OnDelete'])
             .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')) +
-        variables.overruled + variables.overridden + variables.unreadable
-    - name: all
+        variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles
+    - name: messages
       expression: variables.warnings + variables.remarks
   validations:
-    - expression: size(variables.all) == 0
+    - expression: size(variables.messages) == 0
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
-        variables.all.slice(0, [8, size(variables.all)].min()).join('; ')
+        variables.messages.slice(0, [8, size(variables.messages)].min()).join('; ')
       message: the kubernetes-vault annotations are invalid; run `kubernetes-vault inject` for details

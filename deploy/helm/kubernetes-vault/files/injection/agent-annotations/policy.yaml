@@ -31,8 +31,9 @@ spec:
     - name: annotated
       expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations
   variables:
-    # SETTINGS. The chart and the component replace them. They are not parameters in a ConfigMap, because every pod of
-    # the cluster would be refused while it is missing. Overlays patch them by their position, so new ones go last.
+    # The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+    # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
+    # Overlays patch the settings by their position, so a new one goes last.
     - name: image
       expression: "'kubernetes-vault-init:1.0.0-alpha.6'"
     - name: env
@@ -66,7 +67,12 @@ spec:
     - name: namespaceRoles
       expression: '{}'
 
-    # THE POD. For the warnings and for `kubernetes-vault inject`, it can also be the template of a workload.
+    # The user of our image, and the port on which our container listens unless the pod names another.
+    - name: imageUser
+      expression: '65532'
+    - name: defaultPort
+      expression: '50000'
+    # For the warnings and for `kubernetes-vault inject`, the pod can also be the template of a workload.
     - name: pod
       expression: |-
         request.kind.kind in ['Pod', 'Event'] ? dyn(object)
@@ -75,42 +81,43 @@ spec:
     - name: annotations
       expression: variables.pod.?metadata.?annotations.orValue({})
     # The annotations pod.boostport.com/vault-*, without that prefix.
-    - name: ours
+    - name: ourAnnotations
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
-          .transformMapEntry(i, key, {key.substring(24): string(variables.annotations[key]).trim()})
-    - name: podContext
+          .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
-    # A container's user is -1 if only its image has one.
+    # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
+    # that the manifest doesn't set.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
           'name': dyn(c.?name.orValue('')),
           'path': dyn('/spec/' + kind + '/' + string(i)),
           'isInit': dyn(kind == 'initContainers'),
-          'env': dyn(c.?env.orValue([]).map(one, one.?name.orValue(''))),
-          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podContext.?runAsUser.orValue(-1))),
-          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-            variables.podContext.?supplementalGroups.orValue([])),
+          'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
+          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.podSecurityContext.?supplementalGroups.orValue([])),
           'spec': dyn(c)
         })).flatten()
-    # A pod that names an init container already has one, its own or another policy's. So no pod gets two, in whichever
-    # order the policies run. A mirror pod only shows what a kubelet runs from a file.
-    - name: isUntouched
-      expression: "!('init-container' in variables.ours || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
+    # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
+    - name: canInject
+      expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: agent
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
-          .transformMapEntry(i, key, {key.substring(20): string(variables.annotations[key])})
+          .transformMapEntry(i, key, {key.substring(size('vault.hashicorp.com/')): string(variables.annotations[key])})
     - name: agentFlags
       expression: variables.agent.filter(key, variables.agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
     # The label is checked here, too: the warnings cover all namespaces, and an overlay may replace the selector. Any other
     # annotation of ours leaves the pod to our own policy or, like vault-agent-annotations: disabled, to the injector.
     - name: asksAgent
       expression: |-
-        variables.isUntouched && variables.ours.all(key, key in ['keep-alive', 'init-port']) &&
+        variables.canInject && variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
         'agent-inject' in variables.agentFlags && variables.agent[?'agent-inject-status'].orValue('') != 'injected' &&
         dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
     - name: role
@@ -121,29 +128,29 @@ spec:
     # Where the apps find their files.
     - name: folder
       expression: variables.agent[?'secret-volume-path'].orValue('/vault/secrets')
-    - name: chosen
+    - name: listedContainers
       expression: variables.agent[?'agent-inject-containers'].orValue('').findAll(r'[^,\s]+', 100)
     # The containers that get the secrets. As with the injector, the init containers always do.
     - name: apps
-      expression: variables.containers.filter(c, size(variables.chosen) == 0 || c.name in variables.chosen || c.isInit)
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
+      expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers || c.isInit)
+    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
     - name: port
       expression: |-
-        variables.ours[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(50000)
-    # The role_id of a named AppRole is an identifier, not a secret: it stands in the spec of every pod that is served.
+        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
+          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
+    # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: roleId
       expression: |-
-        variables.ours[?'role-id'].orValue(
-          variables.roleIds.filter(one, one.approle == variables.role && request.namespace.matches(one.namespaces))
-            .map(one, string(one.roleId))[?0].orValue(''))
+        variables.ourAnnotations[?'role-id'].orValue(
+          variables.roleIds.filter(entry, entry.approle == variables.role && request.namespace.matches(entry.namespaces))
+            .map(entry, string(entry.roleId))[?0].orValue(''))
     # How the pod logs in. An app that has moved to an AppRole stays there, and the others keep their role, if they can.
-    - name: way
+    - name: loginMethod
       expression: "variables.roleId == '' && size(variables.login) > 0 ? 'role' : 'approle'"
     - name: keepsRole
-      expression: variables.way == 'role'
+      expression: variables.loginMethod == 'role'
     # The mounts of the injector's own volume that the pod has declared: [{'path': '/spec/…/volumeMounts/0', 'subPath': 'db'}]
-    - name: ownMounts
+    - name: injectorVolumeMounts
       expression: |-
         variables.pod.spec.?volumes.orValue([]).exists(one, one.name == 'vault-secrets') ? []
         : variables.containers.map(c, c.spec.?volumeMounts.orValue([]).transformList(i, one, one.name != 'vault-secrets' ? []
@@ -168,7 +175,7 @@ spec:
     - name: otherFolders
       expression: |-
         variables.options.filter(key, key.startsWith('secret-volume-path-') &&
-          ['secret-', 'template-', 'template-file-'].exists(kind, ('agent-inject-' + kind + key.substring(19)) in variables.options))
+          ['secret-', 'template-', 'template-file-'].exists(kind, ('agent-inject-' + kind + key.substring(size('secret-volume-path-'))) in variables.options))
           .map(key, '/' + variables.options[key].findAll('[^/]+', 100).join('/')).sort().distinct()
           .filter(path, path != '/' + variables.folder.findAll('[^/]+', 100).join('/'))
 
@@ -180,7 +187,7 @@ spec:
           'folder': '/' + string(one.mountPath).findAll('[^/]+', 100).join('/') + '/'})).flatten()
     - name: podVolumes
       expression: variables.pod.spec.?volumes.orValue([])
-    - name: hasUsualToken
+    - name: automountsToken
       expression: variables.pod.spec.?automountServiceAccountToken.orValue(true)
 
     # THE TOKEN. Ours gets the audience of the one that the agent would use, which is what the role expects.
@@ -205,7 +212,7 @@ spec:
           : variables.tokenVolume != '' ? variables.tokens.filter(token, token.volume == variables.tokenVolume)
           // The injector takes the first such mount, and Kubernetes gives each container one.
           : variables.mounts.filter(one, one.folder.contains('serviceaccount') &&
-              (!variables.hasUsualToken || one.container == variables.pod.spec.containers[?0].?name.orValue('')))
+              (!variables.automountsToken || one.container == variables.pod.spec.containers[?0].?name.orValue('')))
             .map(one, variables.tokens.filter(token, token.volume == one.name)).flatten()
         ).map(token, string(token.audience)) +
         ((variables.tokenPath == '' ? variables.tokenVolume == ''
@@ -216,10 +223,10 @@ spec:
     # THE FILES THAT THE AGENT READS: the annotations that name one, other than in the folder that every container gets.
     - name: fileKeys
       expression: |-
-        variables.tls.filter(key, key != 'tls-server-name' && !(variables.hasUsualToken &&
+        variables.tls.filter(key, key != 'tls-server-name' && !(variables.automountsToken &&
           variables.options[key].matches(r'^(/var)?/run/secrets/kubernetes\.io/serviceaccount/[\w.-]+$'))) +
         variables.options.filter(key, key.startsWith('agent-inject-template-file-') &&
-          !(('agent-inject-template-' + key.substring(27)) in variables.options))
+          !(('agent-inject-template-' + key.substring(size('agent-inject-template-file-'))) in variables.options))
     # The agent's mounts that hold those files. A volume that the app's init containers may fill would still be empty for ours.
     - name: borrowed
       expression: |-
@@ -232,7 +239,7 @@ spec:
         ).filter(one, variables.fileKeys.exists(key, (variables.options[key] + '/').startsWith(one.folder)))
 
     # The annotations that keep such an app with the injector. All others only tune the agent, or mean nothing to the injector.
-    - name: refusedWithRole
+    - name: unsupportedRoleAnnotations
       expression: |-
         variables.agent.filter(key, [string(variables.agent[key])].exists(value,
           key.startsWith('secret-volume-path')
@@ -266,10 +273,10 @@ spec:
     - name: files
       expression: |-
         variables.agent.filter(key, key.startsWith('agent-inject-perms-') && variables.agent[key] != '').sort()
-          .map(key, {'name': key.substring(19), 'mode': string(variables.agent[key])}) +
+          .map(key, {'name': key.substring(size('agent-inject-perms-')), 'mode': string(variables.agent[key])}) +
         ('agent-inject-token' in variables.agentFlags ? [{'name': 'the token', 'mode': '0640'}] : [])
-    # Our container has the user and group of the agent. Without a security context, it has those of the settings, or else
-    # those of the pod, unless the pod's user is root.
+    # Our container has the user and group of the agent, whose defaults are 100 and 1000. Without a security context, it has
+    # those of the settings, or else those of the pod, unless the pod's user is root.
     - name: setsContext
       expression: "!('agent-set-security-context' in variables.agent) || 'agent-set-security-context' in variables.agentFlags"
     - name: fixedIds
@@ -278,88 +285,96 @@ spec:
           : 'runAs' + id in variables.securityContext).map(id, 'runAs' + id)
     - name: presetUser
       expression: |-
-        !variables.setsContext ? (variables.podContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds) ? 65532 : -1)
+        !variables.setsContext
+          ? (variables.podSecurityContext.?runAsUser.orValue(-1) == 0 && !('runAsUser' in variables.fixedIds) ? variables.imageUser : -1)
         : int('agent-run-as-same-user' in variables.agentFlags
           ? variables.pod.spec.containers[?0].?securityContext.?runAsUser
-            .orValue(variables.keepsRole ? variables.podContext.?runAsUser.orValue(100) : 100)
+            .orValue(variables.keepsRole ? variables.podSecurityContext.?runAsUser.orValue(100) : 100)
           : dyn(variables.agent[?'agent-run-as-user'].orValue('100')))
     - name: presetGroup
       expression: "variables.setsContext ? int(variables.agent[?'agent-run-as-group'].orValue('1000')) : -1"
-
-    # WHO OWNS THE FILES. Our container can't give a file away, so to let an app read a private file, it runs with the app's
-    # group or user. It never becomes root that way. -1 stands for an ID that the manifest doesn't set.
-    # A file is private if some containers can't read it. With an fsGroup, all files and containers have that group.
+    - name: defaultUser
+      expression: 'variables.presetUser >= 0 ? variables.presetUser : int(variables.podSecurityContext.?runAsUser.orValue(variables.imageUser))'
+    - name: defaultGroup
+      expression: |-
+        variables.presetGroup >= 0 ? variables.presetGroup
+        : int(variables.securityContext[?'runAsGroup'].orValue(variables.podSecurityContext.?runAsGroup.orValue(-1)))
+    # Our container has no right to change a file's owner. To let an app read a private file, it runs with the app's group or
+    # user instead. A file is private if its mode locks some containers out. With an fsGroup, all containers share the group.
     - name: privateFiles
       expression: |-
-        variables.files.filter(file, !file.mode.matches(has(variables.podContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
+        variables.files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
     # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
-    # A mesh's containers must keep users of their own, so they count only if they are chosen, or are the app, as in a gateway.
+    # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: readers
       expression: |-
         (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
-          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.chosen ||
+          (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
           !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
             c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
             !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
-    # The group that our container would have without regard to the files.
-    - name: usualGroup
-      expression: |-
-        variables.presetGroup >= 0 ? variables.presetGroup
-        : int(variables.securityContext[?'runAsGroup'].orValue(variables.podContext.?runAsGroup.orValue(-1)))
-    # For a file that its group can read, the groups that all readers have. Only three are tried, which bounds the cost.
+    # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: sharedGroups
       expression: |-
         'runAsGroup' in variables.fixedIds || !variables.privateFiles.exists(file, file.mode.matches('[4-7].$')) ? []
-        : [variables.usualGroup, int(variables.readers[?0].?groups[?0].orValue(-1)), int(variables.podContext.?supplementalGroups[?0].orValue(-1))]
+        : [variables.defaultGroup, int(variables.readers[?0].?groups[?0].orValue(-1)),
+            int(variables.podSecurityContext.?supplementalGroups[?0].orValue(-1))]
           .filter(group, variables.readers.all(c, group in c.groups))
-    - name: runAsGroup
-      expression: |-
-        size(variables.sharedGroups) == 0 || variables.usualGroup in variables.sharedGroups ? variables.presetGroup : variables.sharedGroups[0]
-    # The users of the readers for which the group is not enough.
-    - name: wantedUsers
+    # The group that our container takes for the sake of the files, or -1 if it keeps its default.
+    - name: groupForFiles
+      expression: 'size(variables.sharedGroups) == 0 || variables.defaultGroup in variables.sharedGroups ? -1 : variables.sharedGroups[0]'
+    # The users of the readers for which that group is not enough.
+    - name: lockedOutUsers
       expression: |-
         variables.readers.filter(c, variables.privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
-          !((variables.runAsGroup >= 0 ? variables.runAsGroup : variables.usualGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process, and has its user too, could read the sidecar's own token.
+          !((variables.groupForFiles >= 0 ? variables.groupForFiles : variables.defaultGroup) in c.groups))).map(c, int(c.user))
+    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
-    # The first of the wanted users that isn't root gets the files, unless one of them has the files anyway.
-    - name: firstUser
-      expression: variables.wantedUsers.filter(user, user != 0)[?0].orValue(-1)
-    # 65532 is the user of our image.
-    - name: runAsUser
+    # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
+    - name: userForFiles
       expression: |-
-        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.firstUser < 0 ||
-        (variables.presetUser >= 0 ? variables.presetUser : int(variables.podContext.?runAsUser.orValue(65532))) in variables.wantedUsers
-          ? variables.presetUser : variables.firstUser
+        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.defaultUser in variables.lockedOutUsers ? -1
+        : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
+    # What the patch writes into the securityContext of our containers.
+    - name: runAsUser
+      expression: 'variables.userForFiles >= 0 ? variables.userForFiles : variables.presetUser'
+    - name: runAsGroup
+      expression: 'variables.groupForFiles >= 0 ? variables.groupForFiles : variables.presetGroup'
 
     # WHY THE POD STAYS WITH THE INJECTOR: it has a problem, or asks for something unsupported.
-    - name: problems
+    - name: roleIdAdvice
+      expression: "''"
+    # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
+    - name: takenNames
       expression: |-
-        (variables.way != 'approle' || variables.roleId != '' ? []
-          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' +
-            request.namespace + ': add it to roleIds in the authorization rule that allows the role' +
-            (!('approle' in variables.ours) ? '' : ', or set the annotation pod.boostport.com/vault-role-id' +
-              (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role"))]) +
-        (variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-          // A pod may declare our volume in memory itself, to mount single files from it.
-          variables.pod.spec.?volumes.orValue([])
-            .filter(one, one.?name.orValue('') != 'kubernetes-vault' || one.?emptyDir.?medium.orValue('') != 'Memory')
-            .map(one, 'volume ' + one.?name.orValue('')).filter(what,
-            what.matches('^volume kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (what == 'volume kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (what == 'volume kubernetes-vault-client' && variables.clientCertificateSecret != '')))
-          .map(what, 'the pod already has a ' + what + ', and kubernetes-vault needs that name: rename yours') +
-        variables.chosen.filter(name, !variables.containers.exists(c, c.name == name))
+        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([])
+          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
+          .map(volume, volume.?name.orValue(''))
+          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
+            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(name, 'volume ' + name)
+    # Where the request doesn't fit the settings, or the rest of the pod.
+    - name: conflicts
+      expression: |-
+        (variables.loginMethod != 'approle' || variables.roleId != '' ? []
+          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
+            ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(one, one.mountPath in [variables.folder, variables.folder + '/']))
+        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
         variables.containers
-          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(one, one.containerPort == variables.port))
+          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
             ': choose another one with pod.boostport.com/vault-init-port')
+    - name: problems
+      expression: variables.conflicts
     # The functions and keywords of src/secrets/template.
     - name: templateWords
       expression: |-
@@ -370,19 +385,19 @@ spec:
         add subtract multiply divide modulo'''.findAll(r'\w+', 200)
     - name: templates
       expression: variables.agent.filter(key, key.startsWith('agent-inject-template-')).sort().map(key, variables.agent[key])
-    - name: refused
+    - name: unsupportedAnnotations
       expression: |-
         variables.agent.filter(key, [string(variables.agent[key])].exists(value,
           key.matches('^agent-run-as-(user|group)$') ? !value.matches(r'^\d{1,9}$')
           : key == 'agent-pre-populate' ? !(key in variables.agentFlags)
-          : variables.keepsRole && value == '' ? key in variables.refusedWithRole
+          : variables.keepsRole && value == '' ? key in variables.unsupportedRoleAnnotations
           : key.startsWith('agent-inject-file-') ? value.contains('..') ||
             // With an AppRole, a sidecar replaces such a folder as a whole, and the mount would keep the old one.
-            (!variables.keepsRole && variables.isSidecar && variables.ownMounts.exists(one,
+            (!variables.keepsRole && variables.isSidecar && variables.injectorVolumeMounts.exists(one,
               one.subPath != '' && ('/' + value).contains('/' + one.subPath + '/')))
           : key.startsWith('agent-inject-perms-') ? !value.matches('^0?[4-7][0-7]{2}$')
           : key == 'template-static-secret-render-interval' ? !(value.matches(r'^(\d+[hms])+$') && value.matches('[1-9]'))
-          : variables.keepsRole ? key in variables.refusedWithRole
+          : variables.keepsRole ? key in variables.unsupportedRoleAnnotations
           : key == 'auth-type' ? value != 'kubernetes'
           : key == 'service' ? value != variables.address
           : key == 'namespace' ? value != variables.env[?'VAULT_NAMESPACE'].orValue('')
@@ -394,7 +409,7 @@ spec:
             key.matches('^(agent-(image|init-first|revoke-.+)|log-.+|tls-.+|ca-cert|auth-path)$'))))
     - name: unsupported
       expression: |-
-        variables.refused.sort().map(key, 'the annotation vault.hashicorp.com/' + key) + variables.unsupportedWithRole +
+        variables.unsupportedAnnotations.sort().map(key, 'the annotation vault.hashicorp.com/' + key) + variables.unsupportedWithRole +
         (size(variables.templates.join('')) > 16384 ? ['more than 16 KiB of templates']
           : variables.templates.join('').findAll(r'\{\{[\s\S]*?\}\}', 16384).join('')
             .findAll(r'"(?:\\.|[^"\\])*"|`[^`]*`|/\*[\s\S]*?\*/|[.$]?\w+', 16384)
@@ -404,45 +419,45 @@ spec:
           variables.agent.exists(key, key.startsWith('agent-inject-secret-')) ? [] : ['an agent that writes no file'])
 
     # WHAT THE INIT CONTAINER IS TOLD. It reads these annotations, each from a file of its name.
-    - name: projected
+    - name: projectedAnnotations
       expression: |-
         variables.agent.filter(key, key.matches('^(agent-inject-|preserve-secret-case)') ||
           (variables.keepsRole && key.startsWith('secret-volume-path'))).sort().map(key, 'vault.hashicorp.com/' + key)
     # The fields of the pod that templates can read with `env`.
-    - name: podEnv
+    - name: podFields
       expression: |-
         {'POD_NAME': 'metadata.name', 'POD_NAMESPACE': 'metadata.namespace', 'POD_IP': 'status.podIP',
           'NAMESPACE': 'metadata.namespace', 'HOST_IP': 'status.hostIP'}
-    - name: timeout
-      expression: '300'
+    - name: timeoutSeconds
+      expression: 5 * 60
     # Where it logs in with the pod's service account, and the audience of that token.
     - name: account
       expression: |-
         !variables.keepsRole ? {} : {
           'mount': variables.options[?'auth-path'].orValue('auth/' + variables.login[?'mount'].orValue(''))
-            .findAll('[^/]+', 100).join('/').substring(5),
+            .findAll('[^/]+', 100).join('/').substring(size('auth/')),
           'audience': string(variables.audiences[?0].orValue(''))
         }
     # Its variables. Those that are empty are left out.
-    - name: ownEnv
+    - name: initEnv
       expression: |-
         {
-          'VAULT_APPROLE': variables.way == 'role' ? '' : string(variables.role),
-          'VAULT_ROLE_ID': variables.way == 'approle' ? string(variables.roleId) : '',
-          'VAULT_ROLE': variables.way == 'role' ? string(variables.role) : '',
-          'VAULT_ROLE_ID_LOGIN': variables.way == 'namespace' ? 'role-id' : '',
-          'VAULT_APPROLE_MOUNT': variables.way == 'namespace' ? string(variables.namespaceRoles.mount) : '',
-          'VAULT_KV_FOLDER': variables.way == 'namespace' ? string(variables.namespaceRoles.folder) : '',
+          'VAULT_APPROLE': variables.loginMethod == 'role' ? '' : string(variables.role),
+          'VAULT_ROLE_ID': variables.loginMethod == 'approle' ? string(variables.roleId) : '',
+          'VAULT_ROLE': variables.loginMethod == 'role' ? string(variables.role) : '',
+          'VAULT_ROLE_ID_LOGIN': variables.loginMethod == 'namespace' ? 'role-id' : '',
+          'VAULT_APPROLE_MOUNT': variables.loginMethod == 'namespace' ? string(variables.namespaceRoles.mount) : '',
+          'VAULT_KV_FOLDER': variables.loginMethod == 'namespace' ? string(variables.namespaceRoles.folder) : '',
           'VAULT_LOGIN_MOUNT': string(variables.account[?'mount'].orValue('')),
           'VAULT_LOGIN_TOKEN_FILE': size(variables.account) == 0 ? '' : '/var/run/kubernetes-vault/login/token',
           'VAULT_CACERT': variables.caConfigMap == '' ? '' : '/var/run/kubernetes-vault/ca/' + variables.caKey,
           'VAULT_CLIENT_CERT': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.crt',
           'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
-          'ANNOTATIONS_PATH': size(variables.projected) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
+          'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
-          // A restarted sidecar gets no push that names Vault, so it can go on only with VAULT_ADDR.
+          // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
-          'LISTEN_PORT': variables.port == 50000 ? '' : string(variables.port),
+          'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
           'INJECTION_PROBLEMS': variables.problems.join('; '),
           'TOKEN_FILE': 'agent-inject-token' in variables.agentFlags ? '/var/run/secrets/boostport.com/token' : '',
           'CREDENTIALS_MODE': '0640',
@@ -471,150 +486,161 @@ spec:
         variables.agent.filter(key, key.matches('^agent-(requests|limits)-(cpu|mem|ephemeral)$') &&
           variables.agent[key].matches(r'^(\d{0,12}\.?\d{1,3}(m|[kMGT]|[KMGT]i)?)?$'))
           .transformMapEntry(i, key, {
-            key.substring(6) + (key.endsWith('mem') ? 'ory' : key.endsWith('cpu') ? '' : '-storage'): variables.agent[key]})
+            key.substring(size('agent-')) + (key.endsWith('mem') ? 'ory' : key.endsWith('cpu') ? '' : '-storage'): variables.agent[key]})
 
-    # THE RESOURCES of the init container follow the shape of the pod, so that a quota accepts the pod, and its QoS class stays.
+    # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
+    # its QoS class. docs/guide/annotations.md#resources has the rules as a table.
     - name: podLevel
       expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
-    # The resources for which the pod as a whole has a budget, from which the init container must take nothing.
-    - name: shared
+    # The resources for which the pod as a whole has a budget. The init container must not change that budget.
+    - name: podBudgeted
       expression: "size(variables.podLevel.requests) + size(variables.podLevel.limits) > 0 ? ['cpu', 'memory'] : []"
-    # The resources that every container limits.
-    - name: limited
+    - name: limitedEverywhere
       expression: |-
         variables.matchingLimits.filter(name, variables.containers.all(c, c.spec.?resources.?limits[?name].hasValue()))
-    # With a budget, this only says that the pod may be Guaranteed: Kubernetes 1.37 completes the budget after admission.
+    # With a budget, this only says that the pod may be Guaranteed, because Kubernetes 1.37 completes the budget after admission.
     - name: isGuaranteed
       expression: |-
-        ['cpu', 'memory'].all(name, name in variables.shared
-          ? name in variables.podLevel.limits || name in variables.limited
-          : name in variables.limited && variables.containers.map(c, c.spec.resources).all(own,
+        ['cpu', 'memory'].all(name, name in variables.podBudgeted
+          ? name in variables.podLevel.limits || name in variables.limitedEverywhere
+          : name in variables.limitedEverywhere && variables.containers.map(c, c.spec.resources).all(own,
             quantity(string(own.?requests[?name].orValue(own.limits[name]))) == quantity(string(own.limits[name]))))
-    # The request and the limit that each resource gets if no annotation sets them. '' is none.
-    - name: usualSizes
+    # The request and the limit that each resource gets if no annotation sets them. An empty text means none.
+    - name: defaultSizes
       expression: |-
         (['cpu', 'memory', 'ephemeral-storage'] + dyn(variables.resources).map(kind, variables.resources[kind].map(name, name)).flatten())
           .distinct().map(name, [{
             'name': string(name),
             'request': string(dyn(variables.resources).?requests[?name].orValue('')),
             'limit': string(dyn(variables.resources).?limits[?name]
-              .orValue(name in variables.limited ? variables.matchingLimits[name] : ''))
-          }].map(usual,
-            !(name in variables.shared) ? usual
-            // The pod's request will be its limit, as long as no container mentions the resource.
+              .orValue(name in variables.limitedEverywhere ? variables.matchingLimits[name] : ''))
+          }].map(setting,
+            !(name in variables.podBudgeted) ? setting
+            // Kubernetes sets the pod's request to its limit, but only as long as no container mentions the resource.
             : name in variables.podLevel.limits && !(name in variables.podLevel.requests) &&
               !variables.containers.exists(c, ['requests', 'limits'].exists(kind, c.spec.?resources[?kind][?name].hasValue()))
-              ? {'name': usual.name, 'request': '', 'limit': ''}
-            // The pod's limit will be the sum of its containers' limits. With 0, the pod's limit applies to ours.
-            : {'name': usual.name, 'request': '0',
-              'limit': variables.isGuaranteed && !(name in variables.podLevel.limits) ? '0' : usual.limit})[0])
-    # Annotations come first. A request above its limit raises the limit, unless an annotation has set that.
-    - name: ownSizes
+              ? {'name': setting.name, 'request': '', 'limit': ''}
+            // Kubernetes sets the pod's limit to the sum of its containers' limits. With 0, ours shares the pod's limit.
+            : {'name': setting.name, 'request': '0',
+              'limit': variables.isGuaranteed && !(name in variables.podLevel.limits) ? '0' : setting.limit})[0])
+    # An annotation wins over the default, and a limit of 0 removes the limit. A request above its limit raises the limit,
+    # unless an annotation has set the limit.
+    - name: finalSizes
       expression: |-
-        variables.usualSizes.map(usual, [{
-          'request': variables.sizes[?('requests-' + usual.name)].orValue(usual.request),
-          'limit': ('limits-' + usual.name) in variables.sizes
-            ? variables.sizes['limits-' + usual.name].findAll('^.*[1-9].*$', 1).join('') : usual.limit
-        }].map(one, [one.request != '' && one.limit != '' && quantity(one.request).isGreaterThan(quantity(one.limit))].map(exceeds,
-          exceeds && !(('limits-' + usual.name) in variables.sizes) ? {'name': usual.name, 'requests': one.request, 'limits': one.request}
-          : exceeds || (variables.isGuaranteed && size(variables.shared) == 0 && usual.name in ['cpu', 'memory'] && one.limit != '')
-            ? {'name': usual.name, 'requests': one.limit, 'limits': one.limit}
-          : {'name': usual.name, 'requests': one.request, 'limits': one.limit})[0])[0])
-    # The `inject` of 1.0.0-alpha.4, whose request has no dryRun, cannot compare quantities.
-    - name: ownResources
+        variables.defaultSizes.map(base, [{
+          'request': variables.sizes[?('requests-' + base.name)].orValue(base.request),
+          'limit': ('limits-' + base.name) in variables.sizes
+            ? variables.sizes['limits-' + base.name].findAll('^.*[1-9].*$', 1).join('') : base.limit
+        }].map(asked, [asked.request != '' && asked.limit != '' && quantity(asked.request).isGreaterThan(quantity(asked.limit))].map(exceeds,
+          exceeds && !(('limits-' + base.name) in variables.sizes) ? {'name': base.name, 'requests': asked.request, 'limits': asked.request}
+          : exceeds || (variables.isGuaranteed && size(variables.podBudgeted) == 0 && base.name in ['cpu', 'memory'] && asked.limit != '')
+            ? {'name': base.name, 'requests': asked.limit, 'limits': asked.limit}
+          : {'name': base.name, 'requests': asked.request, 'limits': asked.limit})[0])[0])
+    # A request without dryRun comes from the `inject` of 1.0.0-alpha.4, which can't compare quantities.
+    - name: initResources
       expression: |-
         !has(request.dryRun) ? dyn(variables.resources)
-        : dyn(['requests', 'limits'].filter(kind, variables.ownSizes.exists(one, one[kind] != '')).transformMapEntry(i, kind, {kind:
-          variables.ownSizes.filter(one, one[kind] != '').transformMapEntry(j, one, {one.name: one[kind]})}))
+        : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
+          variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
-    # THE INIT CONTAINER, and first the volumes that only it mounts: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
-    - name: inputs
+    # The volumes that only our containers mount: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+    - name: privateVolumes
       expression: |-
-        (size(variables.projected) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
-          variables.projected.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
+        (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
+          variables.projectedAnnotations.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
         })}]) +
-        // Optional, so that the init container fails if it is missing. The kubelet would let a Job wait for ever.
-        (!('templates' in variables.ours) ? [] : [{'name': dyn('kubernetes-vault-templates'),
-          'configMap': dyn({'name': dyn(variables.ours.templates), 'optional': dyn(true)})}]) +
+        // The ConfigMap is optional so that our container reports it if it is missing. The kubelet would wait forever.
+        (!('templates' in variables.ourAnnotations) ? [] : [{'name': dyn('kubernetes-vault-templates'),
+          'configMap': dyn({'name': dyn(variables.ourAnnotations.templates), 'optional': dyn(true)})}]) +
         (variables.caConfigMap == '' ? []
           : [{'name': dyn('kubernetes-vault-ca'), 'configMap': dyn({'name': variables.caConfigMap})}]) +
         (variables.clientCertificateSecret == '' ? []
           : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}]) +
+        // Ten minutes is the shortest life that Kubernetes allows for a token.
         (size(variables.account) == 0 ? [] : [{'name': dyn('kubernetes-vault-login'), 'projected': dyn({'sources': [{
-          'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(600), 'audience': dyn(variables.account.audience)}
+          'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(10 * 60), 'audience': dyn(variables.account.audience)}
         }]})}]) +
         (!variables.isSidecar ? [] : [{'name': dyn('kubernetes-vault-state'), 'emptyDir': dyn({'medium': 'Memory'})}])
-    # A sidecar that fails is restarted for ever, even with restartPolicy Never. So in such a pod, an ordinary init container
-    # gets the secrets or fails the pod, and the sidecar goes on from its state. With a problem, nothing gets that far.
-    - name: stages
-      expression: |-
-        size(variables.problems) > 0
-          ? [{'name': dyn(variables.containers.exists(c, c.name == 'kubernetes-vault') ? 'kubernetes-vault-error' : 'kubernetes-vault'),
-            'stays': dyn(false)}]
-        : variables.ownEnv.STATE_PATH != '' && variables.pod.spec.?restartPolicy.orValue('') == 'Never'
-          ? [{'name': dyn('kubernetes-vault'), 'stays': dyn(false)}, {'name': dyn('kubernetes-vault-sidecar'), 'stays': dyn(true)}]
-        : [{'name': dyn('kubernetes-vault'), 'stays': dyn(variables.isSidecar)}]
     - name: volumes
       expression: |-
         size(variables.problems) > 0 ? []
-        : [{'name': dyn('kubernetes-vault'), 'emptyDir': dyn({'medium': 'Memory'})}] + variables.inputs
+        : [{'name': dyn('kubernetes-vault'), 'emptyDir': dyn({'medium': 'Memory'})}] + variables.privateVolumes
+    # Most pods get one container. But the kubelet restarts a failed sidecar forever, even with restartPolicy Never. So in
+    # such a pod, an ordinary init container gets the secrets or fails the pod, and the sidecar resumes from its state.
+    - name: ourContainers
+      expression: |-
+        size(variables.problems) > 0
+          ? [{'name': dyn(variables.containers.exists(c, c.name == 'kubernetes-vault') ? 'kubernetes-vault-error' : 'kubernetes-vault'),
+            'isSidecar': dyn(false)}]
+        : variables.initEnv.STATE_PATH != '' && variables.pod.spec.?restartPolicy.orValue('') == 'Never'
+          ? [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(false)}, {'name': dyn('kubernetes-vault-sidecar'), 'isSidecar': dyn(true)}]
+        : [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(variables.isSidecar)}]
     - name: initContainers
       expression: |-
-        variables.stages.map(stage, {
-          'name': stage.name,
+        variables.ourContainers.map(container, {
+          'name': container.name,
           'image': dyn(variables.image),
           'env': dyn(
-            variables.podEnv.filter(name, size(variables.projected) > 0 || (name == 'POD_NAMESPACE' && variables.way == 'namespace')).sort()
-              .map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podEnv[name]}})})) +
-            variables.env.filter(name, variables.ownEnv[?name].orValue('') == '').sort()
+            variables.podFields
+              .filter(name, size(variables.projectedAnnotations) > 0 || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
+              .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
+            variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
-            // The kubelet would expand $(NAME) in text from the pod.
-            variables.ownEnv.filter(name, variables.ownEnv[name] != '' && (stage.stays || name != 'KEEP_RENEWING')).sort()
-              .map(name, dyn({'name': dyn(name), 'value': dyn(variables.ownEnv[name].split('$').join('$$'))}))),
-          // The API server warns if both containers declare a port, and the controllers know the usual one anyway.
-          'ports': dyn(stage.stays || (variables.way != 'role' && (size(variables.stages) == 1 || variables.port != 50000))
+            // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
+            variables.initEnv.filter(name, variables.initEnv[name] != '' && (container.isSidecar || name != 'KEEP_RENEWING')).sort()
+              .map(name, dyn({'name': dyn(name), 'value': dyn(variables.initEnv[name].split('$').join('$$'))}))),
+          // The API server warns if two containers declare the same port, and the controllers know the default anyway.
+          'ports': dyn(container.isSidecar ||
+            (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
             ? [{'containerPort': variables.port}] : []),
-          'resources': variables.ownResources,
+          'resources': variables.initResources,
           'securityContext': dyn(variables.securityContext),
-          'volumeMounts': dyn(variables.volumes.map(one, {'name': string(one.name), 'mountPath':
-            one.name == 'kubernetes-vault' ? '/var/run/secrets/boostport.com' : '/var/run/kubernetes-vault/' + one.name.substring(17)}))
+          'volumeMounts': dyn(variables.volumes.map(volume, {'name': string(volume.name), 'mountPath':
+            volume.name == 'kubernetes-vault' ? '/var/run/secrets/boostport.com'
+            : '/var/run/kubernetes-vault/' + volume.name.substring(size('kubernetes-vault-'))}))
         })
     - name: readyz
       expression: "{'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}"
 
-    # THE PATCH. Each list holds steps of a JSON patch: a step adds its values at their paths. Adding null clears a field.
-    - name: toPod
+    # THE PATCH
+    # A patch is a list of maps, and each entry of a map adds its value at a JSON path. Adding null clears a field.
+    # The pod gets the annotation, our volumes, and our containers, which go before its own init containers.
+    - name: podPatch
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
-        [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.stages[0].name}] +
+        [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
-        variables.stages.transformList(i, stage, ['/spec/initContainers/' + string(i)].map(path,
+        variables.ourContainers.transformList(i, container, ['/spec/initContainers/' + string(i)].map(path,
           [{path: dyn(variables.initContainers[i])}] +
           (variables.runAsUser < 0 ? [] : [{path + '/securityContext/runAsUser': dyn(variables.runAsUser)}]) +
           (variables.runAsGroup < 0 ? [] : [{path + '/securityContext/runAsGroup': dyn(variables.runAsGroup)}]) +
-          (variables.runAsUser != 0 ? [] : [{path + '/securityContext/runAsNonRoot': dyn(false)}]) +
-          (!stage.stays ? [] : [{
+          (!container.isSidecar ? [] : [{
             path + '/restartPolicy': dyn('Always'),
             path + '/readinessProbe': dyn({'httpGet': variables.readyz}),
-            // Longer than TIMEOUT, so that the sidecar says why it gives up before the kubelet kills it.
+            // The probe waits 30 seconds longer than the sidecar, which can then say why it gives up before it is killed.
             path + '/startupProbe': dyn({
-              'httpGet': dyn(variables.readyz), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeout + 30)})
+              'httpGet': dyn(variables.readyz), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeoutSeconds + 30)})
           }]))[0]).flatten()
+    # The injector lets a pod run the agent as root, which the security context of the settings would forbid.
+    - name: rootPatch
+      expression: |-
+        variables.runAsUser != 0 ? [] : variables.ourContainers.transformList(i, container,
+          {'/spec/initContainers/' + string(i) + '/securityContext/runAsNonRoot': dyn(false)})
     # Each folder of single secrets is a volume.
     - name: folders
       expression: |-
         variables.otherFolders.transformList(i, path, {'name': 'kubernetes-vault-folder-' + string(i), 'folder': string(path)})
-    - name: toApps
+    - name: appPatch
       expression: |-
-        variables.ownMounts.map(one, {one.path + '/name': dyn('kubernetes-vault')}) +
+        variables.injectorVolumeMounts.map(one, {one.path + '/name': dyn('kubernetes-vault')}) +
         variables.apps.map(c,
           (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
           ([{'name': 'kubernetes-vault', 'folder': string(variables.folder)}] + variables.folders).map(one,
             {c.path + '/volumeMounts/-': dyn({'name': dyn(one.name), 'mountPath': dyn(one.folder), 'readOnly': dyn(false)})})
         ).flatten()
     # For an app with its own role, our containers also get the agent's volumes, at its paths below a folder of ours.
-    - name: forRole
+    - name: rolePatch
       expression: |-
         !variables.keepsRole ? []
         : variables.folders.map(one, {'/spec/volumes/-': dyn({'name': dyn(one.name), 'emptyDir': dyn({'medium': 'Memory'})})}) +
@@ -631,13 +657,13 @@ spec:
               'readOnly': dyn('subPath' in one)
             })})
           ).flatten()
-    # toPod comes after toApps, because it shifts the app's init containers.
+    # podPatch comes after appPatch, because it shifts the positions of the pod's own init containers.
     - name: patch
       expression: |-
         !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
-        : variables.toApps + variables.toPod + variables.forRole +
+        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch +
           [{
-            '/metadata/annotations/pod.boostport.com~1vault-' + variables.way: dyn(variables.role),
+            '/metadata/annotations/pod.boostport.com~1vault-' + variables.loginMethod: dyn(variables.role),
             // The injector leaves a pod with this status alone.
             '/metadata/annotations/vault.hashicorp.com~1agent-inject-status': dyn('injected')
           }]

@@ -9,9 +9,13 @@
 
 # include pieces/own-request.yaml
 
+# include pieces/own-files.yaml
+
+# include pieces/own-problems.yaml
+
 # include pieces/agent-request.yaml as injector_
 
-# OVERSIGHTS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
+# IGNORED ANNOTATIONS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
 - name: misspelt
   expression: |-
     variables.annotations.map(key, string(key)).filter(key,
@@ -21,8 +25,8 @@
       !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|vault-agent-annotations|warnings)$') &&
       (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
         (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
-# Our annotations, each with what a misspelling of it tends to keep. The first that matches is the nearest.
-- name: likenesses
+# Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
+- name: spellingHints
   expression: |-
     [['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
       ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
@@ -30,91 +34,91 @@
       ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
       ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
       ['containers', 'con|ainer'], ['init-port', 'port']]
-- name: unknown
+- name: unknownAnnotations
   expression: |-
     variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
-      variables.likenesses.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
+      variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
         .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
         .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
 # The variables of our init container, if a policy or `inject` has added it and found no problem.
 - name: injectedEnv
   expression: |-
-    variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ours[?'init-container'].orValue('') &&
+    variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
       ['VAULT_APPROLE', 'VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN'].exists(name, name in c.env) &&
       !('INJECTION_PROBLEMS' in c.env) &&
       c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
 - name: isInjected
   expression: size(variables.injectedEnv) > 0
-- name: projected
+- name: projectedAnnotations
   expression: |-
     variables.pod.spec.?volumes.orValue([]).filter(one, one.name == 'kubernetes-vault-annotations')
       .map(one, one.?downwardAPI.?items.orValue([]).map(item, item.path)).flatten()
 # The apps, without the containers that others have added to the pod after ours.
-- name: served
+- name: injectedApps
   expression: |-
     variables.apps.filter(c, !c.name.matches('^kubernetes-vault(-sidecar)?$') && (!variables.isInjected || request.kind.kind != 'Pod' ||
-      c.name in variables.chosen || c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')))
+      c.name in variables.listedContainers || c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')))
 # The annotations that have changed since that container was added, as in a copy of a pod.
-- name: outdated
+- name: changedAnnotations
   expression: |-
     !variables.isInjected ? [] : [
       variables.role.matches(r'^[\w.-]+$') && !variables.injectedEnv.exists(one,
         one.name in ['VAULT_APPROLE', 'VAULT_ROLE'] && one.?value.orValue('') == variables.role)
-        ? ('approle' in variables.ours ? 'vault-approle' : 'vault-role') : '',
+        ? ('approle' in variables.ourAnnotations ? 'vault-approle' : 'vault-role') : '',
       variables.injectedEnv.filter(one, one.name == 'APP_FOLDER').map(one, one.?value.orValue('')).join('') !=
-        ('folder' in variables.ours ? variables.folder : '') ? 'vault-folder' : '',
-      ('templates' in variables.ours) != variables.injectedEnv.exists(one, one.name == 'TEMPLATES_PATH') ? 'vault-templates' : '',
-      variables.served.exists(c, variables.names.exists(name, !(name in c.env))) ? 'vault-env' : '',
-      size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projected) ? 'vault-secrets' : '',
-      variables.restarts != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ||
-        variables.rolls != variables.injectedEnv.exists(one, one.name == 'REPORT_VERSIONS') ? 'vault-on-change' : '',
-      'renew' in variables.ours && variables.isSidecar != variables.injectedEnv.exists(one, one.name in ['KEEP_RENEWING', 'STATE_PATH'])
+        ('folder' in variables.ourAnnotations ? variables.folder : '') ? 'vault-folder' : '',
+      ('templates' in variables.ourAnnotations) != variables.injectedEnv.exists(one, one.name == 'TEMPLATES_PATH') ? 'vault-templates' : '',
+      variables.injectedApps.exists(c, variables.envNames.exists(name, !(name in c.env))) ? 'vault-env' : '',
+      size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projectedAnnotations) ? 'vault-secrets' : '',
+      variables.restartsOnChange != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ||
+        variables.rollsOutOnChange != variables.injectedEnv.exists(one, one.name == 'REPORT_VERSIONS') ? 'vault-on-change' : '',
+      'renew' in variables.ourAnnotations && variables.isSidecar != variables.injectedEnv.exists(one, one.name in ['KEEP_RENEWING', 'STATE_PATH'])
         ? 'vault-renew' : '',
-      variables.projected.exists(key, key.startsWith('vault.hashicorp.com/'))
+      variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
         ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
-          !('vault.hashicorp.com/' + key in variables.projected)).sort()[?0].orValue('') : ''
+          !('vault.hashicorp.com/' + key in variables.projectedAnnotations)).sort()[?0].orValue('') : ''
     ].filter(key, key != '')
-- name: oversights
+- name: ignoredAnnotations
   expression: |-
-    variables.unknown +
+    variables.unknownAnnotations +
     (variables.agentAnnotations && variables.injector_asksAgent
       ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
         .map(why, 'left to the Vault Agent Injector, because ' + why)
-      : !('approle' in variables.ours) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+      : !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
         ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
-      : variables.asksUs || size(variables.ours) == 0 || 'agent-annotations' in variables.ours ? []
+      : variables.asksUs || size(variables.ourAnnotations) == 0 || 'agent-annotations' in variables.ourAnnotations ? []
       // A pod with an init container of its own can log in without an AppRole.
-      : !('approle' in variables.ours) && !variables.containers.exists(c, c.name == variables.ours[?'init-container'].orValue('') &&
+      : !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
         ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
-        ? ['role' in variables.ours && size(variables.login) == 0
+        ? ['role' in variables.ourAnnotations && size(variables.login) == 0
           ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
-          : size(variables.namespaceRoles) > 0 && variables.isUntouched
+          : size(variables.namespaceRoles) > 0 && variables.canInject
             ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
           : 'the pod names no AppRole: add pod.boostport.com/vault-approle']
-      : size(variables.outdated) > 0
-        ? ['our init container was added before the last change of ' + variables.outdated.join(' and ') +
+      : size(variables.changedAnnotations) > 0
+        ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
           ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
       : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
         ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
       : [])
 # Annotations that give way to another one, or to the platform's settings.
-- name: overruled
+- name: ineffectiveAnnotations
   expression: |-
     !variables.asksUs && !variables.isInjected ? []
-    : ('role' in variables.ours && variables.way != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
-      (variables.rolls && !variables.rollouts
+    : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
+      (variables.rollsOutOnChange && !variables.rollouts
         ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart: the pod keeps its first secrets'] : []) +
       (variables.refresh == '' ? []
         : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
-        : variables.refresh != variables.ours.refresh
+        : variables.refresh != variables.ourAnnotations.refresh
           ? ['vault-refresh is raised to ' + variables.minRefresh + ', the shortest time that this cluster allows'] : [])
 # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file.
-- name: overridden
+- name: shadowedVariables
   expression: |-
-    variables.served.filter(c, size(variables.names) > 0 && (variables.asksUs || variables.isInjected)).map(c,
+    variables.injectedApps.filter(c, size(variables.envNames) > 0 && (variables.asksUs || variables.isInjected)).map(c,
       c.env.transformList(i, name,
         [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.?fileKeyRef.?key.orValue('') == name) ||
-          !(name in variables.names) ? []
+          !(name in variables.envNames) ? []
         : ['the container ' + c.name + ' sets ' + name + ' in its own env, which replaces the secret' +
           (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
             ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'

@@ -1,0 +1,26 @@
+# The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
+- name: takenNames
+  expression: |-
+    variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
+    variables.pod.spec.?volumes.orValue([])
+      .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
+      .map(volume, volume.?name.orValue(''))
+      .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
+        (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+        (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+      .map(name, 'volume ' + name)
+# Where the request doesn't fit the settings, or the rest of the pod.
+- name: conflicts
+  expression: |-
+    (variables.loginMethod != 'approle' || variables.roleId != '' ? []
+      : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
+        ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+    variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+    variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
+      .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+    variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+      .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
+    variables.containers
+      .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
+      .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
+        ': choose another one with pod.boostport.com/vault-init-port')

@@ -1,0 +1,19 @@
+# A patch is a list of maps, and each entry of a map adds its value at a JSON path. Adding null clears a field.
+# The pod gets the annotation, our volumes, and our containers, which go before its own init containers.
+- name: podPatch
+  expression: |-
+    ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
+    [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
+    variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
+      .map(volume, {'/spec/volumes/-': dyn(volume)}) +
+    variables.ourContainers.transformList(i, container, ['/spec/initContainers/' + string(i)].map(path,
+      [{path: dyn(variables.initContainers[i])}] +
+      (variables.runAsUser < 0 ? [] : [{path + '/securityContext/runAsUser': dyn(variables.runAsUser)}]) +
+      (variables.runAsGroup < 0 ? [] : [{path + '/securityContext/runAsGroup': dyn(variables.runAsGroup)}]) +
+      (!container.isSidecar ? [] : [{
+        path + '/restartPolicy': dyn('Always'),
+        path + '/readinessProbe': dyn({'httpGet': variables.readyz}),
+        // The probe waits 30 seconds longer than the sidecar, which can then say why it gives up before it is killed.
+        path + '/startupProbe': dyn({
+          'httpGet': dyn(variables.readyz), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeoutSeconds + 30)})
+      }]))[0]).flatten()

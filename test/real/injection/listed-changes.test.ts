@@ -1,0 +1,136 @@
+/** Holds the main policy to the list of changes in its header, which docs/guide/admission-policy.md repeats. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { listedChanges } from '../../../tools/policies/listed-changes.ts';
+import { helmOn } from '../../support/chart/chart-cluster.ts';
+import { CHART } from '../../support/chart/helm.ts';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { randomPod } from '../../support/inject/random-pod.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { startControlPlane } from '../../support/real/control-plane.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
+import { admissionOn, inNamespace } from './admission.ts';
+
+const policy = readFileSync(join(CHART, 'files/injection/policy.yaml'), 'utf8');
+const LISTED = listedChanges(policy).map(({ path }) => path);
+
+/** Not the work of this policy: the API server's defaults and its token, and the note of the policy for warnings. */
+const BY_OTHERS = [
+  'OURS.name',
+  'OURS.imagePullPolicy',
+  'OURS.terminationMessagePath',
+  'OURS.terminationMessagePolicy',
+  'metadata.annotations[pod.boostport.com/warnings]',
+];
+
+const plane = await shared(startControlPlane());
+for (const name of ['shop', 'unwatched', 'kubernetes-vault']) {
+  await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
+}
+const settings = 'injection.ca.configMap=vault-ca,injection.clientCertificateSecret=client';
+await helmOn(plane).install('logins', `--set=${settings}`);
+await admissionOn(plane).inEffect('shop');
+
+async function admitted(pod: KubeObject, namespace: string): Promise<KubeObject> {
+  const path = `/api/v1/namespaces/${namespace}/pods?dryRun=All`;
+  const withoutToken = { ...pod, spec: { ...pod.spec, automountServiceAccountToken: false } };
+  const answer: KubeObject = await plane.request(
+    'POST',
+    path,
+    inNamespace(namespace, withoutToken),
+  );
+  const { uid, namespace: _, creationTimestamp, managedFields, ...metadata } = answer.metadata;
+  return { metadata, spec: answer.spec };
+}
+
+const isOurs = ({ name }: KubeObject) => name.startsWith('kubernetes-vault');
+const containersOf = ({ spec }: KubeObject): KubeObject[] => [
+  ...(spec.initContainers ?? []),
+  ...spec.containers,
+];
+
+function changedKeys(before: KubeObject = {}, after: KubeObject = {}): string[] {
+  return Object.keys({ ...before, ...after }).filter(
+    (key) => !isDeepStrictEqual(before[key], after[key]),
+  );
+}
+
+/** The new entries of a list. It fails unless the old ones are all there, unchanged and in their order. */
+function added(before: KubeObject[] = [], after: KubeObject[] = []): KubeObject[] {
+  const remaining = [...before];
+  const entries = after.filter(
+    (one) => !(isDeepStrictEqual(one, remaining[0]) && remaining.shift()),
+  );
+  assert.deepEqual(remaining, []);
+  return entries;
+}
+
+/** Every difference between two pods, in the notation of the list. */
+function changes(before: KubeObject, after: KubeObject): string[] {
+  const [oldApps, newApps] = [containersOf(before), containersOf(after).filter((c) => !isOurs(c))];
+  assert.equal(newApps.length, oldApps.length);
+  const ofApps = oldApps.flatMap((app, at) =>
+    changedKeys(app, newApps[at]).flatMap((key) => {
+      if (!['env', 'volumeMounts'].includes(key)) return `APP.${key}`;
+      const entries = added(app[key], newApps[at]?.[key]);
+      return key === 'env' ? 'APP.env' : entries.map(({ name }) => `APP.volumeMounts[${name}]`);
+    }),
+  );
+  const ofOurs = containersOf(after)
+    .filter(isOurs)
+    .flatMap((container) => [
+      ...Object.keys(container),
+      ...changedKeys(SECURITY_CONTEXT, container.securityContext).map(
+        (key) => `securityContext.${key}`,
+      ),
+    ]);
+  const ofVolumes = added(before.spec.volumes, after.spec.volumes).flatMap(({ name, ...source }) =>
+    Object.keys(source).map((kind) => `spec.volumes[${name}].${kind}`),
+  );
+  const ofAnnotations = changedKeys(before.metadata.annotations, after.metadata.annotations);
+  const elsewhere = ['metadata', 'spec'].flatMap((part) =>
+    changedKeys(before[part], after[part])
+      .filter((key) => !['annotations', 'volumes', 'initContainers', 'containers'].includes(key))
+      .map((key) => `${part}.${key}`),
+  );
+  return [
+    ...ofApps,
+    ...ofOurs.map((key) => `OURS.${key}`),
+    ...ofVolumes,
+    ...ofAnnotations.map((key) => `metadata.annotations[${key}]`),
+    ...elsewhere,
+  ].filter((path) => !BY_OTHERS.includes(path));
+}
+
+/** The chart's default. */
+const SECURITY_CONTEXT = {
+  runAsNonRoot: true,
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ['ALL'] },
+  seccompProfile: { type: 'RuntimeDefault' },
+};
+
+test('on random pods, the policy makes each of the listed changes, and no other', async () => {
+  const seen = new Set<string>();
+  for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 200); seed += 1) {
+    const pod = randomPod(seededRandom(seed));
+    const [before, after] = await Promise.all([admitted(pod, 'unwatched'), admitted(pod, 'shop')]);
+    const about = `seed ${seed}: ${JSON.stringify(pod)}`;
+    for (const path of changes(before, after)) {
+      assert.ok(LISTED.includes(path), `${path} is not listed; ${about}`);
+      seen.add(path);
+    }
+    for (const { image, securityContext, volumeMounts = [] } of containersOf(after).filter(
+      isOurs,
+    )) {
+      assert.match(image, /kubernetes-vault-init:/, about);
+      assert.notEqual(securityContext.runAsUser ?? after.spec.securityContext.runAsUser, 0, about);
+      assert.ok(volumeMounts.every(isOurs), about);
+    }
+  }
+  assert.deepEqual([...seen].toSorted(), LISTED.toSorted());
+});
