@@ -2,7 +2,7 @@ import { type Cancel, pause, stoppable } from '../base/clock.ts';
 import type { Term } from '../base/term.ts';
 import { exitCodeOf, sameStart } from '../kube/init-facts.ts';
 import type { PodEvent, PodFacts } from '../kube/pod-facts.ts';
-import { type DeliveryParts, deliver, type SharedDeliveryParts } from './deliver.ts';
+import { type DeliveryDeps, deliver, type SharedDeliveryDeps } from './deliver.ts';
 import { Delivery, type KnownPod, type TermGuard } from './delivery.ts';
 import type { DelayReason, WaitingPod } from './delivery-report.ts';
 import {
@@ -13,7 +13,7 @@ import {
 } from './eligibility.ts';
 import { PodMintLimit } from './limits.ts';
 import { ManifestWarnings } from './manifest-warnings.ts';
-import { PodReports, type ReportParts } from './pod-reports.ts';
+import { PodReports, type ReportDeps } from './pod-reports.ts';
 import { qualifiedName } from './role.ts';
 import { SecretIds } from './secret-ids.ts';
 import { WorkQueue } from './work-queue.ts';
@@ -24,7 +24,7 @@ import { WorkQueue } from './work-queue.ts';
  */
 export class DeliveryController {
   readonly #options: EligibilityOptions;
-  readonly #parts: SharedDeliveryParts;
+  readonly #deps: SharedDeliveryDeps;
   readonly #pods = new Map<string, KnownPod>();
   readonly #running = new Set<Delivery>();
   readonly #warnings: ManifestWarnings;
@@ -35,24 +35,24 @@ export class DeliveryController {
   #term: Pick<Term, 'isValid'> | undefined;
   #isStopping = false;
 
-  constructor(dependencies: DeliveryParts & ReportParts & EligibilityOptions) {
+  constructor(dependencies: DeliveryDeps & ReportDeps & EligibilityOptions) {
     const { stop, ...clock } = stoppable(dependencies.clock);
-    const parts = { ...dependencies, clock };
+    const deps = { ...dependencies, clock };
     const term: TermGuard = {
       isLeading: () => this.#isLeading(),
       stepDownIfExpired: () => this.stepDownIfExpired(),
     };
-    const queue = new WorkQueue(parts, term);
+    const queue = new WorkQueue(deps, term);
     this.#options = dependencies;
-    this.#warnings = new ManifestWarnings(parts.report, clock, term);
+    this.#warnings = new ManifestWarnings(deps.report, clock, term);
     this.#stopTimers = stop;
-    this.#parts = {
-      ...parts,
+    this.#deps = {
+      ...deps,
       ...term,
       queue,
       mintLimit: new PodMintLimit(),
-      secretIds: new SecretIds({ ...parts, queue }),
-      reports: new PodReports(parts, term),
+      secretIds: new SecretIds({ ...deps, queue }),
+      reports: new PodReports(deps, term),
       succeeded: (delivery) => this.#succeeded(delivery),
       recheck: ({ pod }) => this.#update(pod.facts),
     };
@@ -70,7 +70,7 @@ export class DeliveryController {
       case 'sync-started':
         this.#unlisted = new Set([
           ...this.#pods.keys(),
-          ...this.#parts.secretIds.podUids,
+          ...this.#deps.secretIds.podUids,
           ...this.#warnings.uids,
         ]);
         return;
@@ -84,7 +84,7 @@ export class DeliveryController {
 
   /** Starts, continues or ends the pod's delivery according to the pod's current state. */
   #update(observed: PodFacts): void {
-    const { reports, secretIds } = this.#parts;
+    const { reports, secretIds } = this.#deps;
     this.stepDownIfExpired();
     const delivery = this.#pods.get(observed.uid)?.delivery;
     const facts = delivery?.withSidecarDoubt(observed, this.#isLeading()) ?? observed;
@@ -105,7 +105,7 @@ export class DeliveryController {
       if (known && facts.phase === 'Failed') reports.initFailed({ ...known, facts }, isReported);
       return this.#cancelAndForget(facts.uid);
     }
-    const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#parts.clock.now() };
+    const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#deps.clock.now() };
     this.#pods.set(facts.uid, pod);
     pod.facts = facts;
     if (eligibility.kind === 'eligible') this.#ensureDelivery(pod, eligibility.pod);
@@ -120,12 +120,12 @@ export class DeliveryController {
       return;
     }
     pod.delivery?.finish('cancelled');
-    const delivery = new Delivery(pod, target, this.#parts.clock.now());
+    const delivery = new Delivery(pod, target, this.#deps.clock.now());
     pod.delivery = delivery;
     pod.ineligible = undefined;
     this.#running.add(delivery);
     // `deliver` throws only if it has a bug. The unhandled rejection then ends the process, as intended.
-    void deliver(delivery, this.#parts).then(() => this.#running.delete(delivery));
+    void deliver(delivery, this.#deps).then(() => this.#running.delete(delivery));
   }
 
   #markIneligible(pod: KnownPod, ineligible: Ineligible): void {
@@ -134,20 +134,20 @@ export class DeliveryController {
     pod.delivery = undefined;
     if (previous?.reason === ineligible.reason && previous.detail === ineligible.detail) return;
     pod.ineligible = ineligible;
-    this.#parts.reports.ineligible(pod);
+    this.#deps.reports.ineligible(pod);
   }
 
   #succeeded(delivery: Delivery): void {
     delivery.finish('succeeded');
     this.#pods.delete(delivery.pod.facts.uid);
-    this.#parts.reports.succeeded(delivery);
+    this.#deps.reports.succeeded(delivery);
   }
 
   #podDeleted(uid: string): void {
     this.#cancelAndForget(uid);
     this.#warnings.forget(uid);
-    this.#parts.mintLimit.forget(uid);
-    this.#parts.secretIds.podDeleted(uid);
+    this.#deps.mintLimit.forget(uid);
+    this.#deps.secretIds.podDeleted(uid);
   }
 
   #cancelAndForget(uid: string): void {
@@ -157,7 +157,7 @@ export class DeliveryController {
 
   /** Acts as the leader until the term ends or another term starts. Has no effect after `stop`. */
   lead(term: Term): void {
-    const { clock, queue, reports } = this.#parts;
+    const { clock, queue, reports } = this.#deps;
     if (this.#isStopping) return;
     if (this.#term !== undefined) this.#stepDown();
     if (term.signal.aborted || !term.isValid(clock.now())) return;
@@ -181,7 +181,7 @@ export class DeliveryController {
    * leadership; from then on, the end of the term has no effect.
    */
   async stop(withinMs: number): Promise<void> {
-    const { clock, queue } = this.#parts;
+    const { clock, queue } = this.#deps;
     const endsAt = clock.now() + withinMs;
     this.stepDownIfExpired();
     this.#isStopping = true;
@@ -194,12 +194,12 @@ export class DeliveryController {
   }
 
   #isLeading(): boolean {
-    return !this.#isStopping && this.#term?.isValid(this.#parts.clock.now()) === true;
+    return !this.#isStopping && this.#term?.isValid(this.#deps.clock.now()) === true;
   }
 
   /** Interrupts all deliveries if the term has expired without a signal, which happens when the process is paused. */
   stepDownIfExpired(): void {
-    if (this.#term?.isValid(this.#parts.clock.now()) === false) this.#stepDown();
+    if (this.#term?.isValid(this.#deps.clock.now()) === false) this.#stepDown();
   }
 
   /** Another controller may be leading by now, so no further mint or push starts, and unsent tokens are destroyed. */
@@ -219,7 +219,7 @@ export class DeliveryController {
       if (delivery === undefined) continue;
       const reason = this.#mintProblemOf(delivery)?.kind ?? delivery.waitReason;
       const needsMint = delivery.step.kind === 'queued' || delivery.step.kind === 'minting';
-      const mintProblem = this.#parts.queue.mints.lastProblemFor(
+      const mintProblem = this.#deps.queue.mints.lastProblemFor(
         facts.namespace,
         delivery.target.role,
       );
@@ -231,12 +231,12 @@ export class DeliveryController {
   /** If the pod is queued for a secret_id, returns the problem with Vault or with its role that holds it up. */
   #mintProblemOf({ step, unsentToken, pod, target }: Delivery): DelayReason | undefined {
     if (step.kind !== 'queued' || unsentToken !== undefined) return undefined;
-    return this.#parts.queue.mints.problemFor(pod.facts.namespace, target.role);
+    return this.#deps.queue.mints.problemFor(pod.facts.namespace, target.role);
   }
 
   /** Returns the sizes of the internal collections, so that tests can detect leaks. */
   counts(): Record<string, number> {
-    const { queue, secretIds, mintLimit } = this.#parts;
+    const { queue, secretIds, mintLimit } = this.#deps;
     return {
       pods: this.#pods.size,
       deliveries: this.#running.size,

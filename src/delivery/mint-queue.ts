@@ -13,7 +13,7 @@ export interface MintTicket extends Ticket {
   readonly onBlocked: (problem: RoleProblem | VaultProblem) => void;
 }
 
-export interface QueueParts extends Timing {
+export interface QueueDeps extends Timing {
   readonly vault: CredentialSource;
   readonly report: (report: DeliveryReport) => void;
 }
@@ -49,7 +49,7 @@ const UNACCEPTED_BURST = 200;
  * accepted once Vault has minted for it.
  */
 export class MintQueue<Pod extends MintTicket> {
-  readonly #parts: QueueParts;
+  readonly #deps: QueueDeps;
   readonly #onChange: () => void;
   /** A role's pods move from `#unaccepted` to `#accepted` when Vault has minted for the role. */
   readonly #unaccepted = new FairQueue<Pod>();
@@ -67,8 +67,8 @@ export class MintQueue<Pod extends MintTicket> {
   #isLookingUpSelf = false;
 
   /** @param onChange is called whenever `take` may be able to return a pod again */
-  constructor(parts: QueueParts, onChange: () => void) {
-    this.#parts = parts;
+  constructor(deps: QueueDeps, onChange: () => void) {
+    this.#deps = deps;
     this.#onChange = onChange;
   }
 
@@ -105,7 +105,7 @@ export class MintQueue<Pod extends MintTicket> {
     if (pause !== undefined) pause.trial = trial;
     if (this.#isAccepted.get(role)) return;
     this.#pauseRole(role).trial = trial;
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     this.#unacceptedRate.take(now);
     const waitMs = this.#unacceptedRate.allowsAt(now) - now;
     if (waitMs <= 0) return;
@@ -124,7 +124,7 @@ export class MintQueue<Pod extends MintTicket> {
     this.#denied.delete(role);
     for (const pod of this.#unaccepted.drain(role)) this.#accepted.add(pod);
     this.#unaccepted.unpark(role);
-    this.#parts.report({ kind: 'role-accepted', role: appRole });
+    this.#deps.report({ kind: 'role-accepted', role: appRole });
   }
 
   failed(mint: MintTicket, { kind, detail, retryable, roleProblem }: VaultFailure): void {
@@ -176,7 +176,7 @@ export class MintQueue<Pod extends MintTicket> {
     this.#denied.set(denied, denial);
     if (this.#isLookingUpSelf) return;
     this.#isLookingUpSelf = true;
-    const problem = await this.#parts.vault.lookUpSelf();
+    const problem = await this.#deps.vault.lookUpSelf();
     this.#isLookingUpSelf = false;
     if (problem === undefined) this.#resumeVault(ALL_NAMESPACES);
     else this.#pauseVault(ALL_NAMESPACES, problem);
@@ -193,8 +193,8 @@ export class MintQueue<Pod extends MintTicket> {
     if (blockingProblem(this.#rolePauses.get(role)) !== undefined) return;
     this.#denied.delete(role);
     const pause = this.#pauseRole(role, problem);
-    const retryInMs = backoffDelay(ROLE_BACKOFF, pause.failures, this.#parts.random());
-    this.#parts.report({ kind: 'role-problem', problem, retryInMs });
+    const retryInMs = backoffDelay(ROLE_BACKOFF, pause.failures, this.#deps.random());
+    this.#deps.report({ kind: 'role-problem', problem, retryInMs });
     for (const pod of this.#unaccepted.waitingFor(role)) pod.onBlocked(problem);
     this.#schedule(retryInMs, () => {
       if (this.#rolePauses.get(role) === pause) this.#retryRole(role);
@@ -249,8 +249,8 @@ export class MintQueue<Pod extends MintTicket> {
     const pause: Pause<VaultProblem> = { failures, problem };
     if (namespace === ALL_NAMESPACES) this.#vaultPauses.clear();
     this.#vaultPauses.set(namespace, pause);
-    const retryInMs = backoffDelay(VAULT_BACKOFF, failures, this.#parts.random());
-    if (failures === 1) this.#parts.report({ kind: 'vault-paused', namespace, problem, retryInMs });
+    const retryInMs = backoffDelay(VAULT_BACKOFF, failures, this.#deps.random());
+    if (failures === 1) this.#deps.report({ kind: 'vault-paused', namespace, problem, retryInMs });
     for (const pod of [...this.#unaccepted, ...this.#accepted]) {
       if (namespace === ALL_NAMESPACES || pod.namespace === namespace) pod.onBlocked(problem);
     }
@@ -268,12 +268,12 @@ export class MintQueue<Pod extends MintTicket> {
   #resumeVault(namespace: string | typeof ALL_NAMESPACES): void {
     if (namespace === ALL_NAMESPACES) this.#failingNamespaces.clear();
     if (this.#vaultPauses.delete(namespace)) {
-      this.#parts.report({ kind: 'vault-resumed', namespace });
+      this.#deps.report({ kind: 'vault-resumed', namespace });
     }
   }
 
   #schedule(ms: number, change: () => void): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     clock.callAt(clock.now() + ms, () => {
       change();
       this.#onChange();

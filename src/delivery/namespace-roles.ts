@@ -18,7 +18,7 @@ export function namespaceRoleParameters(policy: string): Readonly<Record<string,
   };
 }
 
-interface RoleCreationParts {
+interface RoleCreationDeps {
   readonly client: VaultClient;
   /** The Vault policy that the new roles get, from the setting `namespaceRoles.policy`. */
   readonly policy: string;
@@ -45,7 +45,7 @@ class RoleError extends FinalVaultError implements VaultFailure {
  */
 export function withRoleCreation(
   source: CredentialSource,
-  parts: RoleCreationParts,
+  deps: RoleCreationDeps,
 ): CredentialSource {
   // Pods share one request for each role. Vault would accept two concurrent creations, and the second would replace the
   // role_id.
@@ -53,7 +53,7 @@ export function withRoleCreation(
   const createOnce = (role: NamespaceRole) => {
     const key = qualifiedName(role);
     const creation =
-      creations.get(key) ?? createRole(parts, role).finally(() => creations.delete(key));
+      creations.get(key) ?? createRole(deps, role).finally(() => creations.delete(key));
     creations.set(key, creation);
     return creation;
   };
@@ -72,7 +72,7 @@ export function withRoleCreation(
       try {
         return await source.mint(role, pod);
       } catch (error) {
-        throw refusal && isRoleMissing(error) ? await explainRefusal(parts, role, refusal) : error;
+        throw refusal && isRoleMissing(error) ? await explainRefusal(deps, role, refusal) : error;
       }
     },
   };
@@ -97,7 +97,7 @@ function rolePath({ mount, name }: NamespaceRole): string {
  * @throws RetryableVaultError
  */
 async function createRole(
-  { client, policy, report }: RoleCreationParts,
+  { client, policy, report }: RoleCreationDeps,
   role: NamespaceRole,
 ): Promise<FinalVaultError | undefined> {
   const name = `create the role ${qualifiedName(role)}`;
@@ -117,7 +117,7 @@ async function createRole(
  * the path and if the policy allows only other parameters.
  */
 async function explainRefusal(
-  { client, policy }: RoleCreationParts,
+  { client, policy }: RoleCreationDeps,
   role: NamespaceRole,
   refusal: FinalVaultError,
 ): Promise<RoleError> {

@@ -9,7 +9,7 @@ import {
 import { isNormalAtStart } from './eligibility.ts';
 import { type PolicyStates, withCause } from './missing-container.ts';
 
-export interface ReportParts {
+export interface ReportDeps {
   readonly report: (report: DeliveryReport) => void;
   readonly clock: Clock;
   readonly policy: PolicyStates;
@@ -45,7 +45,7 @@ export class PodReports {
     readonly dueAt: number;
   }[] = [];
 
-  constructor({ report, clock, policy }: ReportParts, term: TermGuard) {
+  constructor({ report, clock, policy }: ReportDeps, term: TermGuard) {
     this.#report = report;
     this.#clock = clock;
     this.#policy = policy;

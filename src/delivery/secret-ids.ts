@@ -3,7 +3,7 @@ import { type ContainerStart, sameStart, successfulStart } from '../kube/init-fa
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { PUSH_DEADLINE_MS } from '../wire/push-answer.ts';
 import { toVaultFailure, type WrappingToken } from './credential-source.ts';
-import type { QueueParts } from './mint-queue.ts';
+import type { QueueDeps } from './mint-queue.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 const RETRY_MS = 10_000;
@@ -19,19 +19,19 @@ interface SentSecretId {
   isScheduled: boolean;
 }
 
-type SecretIdsParts = QueueParts & { readonly queue: WorkQueue };
+type SecretIdsDeps = QueueDeps & { readonly queue: WorkQueue };
 
 /**
  * Destroys unused secret_ids in Vault. A secret_id that was sent to a pod is kept until no init container can be using
  * it. Even without an answer the push may have worked, and the fault that lost the answer may also delay the pod watch.
  */
 export class SecretIds {
-  readonly #parts: SecretIdsParts;
+  readonly #deps: SecretIdsDeps;
   /** The secret_ids that were sent to each pod, by the pod's UID. */
   readonly #sentByPod = new Map<string, readonly SentSecretId[]>();
 
-  constructor(parts: SecretIdsParts) {
-    this.#parts = parts;
+  constructor(deps: SecretIdsDeps) {
+    this.#deps = deps;
   }
 
   get podUids(): string[] {
@@ -40,7 +40,7 @@ export class SecretIds {
 
   /** Records that the token is being sent to this start of the pod's init container. */
   track(token: WrappingToken, uid: string, start: ContainerStart): void {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     // If the init container is still listening long after an earlier push, it did not succeed with that push's token.
     const isOld = (sent: SentSecretId) => sent.arrivedBy + PUSH_DEADLINE_MS <= now;
     this.#scheduleDestruction(uid, (sent) => isOld(sent) && sameStart(sent.start, start));
@@ -53,7 +53,7 @@ export class SecretIds {
   /** Records that the push got no answer, which means that the token may have arrived as late as now. */
   markUnanswered(token: WrappingToken, uid: string): void {
     const sent = this.#sentTo(uid).find((entry) => entry.token === token);
-    if (sent !== undefined) sent.arrivedBy = this.#parts.clock.now();
+    if (sent !== undefined) sent.arrivedBy = this.#deps.clock.now();
   }
 
   /** Stops tracking the secret_id, without destroying it. */
@@ -89,7 +89,7 @@ export class SecretIds {
    * succeeded in the meantime.
    */
   async destroy(token: WrappingToken, isUnused = () => true): Promise<void> {
-    const { queue, vault, clock, report } = this.#parts;
+    const { queue, vault, clock, report } = this.#deps;
     const { role, accessor } = token;
     if (accessor === undefined) return;
     for (let attempt = 1; ; attempt += 1) {
@@ -116,7 +116,7 @@ export class SecretIds {
    * because a restarted init container may have received a push that was meant for its previous start.
    */
   async #destroyAfterExpiry(uid: string, sent: SentSecretId): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     sent.isScheduled = true;
     const expiresInMs = Math.max(0, sent.arrivedBy + sent.token.ttlMs - clock.now());
     await pause(clock, expiresInMs + PUSH_DEADLINE_MS);

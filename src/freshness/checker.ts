@@ -3,7 +3,7 @@ import { inBackground } from '../base/background.ts';
 import { type Clock, every } from '../base/clock.ts';
 import type { Term } from '../base/term.ts';
 import type { PushTarget } from '../delivery/pusher.ts';
-import { EventReporter, type EventReporterParts } from './event-reporter.ts';
+import { EventReporter, type EventReporterDeps } from './event-reporter.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import {
   needsAction,
@@ -15,7 +15,7 @@ import {
 } from './problems.ts';
 import type { PodIdentity, PodWithSidecar, RunningPod } from './running-pod.ts';
 
-export interface CheckerParts extends EventReporterParts {
+export interface CheckerDeps extends EventReporterDeps {
   readonly clock: Clock;
   readonly tokens: TokenKeepAlive;
   /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
@@ -53,7 +53,7 @@ const RESYNC_MS = 15_000;
  * sets use the pod's UID as their key.
  */
 export class Checker implements Disposable {
-  readonly #parts: CheckerParts;
+  readonly #deps: CheckerDeps;
   readonly #pods: ReadonlyMap<string, RunningPod | 'unknown'>;
   readonly #cleanup = new DisposableStack();
   /** Aborts the polls in flight, so that an unresponsive sidecar cannot delay the controller's exit. */
@@ -68,12 +68,12 @@ export class Checker implements Disposable {
   readonly #pollsInFlight = new Map<string, Promise<unknown>>();
   #isFirstPass = true;
 
-  constructor(parts: CheckerParts, pods: ReadonlyMap<string, RunningPod | 'unknown'>, term: Term) {
-    const { clock, followWarnings } = parts;
-    this.#parts = parts;
+  constructor(deps: CheckerDeps, pods: ReadonlyMap<string, RunningPod | 'unknown'>, term: Term) {
+    const { clock, followWarnings } = deps;
+    this.#deps = deps;
     this.#pods = pods;
     setMaxListeners(0, this.#stop.signal);
-    this.#events = new EventReporter(parts);
+    this.#events = new EventReporter(deps);
     for (const pod of pods.values()) {
       if (pod === 'unknown') continue;
       this.update(pod, undefined);
@@ -113,7 +113,7 @@ export class Checker implements Disposable {
   }
 
   findings(): Findings {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const { notYetPolled, oldestPollAt } = this.#schedule;
     let unchecked = this.#unchecked.size;
     for (const pod of this.#pods.values()) if (pod === 'unknown') unchecked += 1;
@@ -128,7 +128,7 @@ export class Checker implements Disposable {
   }
 
   #tick(): void {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     this.#isFirstPass &&= this.#schedule.notYetPolled > 0;
     const isInFlight = (uid: string) => this.#pollsInFlight.has(uid);
     for (const uid of this.#schedule.takeBatch(now, isInFlight)) {
@@ -142,7 +142,7 @@ export class Checker implements Disposable {
   }
 
   async #poll(uid: string, target: PushTarget): Promise<void> {
-    const { ask, clock } = this.#parts;
+    const { ask, clock } = this.#deps;
     const request = ask(target, this.#stop.signal);
     this.#pollsInFlight.set(uid, request);
     const answer = await request;
@@ -168,7 +168,7 @@ export class Checker implements Disposable {
 
   /** Determines the pod's problems from what is already known, without contacting the pod. */
   #evaluate(pod: RunningPod): void {
-    const { tokens, clock } = this.#parts;
+    const { tokens, clock } = this.#deps;
     let problems: PodProblem[] = [];
     if (pod.kind === 'sidecar') {
       const answer = this.#lastAnswers.get(pod.uid);

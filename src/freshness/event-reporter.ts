@@ -12,7 +12,7 @@ const MAX_EVENTS_PER_SECOND = 5;
 /** Kubernetes deletes an Event after an hour, so a problem that persists is reported again before that. */
 const REPEAT_MS = 30 * 60_000;
 
-export interface EventReporterParts {
+export interface EventReporterDeps {
   readonly logger: Logger;
   /** Hands an Event to the controller's Event recorder. */
   readonly write: (notice: PodNotice) => void;
@@ -31,15 +31,15 @@ interface PodRecord extends PodIdentity {
  * Vault outage affects all of them at once. A problem that is resolved while its pod waits is never reported.
  */
 export class EventReporter {
-  readonly #parts: EventReporterParts;
+  readonly #deps: EventReporterDeps;
   readonly #pods = new Map<string, PodRecord>();
   /** Pods with a new problem that needs action. */
   readonly #highPriority = new FairQueue<PodRecord>();
   /** Pods that are due for a notice, a repeated warning, or the Event about their recovery. */
   readonly #lowPriority = new FairQueue<PodRecord>();
 
-  constructor(parts: EventReporterParts) {
-    this.#parts = parts;
+  constructor(deps: EventReporterDeps) {
+    this.#deps = deps;
   }
 
   /** Replaces the pod's problems. Call it periodically even if they are unchanged, so that warnings are repeated. */
@@ -87,7 +87,7 @@ export class EventReporter {
   }
 
   #reportProblem(pod: PodRecord, problem: PodProblem, now: number): void {
-    const { logger, write } = this.#parts;
+    const { logger, write } = this.#deps;
     const { reason, impact, message, remedy } = problem;
     if (!pod.reportedAt.has(problemKey(problem))) {
       const level = needsAction(problem) ? 'warn' : 'info';
@@ -104,7 +104,7 @@ export class EventReporter {
 
   /** Without this Event, the pod would look broken until Kubernetes deletes the last warning, an hour later. */
   #reportRecovery(pod: PodRecord): void {
-    const { logger, write } = this.#parts;
+    const { logger, write } = this.#deps;
     logger.info(logFields(pod), "the pod's secrets are current again");
     write(podEvent(pod, 'Normal', 'VaultSecretCurrent', '', "The pod's secrets are current again"));
     this.forget(pod.uid);

@@ -1,7 +1,7 @@
 import type { Term } from '../base/term.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { PodKeeper } from '../kube/pod-keeper.ts';
-import { Checker, type CheckerParts, type Findings } from './checker.ts';
+import { Checker, type CheckerDeps, type Findings } from './checker.ts';
 import type { RunningPod } from './running-pod.ts';
 
 /**
@@ -9,11 +9,11 @@ import type { RunningPod } from './running-pod.ts';
  * the leader runs a Checker, which polls the sidecars and writes Events about stale secrets.
  */
 export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checker> {
-  readonly #parts: CheckerParts;
+  readonly #deps: CheckerDeps;
 
-  constructor(parts: CheckerParts) {
+  constructor(deps: CheckerDeps) {
     super();
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** Returns undefined unless this controller is the leader and has listed all pods. */
@@ -22,7 +22,7 @@ export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checker>
   }
 
   protected startWork(term: Term): Checker {
-    return new Checker(this.#parts, this.pods, term);
+    return new Checker(this.#deps, this.pods, term);
   }
 
   protected see({ uid, running }: PodFacts & { readonly running?: RunningPod | 'unknown' }): void {

@@ -13,7 +13,7 @@ import { type Collection, listPage, type WatchEvent, watchOnce } from '../kube/l
 import { Retries, type RetryPolicy, type RetryReport } from '../kube/retries.ts';
 import { PROBE_WARNING_PREFIX } from '../wire/secret-problem.ts';
 
-export interface ProbeWarningParts extends Timing {
+export interface ProbeWarningDeps extends Timing {
   readonly kube: Collection<string>['client'];
   readonly scope: Pick<PodScope, 'path'>;
   readonly logger: Logger;
@@ -33,16 +33,16 @@ const SHORT_WATCH_MS = 5_000;
  * The API server has no cache for Events, so a list with a selector reads them all from etcd, and a watch has no
  * bookmarks to resume from. That is why the Events are listed only once, and each watch starts at the current version.
  * An Event between two watches is missed, but the sidecar repeats its warning.
- * @throws the signal's reason
+ * @throws the abort reason if the signal is aborted
  */
 export async function followProbeWarnings(
-  parts: ProbeWarningParts,
+  deps: ProbeWarningDeps,
   onWarning: (uid: string) => void,
   signal: AbortSignal,
 ): Promise<never> {
-  const { clock, random, logger } = parts;
-  const warnings = probeWarningEvents(parts);
-  const retries = new Retries(RETRY, parts, (report) => logRetry(logger, report));
+  const { clock, random, logger } = deps;
+  const warnings = probeWarningEvents(deps);
+  const retries = new Retries(RETRY, deps, (report) => logRetry(logger, report));
   const onEvent = ({ type, object: uid }: WatchEvent<string>) => {
     if (type !== 'DELETED' && uid !== undefined) onWarning(uid);
   };
@@ -68,7 +68,7 @@ export async function followProbeWarnings(
   }
 }
 
-function probeWarningEvents({ kube, scope }: ProbeWarningParts): Collection<string> {
+function probeWarningEvents({ kube, scope }: ProbeWarningDeps): Collection<string> {
   return {
     client: kube,
     name: 'events',

@@ -51,6 +51,7 @@ export function needsAction({ impact }: PodProblem): boolean {
   return impact !== 'notice';
 }
 
+/** A sidecar's response when the leader polls it for problems and overdue renewals. */
 export interface SidecarAnswer extends Expiry {
   /** When the answer arrived, in milliseconds since the Unix epoch. */
   readonly at: number;
@@ -69,16 +70,21 @@ const SEE_WORKLOAD_EVENTS =
   "no rollout has replaced the pod: its workload's Events say why, if the controllers have rollouts.enabled";
 
 export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): PodProblem[] {
-  const { problems = [], tokenMs = Infinity, secretMs = Infinity, at } = answer;
+  const {
+    problems = [],
+    tokenMs: tokenRemainingMs = Infinity,
+    secretMs: secretRemainingMs = Infinity,
+    at,
+  } = answer;
   // A restart gives the app the new values of its variables. The sidecar cannot see restarts, but the leader can.
   const isFixedByRestart = ({ reason, time }: SecretProblem) =>
     (reason === 'variable-expired' || reason === 'variable-outdated') && pod.appStartedAt >= time;
   const reported = problems.filter((problem) => !isFixedByRestart(problem)).map(toPodProblem);
 
-  // The answer contains a remaining lifetime only if a renewal is overdue.
-  const remainingMs = Math.min(tokenMs, secretMs);
+  // The sidecar reports a remaining lifetime only if a renewal is overdue.
+  const remainingMs = Math.min(tokenRemainingMs, secretRemainingMs);
   if (remainingMs === Infinity) return reported;
-  const isToken = tokenMs <= secretMs;
+  const isToken = tokenRemainingMs <= secretRemainingMs;
   const overdue = overdueRenewal(at + remainingMs, at, {
     reason: isToken ? 'token-renewal-failing' : 'secret-renewal-failing',
     message: `the sidecar cannot renew ${isToken ? "the pod's token" : 'a secret of the pod'}`,
@@ -98,23 +104,32 @@ export function problemsWithoutSidecar(
   keepAlive: TokenKeepAlive,
   now: number,
 ): PodProblem[] | 'unknown' {
-  const { problems: reported = [], secretTtlSeconds = Infinity, ttlSeconds, use } = pod.token;
+  const {
+    problems: reported = [],
+    secretTtlSeconds = Infinity,
+    ttlSeconds,
+    use: tokenNeededFor,
+  } = pod.token;
+  // This is the leader's record of renewing the token: when the token expires, and what endangers its renewal.
   const renewal = keepAlive?.outlook(pod.uid);
-  const isExempt = pod.appRenewsToken || pod.usesVaultRole || renewal?.risk === 'unconfirmed';
-  const controllersRenewToken = keepAlive !== undefined && !isExempt;
+  // The risk `unconfirmed` means that Vault does not confirm that the token belongs to this pod.
+  const isExcludedFromKeepAlive =
+    pod.appRenewsToken || pod.usesVaultRole || renewal?.risk === 'unconfirmed';
+  const controllersRenewToken = keepAlive !== undefined && !isExcludedFromKeepAlive;
 
   // Vault revokes a token's leases when the token expires, so the token's TTL can limit the secrets' lifetime.
-  const leasesEndWithToken = use === 'leases' && ttlSeconds > 0 && !controllersRenewToken;
+  const leasesEndWithToken =
+    tokenNeededFor === 'leases' && ttlSeconds > 0 && !controllersRenewToken;
   const secretTtlMs =
     Math.min(secretTtlSeconds, leasesEndWithToken ? ttlSeconds : Infinity) * 1_000;
   const expiring = secretTtlMs === Infinity ? [] : expiringSecret(pod, secretTtlMs, now);
   const problems = [...expiring, ...reported.map(toPodProblem)];
 
-  // The token is a problem of its own only if it is in use, expires soon, and no problem above covers that.
+  // Report the token separately only if it is in use and expires soon, and no expiring secret already reports that.
   const tokenTtlMs = ttlSeconds * 1_000;
   const expiresAt = renewal?.endsAt ?? pod.deliveredAt + tokenTtlMs;
   const isTokenFine =
-    use === 'none' || tokenTtlMs === 0 || !expiresSoon(expiresAt - now, tokenTtlMs);
+    tokenNeededFor === 'none' || tokenTtlMs === 0 || !expiresSoon(expiresAt - now, tokenTtlMs);
   if (isTokenFine || leasesEndWithToken || expiring.some(needsAction)) return problems;
 
   if (!controllersRenewToken) {
@@ -174,7 +189,8 @@ function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number)
   const verb = expiresAt <= now ? 'expired' : 'expires';
   const message = `${names && `${names}: `}a secret ${verb} at ${date}, and the pod has no sidecar to renew it`;
   const remedy = pod.usesRollouts ? SEE_WORKLOAD_EVENTS : ADD_SIDECAR;
-  // A rollout starts when a third of the lifetime is left. It gets half of that time to finish before we warn.
+  // `expiresSoon` is true in the last third of a lifetime, which is also when a rollout starts. Halving the lifetime
+  // delays the warning until the last sixth, so that the rollout has time to finish.
   if (expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs)) {
     const cause = { reason: 'secret-not-renewed', message, remedy };
     return [{ ...overdueRenewal(expiresAt, now, cause), names }];

@@ -31,7 +31,7 @@ export interface TokenUsage {
   readonly isInUse: boolean;
 }
 
-interface DenialHandlerParts extends OwnPod {
+interface DenialHandlerDeps extends OwnPod {
   readonly vault: VaultClient;
   readonly token: ClientToken;
   readonly renewal: Renewal;
@@ -44,7 +44,7 @@ interface DenialHandlerParts extends OwnPod {
 
 /** Tries to get a better token when Vault denies a secret to the current one. */
 export class DenialHandler implements TokenState {
-  readonly #parts: DenialHandlerParts;
+  readonly #deps: DenialHandlerDeps;
   readonly #betterToken = Promise.withResolvers<ClientToken>();
   readonly #needsPush = Promise.withResolvers<'denied'>();
   /** Resolves with a better token. This only happens in a pod that logs in by itself (VAULT_ROLE). */
@@ -53,16 +53,16 @@ export class DenialHandler implements TokenState {
   readonly needsPush = this.#needsPush.promise;
   #attempt: Promise<boolean> | undefined;
 
-  constructor(parts: DenialHandlerParts) {
-    this.#parts = parts;
+  constructor(deps: DenialHandlerDeps) {
+    this.#deps = deps;
   }
 
   get endsAt(): number {
-    return this.#parts.renewal.endsAt;
+    return this.#deps.renewal.endsAt;
   }
 
   async onDenial(hasLostEngine: () => Promise<boolean>): Promise<void> {
-    const { clock, signal } = this.#parts;
+    const { clock, signal } = this.#deps;
     this.#attempt ??= this.#tryNewToken(hasLostEngine);
     // If the token is being replaced, the caller would log misleading advice about it. So the caller is held here until
     // the signal aborts.
@@ -72,8 +72,8 @@ export class DenialHandler implements TokenState {
 
   /** Resolves with true if the token is about to be replaced. */
   async #tryNewToken(hasLostEngine: () => Promise<boolean>): Promise<boolean> {
-    const parts = this.#parts;
-    const { vault, token, renewal, tryNewLogin, tokenUsage, settings, signal } = parts;
+    const deps = this.#deps;
+    const { vault, token, renewal, tryNewLogin, tokenUsage, settings, signal } = deps;
     await renewal.recheck();
     // Each capability check would consume one use of a token that has a limited number of uses.
     if (renewal.isSpent || token.uses > 0) return false;
@@ -82,14 +82,14 @@ export class DenialHandler implements TokenState {
       const shouldExit =
         settings.statePath !== undefined &&
         (await hasLostEngine()) &&
-        saveTokenUsage(parts, tokenUsage());
+        saveTokenUsage(deps, tokenUsage());
       if (shouldExit) this.#needsPush.resolve('denied');
       return shouldExit;
     }
     const newToken = await tryNewLogin(token, tokenUsage().needs);
     if (newToken === undefined) return false;
     if (renewal.isSpent || signal.aborted) {
-      await revoke(parts, vault, newToken);
+      await revoke(deps, vault, newToken);
       return false;
     }
     this.#betterToken.resolve(newToken);

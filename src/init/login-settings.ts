@@ -1,7 +1,7 @@
 import { credentialProblem, type ReadFile } from '../base/user-text.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { parseAuthMount, parseMountPath } from '../wire/vault-address.ts';
-import { type Pins, readPins } from './pins.ts';
+import { type PinnedSettings, readPinnedSettings } from './pins.ts';
 import { type EnvironmentReader, parser } from './variables.ts';
 
 /** A login with the pod's service account token, at a Kubernetes or JWT auth method. */
@@ -23,7 +23,7 @@ export interface LoginSettings {
   readonly roleId: string;
   readonly account: AccountLogin | undefined;
   /** The Vault settings that override those in a push. Without VAULT_ADDR this is undefined, and the push decides. */
-  readonly pins: Pins | undefined;
+  readonly pins: PinnedSettings | undefined;
 }
 
 const DEFAULT_JWT_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/token';
@@ -38,7 +38,7 @@ export function readLogin(reader: EnvironmentReader, readFile: ReadFile): LoginS
   const roleId = reader.text('VAULT_ROLE_ID') ?? '';
   if (roleId !== '') checkRoleId(reader, roleId);
   const account = roleId === '' ? readAccount(reader) : undefined;
-  const pins = readPins(reader, readFile);
+  const pins = readPinnedSettings(reader, readFile);
   if (account !== undefined && pins === undefined) {
     reader.addProblem(
       'VAULT_ADDR',
@@ -86,7 +86,7 @@ function readAccount(reader: EnvironmentReader): AccountLogin | undefined {
 function withNamespaceRole(
   reader: EnvironmentReader,
   account: AccountLogin,
-  pins: Pins,
+  pins: PinnedSettings,
 ): LoginSettings {
   const role = pins.role ?? parseRoleName(reader.text('POD_NAMESPACE') ?? '');
   if (role === undefined) {

@@ -16,7 +16,7 @@ import { type EnvironmentReader, parser } from './variables.ts';
  * The Vault settings that are fixed ("pinned") in the pod's manifest. They override what a push says, because anyone
  * who can reach the pod's port can push.
  */
-export interface Pins {
+export interface PinnedSettings {
   readonly address: string;
   /** The PEM bundle of the only CAs that verify Vault. Without it, the system's root CAs are used. */
   readonly ca: string | undefined;
@@ -35,8 +35,11 @@ export const DEFAULT_MOUNT = 'approle';
 const parseMount = parser(parseAuthMount, 'is not the path of an auth method, such as approle');
 const parseRole = parser(parseRoleName, 'is not the name of a role, such as web');
 
-/** Reads the pins. Returns undefined if VAULT_ADDR is not set, since all other pins require it. */
-export function readPins(reader: EnvironmentReader, readFile: ReadFile): Pins | undefined {
+/** Returns undefined if VAULT_ADDR is not set, because all other pinned settings require it. */
+export function readPinnedSettings(
+  reader: EnvironmentReader,
+  readFile: ReadFile,
+): PinnedSettings | undefined {
   const address = readAddress(reader);
   if (address === undefined) {
     reportPinsWithoutAddress(reader);

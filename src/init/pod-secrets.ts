@@ -5,19 +5,19 @@ import type { ClientToken } from '../vault/token.ts';
 import type { InitError } from '../wire/termination.ts';
 import type { VersionReport } from '../wire/versions.ts';
 import type { AccountLogin } from './login-settings.ts';
-import type { NoticedProblem } from './problems.ts';
-import type { RetryParts } from './retry.ts';
+import type { LocalProblem } from './problems.ts';
+import type { RetryDeps } from './retry.ts';
 import type { Settings } from './settings.ts';
-import type { StateFileParts } from './state-file.ts';
+import type { StateFileDeps } from './state-file.ts';
 import type { Problem } from './variables.ts';
 
 /**
  * Parses which secrets the pod asks for, or returns the problems in that request. `src/secrets` implements this
  * function. It is passed in rather than imported, so that pods without secrets don't load that code.
  */
-export type PlanPodSecrets = (parts: PodSecretsParts) => PodSecrets | readonly Problem[];
+export type PlanPodSecrets = (deps: PodSecretsDeps) => PodSecrets | readonly Problem[];
 
-export interface PodSecretsParts extends RetryParts, StateFileParts {
+export interface PodSecretsDeps extends RetryDeps, StateFileDeps {
   readonly environment: Environment;
   readonly settings: Settings;
 }
@@ -59,7 +59,7 @@ export interface WrittenSecrets {
   readonly expiring: readonly string[];
   readonly hasLeases: boolean;
   /** The problems that were already known when the files were first written. */
-  readonly problems: readonly NoticedProblem[];
+  readonly problems: readonly LocalProblem[];
   /** The versions of the secrets, which are reported only if REPORT_VERSIONS is true. */
   readonly versions?: VersionReport | undefined;
   /** Renews the secrets, and replaces the files when one of them changes, until the signal aborts. */
@@ -89,7 +89,7 @@ export interface SecretRotation {
   /**
    * Returns the problems that keep files and variables from being current, including those that begin in the future.
    */
-  problems(): NoticedProblem[];
+  problems(): LocalProblem[];
   requiredCapabilities(): RequiredCapability[];
   /** Returns whether any secret would become invalid if the token expired or was revoked. */
   dependsOnToken(): boolean;

@@ -5,7 +5,7 @@ import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../wire/secret-problem
 import type { InitError } from '../wire/termination.ts';
 import { logsInItself } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
-import { currentProblems, type NoticedProblem, readinessOf } from './problems.ts';
+import { currentProblems, type LocalProblem, readinessOf } from './problems.ts';
 import {
   type Endpoint,
   type HttpReply,
@@ -35,7 +35,7 @@ type ProbedPod = Pick<OwnPod, 'clock' | 'log' | 'secrets' | 'settings'>;
 
 /** The state of the running sidecar, from which probes are answered. */
 export interface SidecarHealth {
-  problems(): NoticedProblem[];
+  problems(): LocalProblem[];
   expiry(): Expiry;
 }
 
@@ -64,11 +64,11 @@ export function serveProbes(pod: ProbedPod, server: Server): Probes {
     if (!sidecar) {
       return textReply(503, logsInItself(settings) ? 'logging in' : 'waiting for a push');
     }
-    const noticed = sidecar.health.problems();
-    const readiness = readinessOf(noticed, sidecar.since, clock.now());
+    const localProblems = sidecar.health.problems();
+    const readiness = readinessOf(localProblems, sidecar.since, clock.now());
     if (readiness === 'ready') return textReply(200, 'ok');
     const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
-    return textReply(status, encodeProbeWarning(currentProblems(noticed, clock)));
+    return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
   };
   const answerExpiry = (): HttpReply => {
     const problems = currentProblems(sidecar?.health.problems() ?? [], clock);

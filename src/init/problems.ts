@@ -6,13 +6,16 @@ import {
   type SecretProblem,
 } from '../wire/secret-problem.ts';
 
-/** A problem that keeps one file or variable from being current. Its times are on the monotonic clock. */
-export interface NoticedProblem {
+/**
+ * A problem that keeps one file or variable from being current, as this process records it before reporting it. Its
+ * times are on the monotonic clock.
+ */
+export interface LocalProblem {
   readonly reason: ProblemReason;
   readonly name: string;
   /** The problem is reported only from this time on, which can be in the future. */
-  readonly since: number;
-  /** The time to show in the problem's message. It defaults to `since`. */
+  readonly reportFrom: number;
+  /** The time to show in the problem's message. It defaults to `reportFrom`. */
   readonly time?: number;
   /** Whether the app cannot work because of the problem. The pod then becomes unready, and leaves its Services. */
   readonly isFatal?: boolean;
@@ -36,12 +39,17 @@ const FIRST_REPEAT_MS = 5 * 60_000;
 const REPEAT_MS = 30 * 60_000;
 
 /** Returns the problems that have already begun, merged into one for each reason, in the format that is reported. */
-export function currentProblems(noticed: readonly NoticedProblem[], clock: Clock): SecretProblem[] {
+export function currentProblems(
+  localProblems: readonly LocalProblem[],
+  clock: Clock,
+): SecretProblem[] {
   const now = clock.now();
   const problems = PROBLEM_REASONS.flatMap((reason) => {
-    const matching = noticed.filter((problem) => problem.reason === reason && problem.since <= now);
+    const matching = localProblems.filter(
+      (problem) => problem.reason === reason && problem.reportFrom <= now,
+    );
     if (matching.length === 0) return [];
-    const times = matching.map(({ since, time = since }) => time);
+    const times = matching.map(({ reportFrom, time = reportFrom }) => time);
     // An outdated variable is reported with its latest change. Other problems are reported with their earliest time.
     const useLatest = reason === 'variable-expired' || reason === 'variable-outdated';
     const unixMs = clock.wallClock() - now + (useLatest ? Math.max(...times) : Math.min(...times));
@@ -57,21 +65,21 @@ export function currentProblems(noticed: readonly NoticedProblem[], clock: Clock
  * @param startedAt the time at which this run of the sidecar began to answer probes
  */
 export function readinessOf(
-  noticed: readonly NoticedProblem[],
+  localProblems: readonly LocalProblem[],
   startedAt: number,
   now: number,
 ): 'ready' | 'warn' | 'unready' {
   // A restarted sidecar also begins with the warning, because it must pass its startup probe. Otherwise the kubelet
   // would stop the sidecar, which would revoke the leases of all other secrets.
-  const ageOf = ({ since }: NoticedProblem) => now - Math.max(since, startedAt);
-  if (noticed.some((problem) => problem.isFatal && ageOf(problem) >= WARNING_DURATION_MS)) {
+  const ageOf = ({ reportFrom }: LocalProblem) => now - Math.max(reportFrom, startedAt);
+  if (localProblems.some((problem) => problem.isFatal && ageOf(problem) >= WARNING_DURATION_MS)) {
     return 'unready';
   }
-  const isWarningDue = (problem: NoticedProblem) => {
+  const isWarningDue = (problem: LocalProblem) => {
     const ageMs = ageOf(problem);
     const sinceWarningMs =
       ageMs < REPEAT_MS && ageMs >= FIRST_REPEAT_MS ? ageMs - FIRST_REPEAT_MS : ageMs % REPEAT_MS;
     return ageMs >= 0 && sinceWarningMs < WARNING_DURATION_MS;
   };
-  return noticed.some(isWarningDue) ? 'warn' : 'ready';
+  return localProblems.some(isWarningDue) ? 'warn' : 'ready';
 }

@@ -11,11 +11,11 @@ import {
 } from '../vault/client/vault-error.ts';
 import { type ClientToken, lookupSelf, renewSelf } from '../vault/token.ts';
 import { expiresSoon } from '../wire/expiry.ts';
-import { type NoticedProblem, OUTAGE_GRACE_MS } from './problems.ts';
-import type { RetryParts } from './retry.ts';
+import { type LocalProblem, OUTAGE_GRACE_MS } from './problems.ts';
+import type { RetryDeps } from './retry.ts';
 import type { Settings } from './settings.ts';
 
-interface RenewalParts extends RetryParts {
+interface RenewalDeps extends RetryDeps {
   readonly vault: VaultClient;
   readonly token: ClientToken;
   /** The time on the monotonic clock from which the token's TTL counts. */
@@ -49,7 +49,7 @@ export class Renewal {
   readonly spent: Promise<void>;
   /** This becomes true as soon as `spent` is certain to resolve, so that callers can check it synchronously. */
   isSpent = false;
-  readonly #parts: RenewalParts;
+  readonly #deps: RenewalDeps;
   readonly #invalidated = Promise.withResolvers<void>();
   #renewedAt: number;
   /** This is set while a renewal is in progress. */
@@ -58,17 +58,17 @@ export class Renewal {
   #unansweredSince: number | undefined;
   #pendingRecheck: Promise<void> | undefined;
 
-  constructor(parts: RenewalParts) {
-    this.#parts = parts;
-    this.#renewedAt = parts.loggedInAt;
-    this.endsAt = parts.loggedInAt + parts.token.leaseDurationSeconds * 1_000;
+  constructor(deps: RenewalDeps) {
+    this.#deps = deps;
+    this.#renewedAt = deps.loggedInAt;
+    this.endsAt = deps.loggedInAt + deps.token.leaseDurationSeconds * 1_000;
     this.spent = Promise.race([this.#renewUntilSpent(), this.#invalidated.promise]);
     this.#watchForRevocation().catch(this.#invalidated.reject);
   }
 
   /** Returns the token's remaining TTL if its renewal is overdue, and otherwise undefined. */
   expiringInMs(): number | undefined {
-    const leftMs = this.endsAt - this.#parts.clock.now();
+    const leftMs = this.endsAt - this.#deps.clock.now();
     return expiresSoon(leftMs, this.endsAt - this.#renewedAt) ? leftMs : undefined;
   }
 
@@ -76,11 +76,14 @@ export class Renewal {
    * Returns the problems of the file `name`, which holds the token. An expired token does not make the pod unready: it
    * only expires while Vault is unavailable, and then a new token would be of no use to the app either.
    */
-  problems(name: string): NoticedProblem[] {
+  problems(name: string): LocalProblem[] {
     const time = this.#unansweredSince ?? this.#renewingSince;
-    const expired = { reason: 'expired', name, since: this.endsAt } as const;
+    const expired = { reason: 'expired', name, reportFrom: this.endsAt } as const;
     if (time === undefined) return [expired];
-    return [expired, { reason: 'vault-unavailable', name, since: time + OUTAGE_GRACE_MS, time }];
+    return [
+      expired,
+      { reason: 'vault-unavailable', name, reportFrom: time + OUTAGE_GRACE_MS, time },
+    ];
   }
 
   /** Checks whether the token is revoked, after Vault has denied a request. Concurrent calls share one check. */
@@ -94,8 +97,8 @@ export class Renewal {
   }
 
   async #renewUntilSpent(): Promise<void> {
-    const { vault, clock, log, onRenewal, signal } = this.#parts;
-    let { token } = this.#parts;
+    const { vault, clock, log, onRenewal, signal } = this.#deps;
+    let { token } = this.#deps;
     let isNearMaxTtl = false;
     for (;;) {
       const previousTtlSeconds = token.leaseDurationSeconds;
@@ -130,7 +133,7 @@ export class Renewal {
    * and tokens with a limited number of uses because each check would consume a use.
    */
   async #watchForRevocation(): Promise<void> {
-    const { vault, token, clock, log, signal } = this.#parts;
+    const { vault, token, clock, log, signal } = this.#deps;
     if (tokenRestriction(token) !== undefined) return;
     const check = (options: CallOptions) => errorIfTokenInvalid(vault, token.token, options);
     if (token.lacksDefaultPolicy && (await this.#retry(check))) {
@@ -143,7 +146,7 @@ export class Renewal {
     let checkedAt = clock.now();
     for (;;) {
       const waitMs = Math.min(
-        refreshDelayMs(this.#parts),
+        refreshDelayMs(this.#deps),
         this.#unansweredSince === undefined ? Infinity : RECHECK_MS,
       );
       await pause(clock, checkedAt + waitMs - clock.now(), signal);
@@ -159,13 +162,13 @@ export class Renewal {
   }
 
   async #checkValidity(): Promise<void> {
-    const { vault, token } = this.#parts;
+    const { vault, token } = this.#deps;
     const error = await this.#retry((options) => errorIfTokenInvalid(vault, token.token, options));
     if (error !== undefined) this.#markInvalid(error);
   }
 
   #markInvalid({ detail }: FinalVaultError): void {
-    const { token, clock, log } = this.#parts;
+    const { token, clock, log } = this.#deps;
     const revoked = 'it was revoked, or may neither renew nor look itself up';
     const cause =
       clock.now() >= this.endsAt ? 'it has expired' : (tokenRestriction(token) ?? revoked);
@@ -179,7 +182,7 @@ export class Renewal {
    * Retries a request until Vault grants or refuses it. The delays scale with the TTL, which can be seconds or days.
    */
   async #retry<T>(send: (options: CallOptions) => Promise<T>): Promise<T | FinalVaultError> {
-    const { token, clock, random, log, signal } = this.#parts;
+    const { token, clock, random, log, signal } = this.#deps;
     const ttlMs = Math.max(5_000, token.leaseDurationSeconds * 1_000);
     const backoff = { baseMs: 500, capMs: Math.min(30_000, ttlMs / 10) };
     let hasExpired = false;
@@ -231,7 +234,7 @@ export async function errorIfTokenInvalid(
 export function refreshDelayMs({
   settings,
   random,
-}: Pick<RenewalParts, 'settings' | 'random'>): number {
+}: Pick<RenewalDeps, 'settings' | 'random'>): number {
   return settings.refreshMs * (0.8 + random() * 0.2);
 }
 

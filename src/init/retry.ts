@@ -7,7 +7,7 @@ import type { CallOptions, VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, RetryableVaultError } from '../vault/client/vault-error.ts';
 import { type ClientToken, revokeSelf } from '../vault/token.ts';
 
-export interface RetryParts extends Timing {
+export interface RetryDeps extends Timing {
   readonly log: Logger;
 }
 
@@ -31,7 +31,7 @@ const REVOKE_TIMEOUT_MS = 5_000;
  * @throws the error of the last attempt
  */
 export async function retryUntilDeadline<T>(
-  { clock, random, log }: RetryParts,
+  { clock, random, log }: RetryDeps,
   { deadlineAt, secrets, onResponseLost }: RetryOptions,
   attempt: (options: CallOptions) => Promise<T>,
 ): Promise<T> {
@@ -56,13 +56,13 @@ export async function retryUntilDeadline<T>(
  * @returns false if the revocation failed, in which case the reason is logged
  */
 export async function revoke(
-  parts: RetryParts,
+  deps: RetryDeps,
   vault: VaultClient,
   { token, accessor }: ClientToken,
   logFields: LogFields = {},
   timeoutMs = REVOKE_TIMEOUT_MS,
 ): Promise<boolean> {
-  const { clock, log } = parts;
+  const { clock, log } = deps;
   if (accessor === '') {
     log.info(
       logFields,
@@ -72,7 +72,7 @@ export async function revoke(
   }
   const retryOptions = { deadlineAt: clock.now() + timeoutMs, secrets: [token] };
   try {
-    await retryUntilDeadline(parts, retryOptions, (options) => revokeSelf(vault, token, options));
+    await retryUntilDeadline(deps, retryOptions, (options) => revokeSelf(vault, token, options));
     log.info(logFields, 'revoked the token');
     return true;
   } catch (error) {

@@ -10,7 +10,7 @@ import { type ClientToken, loginKubernetes } from '../vault/token.ts';
 import { InitError } from '../wire/termination.ts';
 import { type Login, loginWithToken } from './login.ts';
 import type { AccountLogin } from './login-settings.ts';
-import type { Pins } from './pins.ts';
+import type { PinnedSettings } from './pins.ts';
 import type { OwnPod } from './pod.ts';
 import { connectToPinnedVault } from './vault-connection.ts';
 
@@ -65,7 +65,7 @@ export async function requestToken(
 export async function logInByServiceAccount(
   pod: OwnPod,
   account: AccountLogin,
-  pins: Pins,
+  pins: PinnedSettings,
 ): Promise<Login> {
   const { clock, log, settings, timeoutAt } = pod;
   const { mount } = account;
@@ -86,7 +86,7 @@ export async function logInByServiceAccount(
 /**
  * Gets a new token for a running sidecar. It retries even after a refusal, because exiting would only make the running
  * app unready.
- * @throws the signal's reason
+ * @throws the abort reason if the signal is aborted
  */
 export function logInAgain(
   pod: OwnPod,

@@ -35,7 +35,7 @@ export interface Sidecar extends SidecarHealth {
 }
 
 /** The dependencies that all successive tokens of the sidecar share. */
-interface SidecarParts extends OwnPod {
+interface SidecarDeps extends OwnPod {
   readonly formerTokens: FormerTokens;
   /** This is undefined for a pod that gets its tokens by push. */
   readonly tryNewLogin: TryNewLogin | undefined;
@@ -60,14 +60,14 @@ export function startSidecar(
   const { signal } = controller;
   const account = settings.account?.gets === 'token' ? settings.account : undefined;
   const formerTokens = new FormerTokens(pod);
-  const parts = {
+  const deps = {
     ...pod,
     formerTokens,
     tryNewLogin: account && rateLimitedLogins(pod, vault, account),
   };
   let login = firstLogin;
   let token = firstToken;
-  let current = keepTokenFresh(parts, login, token, secrets);
+  let current = keepTokenFresh(deps, login, token, secrets);
 
   const logInForever = async (serviceAccount: AccountLogin): Promise<never> => {
     const replaceSpent = loginsWithBackoff(pod, serviceAccount, signal);
@@ -82,7 +82,7 @@ export function startSidecar(
       const written = await pod.secrets?.write({ vault, login: token, role }, timeoutAt);
       signal.throwIfAborted();
       writeCredential(files, settings, login.credential, login);
-      current = keepTokenFresh(parts, login, token, written);
+      current = keepTokenFresh(deps, login, token, written);
       const reason = cause === 'spent' ? 'was spent' : 'had lost its rights';
       log.info(login.accessors, `logged in again, because the last token ${reason}`);
     }
@@ -131,7 +131,7 @@ function loginsWithBackoff(pod: OwnPod, account: AccountLogin, signal: AbortSign
 
 /** Renews one token and the secrets that were read with it, until `stop` is called. */
 function keepTokenFresh(
-  pod: SidecarParts,
+  pod: SidecarDeps,
   login: Login,
   token: ClientToken,
   secrets?: WrittenSecrets,

@@ -10,7 +10,7 @@ import type { Settings } from './settings.ts';
 /** A file with another version is ignored. The only cost is that the pod needs a new token. */
 const VERSION = 1;
 
-export interface StateFileParts {
+export interface StateFileDeps {
   readonly settings: Pick<Settings, 'statePath'>;
   readonly files: Files;
   readonly readFile: ReadFile;
@@ -28,8 +28,8 @@ export interface StateFile {
 }
 
 /** Opens the state file `name`. The sidecar can work without its state, so errors are only logged. */
-export function stateFile(parts: StateFileParts, name: string): StateFile {
-  const { settings, files, readFile, log } = parts;
+export function stateFile(deps: StateFileDeps, name: string): StateFile {
+  const { settings, files, readFile, log } = deps;
   const path = settings.statePath && join(settings.statePath, name);
   let lastReason = '';
   const tryOrWarn = <T>(warning: string, action: (path: string) => T): T | undefined => {

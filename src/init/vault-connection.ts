@@ -10,31 +10,33 @@ import type { ReadFile } from '../base/user-text.ts';
 import { routesOf, vaultAgents } from '../vault/client/http-agents.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { type IssuingVault, rewriteOrWarn, writeCa } from './credential-files.ts';
-import { type Pins, readPemFile } from './pins.ts';
+import { type PinnedSettings, readPemFile } from './pins.ts';
 import type { OwnPod } from './pod.ts';
 
 export interface VaultConnection extends IssuingVault {
   readonly vault: VaultClient;
 }
 
-export type ConnectionParts = Pick<
+export type ConnectionDeps = Pick<
   OwnPod,
   'settings' | 'environment' | 'files' | 'readFile' | 'clock' | 'log' | 'connect'
 >;
 
-type VaultEndpoint = IssuingVault & Pick<Pins, 'namespace'> & Partial<Pick<Pins, 'serverName'>>;
+type VaultEndpoint = IssuingVault &
+  Pick<PinnedSettings, 'namespace'> &
+  Partial<Pick<PinnedSettings, 'serverName'>>;
 
 export type Connect = (endpoint: VaultEndpoint) => VaultClient;
 
 /** Connects to the Vault that VAULT_ADDR names. */
-export function connectToPinnedVault(parts: ConnectionParts, pins: Pins): VaultConnection {
-  const ca = caReloader(pins, parts);
-  return { vault: vaultConnector(parts)({ ...pins, ca }), address: pins.address, ca };
+export function connectToPinnedVault(deps: ConnectionDeps, pins: PinnedSettings): VaultConnection {
+  const ca = caReloader(pins, deps);
+  return { vault: vaultConnector(deps)({ ...pins, ca }), address: pins.address, ca };
 }
 
 /** Returns a function that creates Vault clients. The first time that a client goes through a proxy, this is logged. */
-export function vaultConnector(parts: ConnectionParts): Connect {
-  const { settings, environment, readFile, clock, log, connect } = parts;
+export function vaultConnector(deps: ConnectionDeps): Connect {
+  const { settings, environment, readFile, clock, log, connect } = deps;
   const routes = routesOf(environment);
   const files = settings.clientCertificate;
   const certificate = files === undefined ? () => undefined : certificateReloader(files, readFile);
@@ -56,8 +58,8 @@ export function vaultConnector(parts: ConnectionParts): Connect {
  * Returns a function that gives the current CA bundle. A native sidecar can outlive Vault's CA, so it reads
  * VAULT_CACERT again for each request, and updates the app's `ca.crt` when the bundle changes.
  */
-function caReloader({ ca, caFile }: Pins, parts: ConnectionParts): IssuingVault['ca'] {
-  const { files, readFile, log, settings } = parts;
+function caReloader({ ca, caFile }: PinnedSettings, deps: ConnectionDeps): IssuingVault['ca'] {
+  const { files, readFile, log, settings } = deps;
   if (caFile === undefined || !settings.keepRenewing) return () => ca;
   let trusted = ca;
   let lastProblem: string | undefined;

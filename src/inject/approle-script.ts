@@ -7,7 +7,7 @@ import { fields, text } from '../base/json.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { parseAuthMount } from '../wire/vault-address.ts';
 import type { App } from './policy.ts';
-import type { ReviewedApp } from './predict-failures.ts';
+import type { EvaluatedApp } from './predict-failures.ts';
 
 /**
  * A valid Kubernetes name. Names end up in the authorization rules, where `*` would be a wildcard and a quote would end
@@ -16,8 +16,8 @@ import type { ReviewedApp } from './predict-failures.ts';
 const VALID_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/;
 
 /** Returns the reasons why the script cannot move this app, if there are any. */
-export function scriptBlockers(app: ReviewedApp, mount: string): string[] {
-  const { agent, role } = app.review;
+export function scriptBlockers(app: EvaluatedApp, mount: string): string[] {
+  const { agent, role } = app.variables;
   const authPath = agent['auth-path'];
   const names = { namespace: app.namespace, 'service account': serviceAccountOf(app) };
   return [
@@ -80,12 +80,12 @@ move() {
 printf 'authorization:\n  rules:\n'`;
 
 /** @param mount the mount of this cluster's Kubernetes auth method */
-export function approleScript(apps: readonly ReviewedApp[], mount: string): string[] {
+export function approleScript(apps: readonly EvaluatedApp[], mount: string): string[] {
   return [SCRIPT_HEADER, ...new Set(apps.map((app) => moveCommand(app, mount)))];
 }
 
-function moveCommand(app: ReviewedApp, mount: string): string {
-  const { env, role } = app.review;
+function moveCommand(app: EvaluatedApp, mount: string): string {
+  const { env, role } = app.variables;
   return shellCommand(
     'move',
     `auth/${mount}/role/${role}`,

@@ -14,7 +14,7 @@ export interface Policy {
  */
 export interface Policies {
   /** The mutating policies for our own annotations, pod.boostport.com/vault-*. */
-  readonly own: readonly Policy[];
+  readonly native: readonly Policy[];
   /** The mutating policies for the annotations of the Vault Agent Injector. */
   readonly agent: readonly Policy[];
   /** The policies that warn about mistakes in the annotations. */
@@ -29,12 +29,12 @@ export function policiesIn(objects: readonly unknown[]): Policies {
   const specs = objects.map((object) => fields(fields(object)['spec']));
   const mutating = specs.filter((spec) => 'mutations' in spec).flatMap(parsePolicy);
   const validating = specs.filter((spec) => 'validations' in spec).flatMap(parsePolicy);
-  const own = mutating.filter(({ variables }) => 'asksUs' in variables && 'patch' in variables);
+  const native = mutating.filter(({ variables }) => 'asksUs' in variables && 'patch' in variables);
   const agent = mutating.filter(({ variables }) => 'unsupported' in variables);
   return {
-    own,
+    native,
     agent,
-    warning: [...own.filter((policy) => agent.includes(policy)), ...validating],
+    warning: [...native.filter((policy) => agent.includes(policy)), ...validating],
   };
 }
 
@@ -63,17 +63,17 @@ export const AGENT_LABEL = 'pod.boostport.com/vault-agent-annotations';
 
 export interface App extends Workload {
   /** Whether the policies should see the app's namespace as labelled with AGENT_LABEL. */
-  readonly hasLabel: boolean;
+  readonly hasAgentLabel: boolean;
 }
 
 /** Finds out what the policies can add to a pod by searching the text of their expressions. */
-export function possibleAdditions({ own, agent }: Policies): PossibleAdditions {
+export function possibleAdditions({ native, agent }: Policies): PossibleAdditions {
   const textOf = (policies: readonly Policy[]) =>
     policies.flatMap(({ variables }) => Object.values(variables)).join();
-  const paths = textOf(own).matchAll(/\/metadata\/annotations\/([\w.~-]+)/g);
+  const paths = textOf(native).matchAll(/\/metadata\/annotations\/([\w.~-]+)/g);
   return {
     annotations: [...paths].map(([, key = '']) => key.replaceAll('~1', '/')),
-    words: new Set(textOf([...own, ...agent]).match(/[\w.-]+/g)),
+    words: new Set(textOf([...native, ...agent]).match(/[\w.-]+/g)),
   };
 }
 
@@ -84,9 +84,12 @@ export interface PossibleAdditions {
   readonly words: ReadonlySet<string>;
 }
 
-/** The CEL variables that this program reads from each kind of policy. The files in deploy/policies define them. */
-export interface Reviews {
-  readonly own: {
+/**
+ * The CEL variables that this program reads from each kind of policy. The files in deploy/policies define them, and
+ * the names must also match the policies that older releases have installed.
+ */
+export interface PolicyVariables {
+  readonly native: {
     /** Whether the pod asks for secrets with our own annotations. */
     readonly asksUs: boolean;
     readonly problems: readonly string[];
@@ -102,21 +105,29 @@ export interface Reviews {
     readonly role: string;
     readonly problems: readonly string[];
     readonly unsupported: readonly string[];
-    /** The policies of older releases lack `sizes`, `login` and `keepsRole`. */
+    /** The resources that annotations set for our container, such as `limits-cpu`. Older policies lack it. */
     readonly sizes?: Readonly<Record<string, string>>;
+    /** The auth mount for logins with an existing role, if one is configured. Older policies lack it. */
     readonly login?: { readonly mount?: string };
-    /** Whether the app keeps logging in with its Kubernetes auth role, instead of moving to an AppRole. */
+    /** Whether the app keeps its Kubernetes auth role instead of moving to an AppRole. Older policies lack it. */
     readonly keepsRole?: boolean;
-    /** The fields from here to `borrowed` are read only for an app that keeps its role. */
+    readonly patch: readonly Fields[];
+
+    // The remaining variables are read only if `keepsRole` is true.
+
+    /** The names of the injector's annotations that are set to true. */
     readonly agentFlags: readonly string[];
+    /** The address of the Vault that the app will use. */
     readonly address: string;
+    /** Whether `address` differs from the installation's VAULT_ADDR. */
     readonly isOtherVault: boolean;
+    /** The names of the injector's TLS annotations that take effect. */
     readonly tls: readonly string[];
+    /** The auth mount at which the pod logs in with its service account. */
     readonly account: { readonly mount: string };
     readonly caConfigMap: string;
     /** The app's volumes that our container also mounts, because they hold files such as templates. */
     readonly borrowed: readonly { name: string; folder: string; subPath: string }[];
-    readonly patch: readonly Fields[];
   };
   /** `inject` refuses a pod with our own annotations if it has `warnings`. `remarks` are only printed. */
   readonly warning: { readonly warnings: readonly string[]; readonly remarks?: readonly string[] };
@@ -126,23 +137,23 @@ export interface Reviews {
  * Evaluates a policy for an app, and returns its variables. As in the API server, each variable is evaluated only when
  * it is first read.
  */
-export function review<Kind extends keyof Reviews>(
+export function evaluatePolicy<Kind extends keyof PolicyVariables>(
   policy: Policy,
-  { object, namespace, hasLabel }: App,
-): Reviews[Kind] {
+  { object, namespace, hasAgentLabel }: App,
+): PolicyVariables[Kind] {
   const variables = {};
   const activation = {
     variables,
     object: JSON.parse(JSON.stringify(object), toCelValue),
     request: { kind: { kind: text(object['kind']) }, namespace, dryRun: true },
-    namespaceObject: { metadata: { labels: hasLabel ? { [AGENT_LABEL]: 'enabled' } : {} } },
+    namespaceObject: { metadata: { labels: hasAgentLabel ? { [AGENT_LABEL]: 'enabled' } : {} } },
   };
   for (const [name, expression] of Object.entries(policy.variables)) {
     let value: unknown;
     const get = () => (value ??= evaluate(expression, activation));
     Object.defineProperty(variables, name, { get, enumerable: true });
   }
-  return variables as Reviews[Kind];
+  return variables as PolicyVariables[Kind];
 }
 
 /** A JSON reviver that mimics the API server: it drops null fields, and turns whole numbers into CEL integers. */

@@ -6,12 +6,12 @@ import { join, relative } from 'node:path/posix';
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import { agentFiles } from '../secrets/agent-files.ts';
 import { overlap } from '../secrets/grammar.ts';
-import type { App, Reviews } from './policy.ts';
+import type { App, PolicyVariables } from './policy.ts';
 import { findTemplateError } from './template-check.ts';
 
 /** An app, with the result of evaluating the policy for the injector's annotations on it. */
-export interface ReviewedApp extends App {
-  readonly review: Reviews['agent'];
+export interface EvaluatedApp extends App {
+  readonly variables: PolicyVariables['agent'];
 }
 
 export interface Prediction {
@@ -27,13 +27,15 @@ export interface ConfigMaps {
 }
 
 /** Whether the report needs the ConfigMaps of the app's namespace. */
-export function usesConfigMaps({ review }: ReviewedApp): boolean {
-  if (!(review.asksAgent && review.keepsRole)) return false;
-  return review.caConfigMap !== '' || review.borrowed.length > 0;
+export function usesConfigMaps({ variables }: EvaluatedApp): boolean {
+  const { asksAgent: usesInjectorAnnotations, keepsRole: keepsKubernetesAuthRole } = variables;
+  if (!(usesInjectorAnnotations && keepsKubernetesAuthRole)) return false;
+  // `borrowed` lists the app's volumes that our container also mounts, for example to read templates.
+  return variables.caConfigMap !== '' || variables.borrowed.length > 0;
 }
 
 /** Works out the app's files with the same code as the init container, and checks them without asking Vault. */
-export function predictFailures(app: ReviewedApp, configMaps: ConfigMaps): Prediction {
+export function predictFailures(app: EvaluatedApp, configMaps: ConfigMaps): Prediction {
   const failures: string[] = [];
   const uncheckedTemplates: string[] = [];
   const read = (path: string) => {
@@ -41,7 +43,7 @@ export function predictFailures(app: ReviewedApp, configMaps: ConfigMaps): Predi
     if (content === undefined) uncheckedTemplates.push(path);
     return content ?? '';
   };
-  const annotations = new Map(Object.entries(app.review.agent));
+  const annotations = new Map(Object.entries(app.variables.agent));
   const files = agentFiles(annotations, read, (origin, problem) => {
     failures.push(`${origin} ${problem}`);
   });
@@ -53,7 +55,8 @@ export function predictFailures(app: ReviewedApp, configMaps: ConfigMaps): Predi
     const error = source.kind === 'template' ? findTemplateError(source.text) : undefined;
     if (error !== undefined) failures.push(`the template for ${path}, ${error}`);
   }
-  const caConfigMap = app.review.keepsRole && configMaps.isComplete ? app.review.caConfigMap : '';
+  const caConfigMap =
+    app.variables.keepsRole && configMaps.isComplete ? app.variables.caConfigMap : '';
   if (caConfigMap !== '' && findConfigMap(app, caConfigMap, configMaps) === undefined) {
     failures.push(
       `the namespace has no ConfigMap ${caConfigMap} with Vault's CA: create it, or set injection.ca.pem`,
@@ -73,8 +76,8 @@ function findConfigMap(app: App, wanted: string, { objects }: ConfigMaps): Field
  * Returns the template that the container would find at `path`, or undefined if it is not in a known ConfigMap.
  * @throws Error if the ConfigMap is known but lacks the file
  */
-function readTemplate(path: string, app: ReviewedApp, configMaps: ConfigMaps): string | undefined {
-  const mount = app.review.borrowed
+function readTemplate(path: string, app: EvaluatedApp, configMaps: ConfigMaps): string | undefined {
+  const mount = app.variables.borrowed
     .filter(({ folder }) => `${path}/`.startsWith(folder))
     .toSorted((a, b) => b.folder.length - a.folder.length)[0];
   const volume = elements(fields(app.pod['spec'])['volumes'])

@@ -4,13 +4,13 @@ import { quantity } from './cel.ts';
 import { AGENT_LABEL } from './policy.ts';
 import {
   type ConfigMaps,
+  type EvaluatedApp,
   type Prediction,
   predictFailures,
-  type ReviewedApp,
 } from './predict-failures.ts';
 
 export interface ReportInput {
-  readonly apps: readonly ReviewedApp[];
+  readonly apps: readonly EvaluatedApp[];
   /** One message for each of the injector's annotations that was found outside a pod template. */
   readonly misplaced: readonly string[];
   readonly configMaps: ConfigMaps;
@@ -22,7 +22,7 @@ export interface ReportInput {
 }
 
 interface Assessment extends Prediction {
-  readonly app: ReviewedApp;
+  readonly app: EvaluatedApp;
   /** The reasons why the app has to stay with the injector. */
   readonly blockers: readonly string[];
 }
@@ -34,7 +34,7 @@ interface Assessment extends Prediction {
 export function migrationReport(input: ReportInput): string {
   const { apps, misplaced, scriptMount } = input;
   const assessments = apps
-    .filter(({ review }) => review.asksAgent)
+    .filter(({ variables }) => variables.asksAgent)
     .map((app) => assess(app, input));
   const movable = assessments
     .filter((assessment) => statusMark(assessment) === 'âœ“')
@@ -54,7 +54,7 @@ function asComments(lines: readonly string[]): string[] {
   return lines.map((line) => `# ${line}`.trimEnd());
 }
 
-function nextSteps(apps: readonly ReviewedApp[], scriptMount: string | undefined): string[] {
+function nextSteps(apps: readonly EvaluatedApp[], scriptMount: string | undefined): string[] {
   if (apps.length === 0) return [];
   return scriptMount === undefined
     ? asComments(['', KEEP_ROLES_INTRO, ...labelCommands(apps), ...apps.flatMap(restartCommand)])
@@ -74,8 +74,8 @@ const AT_RISK_WARNING = [
   `or keep them with the injector: give their pods the annotation ${AGENT_LABEL}: disabled`,
 ];
 
-function assess(app: ReviewedApp, { configMaps, scriptMount }: ReportInput): Assessment {
-  const { unsupported, problems } = app.review;
+function assess(app: EvaluatedApp, { configMaps, scriptMount }: ReportInput): Assessment {
+  const { unsupported, problems } = app.variables;
   const blockers = [
     ...(scriptMount === undefined ? [] : scriptBlockers(app, scriptMount)),
     ...unsupported.map((feature) => `${feature} is not supported`),
@@ -100,7 +100,7 @@ function statusMark({ blockers, failures, uncheckedTemplates }: Assessment): 'âœ
 
 function describe(assessment: Assessment): string[] {
   const { app, blockers, failures, uncheckedTemplates } = assessment;
-  const used = Object.keys(app.review.agent).filter((key) => !/^(agent-inject|role)$/.test(key));
+  const used = Object.keys(app.variables.agent).filter((key) => !/^(agent-inject|role)$/.test(key));
   const details = [
     ...used.map((key) => `uses ${sanitize(key)}`),
     ...(blockers.length > 0
@@ -113,19 +113,19 @@ function describe(assessment: Assessment): string[] {
         `not checked: the template ${sanitize(path)} is in no ConfigMap that the report could read`,
     ),
   ];
-  const heading = `${statusMark(assessment)} ${app.title}, role ${sanitize(app.review.role)}`;
+  const heading = `${statusMark(assessment)} ${app.title}, role ${sanitize(app.variables.role)}`;
   return ['', heading, ...details.map((line) => `    ${line}`)];
 }
 
 /** Describes what changes for an app that moves. */
-function loginNotes(app: ReviewedApp): string[] {
-  if (!app.review.keepsRole) {
-    const approle = app.review.login?.mount
+function loginNotes(app: EvaluatedApp): string[] {
+  if (!app.variables.keepsRole) {
+    const approle = app.variables.login?.mount
       ? ['logs in with the AppRole of that name, which roleIds lists']
       : [];
     return isOnHostNetwork(app) ? [...approle, HOST_NETWORK_NOTE] : approle;
   }
-  const { address, account, agentFlags, isOtherVault, tls } = app.review;
+  const { address, account, agentFlags, isOtherVault, tls } = app.variables;
   const login = `keeps its role at ${address}, auth/${account.mount}`;
   if (!address.startsWith('https:') || tls.includes('ca-cert')) return [login];
   const verified = "is verified with the chart's CA, or without one with the public CAs";
@@ -135,8 +135,8 @@ function loginNotes(app: ReviewedApp): string[] {
 }
 
 /** A memory limit that was enough for Vault Agent can be too low for our container. A value of 0 means no limit. */
-function memoryNote({ review }: ReviewedApp): string[] {
-  const bytes = quantity(review.sizes?.['limits-memory'] || '0');
+function memoryNote({ variables }: EvaluatedApp): string[] {
+  const bytes = quantity(variables.sizes?.['limits-memory'] || '0');
   if (bytes === 0 || bytes >= quantity('64Mi')) return [];
   return ['agent-limits-mem is below 64Mi, so our container may run out of memory: raise it'];
 }
@@ -144,7 +144,7 @@ function memoryNote({ review }: ReviewedApp): string[] {
 const HOST_NETWORK_NOTE =
   'needs a rule that allows hostNetwork, with which any process on its node can get its credential';
 
-function labelCommands(apps: readonly ReviewedApp[]): string[] {
+function labelCommands(apps: readonly EvaluatedApp[]): string[] {
   const namespaces = new Set(apps.map(({ namespace }) => sanitize(namespace)));
   return [...namespaces].map(
     (name) => `  kubectl label namespace ${shellCommand(name)} ${AGENT_LABEL}=enabled`,
@@ -152,7 +152,7 @@ function labelCommands(apps: readonly ReviewedApp[]): string[] {
 }
 
 /** Returns the command that replaces the app's pods, if `kubectl rollout restart` supports its kind. */
-function restartCommand({ title }: ReviewedApp): string[] {
+function restartCommand({ title }: EvaluatedApp): string[] {
   const [, kind, namespace = '', name] =
     /^(Deployment|StatefulSet|DaemonSet) (\S+)\/(\S+)$/.exec(title) ?? [];
   if (kind === undefined) return [];

@@ -8,11 +8,11 @@ import { type Manifest, parseManifest } from './manifests.ts';
 import {
   type App,
   applyPatch,
+  evaluatePolicy,
   type Policies,
   policiesIn,
   policyForNamespace,
   possibleAdditions,
-  review,
 } from './policy.ts';
 import { type ConfigMaps, usesConfigMaps } from './predict-failures.ts';
 import { migrationReport } from './report.ts';
@@ -32,7 +32,7 @@ export interface InjectCommand {
   readonly authPath?: string;
 }
 
-interface InjectParts {
+interface InjectDeps {
   readonly read: (file: string) => Promise<string>;
   /** Connects to the cluster. It is called only if needed, so that `inject` also works without one. */
   readonly connect: () => KubeClient;
@@ -62,32 +62,32 @@ const NO_WARNING_POLICY =
  * Runs `kubernetes-vault inject`, and returns its exit code. It prints either all the manifests, or none if there is an
  * error.
  */
-export async function runInject(command: InjectCommand, parts: InjectParts): Promise<number> {
+export async function runInject(command: InjectCommand, deps: InjectDeps): Promise<number> {
   try {
-    const policies = await loadPolicies(command.policy, parts);
+    const policies = await loadPolicies(command.policy, deps);
     const run = command.report ? buildReport : injectManifests;
-    parts.print(await run(command, parts, policies));
+    deps.print(await run(command, deps, policies));
     return EXIT.done;
   } catch (error) {
     if (!(error instanceof InputError || isKubeError(error))) throw error;
-    parts.complain(`${error.message.replace(/^/gm, 'error: ')}\n`);
+    deps.complain(`${error.message.replace(/^/gm, 'error: ')}\n`);
     return isKubeError(error) ? EXIT.noCluster : EXIT.badInput;
   }
 }
 
 async function injectManifests(
   command: InjectCommand,
-  parts: InjectParts,
+  deps: InjectDeps,
   policies: Policies,
 ): Promise<string> {
   const { filename = ['-'], agentAnnotations = false } = command;
-  const warn = (warning: string) => parts.complain(`warning: ${warning}\n`);
+  const warn = (warning: string) => deps.complain(`warning: ${warning}\n`);
   if (agentAnnotations && policies.agent.length === 0) throw new InputError(NO_AGENT_POLICY);
   if (policies.warning.length === 0) warn(NO_WARNING_POLICY);
-  const manifests = await readManifests(filename, parts);
+  const manifests = await readManifests(filename, deps);
   const { workloads, misplaced } = findWorkloads(
     manifests.flatMap(({ objects }) => objects),
-    defaultNamespace(command, parts),
+    defaultNamespace(command, deps),
     agentAnnotations
       ? [...OWN_REQUEST_ANNOTATIONS, AGENT_REQUEST_ANNOTATION]
       : OWN_REQUEST_ANNOTATIONS,
@@ -116,8 +116,8 @@ function reinject(workload: Workload, policies: Policies, agentAnnotations: bool
       warnings: [],
     };
   }
-  const hasLabel = agentAnnotations || previousRun?.usedAgentAnnotations === true;
-  const admission = admit({ ...workload, hasLabel }, policies);
+  const hasAgentLabel = agentAnnotations || previousRun?.usedAgentAnnotations === true;
+  const admission = admit({ ...workload, hasAgentLabel }, policies);
   applyPatch(workload.pod, admission.patch);
   if (previousRun === undefined) return admission;
   dropEmptyProbes(workload.pod);
@@ -144,48 +144,50 @@ const UNCHANGED: Admission = { errors: [], warnings: [], patch: [] };
  * annotations as an error.
  */
 function admit(app: App, policies: Policies): Admission {
-  const own = policyForNamespace(policies.own, app.namespace);
-  if (own === undefined) {
-    const isAnnotated = policies.own.some((policy) => review<'own'>(policy, app).asksUs);
+  const native = policyForNamespace(policies.native, app.namespace);
+  if (native === undefined) {
+    const isAnnotated = policies.native.some(
+      (policy) => evaluatePolicy<'native'>(policy, app).asksUs,
+    );
     return isAnnotated ? { ...UNCHANGED, errors: [NAMESPACE_NOT_WATCHED] } : UNCHANGED;
   }
-  const ownReview = review<'own'>(own, app);
+  const nativeVariables = evaluatePolicy<'native'>(native, app);
   const warning = policyForNamespace(policies.warning, app.namespace);
-  const { warnings, remarks = [] } = warning ? review<'warning'>(warning, app) : {};
-  if (ownReview.asksUs) {
-    const errors = warnings ?? ownReview.problems;
-    return { errors, warnings: remarks, patch: errors.length > 0 ? [] : ownReview.patch };
+  const { warnings, remarks = [] } = warning ? evaluatePolicy<'warning'>(warning, app) : {};
+  if (nativeVariables.asksUs) {
+    const errors = warnings ?? nativeVariables.problems;
+    return { errors, warnings: remarks, patch: errors.length > 0 ? [] : nativeVariables.patch };
   }
   const agent = policyForNamespace(policies.agent, app.namespace);
-  const patch = agent === undefined ? [] : review<'agent'>(agent, app).patch;
+  const patch = agent === undefined ? [] : evaluatePolicy<'agent'>(agent, app).patch;
   return { ...UNCHANGED, warnings: [...(warnings ?? []), ...remarks], patch };
 }
 
 async function buildReport(
   command: InjectCommand,
-  parts: InjectParts,
+  deps: InjectDeps,
   policies: Policies,
 ): Promise<string> {
   const [policy] = policies.agent;
   if (policy === undefined) throw new InputError(NO_AGENT_POLICY);
   const { filename, authPath = 'kubernetes' } = command;
-  const namespace = defaultNamespace(command, parts);
+  const namespace = defaultNamespace(command, deps);
   const objects = filename
-    ? await readObjects(filename, parts)
-    : await listApps(parts.connect(), namespace());
+    ? await readObjects(filename, deps)
+    : await listApps(deps.connect(), namespace());
   const { workloads, misplaced } = findWorkloads(objects, namespace, [AGENT_REQUEST_ANNOTATION]);
   // The report describes the state after its own commands have run, so it assumes that the namespace has the label and
   // that each app's AppRole exists.
-  const labelled = workloads.map((workload) => ({ ...workload, hasLabel: true }));
-  const keepRoles = labelled.some((app) => review<'agent'>(policy, app).login?.mount);
+  const labelled = workloads.map((workload) => ({ ...workload, hasAgentLabel: true }));
+  const keepRoles = labelled.some((app) => evaluatePolicy<'agent'>(policy, app).login?.mount);
   const withAppRoles = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
   const apps = labelled.map((app) => ({
     ...app,
-    review: review<'agent'>(keepRoles ? policy : withAppRoles, app),
+    variables: evaluatePolicy<'agent'>(keepRoles ? policy : withAppRoles, app),
   }));
   const configMaps =
     filename === undefined && apps.some(usesConfigMaps)
-      ? await listConfigMaps(parts.connect(), namespace())
+      ? await listConfigMaps(deps.connect(), namespace())
       : { objects: objects.filter(({ kind }) => kind === 'ConfigMap'), isComplete: false };
   const scriptMount = keepRoles ? undefined : authPath;
   return migrationReport({ apps, misplaced, configMaps, scriptMount });
@@ -204,11 +206,11 @@ function emptyIfForbidden(error: unknown): Fields[] {
   throw error;
 }
 
-function defaultNamespace(command: InjectCommand, parts: InjectParts): () => string {
+function defaultNamespace(command: InjectCommand, deps: InjectDeps): () => string {
   let { namespace } = command;
   return () => {
     try {
-      namespace ??= parts.currentNamespace();
+      namespace ??= deps.currentNamespace();
       return namespace;
     } catch (error) {
       throw new InputError(`${messageOf(error)}. Name the namespace with --namespace`);
@@ -216,18 +218,18 @@ function defaultNamespace(command: InjectCommand, parts: InjectParts): () => str
   };
 }
 
-async function loadPolicies(file: string | undefined, parts: InjectParts): Promise<Policies> {
+async function loadPolicies(file: string | undefined, deps: InjectDeps): Promise<Policies> {
   const objects =
-    file === undefined ? await listClusterPolicies(parts) : await readObjects([file], parts);
+    file === undefined ? await listClusterPolicies(deps) : await readObjects([file], deps);
   const policies = policiesIn(objects);
-  if (policies.own.length > 0) return policies;
+  if (policies.native.length > 0) return policies;
   throw new InputError(
     `${file ?? 'the cluster'} has no kubernetes-vault policy. ${POLICY_FILE_ADVICE}`,
   );
 }
 
 /** Lists the cluster's admission policies. This fails before Kubernetes 1.36, which introduced the mutating ones. */
-async function listClusterPolicies({ connect }: InjectParts): Promise<readonly Fields[]> {
+async function listClusterPolicies({ connect }: InjectDeps): Promise<readonly Fields[]> {
   try {
     const client = connect();
     const list = (kind: string) => {
@@ -242,11 +244,11 @@ async function listClusterPolicies({ connect }: InjectParts): Promise<readonly F
   }
 }
 
-async function readObjects(files: readonly string[], parts: InjectParts): Promise<Fields[]> {
-  return (await readManifests(files, parts)).flatMap(({ objects }) => objects);
+async function readObjects(files: readonly string[], deps: InjectDeps): Promise<Fields[]> {
+  return (await readManifests(files, deps)).flatMap(({ objects }) => objects);
 }
 
-async function readManifests(files: readonly string[], { read }: InjectParts): Promise<Manifest[]> {
+async function readManifests(files: readonly string[], { read }: InjectDeps): Promise<Manifest[]> {
   const manifests: Manifest[] = [];
   for (const file of files) {
     const source = await read(file).catch((error: unknown) => {

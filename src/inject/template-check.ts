@@ -73,10 +73,10 @@ function checkCommand([first, ...rest]: Command, scope: Scope, piped?: Inferred)
       ...rest.map((operand) => checkCommand([operand], scope)),
       ...(piped ? [piped] : []),
     ];
-    inCall(first.name, first.at, () => tryCall(first.name, args));
+    inCall(first.name, first.offset, () => tryCall(first.name, args));
   }
   return first.fields.reduce(
-    (parent, name) => inferField(parent, name, first.at),
+    (parent, name) => inferField(parent, name, first.offset),
     inferOperand(first, scope),
   );
 }
@@ -89,11 +89,11 @@ function inferOperand(operand: Operand, scope: Scope): Inferred {
   return inferred === undefined || inferred === 'varying' ? 'any' : inferred;
 }
 
-function inferField(parent: Inferred, name: string, at: number): Inferred {
-  if (parent === 'nothing') throw new TemplateProblem(`.${name} is outside of any secret`, at);
+function inferField(parent: Inferred, name: string, offset: number): Inferred {
+  if (parent === 'nothing') throw new TemplateProblem(`.${name} is outside of any secret`, offset);
   if (parent !== 'response') return parent === 'data' ? parent : 'any';
   if (RESPONSE_FIELDS.test(name)) return name === 'Data' ? 'data' : 'any';
-  throw new TemplateProblem(`a secret has no .${name}: its own fields are below .Data`, at);
+  throw new TemplateProblem(`a secret has no .${name}: its own fields are below .Data`, offset);
 }
 
 /**

@@ -6,7 +6,7 @@ import { roundRobin } from './round-robin.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import type { Change } from './versions-annotation.ts';
 
-export interface EventReporterParts {
+export interface EventReporterDeps {
   readonly logger: Logger;
   /** Hands an Event to the controller's Event recorder. */
   readonly write: (notice: PodNotice) => void;
@@ -26,24 +26,24 @@ const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], string>
 
 /** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
 export class EventReporter {
-  readonly #parts: EventReporterParts;
+  readonly #deps: EventReporterDeps;
   /** When each warning that still applies was last written (ms, monotonic), by `conditionKey`. */
   readonly #writtenAt = new WeakMap<TrackedWorkload, Map<string, number>>();
 
-  constructor(parts: EventReporterParts) {
-    this.#parts = parts;
+  constructor(deps: EventReporterDeps) {
+    this.#deps = deps;
   }
 
   rolloutStarted(workload: TrackedWorkload, changes: readonly Change[]): void {
     const cause = describeChanges(changes);
-    this.#parts.logger.info(logFields(workload), `started a rollout, because ${cause}`);
+    this.#deps.logger.info(logFields(workload), `started a rollout, because ${cause}`);
     const topic = changes.map(({ id }) => id).join();
     const message = `Started a rollout, because ${cause}`;
     this.#write(workload, 'Normal', 'VaultRolloutStarted', topic, message);
   }
 
   rolloutCompleted(workload: TrackedWorkload): void {
-    this.#parts.logger.info(logFields(workload), 'the rollout is complete');
+    this.#deps.logger.info(logFields(workload), 'the rollout is complete');
     const topic = workload.status.versionsAnnotation;
     const message = 'The rollout is complete: all pods are replaced and ready';
     this.#write(workload, 'Normal', 'VaultRolloutComplete', topic, message);
@@ -63,7 +63,7 @@ export class EventReporter {
       const { state, reason, message, remedy } = condition;
       const writtenAt = this.#writtenAt.get(workload) ?? new Map<string, number>();
       if (!writtenAt.has(conditionKey(condition))) {
-        this.#parts.logger.warn({ ...logFields(workload), state, reason, remedy }, message);
+        this.#deps.logger.warn({ ...logFields(workload), state, reason, remedy }, message);
       }
       writtenAt.set(conditionKey(condition), now);
       this.#writtenAt.set(workload, writtenAt);
@@ -101,7 +101,7 @@ export class EventReporter {
     // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.
     const sharedId = `${reason} ${topic}`;
     const notice = { pod: involvedObject, type, reason, topic, sharedId, message };
-    this.#parts.write({ ...notice, urgency: 'usual' });
+    this.#deps.write({ ...notice, urgency: 'usual' });
   }
 }
 

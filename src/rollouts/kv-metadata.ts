@@ -15,7 +15,8 @@ const NO_SECRET = { ...NO_VERSION, isDeleted: true, ageMs: Infinity };
 /**
  * Reads `MOUNT/metadata/NAME` of a KV version 2 engine. The metadata reveals neither the secret's values nor its keys.
  * @param now milliseconds since the Unix epoch, used if Vault's response has no Date header
- * @throws VaultError; the signal's reason
+ * @throws VaultError if the request fails
+ * @throws the abort reason if the signal is aborted
  */
 export async function readLatestVersion(
   vault: VaultClient,
@@ -29,6 +30,7 @@ export async function readLatestVersion(
     vaultTime = time(header) ?? now;
   };
   const request = { name, method: 'GET', path } as const;
+  // `vaultFailure` returns a VaultError as the result, and rethrows any other error.
   const answer = await ask(vault, request, { signal, onDate }).catch(vaultFailure);
   if (isVaultError(answer)) {
     if (answer.kind === 'missing') return NO_SECRET;

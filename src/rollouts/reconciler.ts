@@ -6,16 +6,16 @@ import { asKubeError } from '../kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { lookupSelf } from '../vault/token.ts';
 import { evaluate, type Progress, type WorkloadStatus } from './evaluate.ts';
-import { EventReporter, type EventReporterParts } from './event-reporter.ts';
+import { EventReporter, type EventReporterDeps } from './event-reporter.ts';
 import { pace } from './pacing.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import { roundRobin } from './round-robin.ts';
 import { TrackedWorkload } from './tracked-workload.ts';
-import { type PollerParts, VersionPoller } from './version-poller.ts';
+import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
 import { getWorkload, isGuarded, patchVersionsAnnotation } from './workloads-api.ts';
 
-export interface ReconcilerParts extends PollerParts, EventReporterParts {
+export interface ReconcilerDeps extends PollerDeps, EventReporterDeps {
   readonly kube: Pick<KubeClient, 'json'>;
   /** Is called for each rollout that has been started. */
   readonly onStart: (cause: Change['kind']) => void;
@@ -34,7 +34,7 @@ const RETRY_WHILE_VAULT_IS_DOWN_MS = 5_000;
 
 /** The leader's loop for one term: polls Vault for new versions, and patches the workloads whose pods are outdated. */
 export class Reconciler implements Disposable {
-  readonly #parts: ReconcilerParts;
+  readonly #deps: ReconcilerDeps;
   readonly #pods: ReadonlyMap<string, RolloutPod>;
   readonly #term: Term;
   readonly #poller: VersionPoller;
@@ -44,12 +44,12 @@ export class Reconciler implements Disposable {
   #workloads = new Map<string, TrackedWorkload>();
   #havePodsChanged = true;
 
-  constructor(parts: ReconcilerParts, pods: ReadonlyMap<string, RolloutPod>, term: Term) {
-    this.#parts = parts;
+  constructor(deps: ReconcilerDeps, pods: ReadonlyMap<string, RolloutPod>, term: Term) {
+    this.#deps = deps;
     this.#pods = pods;
     this.#term = term;
-    this.#poller = new VersionPoller(parts);
-    this.#events = new EventReporter(parts);
+    this.#poller = new VersionPoller(deps);
+    this.#events = new EventReporter(deps);
     this.#loop = inBackground((signal) => this.#run(signal));
   }
 
@@ -66,7 +66,7 @@ export class Reconciler implements Disposable {
   }
 
   async #run(signal: AbortSignal): Promise<never> {
-    const { clock, intervalMs } = this.#parts;
+    const { clock, intervalMs } = this.#deps;
     for (let tick = 0; ; tick += 1) {
       const nextTickAt = clock.now() + TICK_MS;
       if (this.#term.isValid(clock.now())) {
@@ -96,7 +96,7 @@ export class Reconciler implements Disposable {
   /** Also tells the poller which secrets the pods use. */
   #groupPodsByOwner(): void {
     this.#havePodsChanged = false;
-    const now = this.#parts.clock.wallClock();
+    const now = this.#deps.clock.wallClock();
     const podsByOwner = Map.groupBy(
       this.#pods.values(),
       ({ owner }) => `${owner.namespace}/${owner.kind}/${owner.name}`,
@@ -122,7 +122,7 @@ export class Reconciler implements Disposable {
 
   /** Workloads that are not up to date go first, beginning with the one that was fetched longest ago. */
   async #fetchWorkloads(signal: AbortSignal): Promise<void> {
-    const { clock, intervalMs } = this.#parts;
+    const { clock, intervalMs } = this.#deps;
     const now = clock.now();
     const sortKey = ({ status, fetchedAt = 0 }: TrackedWorkload) =>
       status.progress.state === 'current' ? now : fetchedAt;
@@ -134,9 +134,9 @@ export class Reconciler implements Disposable {
 
   /** Returns whether the request succeeded. */
   async #fetch(workload: TrackedWorkload, signal: AbortSignal): Promise<boolean> {
-    workload.fetchedAt = this.#parts.clock.now();
+    workload.fetchedAt = this.#deps.clock.now();
     try {
-      workload.setFacts(await getWorkload(this.#parts.kube, workload.owner, signal));
+      workload.setFacts(await getWorkload(this.#deps.kube, workload.owner, signal));
       return true;
     } catch (error) {
       const { retryable, kind, detail } = asKubeError(error);
@@ -154,7 +154,7 @@ export class Reconciler implements Disposable {
       const { owner, facts } = workload;
       return { workload, owner, facts, status: this.#evaluate(workload) };
     });
-    const decisions = pace(evaluated, this.#parts.clock.wallClock());
+    const decisions = pace(evaluated, this.#deps.clock.wallClock());
     for (const entry of evaluated) {
       const progress = decisions.get(entry);
       this.#setStatus(entry.workload, progress ? { ...entry.status, progress } : entry.status);
@@ -163,7 +163,7 @@ export class Reconciler implements Disposable {
 
   #evaluate(workload: TrackedWorkload): WorkloadStatus {
     const lookUp = (path: string) => this.#poller.lastResult(path);
-    return evaluate(workload, lookUp, this.#parts.clock.wallClock());
+    return evaluate(workload, lookUp, this.#deps.clock.wallClock());
   }
 
   #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
@@ -172,7 +172,7 @@ export class Reconciler implements Disposable {
     workload.status = status;
     workload.isDirty = false;
     if (state === previousState) return;
-    workload.lastTransitionAt = this.#parts.clock.wallClock();
+    workload.lastTransitionAt = this.#deps.clock.wallClock();
     const wasInProgress = previousState === 'rolling' || previousState === 'stuck';
     const isComplete = state === 'current' && status.isReady && workload.blocker === undefined;
     if (wasInProgress && isComplete) this.#events.rolloutCompleted(workload);
@@ -181,7 +181,7 @@ export class Reconciler implements Disposable {
   /** Checks first that Vault is available, because new pods could not start without it. */
   async #startRollouts(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
     if (due.length === 0) return;
-    const answer = await lookupSelf(this.#parts.vault, undefined, { signal }).catch(vaultFailure);
+    const answer = await lookupSelf(this.#deps.vault, undefined, { signal }).catch(vaultFailure);
     if (isVaultError(answer) && answer.retryable) {
       const progress = { state: 'waiting', reason: 'vault-away', detail: answer.detail } as const;
       for (const workload of due) this.#backOff(workload, progress, RETRY_WHILE_VAULT_IS_DOWN_MS);
@@ -191,7 +191,7 @@ export class Reconciler implements Disposable {
   }
 
   async #startRollout(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
-    const { kube, clock, intervalMs, onStart } = this.#parts;
+    const { kube, clock, intervalMs, onStart } = this.#deps;
     const { owner, rateLimiter } = workload;
 
     // The workload may have changed since it was last fetched, so check that the rollout is still needed.
@@ -242,7 +242,7 @@ export class Reconciler implements Disposable {
   ): void {
     const { changes } = workload.status;
     const changeIds = scope === 'all-changes' ? undefined : changes.map(({ id }) => id);
-    workload.backoff = { changeIds, progress, retryAt: this.#parts.clock.wallClock() + delayMs };
+    workload.backoff = { changeIds, progress, retryAt: this.#deps.clock.wallClock() + delayMs };
     this.#setStatus(workload, this.#evaluate(workload));
   }
 }

@@ -2,11 +2,11 @@ import type { Term } from '../base/term.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { PodKeeper } from '../kube/pod-keeper.ts';
 import { type GrantSettings, grantedVersions } from './granted-paths.ts';
-import { Reconciler, type ReconcilerParts } from './reconciler.ts';
+import { Reconciler, type ReconcilerDeps } from './reconciler.ts';
 import type { decodeRolloutPod, RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 
-interface RolloutControllerParts extends ReconcilerParts {
+interface RolloutControllerDeps extends ReconcilerDeps {
   readonly settings: GrantSettings;
 }
 
@@ -15,11 +15,11 @@ interface RolloutControllerParts extends ReconcilerParts {
  * leader runs a Reconciler, which polls Vault and patches workloads.
  */
 export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
-  readonly #parts: RolloutControllerParts;
+  readonly #deps: RolloutControllerDeps;
 
-  constructor(parts: RolloutControllerParts) {
+  constructor(deps: RolloutControllerDeps) {
     super();
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** Returns undefined unless this controller is the leader and has listed all pods. */
@@ -28,13 +28,13 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   }
 
   protected startWork(term: Term): Reconciler {
-    return new Reconciler(this.#parts, this.pods, term);
+    return new Reconciler(this.#deps, this.pods, term);
   }
 
   protected see(facts: PodFacts & { rollout?: ReturnType<typeof decodeRolloutPod> }): void {
     const { uid, namespace, rollout: pod } = facts;
     if (pod === undefined) return this.forget(uid);
-    const { settings, clock } = this.#parts;
+    const { settings, clock } = this.#deps;
     const previous = this.pods.get(uid);
     // After a restart of the pod's node, the init container runs again and writes a new report.
     const isSameReport = previous !== undefined && previous.initFinishedAt === pod.initFinishedAt;

@@ -6,7 +6,7 @@ import type { KvVersion } from '../wire/versions.ts';
 import { type LatestVersion, readLatestVersion } from './kv-metadata.ts';
 import { roundRobin } from './round-robin.ts';
 
-export interface PollerParts {
+export interface PollerDeps {
   readonly vault: VaultClient;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -53,13 +53,13 @@ const RETRY_MS = 5_000;
 
 /** Reads each secret's metadata from Vault once per interval, however many pods use the secret. */
 export class VersionPoller {
-  readonly #parts: PollerParts;
+  readonly #deps: PollerDeps;
   #secrets = new Map<string, PolledSecret>();
   /** The most recent request, for whichever secret, failed with a temporary error. */
   #isVaultFailing = false;
 
-  constructor(parts: PollerParts) {
-    this.#parts = parts;
+  constructor(deps: PollerDeps) {
+    this.#deps = deps;
   }
 
   /** Returns undefined until the path has been polled. */
@@ -70,7 +70,7 @@ export class VersionPoller {
 
   /** Replaces the set of metadata paths to poll. A path that was already in the set keeps its result. */
   setPaths(pathsByNamespace: ReadonlyMap<string, ReadonlySet<string>>): void {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const previous = this.#secrets;
     this.#secrets = new Map();
     for (const [namespace, paths] of pathsByNamespace) {
@@ -84,10 +84,10 @@ export class VersionPoller {
   /**
    * Call this once a second. It reads the secrets that are due, up to the rate limit, and returns whether any
    * result has changed.
-   * @throws the signal's reason
+   * @throws the abort reason if the signal is aborted
    */
   async poll(signal: AbortSignal): Promise<boolean> {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const due = [...this.#secrets.values()].filter(({ nextPollAt }) => nextPollAt <= now);
     due.sort((a, b) => a.nextPollAt - b.nextPollAt);
     const batch = roundRobin(due, ({ namespace }) => namespace, MAX_READS_PER_SECOND);
@@ -97,7 +97,7 @@ export class VersionPoller {
   }
 
   async #read(secret: PolledSecret, signal: AbortSignal): Promise<void> {
-    const { vault, clock, intervalMs } = this.#parts;
+    const { vault, clock, intervalMs } = this.#deps;
     const polledAt = clock.now();
     const request = readLatestVersion(vault, secret.path, clock.wallClock(), signal);
     const latest = await request.catch(vaultFailure);
@@ -118,7 +118,7 @@ export class VersionPoller {
   }
 
   #handleError(secret: PolledSecret, error: VaultError): void {
-    const { clock, logger } = this.#parts;
+    const { clock, logger } = this.#deps;
     // A tenant can report a path that returns something other than KV metadata. That must not look like an outage.
     if (!error.retryable || (error.kind === 'malformed' && secret.result?.kind !== 'read')) {
       secret.result = { kind: 'unreadable', detail: error.detail };

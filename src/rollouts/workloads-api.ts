@@ -45,7 +45,10 @@ export function isSupportedKind({ kind }: Owner): boolean {
   return SUPPORTED_KINDS.includes(kind);
 }
 
-/** @throws KubeError; the signal's reason */
+/**
+ * @throws KubeError if the request fails
+ * @throws the abort reason if the signal is aborted
+ */
 export async function getWorkload(
   kube: Kube,
   owner: Owner,
@@ -57,7 +60,8 @@ export async function getWorkload(
 
 /**
  * Checks that the guard is in force for this workload: a dry run that sets a different annotation must be denied by it.
- * @throws KubeError if the dry run fails for another reason; the signal's reason
+ * @throws KubeError if the dry run fails for another reason
+ * @throws the abort reason if the signal is aborted
  */
 export async function isGuarded(kube: Kube, owner: Owner, signal: AbortSignal): Promise<boolean> {
   const change = templateAnnotationsPatch({ 'pod.boostport.com/guard-check': 'dry run' });
@@ -72,7 +76,8 @@ export async function isGuarded(kube: Kube, owner: Owner, signal: AbortSignal): 
 
 /**
  * Checks with a dry run that the controllers may set the annotation `vault-versions`.
- * @throws KubeError if the patch would be refused; the signal's reason
+ * @throws KubeError if the patch would be refused
+ * @throws the abort reason if the signal is aborted
  */
 export async function dryRunVersionsPatch(
   kube: Kube,
@@ -85,7 +90,8 @@ export async function dryRunVersionsPatch(
 
 /**
  * Starts a rollout by setting the annotation `vault-versions` in the pod template.
- * @throws KubeError, of kind `conflict` if the workload has changed since that resource version; the signal's reason
+ * @throws KubeError, of kind `conflict` if the workload has changed since that resource version
+ * @throws the abort reason if the signal is aborted
  */
 export async function patchVersionsAnnotation(
   kube: Kube,
@@ -137,6 +143,7 @@ function decodeWorkload({ kind }: Owner, json: unknown): WorkloadFacts {
   const spec = fields(fields(json)['spec']);
   const template = fields(fields(spec['template'])['metadata']);
   const managers = elements(metadata['managedFields']).map(fields);
+  // A tenant controls these values, so `bounded` limits their length before they are kept in memory.
   return bounded({
     uid: text(metadata['uid']) ?? '',
     resourceVersion: text(metadata['resourceVersion']) ?? '',

@@ -5,7 +5,7 @@ import { messageOf } from '../base/errors.ts';
 import { hostPort } from '../base/ip.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
-import type { PodSecretsParts } from '../init/pod-secrets.ts';
+import type { PodSecretsDeps } from '../init/pod-secrets.ts';
 import type { ReportProblem } from './annotations.ts';
 
 /** An app container whose liveness probe the admission policy has redirected to the sidecar. */
@@ -116,30 +116,30 @@ export type AppProbe = (request: IncomingMessage) => Promise<string | undefined>
  * probes the app at most once per period and gives all requests in that period the same result. Nothing in a request
  * affects how the app is probed, unless RESTART_PROBES is missing.
  */
-export function createAppProbe(parts: ProbeParts, container: RestartableContainer): AppProbe {
+export function createAppProbe(deps: ProbeDeps, container: RestartableContainer): AppProbe {
   const { name, probe, periodMs } = container;
   let last: { readonly period: number; readonly result: Promise<string | undefined> } | undefined;
   const run = async (original: OriginalProbe, request: IncomingMessage) => {
-    const reason = await sendProbe(parts, original, container.timeoutMs, request).catch(messageOf);
+    const reason = await sendProbe(deps, original, container.timeoutMs, request).catch(messageOf);
     if (reason)
-      parts.log.warn({ container: name, reason }, "the app's own liveness probe has failed");
+      deps.log.warn({ container: name, reason }, "the app's own liveness probe has failed");
     return reason;
   };
   return async (request) => {
     if (probe === undefined) return undefined;
     // Without RESTART_PROBES, the probe forwards the headers of this request, so its result cannot be shared.
     if (!container.hasProbeTimes) return await run(probe, request);
-    const period = Math.floor(parts.clock.now() / periodMs);
+    const period = Math.floor(deps.clock.now() / periodMs);
     if (last?.period !== period) last = { period, result: run(probe, request) };
     return await last.result;
   };
 }
 
-export type ProbeParts = Pick<PodSecretsParts, 'clock' | 'log' | 'environment'>;
+export type ProbeDeps = Pick<PodSecretsDeps, 'clock' | 'log' | 'environment'>;
 
 /** Probes the app as the kubelet would: at the pod's IP address, and with the probe's own timeout. */
 async function sendProbe(
-  { clock, environment }: ProbeParts,
+  { clock, environment }: ProbeDeps,
   { scheme, port, path, headers }: OriginalProbe,
   timeoutMs: number,
   request: IncomingMessage,

@@ -1,7 +1,7 @@
 import type { Logger } from '../base/logger.ts';
 import type { Environment } from '../base/user-text.ts';
-import type { PodSecretsParts, VaultAccess } from '../init/pod-secrets.ts';
-import type { NoticedProblem } from '../init/problems.ts';
+import type { PodSecretsDeps, VaultAccess } from '../init/pod-secrets.ts';
+import type { LocalProblem } from '../init/problems.ts';
 import type { SecretAnswer } from './answer.ts';
 import { maxLeaseTtlMs, maxTokenTtlMs } from './leases.ts';
 import { answersIn, type Output } from './outputs.ts';
@@ -25,13 +25,13 @@ export interface ReplacedValue {
  * container that started after that time has the new value.
  */
 export class AppVariables {
-  readonly #parts: PodSecretsParts;
+  readonly #deps: PodSecretsDeps;
   #replaced: readonly ReplacedValue[];
   /** The predicted expiry of each variable, with the answers from which its value was rendered. */
-  #predicted: readonly (NoticedProblem & { readonly answers: readonly SecretAnswer[] })[] = [];
+  #predicted: readonly (LocalProblem & { readonly answers: readonly SecretAnswer[] })[] = [];
 
-  constructor(parts: PodSecretsParts, replaced: readonly ReplacedValue[]) {
-    this.#parts = parts;
+  constructor(deps: PodSecretsDeps, replaced: readonly ReplacedValue[]) {
+    this.#deps = deps;
     this.#replaced = replaced;
   }
 
@@ -43,7 +43,7 @@ export class AppVariables {
    * Predicts when the values that the app started with will stop working, so that its team is warned well in advance.
    */
   async predictExpiry(access: VaultAccess, outputs: readonly Output[]): Promise<void> {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const variables = outputs.filter(
       ({ isVariable, name }) => isVariable && !this.#hasChanged(name),
     );
@@ -64,7 +64,13 @@ export class AppVariables {
       const time = Math.min(...answers.map((answer) => expiryTimes.get(answer) ?? Infinity));
       return time === Infinity
         ? []
-        : { reason: 'variable-expires', name: variable.name, since: clock.now(), time, answers };
+        : {
+            reason: 'variable-expires',
+            name: variable.name,
+            reportFrom: clock.now(),
+            time,
+            answers,
+          };
     });
     const warning =
       'these variables will stop working while the app runs: add the annotation vault-on-change: restart';
@@ -72,7 +78,7 @@ export class AppVariables {
   }
 
   recordReplaced(values: readonly ReplacedValue[]): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const all = [...this.#replaced, ...values];
     // Keep the list short. An entry is dropped if a later value of the same variable has expired, or if the entry never
     // expires and the variable has changed again.
@@ -90,13 +96,13 @@ export class AppVariables {
   }
 
   /** @param outputs the files and variables that are in the volume now */
-  problems(outputs: readonly Output[]): NoticedProblem[] {
-    const now = this.#parts.clock.now();
+  problems(outputs: readonly Output[]): LocalProblem[] {
+    const now = this.#deps.clock.now();
     const replaced = this.#replaced.map(
-      ({ name, replacedAt: time, endsAt }): NoticedProblem =>
+      ({ name, replacedAt: time, endsAt }): LocalProblem =>
         endsAt <= now
-          ? { reason: 'variable-expired', name, since: Math.max(time, endsAt), time }
-          : { reason: 'variable-outdated', name, since: time, time },
+          ? { reason: 'variable-expired', name, reportFrom: Math.max(time, endsAt), time }
+          : { reason: 'variable-outdated', name, reportFrom: time, time },
     );
     // A prediction no longer applies once its answer has been replaced, because a value can outlive its answer. The
     // user name of a static role is an example.

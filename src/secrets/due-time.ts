@@ -1,5 +1,5 @@
 import { sanitize } from '../base/sanitize.ts';
-import type { RetryParts } from '../init/retry.ts';
+import type { RetryDeps } from '../init/retry.ts';
 import { isScheduled, type SecretAnswer } from './answer.ts';
 import { isGenerated } from './lifetime.ts';
 import type { SecretRequest } from './request.ts';
@@ -22,7 +22,7 @@ export function createsSecret(request: SecretRequest, current: SecretAnswer | un
  * @param changedAt when the current answer arrived
  */
 export function dueInMs(
-  { clock, log }: RetryParts,
+  { clock, log }: RetryDeps,
   request: SecretRequest,
   current: SecretAnswer | undefined,
   intervalMs: number,

@@ -14,7 +14,7 @@ import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { explainWriteError } from '../init/credential-files.ts';
 import { createFile, randomName } from '../init/files.ts';
-import type { PodSecretsParts } from '../init/pod-secrets.ts';
+import type { PodSecretsDeps } from '../init/pod-secrets.ts';
 import { InitError } from '../wire/termination.ts';
 import type { SecretPlan } from './plan.ts';
 import type { RenderedFile } from './render.ts';
@@ -32,7 +32,7 @@ const KEEP_PREVIOUS_MS = 60_000;
  * @throws InitError
  */
 export function writeFiles(
-  { clock, log, plan, settings }: PodSecretsParts & { readonly plan: SecretPlan },
+  { clock, log, plan, settings }: PodSecretsDeps & { readonly plan: SecretPlan },
   files: readonly RenderedFile[],
 ): boolean {
   const { credentialsPath: root, credentialsMode: mode } = settings;

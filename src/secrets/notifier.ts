@@ -2,8 +2,8 @@ import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { NoticedProblem } from '../init/problems.ts';
-import type { RetryParts } from '../init/retry.ts';
+import type { LocalProblem } from '../init/problems.ts';
+import type { RetryDeps } from '../init/retry.ts';
 import { vaultAgents } from '../vault/client/http-agents.ts';
 import { roundTrip } from '../vault/client/http-round-trip.ts';
 
@@ -14,14 +14,14 @@ const STARTUP_GRACE_MS = 30_000;
 
 /** Notifies the app that its files have changed, with a POST request to NOTIFY_URL. */
 export class Notifier {
-  readonly #parts: RetryParts & { readonly signal: AbortSignal };
+  readonly #deps: RetryDeps & { readonly signal: AbortSignal };
   readonly #url: URL;
   /** Maps each file that the app has not been notified about to the time when the file first changed. */
   readonly #pending = new Map<string, number>();
   #generation = 0;
 
-  constructor(parts: RetryParts & { readonly signal: AbortSignal }, url: URL) {
-    this.#parts = parts;
+  constructor(deps: RetryDeps & { readonly signal: AbortSignal }, url: URL) {
+    this.#deps = deps;
     this.#url = url;
   }
 
@@ -32,7 +32,7 @@ export class Notifier {
 
   /** Notifies the app, and retries until the app answers with 2xx or a later notification takes over. */
   async notify(names: readonly string[]): Promise<void> {
-    const { clock, random, log, signal } = this.#parts;
+    const { clock, random, log, signal } = this.#deps;
     for (const name of names) this.#pending.set(name, this.#pending.get(name) ?? clock.now());
     const generation = ++this.#generation;
     let lastLoggedReason = '';
@@ -50,28 +50,29 @@ export class Notifier {
     }
   }
 
-  problems(): NoticedProblem[] {
+  problems(): LocalProblem[] {
     return [...this.#pending].map(([name, time]) => ({
       reason: 'notify-failed',
       name,
-      since: time + STARTUP_GRACE_MS,
+      reportFrom: time + STARTUP_GRACE_MS,
       time,
     }));
   }
 
   /** Sends one notification. It resolves with the reason for a failure, or with undefined on success. */
   async #post(): Promise<string | undefined> {
-    const { clock, signal } = this.#parts;
-    const agents = vaultAgents({});
+    const { clock, signal } = this.#deps;
+    // The request goes to the app. It only reuses the Vault client's HTTP agents, with their default settings.
+    const httpAgents = vaultAgents({});
     const deadlineAt = clock.now() + TIMEOUT_MS;
     try {
       const call = { method: 'POST', url: this.#url, headers: {}, signal, deadlineAt } as const;
-      const { status } = await roundTrip(clock, agents, call);
+      const { status } = await roundTrip(clock, httpAgents, call);
       return status >= 200 && status <= 299 ? undefined : `HTTP ${status}`;
     } catch (error) {
       return sanitize(messageOf(error));
     } finally {
-      agents.destroy();
+      httpAgents.destroy();
     }
   }
 }

@@ -34,7 +34,7 @@ export interface Output {
   readonly error?: InitError;
 }
 
-export interface OutputParts {
+export interface OutputDeps {
   readonly plan: SecretPlan;
   readonly reader: SecretReader;
   readonly environment: Environment;
@@ -66,8 +66,8 @@ export function findOutput(
  * Renders all outputs from the reader's latest answers, and reads any secret that the reader does not have yet.
  * @param deadlineAt the time until which such a read is retried; if undefined, it is not retried
  */
-export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Promise<Output[]> {
-  const { plan, reader } = parts;
+export async function renderOutputs(deps: OutputDeps, deadlineAt?: number): Promise<Output[]> {
+  const { plan, reader } = deps;
   // All outputs use the same answer for a secret, even if a newer one arrives during rendering.
   const answers = new Map<string, SecretAnswer | undefined>();
   const outputs: Output[] = [];
@@ -92,7 +92,7 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
       return answer;
     };
     try {
-      const files = await renderOutput(planned, read, parts);
+      const files = await renderOutput(planned, read, deps);
       // The result is not used: this only throws if the kubelet could not read the value.
       if (isVariable) files.map(kubeletLine);
       outputs.push({ name, isVariable, files, sources: [...sources.values()] });
@@ -107,7 +107,7 @@ export async function renderOutputs(parts: OutputParts, deadlineAt?: number): Pr
 async function renderOutput(
   { path, mode, source }: PlannedFile,
   read: (request: SecretRequest, optional: boolean) => Promise<SecretAnswer | undefined>,
-  { reader, environment }: OutputParts,
+  { reader, environment }: OutputDeps,
 ): Promise<RenderedFile[]> {
   if (source.kind === 'template') {
     const readJson = async (request: SecretRequest) => (await read(request, false))?.json ?? {};

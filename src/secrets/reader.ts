@@ -4,7 +4,7 @@ import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
 import { tokenRestriction } from '../init/renewal.ts';
-import type { RetryParts } from '../init/retry.ts';
+import type { RetryDeps } from '../init/retry.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { InitError } from '../wire/termination.ts';
 import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
@@ -31,16 +31,16 @@ export class SecretReader {
   /** The latest answers, keyed by `requestKey`. The value is undefined for an optional secret that does not exist. */
   readonly answers = new Map<string, SecretAnswer | undefined>();
   readonly access: VaultAccess;
-  readonly #parts: RetryParts;
+  readonly #deps: RetryDeps;
   readonly #mounts: Mounts;
   readonly #sender: SecretSender;
   readonly #warnings = new Set<string>();
 
-  constructor(parts: RetryParts, access: VaultAccess) {
-    this.#parts = parts;
+  constructor(deps: RetryDeps, access: VaultAccess) {
+    this.#deps = deps;
     this.access = access;
     this.#mounts = new Mounts(access);
-    this.#sender = new SecretSender(parts, access);
+    this.#sender = new SecretSender(deps, access);
   }
 
   /**
@@ -76,7 +76,7 @@ export class SecretReader {
     deadlineAt: number | undefined,
     isCancelled: () => boolean,
   ) {
-    const { clock, random, log } = this.#parts;
+    const { clock, random, log } = this.#deps;
     const { token, uses } = this.access.login;
     let giveUpAt = Number.POSITIVE_INFINITY;
     for (let failures = 1; ; failures += 1) {
@@ -155,7 +155,7 @@ export class SecretReader {
   warnOnce(path: string, message: string): void {
     if (this.#warnings.has(path + message)) return;
     this.#warnings.add(path + message);
-    this.#parts.log.warn({ path: sanitize(path) }, message);
+    this.#deps.log.warn({ path: sanitize(path) }, message);
   }
 
   /** Reads a secret according to its cached engine, and reads it again if the engine turns out to have changed. */
@@ -224,7 +224,7 @@ export class SecretReader {
 
   /** Marks a static role's password as due now if Vault has reset its `ttl` but has not rotated the password yet. */
   #markIfRotationPending(next: SecretAnswer, current: SecretAnswer | undefined): SecretAnswer {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     return current !== undefined && isRotationPending(current, next, now)
       ? { ...next, endsAt: now }
       : next;

@@ -2,8 +2,8 @@ import { backoffDelay } from '../base/backoff.ts';
 import { pause } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { PodSecretsParts, TokenState } from '../init/pod-secrets.ts';
-import { type NoticedProblem, OUTAGE_GRACE_MS } from '../init/problems.ts';
+import type { PodSecretsDeps, TokenState } from '../init/pod-secrets.ts';
+import { type LocalProblem, OUTAGE_GRACE_MS } from '../init/problems.ts';
 import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../init/renewal.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import type { ProblemReason } from '../wire/secret-problem.ts';
@@ -19,7 +19,7 @@ const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
 /** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
 const REJECTION_GRACE_MS = 5_000;
 
-export interface RefresherParts extends PodSecretsParts {
+export interface RefresherDeps extends PodSecretsDeps {
   readonly reader: SecretReader;
   readonly renewal: TokenState;
   /** The answers whose leases were revoked before they expired. */
@@ -35,26 +35,26 @@ export interface RefresherParts extends PodSecretsParts {
   readonly onAnswer: (hasChanged: boolean) => void;
 }
 
-type UnnamedProblem = Omit<NoticedProblem, 'name'>;
+type UnnamedProblem = Omit<LocalProblem, 'name'>;
 
 /** Keeps one secret fresh by renewing its lease or reading it again, until the signal aborts. */
 export class SecretRefresher {
   requested: RequestedSecret;
-  readonly #parts: RefresherParts;
+  readonly #deps: RefresherDeps;
   readonly #signal: AbortSignal;
   #failure: UnnamedProblem | undefined;
   #renewalDenied: UnnamedProblem | undefined;
   /** Whether Vault has served this secret to this refresher. An answer restored from saved state does not count. */
   #hasSucceeded = false;
 
-  constructor(parts: RefresherParts, requested: RequestedSecret, signal: AbortSignal) {
-    this.#parts = parts;
+  constructor(deps: RefresherDeps, requested: RequestedSecret, signal: AbortSignal) {
+    this.#deps = deps;
     this.requested = requested;
     this.#signal = signal;
   }
 
   /** Returns this secret's problems, attributed to the file or variable `name` that uses the secret. */
-  problems(name: string): NoticedProblem[] {
+  problems(name: string): LocalProblem[] {
     const problems = [this.#failure, this.#renewalDenied];
     return problems.flatMap((problem) => (problem ? { ...problem, name } : []));
   }
@@ -63,10 +63,10 @@ export class SecretRefresher {
    * Runs the refresh loop.
    * @param isRestored whether the answer comes from saved state, in which case the secret may have changed or been
    *   revoked since, and is checked at once
-   * @throws the signal's reason
+   * @throws the abort reason if the signal is aborted
    */
   async run(isRestored: boolean): Promise<never> {
-    const { clock, reader, onAnswer } = this.#parts;
+    const { clock, reader, onAnswer } = this.#deps;
     const key = requestKey(this.requested.request);
     let changedAt = clock.now();
     this.#hasSucceeded = !isRestored && reader.answers.has(key);
@@ -87,13 +87,13 @@ export class SecretRefresher {
     changedAt: number,
     checkNow: boolean,
   ): Promise<void> {
-    const { clock, reader, inherited } = this.#parts;
+    const { clock, reader, inherited } = this.#deps;
     const { request } = this.requested;
     if (checkNow && (!createsSecret(request, current) || (current && inherited.has(current))))
       return;
     const dueAt =
-      clock.now() + dueInMs(this.#parts, request, current, refreshDelayMs(this.#parts), changedAt);
-    let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#parts));
+      clock.now() + dueInMs(this.#deps, request, current, refreshDelayMs(this.#deps), changedAt);
+    let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#deps));
     while (current !== undefined && isRevocable(current) && checkAt < dueAt) {
       await pause(clock, checkAt - clock.now(), this.#signal);
       const time = clock.now();
@@ -104,7 +104,7 @@ export class SecretRefresher {
         this.#recordFailure('vault-unavailable', time);
       else this.#failure = undefined;
       checkAt =
-        clock.now() + Math.min(refreshDelayMs(this.#parts), this.#failure ? RECHECK_MS : Infinity);
+        clock.now() + Math.min(refreshDelayMs(this.#deps), this.#failure ? RECHECK_MS : Infinity);
     }
     await pause(clock, dueAt - clock.now(), this.#signal);
   }
@@ -115,7 +115,7 @@ export class SecretRefresher {
    */
   async #refresh(current: SecretAnswer | undefined): Promise<SecretAnswer | undefined> {
     if (current !== undefined && (await this.#renewForFullTtl(current))) return current;
-    const next = await this.#parts.reader.read(this.requested);
+    const next = await this.#deps.reader.read(this.requested);
     if (
       current === undefined ||
       next === undefined ||
@@ -127,7 +127,7 @@ export class SecretRefresher {
   }
 
   async #renewForFullTtl(current: SecretAnswer): Promise<boolean> {
-    const { clock, log, reader, revoked, inherited, isInUse } = this.#parts;
+    const { clock, log, reader, revoked, inherited, isInUse } = this.#deps;
     if (revoked.has(current) || inherited.has(current) || !isInUse(current)) return false;
     const result = await renewLease(reader.access, current);
     if (result.kind === 'gone') this.#handleMissingLease(current);
@@ -136,7 +136,10 @@ export class SecretRefresher {
       const warning =
         'the token may not renew a lease, so its secret is replaced instead: add the rule to the policy';
       if (!this.#renewalDenied) log.warn(logFields, warning);
-      this.#renewalDenied ??= { reason: 'renewal-denied', since: clock.now() + REJECTION_GRACE_MS };
+      this.#renewalDenied ??= {
+        reason: 'renewal-denied',
+        reportFrom: clock.now() + REJECTION_GRACE_MS,
+      };
     }
     if (result.kind !== 'renewed') return false;
     this.#renewalDenied = undefined;
@@ -146,7 +149,7 @@ export class SecretRefresher {
 
   /** Handles a lease that Vault no longer knows. If the lease has not expired yet, it must have been revoked. */
   #handleMissingLease(current: SecretAnswer): void {
-    const { clock, log, revoked } = this.#parts;
+    const { clock, log, revoked } = this.#deps;
     if (current.endsAt <= clock.now()) return;
     log.warn(this.#logFields(), 'a lease was revoked: getting a new secret');
     current.endsAt = clock.now();
@@ -155,12 +158,12 @@ export class SecretRefresher {
 
   /** Repeats an attempt until it succeeds, and logs each new reason for its failure. */
   async #retry<T>(attempt: () => Promise<T>): Promise<T> {
-    const { clock, random, log, reader, renewal } = this.#parts;
+    const { clock, random, log, reader, renewal } = this.#deps;
     const time = clock.now();
     let lastLoggedReason = '';
     for (let failures = 1; ; failures += 1) {
       // Record the failure in advance, because Vault may answer late or never. It counts only after the grace period.
-      this.#failure ??= { reason: 'vault-unavailable', since: time + OUTAGE_GRACE_MS, time };
+      this.#failure ??= { reason: 'vault-unavailable', reportFrom: time + OUTAGE_GRACE_MS, time };
       try {
         const result = await attempt();
         this.#failure = undefined;
@@ -195,7 +198,7 @@ export class SecretRefresher {
    * that a permanent denial restarts the sidecar only once.
    */
   async #hasLostMountAccess(): Promise<boolean> {
-    const { clock, reader } = this.#parts;
+    const { clock, reader } = this.#deps;
     const { path } = this.requested.request;
     if (!this.#hasSucceeded || !(await reader.isMountDenied(path))) return false;
     await pause(clock, REJECTION_GRACE_MS);
@@ -205,7 +208,7 @@ export class SecretRefresher {
   #recordFailure(reason: ProblemReason, time: number): void {
     if (this.#failure?.reason === reason) return;
     const graceMs = reason === 'vault-unavailable' ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS;
-    this.#failure = { reason, since: Math.max(time + graceMs, this.#parts.clock.now()), time };
+    this.#failure = { reason, reportFrom: Math.max(time + graceMs, this.#deps.clock.now()), time };
   }
 
   #logFields(): { readonly path: string } {

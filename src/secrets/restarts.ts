@@ -3,12 +3,12 @@ import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { formatDuration } from '../base/duration.ts';
 import { messageOf } from '../base/errors.ts';
-import type { NoticedProblem } from '../init/problems.ts';
-import type { RetryParts } from '../init/retry.ts';
+import type { LocalProblem } from '../init/problems.ts';
+import type { RetryDeps } from '../init/retry.ts';
 import {
   type AppProbe,
   createAppProbe,
-  type ProbeParts,
+  type ProbeDeps,
   type RestartableContainer,
 } from './app-probe.ts';
 
@@ -58,23 +58,23 @@ interface AppContainer extends RestartableContainer {
  * kubelet restart them.
  */
 export class Restarts {
-  readonly #parts: RetryParts;
+  readonly #deps: RetryDeps;
   readonly #containers: readonly AppContainer[];
   readonly #folder: string;
   /** The containers whose probes are being failed now, each with the warnings about its restart. */
-  readonly #restarting = new Map<AppContainer, NoticedProblem[]>();
+  readonly #restarting = new Map<AppContainer, LocalProblem[]>();
 
   /** @param folder holds a marker file for each pending restart, so that it survives a restart of the sidecar */
   constructor(
-    parts: RetryParts & ProbeParts,
+    deps: RetryDeps & ProbeDeps,
     containers: readonly RestartableContainer[],
     folder: string,
   ) {
-    this.#parts = parts;
+    this.#deps = deps;
     this.#containers = containers.map((container) => {
       return {
         ...container,
-        probeApp: createAppProbe(parts, container),
+        probeApp: createAppProbe(deps, container),
         failsUntil: Number.NEGATIVE_INFINITY,
         failuresLeft: 0,
       };
@@ -104,7 +104,7 @@ export class Restarts {
    * @param names the files and variables that have changed
    */
   schedule(oldExpiresAt: number, names: readonly string[], containers = this.#containers): void {
-    const { clock, random, log } = this.#parts;
+    const { clock, random, log } = this.#deps;
     const now = clock.now();
     const jitter = random();
     for (const container of containers) {
@@ -130,16 +130,16 @@ export class Restarts {
   }
 
   /** Returns warnings about restarts that take longer than usual. */
-  problems(): NoticedProblem[] {
+  problems(): LocalProblem[] {
     return this.#containers.flatMap((container) => [
-      ...lateRestartProblems(container, this.#parts.clock.now()),
+      ...lateRestartProblems(container, this.#deps.clock.now()),
       ...(this.#restarting.get(container) ?? []),
     ]);
   }
 
   /** Answers a liveness probe with the reason why it fails, or with undefined if it succeeds. */
   async answerProbe(name: string, request: IncomingMessage): Promise<string | undefined> {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const container = this.#containers.find((candidate) => candidate.name === name);
     if (container === undefined) return 'RESTART_CONTAINERS has no such container';
     // The failures start with the first probe after the due time, because the kubelet sends no liveness probes while
@@ -152,14 +152,14 @@ export class Restarts {
   }
 
   #beginFailing(container: AppContainer): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const { name } = container;
     log.info(
       { container: name },
       'the kubelet will now restart the container with its new secrets',
     );
     const late = lateRestartProblems(container, clock.now()).filter(
-      ({ since }) => since <= clock.now(),
+      ({ reportFrom }) => reportFrom <= clock.now(),
     );
     this.#restarting.set(container, late);
     container.pendingRestart = undefined;
@@ -181,7 +181,7 @@ export class Restarts {
       update();
     } catch (error) {
       const reason = messageOf(error);
-      this.#parts.log.warn({ reason }, 'could not record a restart in the volume');
+      this.#deps.log.warn({ reason }, 'could not record a restart in the volume');
     }
   }
 }
@@ -215,14 +215,14 @@ function failureDurationMs({ threshold, periodMs }: RestartableContainer): numbe
 function lateRestartProblems(
   { pendingRestart, threshold, periodMs }: AppContainer,
   now: number,
-): NoticedProblem[] {
+): LocalProblem[] {
   if (pendingRestart === undefined) return [];
   const { dueAt, limitMs, changes } = pendingRestart;
   const probesMs = threshold * periodMs;
   const time = Math.max(dueAt, now) + probesMs;
   return [...changes].map(([name, changedAt]) => {
     const isScheduledLate = dueAt + probesMs - changedAt > limitMs;
-    const since = changedAt + (isScheduledLate ? 0 : limitMs - WARNING_AHEAD_MS);
-    return { reason: 'restart-postponed', name, since, time };
+    const reportFrom = changedAt + (isScheduledLate ? 0 : limitMs - WARNING_AHEAD_MS);
+    return { reason: 'restart-postponed', name, reportFrom, time };
   });
 }

@@ -2,12 +2,12 @@ import { setMaxListeners } from 'node:events';
 import { type Cancel, pause } from '../base/clock.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type {
-  PodSecretsParts,
+  PodSecretsDeps,
   RequiredCapability,
   SecretRotation,
   TokenState,
 } from '../init/pod-secrets.ts';
-import type { NoticedProblem } from '../init/problems.ts';
+import type { LocalProblem } from '../init/problems.ts';
 import { expiresSoon } from '../wire/expiry.ts';
 import { InitError } from '../wire/termination.ts';
 import type { SecretAnswer } from './answer.ts';
@@ -24,7 +24,7 @@ import {
   hasSameContent,
   keepLastValues,
   type Output,
-  type OutputParts,
+  type OutputDeps,
   renderOutputs,
 } from './outputs.ts';
 import { problemReasonOf, SecretRefresher } from './refresher.ts';
@@ -32,7 +32,7 @@ import { mergeRequested, type RequestedSecret, requestKey } from './request.ts';
 import type { Restarts } from './restarts.ts';
 import type { SecretsState, SecretsStore } from './saved-secrets.ts';
 
-interface RotationParts extends PodSecretsParts, OutputParts {
+interface RotationDeps extends PodSecretsDeps, OutputDeps {
   readonly restarts: Restarts;
   readonly renewal: TokenState;
   readonly store: SecretsStore;
@@ -57,7 +57,7 @@ const WRITE_RETRY_MS = 30_000;
 
 /** Keeps all secrets fresh, rewrites the files when a secret changes, and reports whatever is out of date. */
 export class Rotation implements SecretRotation {
-  readonly #parts: RotationParts;
+  readonly #deps: RotationDeps;
   /** The answers whose leases belong to an earlier token, and cannot be renewed with the current one. */
   readonly #inherited: WeakSet<SecretAnswer>;
   readonly #revoked = new WeakSet<SecretAnswer>();
@@ -69,16 +69,16 @@ export class Rotation implements SecretRotation {
   /** The files and variables that are in the volume now. */
   #outputs: readonly Output[];
   /** The problems of the outputs that could not be updated, or that are empty variables. */
-  #outputProblems: readonly (NoticedProblem & { readonly message?: string })[] = [];
+  #outputProblems: readonly (LocalProblem & { readonly message?: string })[] = [];
   #writing: Promise<unknown> = Promise.resolve();
   #cancelExpiry: Cancel | undefined;
 
-  constructor(parts: RotationParts, { restored, rendered, outputs, changed }: InitialWrite) {
-    const { plan, reader, signal } = parts;
-    this.#parts = parts;
+  constructor(deps: RotationDeps, { restored, rendered, outputs, changed }: InitialWrite) {
+    const { plan, reader, signal } = deps;
+    this.#deps = deps;
     this.#inherited = restored.inherited;
-    this.#variables = new AppVariables(parts, restored.replacedValues);
-    this.#notifier = plan.notifyUrl && new Notifier(parts, plan.notifyUrl);
+    this.#variables = new AppVariables(deps, restored.replacedValues);
+    this.#notifier = plan.notifyUrl && new Notifier(deps, plan.notifyUrl);
     this.#outputs = restored.outputs;
     // Each secret listens on the signal, and Node would warn of a leak if there are more than 10 listeners.
     setMaxListeners(0, signal);
@@ -91,7 +91,7 @@ export class Rotation implements SecretRotation {
       this.#runInBackground(this.#variables.predictExpiry(reader.access, outputs));
   }
 
-  problems(): NoticedProblem[] {
+  problems(): LocalProblem[] {
     const secretProblems = this.#outputs.flatMap(({ name, sources }) =>
       sources.flatMap(({ request, answer }) => [
         ...(this.#refreshers.get(requestKey(request))?.refresher.problems(name) ?? []),
@@ -100,14 +100,14 @@ export class Rotation implements SecretRotation {
     );
     const appProblems = [
       this.#variables.problems(this.#outputs),
-      this.#parts.restarts.problems(),
+      this.#deps.restarts.problems(),
       this.#notifier?.problems() ?? [],
     ];
     return [...secretProblems, ...this.#outputProblems, ...appProblems.flat()];
   }
 
   expiringInMs(): number | undefined {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const overdue = answersIn(this.#outputs).filter(({ lifetime: { kind, ms }, endsAt }) =>
       kind === 'rotated' ? endsAt + ROTATION_GRACE_MS <= now : expiresSoon(endsAt - now, ms),
     );
@@ -116,7 +116,7 @@ export class Rotation implements SecretRotation {
   }
 
   requiredCapabilities(): RequiredCapability[] {
-    const { reader } = this.#parts;
+    const { reader } = this.#deps;
     return [...this.#refreshers].map(([key, { refresher }]) => {
       const { path, args } = refresher.requested.request;
       if (args !== undefined) return { path, capability: 'update' };
@@ -132,7 +132,7 @@ export class Rotation implements SecretRotation {
   }
 
   save(tokenEndsAt: number): void {
-    const { store, reader } = this.#parts;
+    const { store, reader } = this.#deps;
     const state = {
       latest: reader.answers,
       outputs: this.#outputs,
@@ -145,19 +145,19 @@ export class Rotation implements SecretRotation {
 
   #notify(names: readonly string[]): void {
     if (this.#notifier === undefined || names.length === 0) return;
-    const save = () => this.save(this.#parts.renewal.endsAt);
+    const save = () => this.save(this.#deps.renewal.endsAt);
     this.#runInBackground(this.#notifier.notify(names).then(save));
     save();
   }
 
-  /** Describes a secret's expiry as a problem. Its `since` is the expiry time, so it counts only from then on. */
-  #expiryProblem(name: string, answer: SecretAnswer): NoticedProblem {
+  /** Describes a secret's expiry as a problem, which is reported only once the secret has expired. */
+  #expiryProblem(name: string, answer: SecretAnswer): LocalProblem {
     const reason = this.#revoked.has(answer) ? 'revoked' : 'expired';
-    return { reason, name, since: this.#expiresAt(answer), isFatal: true };
+    return { reason, name, reportFrom: this.#expiresAt(answer), isFatal: true };
   }
 
   #expiresAt({ lifetime: { kind }, endsAt }: SecretAnswer): number {
-    if (kind === 'leased') return Math.min(endsAt, this.#parts.renewal.endsAt);
+    if (kind === 'leased') return Math.min(endsAt, this.#deps.renewal.endsAt);
     return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
   }
 
@@ -165,7 +165,7 @@ export class Rotation implements SecretRotation {
    * Writes the files once any write in progress has finished. It retries until it succeeds or a later write takes over.
    */
   async #writeUntilDone(): Promise<void> {
-    const { clock, signal } = this.#parts;
+    const { clock, signal } = this.#deps;
     for (;;) {
       const written = this.#writing.then(() => this.#write());
       this.#writing = written;
@@ -177,13 +177,13 @@ export class Rotation implements SecretRotation {
 
   /** Renders and writes the files, and resolves with whether every output now has its latest value. */
   async #write(): Promise<boolean> {
-    const { log, restarts, signal } = this.#parts;
-    const rendered = await renderOutputs(this.#parts);
+    const { log, restarts, signal } = this.#deps;
+    const rendered = await renderOutputs(this.#deps);
     signal.throwIfAborted();
     const outputs = keepLastValues(rendered, this.#outputs);
     const replaced = this.#valuesReplacedBy(outputs);
     try {
-      writeFiles(this.#parts, filesOf(outputs));
+      writeFiles(this.#deps, filesOf(outputs));
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       const isNew = (output: Output) => replaced.some(({ name }) => name === output.name);
@@ -206,7 +206,7 @@ export class Rotation implements SecretRotation {
 
   /** Lists the values in the volume that these outputs replace, each with the time when it stops working. */
   #valuesReplacedBy(outputs: readonly Output[]): (ReplacedValue & Pick<Output, 'isVariable'>)[] {
-    const replacedAt = this.#parts.clock.now();
+    const replacedAt = this.#deps.clock.now();
     return outputs.flatMap((output) => {
       const old = findOutput(this.#outputs, output);
       if (old === undefined || hasSameContent(old, output)) return [];
@@ -236,7 +236,7 @@ export class Rotation implements SecretRotation {
     outputs: readonly Output[],
     isRestored: boolean,
   ): void {
-    const { plan, renewal } = this.#parts;
+    const { plan, renewal } = this.#deps;
     const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
     if (plan.restartableContainers.length === 0) this.#variables.recordReplaced(variables);
     this.#outputs = outputs;
@@ -250,7 +250,7 @@ export class Rotation implements SecretRotation {
   }
 
   #recordOutputProblems(rendered: readonly Output[]): void {
-    const { clock, log, environment } = this.#parts;
+    const { clock, log, environment } = this.#deps;
     const failed = rendered.flatMap(({ name, error }) =>
       error ? { name, reason: problemReasonOf(error), message: error.message } : [],
     );
@@ -269,13 +269,13 @@ export class Rotation implements SecretRotation {
           'could not update a file or variable: it keeps its last value',
         );
       }
-      return { name, reason, message, since: previous?.since ?? clock.now() };
+      return { name, reason, message, reportFrom: previous?.reportFrom ?? clock.now() };
     });
   }
 
   /** Starts a refresher for each of these secrets that has none, and stops all other refreshers. */
   #syncRefreshers(sources: readonly RequestedSecret[], isRestored: boolean): void {
-    const { reader } = this.#parts;
+    const { reader } = this.#deps;
     const byKey = mergeRequested(sources);
     for (const [key, { stop }] of this.#refreshers) {
       if (byKey.has(key)) continue;
@@ -292,27 +292,27 @@ export class Rotation implements SecretRotation {
 
   #startRefresher(key: string, requested: RequestedSecret, isRestored: boolean): void {
     const stop = new AbortController();
-    const signal = AbortSignal.any([stop.signal, this.#parts.signal]);
+    const signal = AbortSignal.any([stop.signal, this.#deps.signal]);
     const onAnswer = (hasChanged: boolean) => {
       if (hasChanged) this.#runInBackground(this.#writeUntilDone());
-      else this.save(this.#parts.renewal.endsAt);
+      else this.save(this.#deps.renewal.endsAt);
     };
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
-    const parts = {
-      ...this.#parts,
+    const deps = {
+      ...this.#deps,
       revoked: this.#revoked,
       inherited: this.#inherited,
       isInUse,
       onAnswer,
     };
-    const refresher = new SecretRefresher(parts, requested, signal);
+    const refresher = new SecretRefresher(deps, requested, signal);
     this.#refreshers.set(key, { refresher, stop });
     this.#runInBackground(refresher.run(isRestored), signal);
   }
 
   /** Logs an error once for each secret in use that has expired, and sets a timer for the next expiry. */
   #logExpired(): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const expiryTimes = [Infinity];
     for (const answer of new Set(answersIn(this.#outputs))) {
       if (this.#reportedExpired.has(answer) || this.#revoked.has(answer)) continue;
@@ -332,7 +332,7 @@ export class Rotation implements SecretRotation {
    * Runs work in the background. Errors are ignored once the signal has aborted. Any other error is a bug and crashes
    * the process.
    */
-  #runInBackground(work: Promise<void>, signal = this.#parts.signal): void {
+  #runInBackground(work: Promise<void>, signal = this.#deps.signal): void {
     work.catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Clock } from '../base/clock.ts';
 import type { Secret } from '../base/secret.ts';
-import type { PodSecretsParts } from '../init/pod-secrets.ts';
+import type { PodSecretsDeps } from '../init/pod-secrets.ts';
 import { fromUnixTime, stateFile, toUnixTime } from '../init/state-file.ts';
 import { keepDigits, type SecretAnswer } from './answer.ts';
 import type { ReplacedValue } from './app-variables.ts';
@@ -49,9 +49,9 @@ export interface SecretsStore {
   save(state: SecretsState, token: Secret, tokenEndsAt: number): void;
 }
 
-export function secretsStore(parts: PodSecretsParts): SecretsStore {
-  const { clock, settings } = parts;
-  const file = stateFile(parts, 'secrets.json');
+export function secretsStore(deps: PodSecretsDeps): SecretsStore {
+  const { clock, settings } = deps;
+  const file = stateFile(deps, 'secrets.json');
   const hashOf = (token: Secret) => createHash('sha256').update(token.reveal()).digest('hex');
   // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
   let load = () =>

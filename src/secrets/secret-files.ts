@@ -1,7 +1,7 @@
 import { sanitize } from '../base/sanitize.ts';
 import type {
   PodSecrets,
-  PodSecretsParts,
+  PodSecretsDeps,
   VaultAccess,
   WrittenSecrets,
 } from '../init/pod-secrets.ts';
@@ -22,20 +22,20 @@ import { type SecretsStore, secretsStore } from './saved-secrets.ts';
  * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and
  * returns either the operations on those secrets or all problems in the settings.
  */
-export function planPodSecrets(parts: PodSecretsParts): PodSecrets | readonly Problem[] {
-  const plan = planSecrets(parts.environment, parts.settings);
+export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Problem[] {
+  const plan = planSecrets(deps.environment, deps.settings);
   if (plan.problems.length > 0) return plan.problems;
-  const restarts = new Restarts(parts, plan.restartableContainers, parts.settings.credentialsPath);
+  const restarts = new Restarts(deps, plan.restartableContainers, deps.settings.credentialsPath);
   const hasVariables = plan.files.some(({ path }) => path === KUBELET_ENV_FILE);
-  const writeParts = { ...parts, plan, restarts, store: secretsStore(parts) };
+  const writeDeps = { ...deps, plan, restarts, store: secretsStore(deps) };
   return {
-    write: (access, deadlineAt) => writeSecrets(writeParts, access, deadlineAt),
+    write: (access, deadlineAt) => writeSecrets(writeDeps, access, deadlineAt),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
     kubeletProblem: (userAgent) => (hasVariables ? checkKubeletVersion(userAgent) : undefined),
   };
 }
 
-interface WriteParts extends PodSecretsParts {
+interface WriteDeps extends PodSecretsDeps {
   readonly plan: SecretPlan;
   readonly restarts: Restarts;
   readonly store: SecretsStore;
@@ -46,30 +46,30 @@ interface WriteParts extends PodSecretsParts {
  * already has files and the app is running, so a secret that fails keeps its last value and does not cause an error.
  */
 async function writeSecrets(
-  parts: WriteParts,
+  deps: WriteDeps,
   access: VaultAccess,
   deadlineAt: number,
 ): Promise<WrittenSecrets> {
-  const { clock, log, plan, restarts, store, environment, settings } = parts;
+  const { clock, log, plan, restarts, store, environment, settings } = deps;
   const { token } = access.login;
-  const reader = new SecretReader(parts, { ...access, account: settings.account });
+  const reader = new SecretReader(deps, { ...access, account: settings.account });
   const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 
   const isFirstRun = restored.outputs.length === 0;
   if (isFirstRun) await reader.readAll(requestedSecrets(plan), deadlineAt);
-  const rendered = await renderOutputs({ ...parts, reader }, isFirstRun ? deadlineAt : undefined);
+  const rendered = await renderOutputs({ ...deps, reader }, isFirstRun ? deadlineAt : undefined);
   const outputs = keepLastValues(rendered, restored.outputs);
 
   const files = filesOf(outputs);
   removeLeftovers(settings.credentialsPath, log);
-  const changed = writeFiles(parts, files);
+  const changed = writeFiles(deps, files);
   log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
   restarts.resume(
     changed,
     outputs.map(({ name }) => name),
   );
-  if (!hasSidecar(settings)) warnAboutExpiry(parts, outputs);
+  if (!hasSidecar(settings)) warnAboutExpiry(deps, outputs);
   else if (!settings.keepRenewing) {
     // This is an ordinary init container that a sidecar follows, as in a Job. The sidecar continues from this state.
     const tokenEndsAt = clock.now() + access.login.leaseDurationSeconds * 1_000;
@@ -77,7 +77,7 @@ async function writeSecrets(
   }
 
   const lifetimes = answersIn(outputs).map(({ lifetime }) => lifetime);
-  const since = clock.now();
+  const reportFrom = clock.now();
   return {
     shortestTtlMs: Math.min(...lifetimes.map(({ ms }) => ms)),
     expiring: outputs.filter(expires).map(({ name }) => name),
@@ -85,11 +85,11 @@ async function writeSecrets(
     problems: emptyVariables(outputs, environment).map((name) => ({
       reason: 'variable-empty',
       name,
-      since,
+      reportFrom,
     })),
     versions: settings.reportVersions ? reportVersions(outputs, reader, settings) : undefined,
     keepFresh: (renewal, signal) =>
-      new Rotation({ ...parts, reader, renewal, signal }, { restored, rendered, outputs, changed }),
+      new Rotation({ ...deps, reader, renewal, signal }, { restored, rendered, outputs, changed }),
   };
 }
 
@@ -97,8 +97,8 @@ function expires(output: Output): boolean {
   return answersIn([output]).some(({ lifetime }) => lifetime.kind !== 'lasting');
 }
 
-function warnAboutExpiry(parts: PodSecretsParts, outputs: readonly Output[]): void {
-  const { log, environment, settings } = parts;
+function warnAboutExpiry(deps: PodSecretsDeps, outputs: readonly Output[]): void {
+  const { log, environment, settings } = deps;
   // With vault-on-change: rollout, the leader replaces the pod before its secrets expire, or reports why it cannot.
   if (settings.reportVersions) return;
   const expiring = outputs.flatMap(({ sources }) =>

@@ -3,7 +3,7 @@ import { type Fields, isObject } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
-import type { RetryParts } from '../init/retry.ts';
+import type { RetryDeps } from '../init/retry.ts';
 import { OversizeError } from '../vault/client/http-round-trip.ts';
 import { parseFields } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
@@ -37,12 +37,12 @@ const UNUSABLE_REASONS = {
 export class SecretSender {
   /** The number of requests sent. Each one counts against a token with limited uses. */
   requestCount = 0;
-  readonly #parts: RetryParts;
+  readonly #deps: RetryDeps;
   readonly #access: VaultAccess;
   #hasWarnedOfSkew = false;
 
-  constructor(parts: RetryParts, access: VaultAccess) {
-    this.#parts = parts;
+  constructor(deps: RetryDeps, access: VaultAccess) {
+    this.#deps = deps;
     this.#access = access;
   }
 
@@ -79,7 +79,7 @@ export class SecretSender {
     const exchange = { request, engine, json: JSON.parse(text, keepDigits) };
     if (isOneTimeCode(exchange)) throw unusable(UNUSABLE_REASONS.oneTimeCode);
     const lifetime = lifetimeOf(exchange, this.#timeAtVault(date));
-    const endsAt = this.#parts.clock.now() + lifetime.ms;
+    const endsAt = this.#deps.clock.now() + lifetime.ms;
     return { ...exchange, namespace: namespaceOf(exchange), lifetime, endsAt };
   }
 
@@ -88,7 +88,7 @@ export class SecretSender {
    * time is used unless the two clearly differ.
    */
   #timeAtVault(date: number): number {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const now = clock.wallClock();
     const skewMs = Math.abs(now - date);
     if (skewMs > 60_000 && !this.#hasWarnedOfSkew) {

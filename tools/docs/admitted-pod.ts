@@ -1,7 +1,7 @@
 /** Generates the example of docs/guide/admission-policy.md, by running the policy on a pod. */
 import { Document, isMap, isPair, isScalar, isSeq, parse, visit } from 'yaml';
 import type { Fields } from '../../src/base/json.ts';
-import { applyPatch, policiesIn, review } from '../../src/inject/policy.ts';
+import { applyPatch, evaluatePolicy, policiesIn } from '../../src/inject/policy.ts';
 import { policyFrom } from '../policies/assemble.ts';
 import { listedChanges } from '../policies/listed-changes.ts';
 import { replacePart } from './replace-part.ts';
@@ -84,12 +84,12 @@ export function withAdmittedPod(page: string): string {
 }
 
 function admit(pod: Fields, policyText: string): Fields {
-  const [policy] = policiesIn([parse(policyText)]).own;
+  const [policy] = policiesIn([parse(policyText)]).native;
   if (policy === undefined) throw new Error('own-annotations.yaml is not recognized as our policy');
   const admitted = structuredClone(pod);
-  const app = { object: pod, pod, title: 'the example', namespace: 'shop', hasLabel: false };
+  const app = { object: pod, pod, title: 'the example', namespace: 'shop', hasAgentLabel: false };
   const installed = { ...policy, variables: { ...policy.variables, ...SETTINGS } };
-  applyPatch(admitted, review<'own'>(installed, app).patch);
+  applyPatch(admitted, evaluatePolicy<'native'>(installed, app).patch);
   return admitted;
 }
 

@@ -11,7 +11,7 @@ import type { Target } from './target.ts';
 
 /**
  * Asks Vault whether a pushed token may be exchanged here, without using up the token.
- * @throws the signal's reason
+ * @throws the abort reason if the signal is aborted
  */
 export async function checkToken(
   push: Push,

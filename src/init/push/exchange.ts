@@ -9,7 +9,7 @@ import { loginAppRole } from '../../vault/token.ts';
 import type { Answer } from '../../wire/push-answer.ts';
 import { InitError } from '../../wire/termination.ts';
 import type { Credential } from '../credential-files.ts';
-import { type RetryParts, retryUntilDeadline } from '../retry.ts';
+import { type RetryDeps, retryUntilDeadline } from '../retry.ts';
 import type { Settings } from '../settings.ts';
 import { type PendingPush, refusal, TOKEN_GONE } from './push-selector.ts';
 import type { Target } from './target.ts';
@@ -33,22 +33,22 @@ const STANDBY_LAG_MS = 500;
  * @returns the credential, or the answer to the push if the exchange failed
  */
 export async function exchange(
-  parts: RetryParts,
+  deps: RetryDeps,
   settings: ExchangeSettings,
   pending: PendingPush,
 ): Promise<Credential | Answer> {
   try {
-    return await unwrapAndLogIn(parts, settings, pending);
+    return await unwrapAndLogIn(deps, settings, pending);
   } catch (error) {
     // An unexpected error must not crash the container, because the next push may succeed.
     const reason = 'the exchange failed unexpectedly';
-    parts.log.error({ reason: messageOf(error) }, reason);
+    deps.log.error({ reason: messageOf(error) }, reason);
     return { result: 'vault-unreachable', reason, tokenUsed: true };
   }
 }
 
 async function unwrapAndLogIn(
-  parts: RetryParts,
+  deps: RetryDeps,
   settings: ExchangeSettings,
   pending: PendingPush,
 ): Promise<Credential | Answer> {
@@ -57,9 +57,9 @@ async function unwrapAndLogIn(
   if (mode === 'wrapped-secret-id') return { kind: mode, wrappingToken: token, ttlSeconds: ttl };
   // The role_id is fetched before the unwrap, so that a mistake in Vault's setup leaves the wrapping token unused. It
   // cannot be fetched before the push, because the role may not exist until then.
-  const resolved = await resolveRoleId(parts, settings, pending);
+  const resolved = await resolveRoleId(deps, settings, pending);
   if ('result' in resolved) return resolved;
-  const unwrapped = await unwrap(parts, pending);
+  const unwrapped = await unwrap(deps, pending);
   if ('result' in unwrapped) return unwrapped;
   const { secretId, accessor, uses } = unwrapped;
   if (mode === 'secret-id') return { kind: mode, secretId, accessor };
@@ -75,7 +75,7 @@ async function unwrapAndLogIn(
   const secrets = [token, secretId];
   try {
     const login = await retryUntilDeadline(
-      parts,
+      deps,
       { ...pending, secrets, onResponseLost },
       (options) => loginAppRole(vault, { mount, roleId: resolved.roleId, secretId }, options),
     );
@@ -86,7 +86,7 @@ async function unwrapAndLogIn(
 }
 
 async function resolveRoleId(
-  parts: RetryParts,
+  deps: RetryDeps,
   { roleId }: ExchangeSettings,
   { push, target, deadlineAt }: PendingPush,
 ): Promise<{ readonly roleId: string | Secret } | Answer> {
@@ -94,14 +94,14 @@ async function resolveRoleId(
   const secrets = [push.token];
   const attempt = (options: CallOptions) => roleId(target, options);
   try {
-    return { roleId: await retryUntilDeadline(parts, { deadlineAt, secrets }, attempt) };
+    return { roleId: await retryUntilDeadline(deps, { deadlineAt, secrets }, attempt) };
   } catch (error) {
     if (error instanceof InitError) return refusal('login-refused', error.message);
     return errorAnswer(error, false, secrets);
   }
 }
 
-async function unwrap(parts: RetryParts, pending: PendingPush): Promise<Unwrapped | Answer> {
+async function unwrap(deps: RetryDeps, pending: PendingPush): Promise<Unwrapped | Answer> {
   const secrets = [pending.push.token];
   let maybeUsed = false;
   const onResponseLost = () => {
@@ -109,13 +109,13 @@ async function unwrap(parts: RetryParts, pending: PendingPush): Promise<Unwrappe
     return true;
   };
   const attempt = () =>
-    retryUntilDeadline(parts, { ...pending, secrets, onResponseLost }, (options) =>
+    retryUntilDeadline(deps, { ...pending, secrets, onResponseLost }, (options) =>
       unwrapSecretId(pending.target.vault, pending.push.token, options),
     );
   try {
     let unwrapped = await attempt();
     if (unwrapped === undefined && !maybeUsed) {
-      await pause(parts.clock, STANDBY_LAG_MS);
+      await pause(deps.clock, STANDBY_LAG_MS);
       unwrapped = await attempt();
     }
     if (unwrapped !== undefined) return unwrapped;

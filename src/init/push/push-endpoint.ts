@@ -1,3 +1,4 @@
+/** Receives pushes: the HTTP requests with which a controller sends this pod a wrapped secret_id. */
 import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { BadPushError, type Push, parsePush } from '../../wire/push.ts';

@@ -55,7 +55,7 @@ export type LookUpOutcome =
   /** Vault did not answer. */
   | { readonly kind: 'failed'; readonly reason: string };
 
-export interface PushSelectorParts extends Timing {
+export interface PushSelectorDeps extends Timing {
   /** The time on the monotonic clock at which TIMEOUT expires. No exchange begins after it. */
   readonly timeoutAt: number;
   readonly log: Logger;
@@ -91,7 +91,7 @@ interface Candidate extends PendingPush {
  * exchanged at a time, and none after the first success.
  */
 export class PushSelector {
-  readonly #parts: PushSelectorParts;
+  readonly #deps: PushSelectorDeps;
   /** The candidates, in the order of their arrival. */
   readonly #candidates = new Set<Candidate>();
   /** Maps each candidate with a running lookup to the lookup's start time, oldest first. */
@@ -103,9 +103,9 @@ export class PushSelector {
   readonly #timeout = Promise.withResolvers<undefined>();
   readonly #cancelTimeout: Cancel;
 
-  constructor(parts: PushSelectorParts) {
-    const { clock, log, timeoutAt } = parts;
-    this.#parts = parts;
+  constructor(deps: PushSelectorDeps) {
+    const { clock, log, timeoutAt } = deps;
+    this.#deps = deps;
     this.#cancelTimeout = clock.callAt(timeoutAt, () => {
       log.debug({}, 'TIMEOUT has passed: only an exchange that is under way may still finish');
       for (const candidate of this.#candidates) this.#reject(candidate, timeoutAnswer(candidate));
@@ -118,7 +118,7 @@ export class PushSelector {
    * @throws BadPushError if the push names no usable Vault
    */
   async submit(push: Push): Promise<Answer> {
-    const { clock, resolveTarget, timeoutAt } = this.#parts;
+    const { clock, resolveTarget, timeoutAt } = this.#deps;
     const deadlineAt = clock.now() + Math.min(EXCHANGE_BUDGET_MS, push.ttl * 1_000);
     const { promise, resolve: reply } = Promise.withResolvers<Answer>();
     const expire = () => this.#reject(candidate, timeoutAnswer(candidate));
@@ -150,7 +150,7 @@ export class PushSelector {
    * @throws the abort reason if the candidate is rejected from elsewhere in the meantime
    */
   async #evaluate(candidate: Candidate): Promise<void> {
-    const { clock, random, timeoutAt } = this.#parts;
+    const { clock, random, timeoutAt } = this.#deps;
     const { signal } = candidate.abortController;
     if (this.#refusal !== undefined) return this.#reject(candidate, this.#refusal);
     const isLate = clock.now() >= Math.min(candidate.deadlineAt, timeoutAt);
@@ -163,7 +163,7 @@ export class PushSelector {
       });
       signal.throwIfAborted();
       candidate.takeSlot = undefined;
-      const outcome = await tryLookUp(this.#parts, candidate);
+      const outcome = await tryLookUp(this.#deps, candidate);
       signal.throwIfAborted();
       if (outcome.kind === 'accepted') return this.#accept(candidate);
       if (outcome.kind === 'refused') return this.#reject(candidate, outcome.answer);
@@ -223,7 +223,7 @@ export class PushSelector {
    * candidates are still waiting after that, the oldest lookup is evicted once it has run for too long.
    */
   #fillSlots(): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const queue = this.#withoutSlot()
       .filter(({ takeSlot }) => takeSlot !== undefined)
       .sort((a, b) => attemptCount(a) - attemptCount(b));
@@ -257,12 +257,12 @@ function timeoutAnswer({ takeSlot, misses, lastFailure }: Candidate): Answer {
   return refusal('vault-unreachable', 'timed out waiting for an answer');
 }
 
-async function tryLookUp(parts: PushSelectorParts, candidate: Candidate): Promise<LookUpOutcome> {
-  const { clock, log } = parts;
+async function tryLookUp(deps: PushSelectorDeps, candidate: Candidate): Promise<LookUpOutcome> {
+  const { clock, log } = deps;
   const { signal } = candidate.abortController;
   const deadlineMs = Math.max(0, Math.min(LOOKUP_TIMEOUT_MS, candidate.deadlineAt - clock.now()));
   try {
-    const outcome = await parts.lookUp(candidate, { deadlineMs, signal });
+    const outcome = await deps.lookUp(candidate, { deadlineMs, signal });
     if (outcome.kind === 'failed' && !signal.aborted) {
       log.debug({ reason: outcome.reason }, 'could not look up a token');
     }

@@ -1,17 +1,19 @@
 import { NoCertificatesError } from '../../base/pem.ts';
 import { BadPushError, type Push } from '../../wire/push.ts';
 import { isHeaderText, parseMountPath, readVaultAddress } from '../../wire/vault-address.ts';
-import { DEFAULT_MOUNT, type Pins } from '../pins.ts';
+import { DEFAULT_MOUNT, type PinnedSettings } from '../pins.ts';
 import {
   type Connect,
-  type ConnectionParts,
+  type ConnectionDeps,
   connectToPinnedVault,
   type VaultConnection,
   vaultConnector,
 } from '../vault-connection.ts';
 
 /** The Vault at which a pushed token is exchanged. */
-export interface Target extends VaultConnection, Pick<Pins, 'namespace' | 'mount' | 'role'> {
+export interface Target
+  extends VaultConnection,
+    Pick<PinnedSettings, 'namespace' | 'mount' | 'role'> {
   /** Closes the connections that only this push has used. */
   release(): void;
 }
@@ -20,13 +22,14 @@ export interface Target extends VaultConnection, Pick<Pins, 'namespace' | 'mount
  * Returns a function that gives the target of a push: the Vault in VAULT_ADDR if that is set, or else the Vault that
  * the push names. The function throws BadPushError if the push names no usable Vault.
  */
-export function targetResolver(parts: ConnectionParts): (push: Push) => Target {
-  const { pins } = parts.settings;
+export function targetResolver(deps: ConnectionDeps): (push: Push) => Target {
+  // The pins are the Vault settings in the pod's manifest, which override those in a push.
+  const { pins } = deps.settings;
   if (pins === undefined) {
-    const connect = vaultConnector(parts);
+    const connect = vaultConnector(deps);
     return (push) => targetFromPush(push, connect);
   }
-  const target = { ...pins, ...connectToPinnedVault(parts, pins), release: () => {} };
+  const target = { ...pins, ...connectToPinnedVault(deps, pins), release: () => {} };
   return () => target;
 }
 

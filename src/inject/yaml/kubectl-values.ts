@@ -141,7 +141,10 @@ export function plainValue(text: string): ScalarValue {
 
 /** Parses an integer in Go's syntax. Returns undefined if the text is not one, or does not fit into 64 bits. */
 function parseInteger(text: string): bigint | undefined {
-  const normalized = text.replace(/^0b([-+])/, '$10b').replace(/^([-+]?)0(?=\d)/, '$10o');
+  // kubectl reads `0b-1` as `-0b1`, and a leading zero as the octal prefix `0o`.
+  const normalized = text
+    .replace(/^0b(?<sign>[-+])/, '$<sign>0b')
+    .replace(/^(?<sign>[-+]?)0(?=\d)/, '$<sign>0o');
   const [, sign, digits] = /^([-+]?)(0x[\da-f]+|0o[0-7]+|0b[01]+|\d+)$/i.exec(normalized) ?? [];
   if (digits === undefined) return undefined;
   const value = sign === '-' ? -BigInt(digits) : BigInt(digits);

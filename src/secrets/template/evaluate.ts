@@ -2,15 +2,15 @@ import { print } from './format.ts';
 import { checkLength, functions, loop, MAX_STRING_LENGTH } from './functions.ts';
 import type { Block, Command, Node, Operand, Pipe } from './parse.ts';
 import {
+  fromByteString,
   inCall,
   isList,
   isMap,
-  isTrue,
+  isTruthy,
   kindOf,
   Missing,
   StrictMap,
   TemplateProblem,
-  toText,
   type Value,
 } from './values.ts';
 
@@ -68,31 +68,31 @@ class Evaluation {
     return undefined;
   }
 
-  #write(text: string, at?: number): void {
+  #write(text: string, offset?: number): void {
     this.output += text;
     if (this.output.length > MAX_STRING_LENGTH)
-      throw new TemplateProblem('the file would be larger than 1 MiB', at);
+      throw new TemplateProblem('the file would be larger than 1 MiB', offset);
   }
 
   #print(pipe: Pipe, dot: Value): void {
     const value = this.#pipe(pipe, dot);
     if (pipe.variables.length > 0) return;
-    this.#write(print(requireValue(value, pipe.at)), pipe.at);
+    this.#write(print(requireValue(value, pipe.offset)), pipe.offset);
   }
 
   #ifOrWith({ kind, pipe, body, otherwise }: Block, dot: Value): Jump {
     const value = this.#pipe(pipe, dot);
-    if (!isTrue(value)) return this.run(otherwise, dot);
+    if (!isTruthy(value)) return this.run(otherwise, dot);
     return this.run(body, kind === 'with' ? value : dot);
   }
 
   #range({ pipe, body, otherwise }: Block, dot: Value): Jump {
-    const items = entriesOf(this.#pipe({ ...pipe, variables: [] }, dot), pipe.at);
+    const items = entriesOf(this.#pipe({ ...pipe, variables: [] }, dot), pipe.offset);
     if (items.length === 0) return this.run(otherwise, dot);
     const [first, second] = pipe.variables;
     const outerVariableCount = this.#variables.length;
     for (const [key, value] of items) {
-      this.#countStep(pipe.at);
+      this.#countStep(pipe.offset);
       if (first !== undefined) this.#setVariable(pipe, first, second === undefined ? value : key);
       if (second !== undefined) this.#setVariable(pipe, second, value);
       const jump = this.run(body, value);
@@ -102,9 +102,9 @@ class Evaluation {
     return undefined;
   }
 
-  #countStep(at: number): void {
+  #countStep(offset: number): void {
     if (++this.#steps > MAX_STEPS)
-      throw new TemplateProblem('this template takes too many steps', at);
+      throw new TemplateProblem('this template takes too many steps', offset);
   }
 
   #setVariable({ assigns }: Pipe, name: string, value: Value): void {
@@ -126,33 +126,33 @@ class Evaluation {
   #command([first, ...rest]: Command, dot: Value, piped?: Value): Value {
     if (first.kind === 'function') return this.#call(first, rest, dot, piped);
     if (rest.length === 0) return this.#operand(first, dot);
-    throw new TemplateProblem('only a function can be followed by values', rest[0]?.at);
+    throw new TemplateProblem('only a function can be followed by values', rest[0]?.offset);
   }
 
   #call(
-    { name, at, fields }: NamedOperand,
+    { name, offset, fields }: NamedOperand,
     operands: readonly Operand[],
     dot: Value,
     piped?: Value,
   ): Value {
-    this.#countStep(at);
+    this.#countStep(offset);
     if (name === 'and' || name === 'or')
       return this.#shortCircuit(name === 'or', operands, dot, piped);
     const values = operands.map((operand) => {
       const value = this.#operand(operand, dot);
-      return ACCEPTS_MISSING.has(name) ? value : requireField(value, operand.at);
+      return ACCEPTS_MISSING.has(name) ? value : requireField(value, operand.offset);
     });
     if (piped !== undefined)
-      values.push(ACCEPTS_MISSING.has(name) ? piped : requireField(piped, at));
+      values.push(ACCEPTS_MISSING.has(name) ? piped : requireField(piped, offset));
     const call = functions.get(name) ?? ((...args) => this.#callExternal(name, args));
-    const result = inCall(name, at, () => {
+    const result = inCall(name, offset, () => {
       // Both the arguments and the result are checked, so that no call can use much memory.
       checkLength(values);
       const returned = call(...values);
       checkLength([returned]);
       return returned;
     });
-    return accessFields(result, fields, at);
+    return accessFields(result, fields, offset);
   }
 
   /** Evaluates `and` or `or`. Both return the first operand that decides the result, and skip the remaining ones. */
@@ -160,15 +160,15 @@ class Evaluation {
     let value: Value = null;
     for (const operand of operands) {
       value = this.#operand(operand, dot);
-      if (isTrue(value) === stopOn) return value;
+      if (isTruthy(value) === stopOn) return value;
     }
     return piped ?? value;
   }
 
   #operand(operand: Operand, dot: Value): Value {
-    this.#countStep(operand.at);
+    this.#countStep(operand.offset);
     if (operand.kind === 'function') return this.#call(operand, [], dot);
-    return accessFields(this.#term(operand, dot), operand.fields, operand.at);
+    return accessFields(this.#term(operand, dot), operand.fields, operand.offset);
   }
 
   /** Evaluates an operand without its field accesses, such as the `$x` of `$x.a.b`. */
@@ -180,40 +180,46 @@ class Evaluation {
   }
 }
 
-function accessFields(value: Value, names: readonly string[], at: number): Value {
+function accessFields(value: Value, names: readonly string[], offset: number): Value {
   return names.reduce((parent, name) => {
-    const map = requireValue(parent, at);
-    if (!isMap(map)) throw new TemplateProblem(`${kindOf(map)} has no field ${toText(name)}`, at);
+    const map = requireValue(parent, offset);
+    if (!isMap(map))
+      throw new TemplateProblem(`${kindOf(map)} has no field ${fromByteString(name)}`, offset);
     const field = map.get(name);
     if (field !== undefined) return field;
-    const missing = new Missing(`there is no field ${toText(name)} here${suggestField(name, map)}`);
-    return map instanceof StrictMap ? requireField(missing, at) : missing;
+    const missing = new Missing(
+      `there is no field ${fromByteString(name)} here${suggestField(name, map)}`,
+    );
+    return map instanceof StrictMap ? requireField(missing, offset) : missing;
   }, value);
 }
 
 /** Suggests a fix for a missing field: the same name in another case, or the path to the secret's own fields. */
 function suggestField(name: string, map: ReadonlyMap<string, Value>): string {
   const similar = [...map.keys()].find((key) => key.toLowerCase() === name.toLowerCase());
-  if (similar !== undefined) return `: write .${toText(similar)}`;
-  if (map.has('Data')) return `: write .Data.${toText(name)}`;
-  return map.has('data') && map.has('metadata') ? `: write .Data.data.${toText(name)}` : '';
+  if (similar !== undefined) return `: write .${fromByteString(similar)}`;
+  if (map.has('Data')) return `: write .Data.${fromByteString(name)}`;
+  return map.has('data') && map.has('metadata') ? `: write .Data.data.${fromByteString(name)}` : '';
 }
 
-function requireField(value: Value, at: number): Value {
-  if (value instanceof Missing) throw new TemplateProblem(value.reason, at);
+function requireField(value: Value, offset: number): Value {
+  if (value instanceof Missing) throw new TemplateProblem(value.reason, offset);
   return value;
 }
 
 /** Rejects a value that is missing or null, where Go would write `<no value>` into the file. */
-function requireValue(value: Value, at: number): Value {
-  if (requireField(value, at) !== null) return value;
-  throw new TemplateProblem('this is null in the secret: use {{if …}}, or {{or … "default"}}', at);
+function requireValue(value: Value, offset: number): Value {
+  if (requireField(value, offset) !== null) return value;
+  throw new TemplateProblem(
+    'this is null in the secret: use {{if …}}, or {{or … "default"}}',
+    offset,
+  );
 }
 
-function entriesOf(value: Value, at: number): readonly (readonly [Value, Value])[] {
+function entriesOf(value: Value, offset: number): readonly (readonly [Value, Value])[] {
   if (isMap(value)) return [...value];
-  const list = typeof value === 'bigint' ? inCall('range', at, () => loop(value)) : value;
+  const list = typeof value === 'bigint' ? inCall('range', offset, () => loop(value)) : value;
   if (isList(list)) return list.map((item, index) => [BigInt(index), item]);
   if (value === null || value instanceof Missing) return [];
-  throw new TemplateProblem(`range takes a map or a list, not ${kindOf(value)}`, at);
+  throw new TemplateProblem(`range takes a map or a list, not ${kindOf(value)}`, offset);
 }

@@ -1,12 +1,15 @@
+/**
+ * Formats template values as Go does. As in Go, strings hold bytes: each character of a "byte string" is one byte of
+ * UTF-8.
+ */
 import {
+  fromByteString,
   isList,
   isMap,
-  isTrue,
   kindOf,
   TemplateProblem,
   textOf,
-  toBytes,
-  toText,
+  toByteString,
   type Value,
 } from './values.ts';
 
@@ -21,7 +24,8 @@ export function print(value: Value): string {
 }
 
 /**
- * Formats a float as Go does: with the fewest digits that identify it, and with an exponent from 1e+06 or below 1e-04.
+ * Formats a float as Go does, with the fewest digits that identify it. It uses an exponent if the magnitude is at least
+ * 1e+06 or less than 1e-04.
  */
 function printFloat(value: number): string {
   const [, digits, sign, exponent = ''] = /^(.*)e([+-])(\d+)$/.exec(value.toExponential()) ?? [];
@@ -56,7 +60,7 @@ export function printf(format: Value = null, ...values: readonly Value[]): strin
         `cannot print value ${next}, ${kindOf(value)}, like this: write ${SUPPORTED_VERBS}`,
       );
     }
-    const padding = Math.max(0, Number(width) - Array.from(toText(printed)).length);
+    const padding = Math.max(0, Number(width) - Array.from(fromByteString(printed)).length);
     if (left) return printed + ' '.repeat(padding);
     const sign = zero && verb === 'd' && printed.startsWith('-') ? '-' : '';
     return sign + (zero || ' ').repeat(padding) + printed.slice(sign.length);
@@ -80,7 +84,7 @@ function printAs(verb: string, value: Value): string | undefined {
   if (verb === 'q') return quote(text);
   if (verb === 'x') return Buffer.from(text, 'latin1').toString('hex');
   const length = /^\.(\d+)s$/.exec(verb)?.[1];
-  return length && toBytes(Array.from(toText(text)).slice(0, Number(length)).join(''));
+  return length && toByteString(Array.from(fromByteString(text)).slice(0, Number(length)).join(''));
 }
 
 function roundToEven(value: number): string {
@@ -113,12 +117,15 @@ export function unicodeEscape(character: string): string {
 
 /** Quotes a string as a Go literal, as `%q` does. */
 export function quote(text: string): string {
-  const escaped = toText(text).replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
-    if (ESCAPE_BY_CHARACTER.has(character)) return `\\${ESCAPE_BY_CHARACTER.get(character)}`;
-    const code = character.charCodeAt(0);
-    return code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : unicodeEscape(character);
-  });
-  return `"${toBytes(escaped)}"`;
+  const escaped = fromByteString(text).replace(
+    /["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu,
+    (character) => {
+      if (ESCAPE_BY_CHARACTER.has(character)) return `\\${ESCAPE_BY_CHARACTER.get(character)}`;
+      const code = character.charCodeAt(0);
+      return code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : unicodeEscape(character);
+    },
+  );
+  return `"${toByteString(escaped)}"`;
 }
 
 const ESCAPE =
@@ -126,10 +133,11 @@ const ESCAPE =
 
 /**
  * Decodes a Go string literal into a byte string.
+ * @param offset the literal's position in the template, for error messages
  * @throws TemplateProblem
  */
-export function unquote(quoted: string, at: number): string {
-  const inner = toBytes(quoted.slice(1, -1));
+export function unquote(quoted: string, offset: number): string {
+  const inner = toByteString(quoted.slice(1, -1));
   if (quoted.startsWith('`')) return inner.replaceAll('\r', '');
   return inner.replace(ESCAPE, (_escape, ...rest) => {
     const { byte, octal, short, long, letter }: Record<string, string | undefined> = rest.at(-1);
@@ -137,40 +145,42 @@ export function unquote(quoted: string, at: number): string {
     if (byte !== undefined) return String.fromCharCode(Number.parseInt(byte, 16));
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
     const code = Number.parseInt(short ?? long ?? 'none', 16);
-    if (code <= 0x10ffff) return toBytes(String.fromCodePoint(code));
+    if (code <= 0x10ffff) return toByteString(String.fromCodePoint(code));
     throw new TemplateProblem(
       `write \\\\ for a backslash in a string, or put the string into \`…\``,
-      at,
+      offset,
     );
   });
 }
 
-/** @param margin the newline and indentation that start each line, or '' for output on a single line */
-export function toJson(value: Value, margin = ''): string {
+/** @param lineBreak the newline and indentation that start each line, or '' for output on a single line */
+export function toJson(value: Value, lineBreak = ''): string {
   if (typeof value === 'string') {
-    return toBytes(JSON.stringify(toText(value)).replace(/[\u2028\u2029]/g, unicodeEscape));
+    return toByteString(
+      JSON.stringify(fromByteString(value)).replace(/[\u2028\u2029]/g, unicodeEscape),
+    );
   }
-  const inner = margin && `${margin}  `;
+  const inner = lineBreak && `${lineBreak}  `;
   const joined = (items: string[]) =>
-    items.length === 0 ? '' : inner + items.join(`,${inner}`) + margin;
+    items.length === 0 ? '' : inner + items.join(`,${inner}`) + lineBreak;
   if (isList(value)) return `[${joined(value.map((item) => toJson(item, inner)))}]`;
   if (!isMap(value)) return textOf(value) ?? (typeof value === 'object' ? 'null' : String(value));
-  const colon = margin === '' ? ':' : ': ';
+  const colon = lineBreak === '' ? ':' : ': ';
   return `{${joined([...value].map(([key, item]) => toJson(key) + colon + toJson(item, inner)))}}`;
 }
 
 /** Formats a value as Go's YAML library does, except that long lines are not folded. */
-export function toYaml(value: Value, margin = '\n'): string {
-  const inner = `${margin}  `;
-  if (typeof value === 'string') return yamlText(value, margin === '\n' ? inner : margin);
-  if (isList(value)) return value.map((item) => `- ${toYaml(item, inner)}`).join(margin) || '[]';
+export function toYaml(value: Value, lineBreak = '\n'): string {
+  const inner = `${lineBreak}  `;
+  if (typeof value === 'string') return yamlText(value, lineBreak === '\n' ? inner : lineBreak);
+  if (isList(value)) return value.map((item) => `- ${toYaml(item, inner)}`).join(lineBreak) || '[]';
   if (!isMap(value)) return value === null ? 'null' : print(value);
   const entries = [...value].map(([key, item]) => {
-    const itemMargin = isList(item) ? margin : inner;
-    const isBlock = (isList(item) || isMap(item)) && isTrue(item);
-    return `${yamlText(key)}:${isBlock ? itemMargin : ' '}${toYaml(item, itemMargin)}`;
+    const itemLineBreak = isList(item) ? lineBreak : inner;
+    const isBlock = (isList(item) && item.length > 0) || (isMap(item) && item.size > 0);
+    return `${yamlText(key)}:${isBlock ? itemLineBreak : ' '}${toYaml(item, itemLineBreak)}`;
   });
-  return entries.join(margin) || '{}';
+  return entries.join(lineBreak) || '{}';
 }
 
 /** Matches strings that YAML 1.1 or 1.2 would read as null, a boolean, a number, a date or a merge key. */
@@ -178,14 +188,14 @@ const YAML_NON_STRING =
   /^(?:|~|=|<<|null|true|false|yes|no|on|off|y|n|\d{4}-\d\d?-\d\d?(?:[t ].*)?|[+-]?(?:\.inf|\.nan|0[box][\da-f_]+|(?:\d[\d_:]*(?:\.[\d_]*)?|\.[\d_]+)(?:e[+-]?\d+)?))$/i;
 const YAML_SYNTAX = /^(?:[ #,[\]{}&*!|>'"%@`]|[?-](?: |$)|---|\.\.\.)|: | #|[: ]$/;
 
-/** @param margin the newline and indentation for a block scalar; undefined for a key, which cannot be a block */
-function yamlText(bytes: string, margin?: string): string {
-  const needsEscapes = /[^\n -~\u00a0-\ud7ff]|[\u2028\u2029]/.test(toText(bytes));
+/** @param lineBreak the newline and indentation for a block scalar; undefined for a key, which cannot be a block */
+function yamlText(bytes: string, lineBreak?: string): string {
+  const needsEscapes = /[^\n -~\u00a0-\ud7ff]|[\u2028\u2029]/.test(fromByteString(bytes));
   if (needsEscapes || YAML_NON_STRING.test(bytes)) return quote(bytes);
   if (!bytes.includes('\n')) {
     return YAML_SYNTAX.test(bytes) ? `'${bytes.replaceAll("'", "''")}'` : bytes;
   }
-  if (margin === undefined || /^[ \n]| \n| $|\n\n$/.test(bytes)) return quote(bytes);
-  const lines = `\n${bytes.replace(/\n$/, '')}`.replace(/\n(?!\n)/g, margin);
+  if (lineBreak === undefined || /^[ \n]| \n| $|\n\n$/.test(bytes)) return quote(bytes);
+  const lines = `\n${bytes.replace(/\n$/, '')}`.replace(/\n(?!\n)/g, lineBreak);
   return `|${bytes.endsWith('\n') ? '' : '-'}${lines}`;
 }

@@ -1,16 +1,16 @@
 import { hash } from 'node:crypto';
 import { print, printAll, printf, quote, toJson, toYaml, unicodeEscape } from './format.ts';
 import {
+  fromByteString,
   fromJson,
   isList,
   isMap,
-  isTrue,
+  isTruthy,
   kindOf,
   Missing,
   TemplateProblem,
   textOf,
-  toBytes,
-  toText,
+  toByteString,
   trim,
   type Value,
 } from './values.ts';
@@ -21,7 +21,7 @@ type TemplateFunction = (...values: Value[]) => Value;
 export const MAX_STRING_LENGTH = 1024 * 1024;
 
 /** The characters for which Go's `unicode.IsSpace` is true. */
-const SPACE = toBytes(
+const SPACE = toByteString(
   ' \t\n\v\f\r\x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000',
 );
 const MAX_LOOP_LENGTH = 10_000;
@@ -31,7 +31,7 @@ export const SPECIAL_FUNCTIONS: readonly string[] =
   'and or secret pkiCert env mustEnv envOrDefault'.split(' ');
 
 const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
-  not: fixedArity((value) => !isTrue(value)),
+  not: fixedArity((value) => !isTruthy(value)),
   eq: (first = null, ...others) => others.some((other) => isEqual(first, other)),
   ne: fixedArity((a, b) => !isEqual(a, b)),
   lt: fixedArity(isLess),
@@ -42,7 +42,7 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   index: (value = null, ...keys) => keys.reduce(itemOf, value),
   slice,
   loop,
-  sprig_default: fixedArity((other, value) => (isTrue(value) ? value : other)),
+  sprig_default: fixedArity((other, value) => (isTruthy(value) ? value : other)),
   sprig_quote: fixedArity((value) => (value === null ? '' : quote(print(value)))),
   in: fixedArity(isIn),
   contains: fixedArity((part, collection) => isIn(collection, part)),
@@ -224,7 +224,7 @@ function escapeUrl(text: string): string {
 
 function parseJson(text: string): Value {
   try {
-    return fromJson(JSON.parse(toText(text) || '{}'), Number);
+    return fromJson(JSON.parse(fromByteString(text) || '{}'), Number);
   } catch (error) {
     // JSON.parse quotes the input in its errors, and the input may be a secret.
     throw error instanceof TemplateProblem ? error : new TemplateProblem('was given invalid JSON');
@@ -247,11 +247,11 @@ function decodeBase64(text: string): string {
 
 /** Changes case one character at a time, as Go does. `ß` therefore has no uppercase form, and `İ` becomes `i`. */
 function mapCharacters(text: string, change: (character: string) => string): string {
-  const changed = Array.from(toText(text), (character) => {
+  const changed = Array.from(fromByteString(text), (character) => {
     const converted = change(character).replace('i\u0307', 'i');
     return Array.from(converted).length === 1 ? converted : character;
   });
-  return toBytes(changed.join(''));
+  return toByteString(changed.join(''));
 }
 
 function replaceAll(from: string, to: string, text: string): string {
@@ -264,8 +264,8 @@ function split(separator: string, text: string): string[] {
 }
 
 function indent(spaces: number, text: string): string {
-  const margin = ' '.repeat(spaces);
-  const lines = text.split('\n').map((line) => (line === '' ? '' : margin + line));
+  const indentation = ' '.repeat(spaces);
+  const lines = text.split('\n').map((line) => (line === '' ? '' : indentation + line));
   return join(lines, '\n');
 }
 

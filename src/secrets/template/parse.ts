@@ -1,7 +1,7 @@
 import { unquote } from './format.ts';
 import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
 import { type Action, type Token, unexpectedToken } from './scan.ts';
-import { TemplateProblem, toBytes, type Value } from './values.ts';
+import { TemplateProblem, toByteString, type Value } from './values.ts';
 
 export type Node =
   | { readonly kind: 'text'; readonly text: string }
@@ -18,7 +18,7 @@ export interface Block {
 
 /** A pipeline of commands. Each command gets the result of the previous one as its last argument. */
 export interface Pipe {
-  readonly at: number;
+  readonly offset: number;
   /** The variables that receive the result. Only `range` can have two. */
   readonly variables: readonly string[];
   /** True for `=`, which assigns to existing variables, and false for `:=`, which declares new ones. */
@@ -29,7 +29,7 @@ export interface Pipe {
 export type Command = readonly [Operand, ...Operand[]];
 
 /** A term followed by the fields that are accessed on it, such as `$secret.Data.password`. */
-export type Operand = Term & { readonly at: number; readonly fields: readonly string[] };
+export type Operand = Term & { readonly offset: number; readonly fields: readonly string[] };
 
 type Term =
   | { readonly kind: 'value'; readonly value: Value }
@@ -78,11 +78,11 @@ export class Parser {
     const nodes: Node[] = [];
     for (let piece = this.#pieces.next(); !piece.done; piece = this.#pieces.next()) {
       if (typeof piece.value === 'string') {
-        nodes.push({ kind: 'text', text: toBytes(piece.value) });
+        nodes.push({ kind: 'text', text: toByteString(piece.value) });
         continue;
       }
       this.#tokens = piece.value.tokens;
-      this.#actionAt = piece.value.at;
+      this.#actionAt = piece.value.offset;
       this.#position = 0;
       if (this.#peek('else') || this.#peek('end')) break;
       nodes.push(this.#node());
@@ -133,9 +133,9 @@ export class Parser {
     return nodes;
   }
 
-  #enterNesting(at: number): void {
+  #enterNesting(offset: number): void {
     if (++this.#depth > MAX_DEPTH)
-      throw new TemplateProblem(`more than ${MAX_DEPTH} levels are nested`, at);
+      throw new TemplateProblem(`more than ${MAX_DEPTH} levels are nested`, offset);
   }
 
   #pipeToEnd(isRange: boolean): Pipe {
@@ -145,28 +145,28 @@ export class Parser {
   }
 
   #pipe(isRange: boolean): Pipe {
-    const at = this.#token?.at ?? this.#actionAt;
+    const offset = this.#token?.offset ?? this.#actionAt;
     const { variables, assigns } = this.#targets(isRange);
     const commands = [this.#command()];
     while (this.#take('|')) {
       const command = this.#command();
       const [first] = command;
       if (first.kind !== 'function')
-        throw new TemplateProblem('only a function can follow "|"', first.at);
+        throw new TemplateProblem('only a function can follow "|"', first.offset);
       commands.push(command);
     }
     if (!assigns) this.#variables.push(...variables);
-    return { at, variables, assigns, commands };
+    return { offset, variables, assigns, commands };
   }
 
   #command(): Command {
     const first = this.#operand();
     if (!first)
-      throw new TemplateProblem('a value is missing here', this.#token?.at ?? this.#actionAt);
+      throw new TemplateProblem('a value is missing here', this.#token?.offset ?? this.#actionAt);
     const command: [Operand, ...Operand[]] = [first];
     for (let next = this.#operand(); next !== undefined; next = this.#operand()) {
       command.push(next);
-      if (command.length > MAX_OPERANDS) throw new TemplateProblem('too many values', next.at);
+      if (command.length > MAX_OPERANDS) throw new TemplateProblem('too many values', next.offset);
     }
     return command;
   }
@@ -181,7 +181,7 @@ export class Parser {
       names.push(token.text);
       const assigns = this.#take('=');
       if (!assigns && !this.#take(':=')) continue;
-      if (assigns) for (const name of names) this.#requireDeclared(name, token.at);
+      if (assigns) for (const name of names) this.#requireDeclared(name, token.offset);
       return { variables: names, assigns };
     } while (isRange && names.length < 2 && this.#take(','));
     this.#position = start;
@@ -197,29 +197,33 @@ export class Parser {
     for (; this.#token?.kind === 'field' && !this.#token.spaced; this.#position++) {
       fields.push(this.#token.text);
     }
-    return { ...term, at: token.at, fields: fields.map((field) => toBytes(field.slice(1))) };
+    return {
+      ...term,
+      offset: token.offset,
+      fields: fields.map((field) => toByteString(field.slice(1))),
+    };
   }
 
-  #term({ kind, text, at }: Token): Term {
+  #term({ kind, text, offset }: Token): Term {
     if (kind === 'field' || text === '.') return { kind: 'dot' };
     if (kind === 'variable') {
-      this.#requireDeclared(text, at);
+      this.#requireDeclared(text, offset);
       return { kind, name: text };
     }
-    if (kind === 'word') return parseWord(text, at);
-    if (kind === 'number') return { kind: 'value', value: parseNumber(text, at) };
-    if (kind === 'text') return { kind: 'value', value: unquote(text, at) };
-    if (text !== '(') throw unexpectedToken(text, at);
-    this.#enterNesting(at);
+    if (kind === 'word') return parseWord(text, offset);
+    if (kind === 'number') return { kind: 'value', value: parseNumber(text, offset) };
+    if (kind === 'text') return { kind: 'value', value: unquote(text, offset) };
+    if (text !== '(') throw unexpectedToken(text, offset);
+    this.#enterNesting(offset);
     const pipe = this.#pipe(false);
     this.#depth--;
-    if (!this.#take(')')) throw new TemplateProblem('this parenthesis is not closed', at);
+    if (!this.#take(')')) throw new TemplateProblem('this parenthesis is not closed', offset);
     return { kind: 'pipe', pipe };
   }
 
-  #requireDeclared(name: string, at: number): void {
+  #requireDeclared(name: string, offset: number): void {
     if (this.#variables.includes(name)) return;
-    throw new TemplateProblem(`${name} does not exist here: declare it with ${name} := …`, at);
+    throw new TemplateProblem(`${name} does not exist here: declare it with ${name} := …`, offset);
   }
 
   /**
@@ -236,7 +240,7 @@ export class Parser {
   }
 
   #requireEnd(): void {
-    if (this.#token !== undefined) throw unexpectedToken(this.#token.text, this.#token.at);
+    if (this.#token !== undefined) throw unexpectedToken(this.#token.text, this.#token.offset);
   }
 }
 
@@ -244,7 +248,7 @@ export class Parser {
  * Parses a Go integer or float literal.
  * @throws TemplateProblem
  */
-function parseNumber(text: string, at: number): Value {
+function parseNumber(text: string, offset: number): Value {
   const [, sign, digits = ''] = /^([+-]?)(.*)$/.exec(text.replaceAll('_', '')) ?? [];
   try {
     const isFloat = !/^0x/i.test(digits) && /[.e]/i.test(digits);
@@ -253,18 +257,18 @@ function parseNumber(text: string, at: number): Value {
     if (Number.isNaN(value)) throw new SyntaxError();
     return sign === '-' ? -value : value;
   } catch {
-    throw new TemplateProblem(`${text} is not a number: write a string as "…"`, at);
+    throw new TemplateProblem(`${text} is not a number: write a string as "…"`, offset);
   }
 }
 
-function parseWord(name: string, at: number): Term {
+function parseWord(name: string, offset: number): Term {
   if (name === 'true' || name === 'false') return { kind: 'value', value: name === 'true' };
   if (name === 'nil') return { kind: 'value', value: null };
   if (functions.has(name) || SPECIAL_FUNCTIONS.includes(name)) return { kind: 'function', name };
   const reason = Object.hasOwn(UNSUPPORTED_FUNCTIONS, name)
     ? `: ${UNSUPPORTED_FUNCTIONS[name]}`
     : '';
-  throw new TemplateProblem(`there is no function ${name} here${reason}`, at);
+  throw new TemplateProblem(`there is no function ${name} here${reason}`, offset);
 }
 
 const NO_DEFINITIONS = 'a template cannot define another: write the text where it is needed';

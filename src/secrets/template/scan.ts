@@ -11,15 +11,15 @@ export interface Delimiters {
 export interface Token {
   readonly kind: 'text' | 'number' | 'field' | 'variable' | 'word' | 'sign';
   readonly text: string;
-  readonly at: number;
+  readonly offset: number;
   /** Whether whitespace precedes the token. That distinguishes the two values `.a .b` from the single value `.a.b`. */
   readonly spaced: boolean;
 }
 
-/** The tokens between a pair of delimiters. `at` is the offset of the opening delimiter in the source. */
+/** The tokens between a pair of delimiters. `offset` is the position of the opening delimiter in the source. */
 export interface Action {
   readonly tokens: readonly Token[];
-  readonly at: number;
+  readonly offset: number;
 }
 
 /** The pattern of each kind of token. The first pattern that matches wins. */
@@ -47,58 +47,64 @@ export function scan(source: string, { left, right }: Delimiters): (string | Act
   let from = 0;
   let trimsNextText = false;
   for (;;) {
-    const at = source.indexOf(left, from);
-    const text = source.slice(from, at === -1 ? undefined : at);
+    const offset = source.indexOf(left, from);
+    const text = source.slice(from, offset === -1 ? undefined : offset);
     const trimsPreviousText =
-      at !== -1 && /^-[ \t\r\n]/.test(source.slice(at + left.length, at + left.length + 2));
+      offset !== -1 &&
+      /^-[ \t\r\n]/.test(source.slice(offset + left.length, offset + left.length + 2));
     const kept = trim(TRIMMED, text, trimsNextText, trimsPreviousText);
     if (kept !== '') pieces.push(kept);
-    if (at === -1) return pieces;
-    const action = scanAction(source, at, at + left.length + (trimsPreviousText ? 1 : 0), right);
-    if (action.tokens.length > 0) pieces.push({ tokens: action.tokens, at });
+    if (offset === -1) return pieces;
+    const action = scanAction(
+      source,
+      offset,
+      offset + left.length + (trimsPreviousText ? 1 : 0),
+      right,
+    );
+    if (action.tokens.length > 0) pieces.push({ tokens: action.tokens, offset });
     ({ end: from, trimsNextText } = action);
   }
 }
 
 function scanAction(source: string, openedAt: number, start: number, right: string) {
   const tokens: Token[] = [];
-  let at = start;
+  let offset = start;
   for (;;) {
-    const space = matchAt(SPACE, source, at) ?? '';
-    at += space.length;
-    const trimsNextText = space !== '' && source.startsWith(`-${right}`, at);
-    if (trimsNextText || source.startsWith(right, at)) {
-      if (tokens.length === 0 && !source.slice(start, at).includes('/*')) {
+    const space = matchAt(SPACE, source, offset) ?? '';
+    offset += space.length;
+    const trimsNextText = space !== '' && source.startsWith(`-${right}`, offset);
+    if (trimsNextText || source.startsWith(right, offset)) {
+      if (tokens.length === 0 && !source.slice(start, offset).includes('/*')) {
         throw new TemplateProblem('this action is empty', openedAt);
       }
-      return { tokens, trimsNextText, end: at + right.length + (trimsNextText ? 1 : 0) };
+      return { tokens, trimsNextText, end: offset + right.length + (trimsNextText ? 1 : 0) };
     }
-    const comment = tokens.length === 0 ? matchAt(COMMENT, source, at) : undefined;
+    const comment = tokens.length === 0 ? matchAt(COMMENT, source, offset) : undefined;
     if (comment !== undefined) {
-      at += comment.length;
+      offset += comment.length;
       continue;
     }
-    const token = tokenAt(source, at, space !== '');
+    const token = tokenAt(source, offset, space !== '');
     if (token === undefined || lacksSpace(tokens.at(-1), token)) {
-      throw scanError(source, openedAt, at, right);
+      throw scanError(source, openedAt, offset, right);
     }
     tokens.push(token);
-    at += token.text.length;
+    offset += token.text.length;
   }
 }
 
-function tokenAt(source: string, at: number, spaced: boolean): Token | undefined {
+function tokenAt(source: string, offset: number, spaced: boolean): Token | undefined {
   for (const [kind, pattern] of TOKEN_PATTERNS) {
-    const text = matchAt(pattern, source, at);
+    const text = matchAt(pattern, source, offset);
     if (text === undefined) continue;
-    if (kind === 'text' || text.length <= MAX_NAME_LENGTH) return { kind, text, at, spaced };
-    throw new TemplateProblem('this name is too long', at);
+    if (kind === 'text' || text.length <= MAX_NAME_LENGTH) return { kind, text, offset, spaced };
+    throw new TemplateProblem('this name is too long', offset);
   }
   return undefined;
 }
 
-function matchAt(pattern: RegExp, source: string, at: number): string | undefined {
-  pattern.lastIndex = at;
+function matchAt(pattern: RegExp, source: string, offset: number): string | undefined {
+  pattern.lastIndex = offset;
   return pattern.exec(source)?.[0];
 }
 
@@ -124,25 +130,31 @@ const SYNTAX_HINTS: Readonly<Record<string, string>> = {
   '+': 'add A B',
 };
 
-export function unexpectedToken(text: string, at: number): TemplateProblem {
+export function unexpectedToken(text: string, offset: number): TemplateProblem {
   const hint = Object.hasOwn(SYNTAX_HINTS, text) ? `: write ${SYNTAX_HINTS[text]}` : '';
-  return new TemplateProblem(`${sanitize(text)} is not expected here${hint}`, at);
+  return new TemplateProblem(`${sanitize(text)} is not expected here${hint}`, offset);
 }
 
-/** Explains why no valid token starts at the offset `at`. */
-function scanError(source: string, openedAt: number, at: number, right: string): TemplateProblem {
-  const character = String.fromCodePoint(source.codePointAt(at) ?? 0);
-  if (at >= source.length)
+/** Explains why no valid token starts at `offset`. */
+function scanError(
+  source: string,
+  openedAt: number,
+  offset: number,
+  right: string,
+): TemplateProblem {
+  const character = String.fromCodePoint(source.codePointAt(offset) ?? 0);
+  if (offset >= source.length)
     return new TemplateProblem(`this action is not closed: write ${right}`, openedAt);
-  if (source.startsWith('/*', at))
-    return new TemplateProblem('this comment is not closed: write */', at);
-  if ('"`'.includes(character)) return new TemplateProblem('this string has no closing quote', at);
-  const before = source.slice(Math.max(0, at - 100), at);
+  if (source.startsWith('/*', offset))
+    return new TemplateProblem('this comment is not closed: write */', offset);
+  if ('"`'.includes(character))
+    return new TemplateProblem('this string has no closing quote', offset);
+  const before = source.slice(Math.max(0, offset - 100), offset);
   const [, map, start] = /([$.\p{L}\p{Nd}_]*)\.([\p{L}\p{Nd}_]+)$/u.exec(before) ?? [];
-  if (character !== '-' || start === undefined) return unexpectedToken(character, at);
-  const name = `${start}${/^[\w-]+/.exec(source.slice(at, at + 100))?.[0]}`;
+  if (character !== '-' || start === undefined) return unexpectedToken(character, offset);
+  const name = `${start}${/^[\w-]+/.exec(source.slice(offset, offset + 100))?.[0]}`;
   return new TemplateProblem(
     `a name with "-" needs index: write (index ${map || '.'} "${name}")`,
-    at,
+    offset,
   );
 }

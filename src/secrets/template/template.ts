@@ -5,14 +5,14 @@ import { evaluateTemplate } from './evaluate.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
 import {
+  fromByteString,
   fromJson,
   inCall,
   isList,
   isMap,
   StrictMap,
   TemplateProblem,
-  toBytes,
-  toText,
+  toByteString,
   trim,
   type Value,
 } from './values.ts';
@@ -37,8 +37,8 @@ export class TemplateError extends Error {
   readonly line: number;
   readonly column: number;
 
-  constructor(source: string, { message, at = 0 }: TemplateProblem) {
-    const before = source.slice(0, at).split('\n');
+  constructor(source: string, { message, offset = 0 }: TemplateProblem) {
+    const before = source.slice(0, offset).split('\n');
     const column = Array.from(before.at(-1) ?? '').length + 1;
     super(`line ${before.length}, column ${column}: ${message}`);
     this.line = before.length;
@@ -161,20 +161,20 @@ function readEnvironment(
   const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
   if (functionName === 'mustEnv' && !value)
     throw new TemplateProblem('needs this variable in the init container');
-  return value === undefined ? fallback : toBytes(value);
+  return value === undefined ? fallback : toByteString(value);
 }
 
 function requestOf(values: readonly Value[]): SecretRequest {
   const [target = '', ...pairs] = values.map((value) => {
-    if (typeof value === 'string') return toText(value).trim();
+    if (typeof value === 'string') return fromByteString(value).trim();
     throw new TemplateProblem('takes strings: "PATH", and "NAME=VALUE" for a write');
   });
   // The target may include a query, as in `secret/data/shop?version=3`.
   const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(trim('/', target)) ?? [];
   if (path === '') throw new TemplateProblem('needs the path of a secret');
   const args = pairs.filter(Boolean).map((pair): [string, string] => {
-    const at = pair.indexOf('=');
-    if (at > 0) return [pair.slice(0, at).trim(), pair.slice(at + 1).trim()];
+    const offset = pair.indexOf('=');
+    if (offset > 0) return [pair.slice(0, offset).trim(), pair.slice(offset + 1).trim()];
     throw new TemplateProblem('takes "NAME=VALUE" after the path');
   });
   const request = { path, query, args: pairs.length === 0 ? undefined : Object.fromEntries(args) };
@@ -244,7 +244,7 @@ function requestsIn(pipe: Pipe): SecretRequest[] {
       operand.kind === 'value' ? [operand.value] : [],
     );
     const isKnown = isRequest(first) && index === 0 && literals.length === operands.length;
-    return isKnown ? [...inner, inCall(name, first.at, () => requestOf(literals))] : inner;
+    return isKnown ? [...inner, inCall(name, first.offset, () => requestOf(literals))] : inner;
   });
 }
 

@@ -1,6 +1,6 @@
 /**
  * A value in a template. `bigint` represents Go's int and `number` its float64. A `string` is a byte string (see
- * `toBytes`).
+ * `toByteString`).
  */
 export type Value =
   | string
@@ -34,23 +34,23 @@ export class Missing {
 /** A map that is a Go struct in Vault Agent. Accessing an unknown field is an error, even inside `if`. */
 export class StrictMap extends Map<string, Value> {}
 
-/** An error found while parsing or evaluating a template. `at` is its offset in the template's source. */
+/** An error found while parsing or evaluating a template. `offset` is its position in the template's source. */
 export class TemplateProblem extends Error {
-  readonly at: number | undefined;
+  readonly offset: number | undefined;
 
-  constructor(message: string, at?: number) {
+  constructor(message: string, offset?: number) {
     super(message);
-    this.at = at;
+    this.offset = offset;
   }
 }
 
 /** Runs a template function, and adds the function's name and position to any TemplateProblem that it throws. */
-export function inCall<T>(name: string, at: number, call: () => T): T {
+export function inCall<T>(name: string, offset: number, call: () => T): T {
   try {
     return call();
   } catch (error) {
-    if (!(error instanceof TemplateProblem) || error.at !== undefined) throw error;
-    throw new TemplateProblem(`${name} ${error.message}`, at);
+    if (!(error instanceof TemplateProblem) || error.offset !== undefined) throw error;
+    throw new TemplateProblem(`${name} ${error.message}`, offset);
   }
 }
 
@@ -58,18 +58,18 @@ export function inCall<T>(name: string, at: number, call: () => T): T {
  * Converts text into a byte string, which has one character for each UTF-8 byte. Templates work on bytes, as Go does:
  * lengths, ordering and escapes apply to bytes, and a value such as a decoded keystore is not valid UTF-8.
  */
-export function toBytes(text: string): string {
+export function toByteString(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
-/** Decodes a byte string as UTF-8. This is the inverse of `toBytes`. */
-export function toText(bytes: string): string {
+/** Decodes a byte string as UTF-8. This is the inverse of `toByteString`. */
+export function fromByteString(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString();
 }
 
 /** Trims the characters in `cutset` from the ends of a byte string. A regular expression could take quadratic time. */
 export function trim(cutset: string, text: string, atStart = true, atEnd = true): string {
-  const characters = Array.from(new Set(toText(cutset)), toBytes);
+  const characters = Array.from(new Set(fromByteString(cutset)), toByteString);
   let [from, to] = [0, text.length];
   const leadingLength = () =>
     characters.find((character) => text.startsWith(character, from))?.length ?? 0;
@@ -95,14 +95,14 @@ export function fromJson(
   if (depth > MAX_JSON_DEPTH)
     throw new TemplateProblem(`JSON is nested more than ${MAX_JSON_DEPTH} levels deep`);
   if (json === null || typeof json === 'boolean') return json;
-  if (typeof json === 'string') return toBytes(json);
+  if (typeof json === 'string') return toByteString(json);
   if (typeof json === 'number') return numberOf(String(json));
   if (Array.isArray(json)) return json.map((item) => fromJson(item, numberOf, depth + 1));
   if (typeof json !== 'object') return null;
   // This is a `JSON.rawJSON` value, which holds a number with all its digits.
   if ('rawJSON' in json && Object.isFrozen(json)) return numberOf(String(json.rawJSON));
   const entries = Object.entries(json).map(
-    ([key, value]) => [toBytes(key), fromJson(value, numberOf, depth + 1)] as const,
+    ([key, value]) => [toByteString(key), fromJson(value, numberOf, depth + 1)] as const,
   );
   return new Map(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
@@ -122,7 +122,7 @@ export function textOf(value: Value | undefined): string | undefined {
 }
 
 /** Whether `if` treats the value as true. Empty, zero and missing values are false. */
-export function isTrue(value: Value): boolean {
+export function isTruthy(value: Value): boolean {
   if (isList(value)) return value.length > 0;
   if (isMap(value)) return value.size > 0;
   return !(value instanceof Missing) && Boolean(value);

@@ -92,7 +92,7 @@ test('patterns that both understand reach the policy, where `inject` can evaluat
   const patterns = ['~(?i)^prod$', '~^(?:a|b){2,10}$', '~^team\\-\\d+$', '~^\\[\\]$', 'web-*', 7];
   const { stdout, stderr } = await render(true, patterns);
   assert.equal(stderr, '');
-  const { own } = policiesIn(parseAllDocuments(stdout).map((document) => document.toJS()));
+  const { native: own } = policiesIn(parseAllDocuments(stdout).map((document) => document.toJS()));
   const isWatched = (namespace: string) => policyForNamespace(own, namespace) !== undefined;
   const watched = ['prod', 'ab', 'team-1', 'web-a', '7'];
   assert.deepEqual([...watched, 'nonprod', 'a'].filter(isWatched), watched);

@@ -6,7 +6,7 @@ import type { Files } from '../../../src/init/files.ts';
 import {
   type AcceptedPush,
   PushSelector,
-  type PushSelectorParts,
+  type PushSelectorDeps,
 } from '../../../src/init/push/push-selector.ts';
 import type { Target } from '../../../src/init/push/target.ts';
 import { readSettings, type Settings } from '../../../src/init/settings.ts';
@@ -37,7 +37,7 @@ export function aPush(ttl = 60): Push {
 type Exchange = (accepted: AcceptedPush) => Promise<Answer>;
 
 /** Creates a selector whose Vault behaves as `parts` says. By default, every push is accepted and exchanged at once. */
-export function aPushSelector(parts: Partial<PushSelectorParts> & { exchange?: Exchange } = {}) {
+export function aPushSelector(parts: Partial<PushSelectorDeps> & { exchange?: Exchange } = {}) {
   const clock = virtualClock();
   const released: number[] = [];
   const vault: VaultClient = { send: () => assert.fail('no request is expected'), close() {} };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import type { PushSelectorParts } from '../../../src/init/push/push-selector.ts';
+import type { PushSelectorDeps } from '../../../src/init/push/push-selector.ts';
 import { BadPushError } from '../../../src/wire/push.ts';
 import type { Answer } from '../../../src/wire/push-answer.ts';
 import { aPush, aPushSelector, EXCHANGED } from '../../support/init/parts.ts';
@@ -40,7 +40,7 @@ for (const [ttl, at] of [
 
 test('S22 a lookup can take 3 s, but no longer than its push has left', async () => {
   const deadlines: unknown[] = [];
-  const lookUp: PushSelectorParts['lookUp'] = async (_pending, { deadlineMs }) => {
+  const lookUp: PushSelectorDeps['lookUp'] = async (_pending, { deadlineMs }) => {
     deadlines.push(deadlineMs);
     return { kind: 'gone' };
   };
@@ -52,7 +52,7 @@ test('S22 a lookup can take 3 s, but no longer than its push has left', async ()
 
 test('S22 the lookup of a push that has lost is aborted', async () => {
   const signals: (AbortSignal | undefined)[] = [];
-  const lookUp: PushSelectorParts['lookUp'] = async (_pending, { signal }) => {
+  const lookUp: PushSelectorDeps['lookUp'] = async (_pending, { signal }) => {
     signals.push(signal);
     if (signals.length === 1) await new Promise(() => {});
     return { kind: 'accepted' };
@@ -78,7 +78,7 @@ test('S20 a push without a usable Vault is refused, and leaves nothing behind', 
 });
 
 test('S20 a lookup is repeated after an internal error', async () => {
-  const lookUp = mock.fn<PushSelectorParts['lookUp']>(async () => ({ kind: 'accepted' }));
+  const lookUp = mock.fn<PushSelectorDeps['lookUp']>(async () => ({ kind: 'accepted' }));
   lookUp.mock.mockImplementationOnce(() => Promise.reject(new TypeError('lookup')));
   const { selector, clock } = aPushSelector({ lookUp });
   const answer = timed(clock, selector.submit(aPush()));

@@ -5,7 +5,7 @@ import { connect } from 'node:tls';
 import { createLog } from '../../../src/base/logger.ts';
 import { type Connection, IdleConnectionLimit } from '../../../src/init/idle-connection-limit.ts';
 import { serveProbes } from '../../../src/init/probes.ts';
-import type { NoticedProblem } from '../../../src/init/problems.ts';
+import type { LocalProblem } from '../../../src/init/problems.ts';
 import { PUSH_PATH, pushEndpoint } from '../../../src/init/push/push-endpoint.ts';
 import { startServer } from '../../../src/init/server.ts';
 import { type Answer, encodeAnswer } from '../../../src/wire/push-answer.ts';
@@ -22,7 +22,7 @@ const REFUSED: Answer = { result: 'login-refused', reason: 'invalid role', token
 /**
  * Starts the init container's server. With `problems`, it answers probes as a running sidecar with those problems does.
  */
-async function aPort(take: () => Promise<Answer>, problems?: () => NoticedProblem[]) {
+async function aPort(take: () => Promise<Answer>, problems?: () => LocalProblem[]) {
   const clock = virtualClock();
   const lines: string[] = [];
   const log = createLog('warn', clock, (line) => lines.push(line));
@@ -79,14 +79,14 @@ test('S21 requests under way are waited for, but not those of clients that have 
 });
 
 test('probes are answered with a warning that passes them, and then with why the pod is unready', async () => {
-  let problems: NoticedProblem[] = [];
+  let problems: LocalProblem[] = [];
   using it = await aPort(
     async () => REFUSED,
     () => problems,
   );
   const probe = { host: HOST, port: it.port, path: '/readyz?verbose', method: 'GET' };
   assert.deepEqual(await post(probe), { status: 200, body: 'ok' });
-  problems = [{ reason: 'expired', name: 'db.json', since: it.clock.now(), isFatal: true }];
+  problems = [{ reason: 'expired', name: 'db.json', reportFrom: it.clock.now(), isFatal: true }];
   const warning = await post(probe);
   assert.equal(warning.status, 300);
   assert.match(warning.body, /^kubernetes-vault: db.json: the secret has expired/);

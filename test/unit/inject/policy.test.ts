@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { evaluate } from '../../../src/inject/cel.ts';
-import { policiesIn, review } from '../../../src/inject/policy.ts';
+import { evaluatePolicy, policiesIn } from '../../../src/inject/policy.ts';
 import { parseSecrets } from '../../../src/secrets/grammar.ts';
 import { functions, SPECIAL_FUNCTIONS } from '../../../src/secrets/template/functions.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
@@ -300,16 +300,21 @@ test("the injector's annotations can ask for root, and ours cannot", async () =>
 });
 
 test('exactly one policy changes a pod, and neither changes it again', async () => {
-  const { own, agent } = policiesIn(policy.items);
+  const { native, agent } = policiesIn(policy.items);
   const changing = (pod: KubeObject) =>
-    [...own, ...agent].filter(
+    [...native, ...agent].filter(
       (one) =>
-        review<'own'>(one, { title: '', namespace: 'shop', object: pod, pod, hasLabel: true }).patch
-          .length > 0,
+        evaluatePolicy<'native'>(one, {
+          title: '',
+          namespace: 'shop',
+          object: pod,
+          pod,
+          hasAgentLabel: true,
+        }).patch.length > 0,
     );
   const both = ourPod();
   Object.assign(both.metadata.annotations, agentPod().metadata.annotations);
-  assert.deepEqual(changing(both), own);
+  assert.deepEqual(changing(both), native);
   for (const pod of [...Object.values(SERVED), both]) {
     assert.equal(changing(pod).length, 1);
     assert.deepEqual(changing(await injected(policy, pod)), []);

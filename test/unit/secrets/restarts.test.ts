@@ -39,7 +39,7 @@ function rig({
     told: (restarts: Restarts) =>
       restarts
         .problems()
-        .filter(({ since }) => since <= clock.now())
+        .filter(({ reportFrom }) => reportFrom <= clock.now())
         .map(({ reason, name }) => `${name} ${reason}`),
     sidecar: () =>
       new Restarts(parts, parseRestartableContainers(environment, assert.fail), folder.path),

@@ -77,7 +77,8 @@ async function aRig(
     rotation,
     /** The reason of a problem that makes the pod unready. */
     fatal: () =>
-      rotation.problems().find(({ isFatal, since }) => isFatal && since <= clock.now())?.reason,
+      rotation.problems().find(({ isFatal, reportFrom }) => isFatal && reportFrom <= clock.now())
+        ?.reason,
     deadlines,
     said: (text: string) => lines.filter((line) => line.includes(text)).length,
     doubts: () => doubts,
