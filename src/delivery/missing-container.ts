@@ -33,8 +33,8 @@ export async function withCause(
   return { ...ineligible, cause: hasRole ? 'vault-role-off' : 'no-role' };
 }
 
-const REPLACE_POD = 'replace the pod';
-const RUN_INJECT = 'pass its manifest through kubernetes-vault inject';
+const REPLACE_POD_REMEDY = 'replace the pod';
+const RUN_INJECT_REMEDY = 'pass its manifest through kubernetes-vault inject';
 
 /** For each cause, `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
 export const MISSING_CAUSES: Readonly<
@@ -42,19 +42,19 @@ export const MISSING_CAUSES: Readonly<
 > = {
   serves: [
     'because it was created before the admission policy took effect, or annotated afterwards',
-    `the policy is in effect now, so ${REPLACE_POD}, for example with kubectl rollout restart. The annotations must be in the pod template`,
+    `the policy is in effect now, so ${REPLACE_POD_REMEDY}, for example with kubectl rollout restart. The annotations must be in the pod template`,
   ],
   'not-in-effect': [
     'because the admission policy is not in effect in its namespace',
-    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, check that the policy covers this namespace, and ${REPLACE_POD}`,
+    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, check that the policy covers this namespace, and ${REPLACE_POD_REMEDY}`,
   ],
   'not-installed': [
     'because the admission policy is not installed',
-    `set injection.enabled in the chart, add the component injection to the overlay, or ${RUN_INJECT}; then ${REPLACE_POD}`,
+    `set injection.enabled in the chart, add the component injection to the overlay, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
   ],
   unsupported: [
     'because the admission policy needs Kubernetes 1.36, and this cluster is older',
-    `${RUN_INJECT} (docs/guide/annotations.md#older-clusters), and ${REPLACE_POD}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
+    `${RUN_INJECT_REMEDY} (docs/guide/annotations.md#older-clusters), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
   ],
   'namespace-excluded': [
     "because the admission policy never changes pods in kube-system or in the controllers' namespace",
@@ -62,7 +62,7 @@ export const MISSING_CAUSES: Readonly<
   ],
   'vault-role-off': [
     'because vault-role is not switched on in this cluster',
-    `set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then ${REPLACE_POD}`,
+    `set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then ${REPLACE_POD_REMEDY}`,
   ],
   'no-role': [
     'because it names no role, and this cluster has no namespace roles',
@@ -70,6 +70,6 @@ export const MISSING_CAUSES: Readonly<
   ],
   unknown: [
     'for a reason that the API server did not tell',
-    `unless the admission policy is installed, ${RUN_INJECT}; then ${REPLACE_POD}`,
+    `unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
   ],
 };

@@ -16,7 +16,7 @@ interface SentSecretId {
   /** The latest time (ms, monotonic) at which the token may have reached the pod. */
   arrivedBy: number;
   /** Whether the secret_id is due to be destroyed. That is cancelled if the init container turns out to use it. */
-  isScheduled: boolean;
+  isDestroyScheduled: boolean;
 }
 
 type SecretIdsDeps = QueueDeps & { readonly queue: WorkQueue };
@@ -46,7 +46,7 @@ export class SecretIds {
     this.#scheduleDestruction(uid, (sent) => isOld(sent) && sameStart(sent.start, start));
     this.#sentByPod.set(uid, [
       ...this.#sentTo(uid),
-      { token, start, arrivedBy: now, isScheduled: false },
+      { token, start, arrivedBy: now, isDestroyScheduled: false },
     ]);
   }
 
@@ -107,7 +107,7 @@ export class SecretIds {
 
   #scheduleDestruction(uid: string, isUnusable: (sent: SentSecretId) => boolean): void {
     for (const sent of this.#sentTo(uid)) {
-      if (!sent.isScheduled && isUnusable(sent)) void this.#destroyAfterExpiry(uid, sent);
+      if (!sent.isDestroyScheduled && isUnusable(sent)) void this.#destroyAfterExpiry(uid, sent);
     }
   }
 
@@ -117,7 +117,7 @@ export class SecretIds {
    */
   async #destroyAfterExpiry(uid: string, sent: SentSecretId): Promise<void> {
     const { clock } = this.#deps;
-    sent.isScheduled = true;
+    sent.isDestroyScheduled = true;
     const expiresInMs = Math.max(0, sent.arrivedBy + sent.token.ttlMs - clock.now());
     await pause(clock, expiresInMs + PUSH_DEADLINE_MS);
     await this.destroy(sent.token, () => this.#sentTo(uid).includes(sent));

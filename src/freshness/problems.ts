@@ -63,10 +63,10 @@ export type TokenKeepAlive = Pick<KeepAlive, 'outlook'> | undefined;
 /** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */
 const MAX_NAMES_BYTES = 500;
 
-const ADD_SIDECAR =
+const ADD_SIDECAR_REMEDY =
   'set the annotation pod.boostport.com/vault-renew to "true" (in your own init container: KEEP_RENEWING), and recreate the pod';
 
-const SEE_WORKLOAD_EVENTS =
+const NO_ROLLOUT_REMEDY =
   "no rollout has replaced the pod: its workload's Events say why, if the controllers have rollouts.enabled";
 
 export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): PodProblem[] {
@@ -168,7 +168,9 @@ function overdueRenewal(
 
 /** This problem gets no Event, because an app without a sidecar is expected to renew its own token. */
 function tokenNotRenewed({ usesVaultRole }: PodWithoutSidecar, expiresAt: number): PodProblem {
-  const howToRenew = usesVaultRole ? ADD_SIDECAR : 'set tokens.keepAlive and recreate the pod';
+  const howToRenew = usesVaultRole
+    ? ADD_SIDECAR_REMEDY
+    : 'set tokens.keepAlive and recreate the pod';
   return {
     reason: 'token-not-renewed',
     impact: 'at-risk',
@@ -188,7 +190,7 @@ function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number)
   const names = fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES).join(', ');
   const verb = expiresAt <= now ? 'expired' : 'expires';
   const message = `${names && `${names}: `}a secret ${verb} at ${date}, and the pod has no sidecar to renew it`;
-  const remedy = pod.usesRollouts ? SEE_WORKLOAD_EVENTS : ADD_SIDECAR;
+  const remedy = pod.usesRollouts ? NO_ROLLOUT_REMEDY : ADD_SIDECAR_REMEDY;
   // `expiresSoon` is true in the last third of a lifetime, which is also when a rollout starts. Halving the lifetime
   // delays the warning until the last sixth, so that the rollout has time to finish.
   if (expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs)) {

@@ -9,7 +9,7 @@ import type { VaultClient } from '../vault/client/vault-client.ts';
 import { vaultFailure } from '../vault/client/vault-error.ts';
 import { allows, type ClientToken, readCapabilities } from '../vault/token.ts';
 import { InitError } from '../wire/termination.ts';
-import type { AccountLogin } from './login-settings.ts';
+import type { ServiceAccountLogin } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
 import type { RequiredCapability, TokenState } from './pod-secrets.ts';
 import type { Renewal } from './renewal.ts';
@@ -167,7 +167,7 @@ export type TryNewLogin = (
 export function rateLimitedLogins(
   pod: OwnPod,
   vault: VaultClient,
-  account: AccountLogin,
+  serviceAccountLogin: ServiceAccountLogin,
 ): TryNewLogin {
   const { clock, random, log } = pod;
   let nextLoginAt = -Infinity;
@@ -177,10 +177,12 @@ export function rateLimitedLogins(
     const isNewDenial = clock.now() > nextLoginAt + MAX_LOGIN_DELAY_MS;
     delayMs = isNewDenial ? MIN_LOGIN_DELAY_MS : Math.min(2 * delayMs, MAX_LOGIN_DELAY_MS);
     nextLoginAt = clock.now() + delayMs * (0.8 + random() * 0.2);
-    const newToken = await requestToken(pod, vault, account, {}).catch((error: unknown) => {
-      const reason = messageOf(error instanceof InitError ? error : vaultFailure(error));
-      log.warn({ reason }, 'could not log in to try a new token: keeping the old one');
-    });
+    const newToken = await requestToken(pod, vault, serviceAccountLogin, {}).catch(
+      (error: unknown) => {
+        const reason = messageOf(error instanceof InitError ? error : vaultFailure(error));
+        log.warn({ reason }, 'could not log in to try a new token: keeping the old one');
+      },
+    );
     if (!newToken) return undefined;
     return (await keepIfBetter(pod, vault, token, newToken, needs)) ? newToken : undefined;
   };

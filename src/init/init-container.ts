@@ -81,9 +81,9 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
 
 /** With VAULT_ROLE the pod logs in by itself. Otherwise it waits for the controller's push. */
 function logInAsConfigured(pod: OwnPod, server: Server): Promise<Login> {
-  const { account, pins } = pod.settings;
-  return account?.gets === 'token' && pins !== undefined
-    ? logInByServiceAccount(pod, account, pins)
+  const { serviceAccountLogin, pinnedVault } = pod.settings;
+  return serviceAccountLogin?.gets === 'token' && pinnedVault !== undefined
+    ? logInByServiceAccount(pod, serviceAccountLogin, pinnedVault)
     : logInByPush(pod, server);
 }
 

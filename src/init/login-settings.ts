@@ -5,7 +5,7 @@ import { type PinnedSettings, readPinnedSettings } from './pins.ts';
 import { type EnvironmentReader, parser } from './variables.ts';
 
 /** A login with the pod's service account token, at a Kubernetes or JWT auth method. */
-export interface AccountLogin {
+export interface ServiceAccountLogin {
   /**
    * The purpose of the login: to get the pod's own token, or to read the role_id that belongs to a pushed secret_id.
    */
@@ -21,33 +21,35 @@ export interface AccountLogin {
 export interface LoginSettings {
   /** The value of VAULT_ROLE_ID. It is empty if the pod uses its service account instead. */
   readonly roleId: string;
-  readonly account: AccountLogin | undefined;
+  readonly serviceAccountLogin: ServiceAccountLogin | undefined;
   /** The Vault settings that override those in a push. Without VAULT_ADDR this is undefined, and the push decides. */
-  readonly pins: PinnedSettings | undefined;
+  readonly pinnedVault: PinnedSettings | undefined;
 }
 
 const DEFAULT_JWT_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/token';
 
 /** Returns whether the pod gets its token with its service account alone (VAULT_ROLE), without a push. */
-export function logsInItself({ account }: Pick<LoginSettings, 'account'>): boolean {
-  return account?.gets === 'token';
+export function logsInItself({
+  serviceAccountLogin,
+}: Pick<LoginSettings, 'serviceAccountLogin'>): boolean {
+  return serviceAccountLogin?.gets === 'token';
 }
 
 /** Chooses among the three logins: VAULT_ROLE_ID, VAULT_ROLE_ID_LOGIN and VAULT_ROLE. */
 export function readLogin(reader: EnvironmentReader, readFile: ReadFile): LoginSettings {
   const roleId = reader.text('VAULT_ROLE_ID') ?? '';
   if (roleId !== '') checkRoleId(reader, roleId);
-  const account = roleId === '' ? readAccount(reader) : undefined;
-  const pins = readPinnedSettings(reader, readFile);
-  if (account !== undefined && pins === undefined) {
+  const serviceAccountLogin = roleId === '' ? readServiceAccountLogin(reader) : undefined;
+  const pinnedVault = readPinnedSettings(reader, readFile);
+  if (serviceAccountLogin !== undefined && pinnedVault === undefined) {
     reader.addProblem(
       'VAULT_ADDR',
       'is not set: the service account token goes only to that Vault',
     );
   }
-  return account?.gets === 'role-id' && pins !== undefined
-    ? withNamespaceRole(reader, account, pins)
-    : { roleId, account, pins };
+  return serviceAccountLogin?.gets === 'role-id' && pinnedVault !== undefined
+    ? withNamespaceRole(reader, serviceAccountLogin, pinnedVault)
+    : { roleId, serviceAccountLogin, pinnedVault };
 }
 
 function checkRoleId(reader: EnvironmentReader, roleId: string): void {
@@ -64,7 +66,7 @@ function checkRoleId(reader: EnvironmentReader, roleId: string): void {
   }
 }
 
-function readAccount(reader: EnvironmentReader): AccountLogin | undefined {
+function readServiceAccountLogin(reader: EnvironmentReader): ServiceAccountLogin | undefined {
   const roleForRoleId = reader.text('VAULT_ROLE_ID_LOGIN');
   const roleForToken = reader.text('VAULT_ROLE');
   if (roleForRoleId !== undefined && roleForToken !== undefined) {
@@ -85,10 +87,10 @@ function readAccount(reader: EnvironmentReader): AccountLogin | undefined {
  */
 function withNamespaceRole(
   reader: EnvironmentReader,
-  account: AccountLogin,
-  pins: PinnedSettings,
+  serviceAccountLogin: ServiceAccountLogin,
+  pinnedVault: PinnedSettings,
 ): LoginSettings {
-  const role = pins.role ?? parseRoleName(reader.text('POD_NAMESPACE') ?? '');
+  const role = pinnedVault.role ?? parseRoleName(reader.text('POD_NAMESPACE') ?? '');
   if (role === undefined) {
     reader.addProblem(
       'VAULT_APPROLE',
@@ -98,7 +100,11 @@ function withNamespaceRole(
   const parent = reader.parsed('VAULT_KV_FOLDER', parseKvFolder);
   // A role for a single app, such as shop.ledger, has its own policies and no standard folder.
   const folder = parent && !role?.includes('.') ? `${parent}/${role}/` : undefined;
-  return { roleId: '', account: { ...account, folder }, pins: { ...pins, role } };
+  return {
+    roleId: '',
+    serviceAccountLogin: { ...serviceAccountLogin, folder },
+    pinnedVault: { ...pinnedVault, role },
+  };
 }
 
 /** Also accepts a full login path such as `auth/kubernetes/login`, which some other Vault clients expect. */

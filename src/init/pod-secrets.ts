@@ -4,7 +4,7 @@ import type { VaultClient } from '../vault/client/vault-client.ts';
 import type { ClientToken } from '../vault/token.ts';
 import type { InitError } from '../wire/termination.ts';
 import type { VersionReport } from '../wire/versions.ts';
-import type { AccountLogin } from './login-settings.ts';
+import type { ServiceAccountLogin } from './login-settings.ts';
 import type { LocalProblem } from './problems.ts';
 import type { RetryDeps } from './retry.ts';
 import type { Settings } from './settings.ts';
@@ -49,7 +49,7 @@ export interface VaultAccess {
   /** The name of the role that issued the token, sanitized for use in messages. */
   readonly role: string;
   /** The service account login, which is only used in messages. It is undefined for a pod with VAULT_ROLE_ID. */
-  readonly account?: AccountLogin | undefined;
+  readonly serviceAccountLogin?: ServiceAccountLogin | undefined;
 }
 
 export interface WrittenSecrets {

@@ -117,10 +117,10 @@ function tokenStateFile(pod: OwnPod): StateFile {
 async function resume(pod: OwnPod): Promise<Login | undefined> {
   const { clock, log, settings } = pod;
   const saved = tokenStateFile(pod).read() as SavedToken | undefined;
-  if (saved === undefined || settings.pins === undefined) return undefined;
+  if (saved === undefined || settings.pinnedVault === undefined) return undefined;
   const { role, renewedAt, isHandedOver, ...rest } = saved;
   const token = { ...rest, token: new Secret(saved.token) };
-  const connection = connectToPinnedVault(pod, settings.pins);
+  const connection = connectToPinnedVault(pod, settings.pinnedVault);
   const login = loginWithToken(connection, token, role, fromUnixTime(clock, renewedAt));
   const failure = await errorIfTokenInvalid(login.vault, token.token, {
     deadlineMs: VERIFY_TIMEOUT_MS,

@@ -9,7 +9,7 @@ import { RefusedLoginError } from '../vault/refused-login.ts';
 import { type ClientToken, loginKubernetes } from '../vault/token.ts';
 import { InitError } from '../wire/termination.ts';
 import { type Login, loginWithToken } from './login.ts';
-import type { AccountLogin } from './login-settings.ts';
+import type { ServiceAccountLogin } from './login-settings.ts';
 import type { PinnedSettings } from './pins.ts';
 import type { OwnPod } from './pod.ts';
 import { connectToPinnedVault } from './vault-connection.ts';
@@ -38,7 +38,7 @@ const MAX_UNEXPLAINED_REFUSALS = 5;
 export async function requestToken(
   { readFile, log }: Pick<OwnPod, 'readFile' | 'log'>,
   vault: VaultClient,
-  { mount, role, jwtFile }: AccountLogin,
+  { mount, role, jwtFile }: ServiceAccountLogin,
   options: CallOptions,
 ): Promise<ClientToken> {
   try {
@@ -64,16 +64,18 @@ export async function requestToken(
  */
 export async function logInByServiceAccount(
   pod: OwnPod,
-  account: AccountLogin,
-  pins: PinnedSettings,
+  serviceAccountLogin: ServiceAccountLogin,
+  pinnedVault: PinnedSettings,
 ): Promise<Login> {
   const { clock, log, settings, timeoutAt } = pod;
-  const { mount } = account;
-  const role = sanitize(account.role);
+  const { mount } = serviceAccountLogin;
+  const role = sanitize(serviceAccountLogin.role);
   log.info({ mount, role }, 'logging in with the service account');
-  const connection = connectToPinnedVault(pod, pins);
+  const connection = connectToPinnedVault(pod, pinnedVault);
   try {
-    const token = await requestTokenWithRetries(pod, connection.vault, account, { timeoutAt });
+    const token = await requestTokenWithRetries(pod, connection.vault, serviceAccountLogin, {
+      timeoutAt,
+    });
     return loginWithToken(connection, token, role, clock.now());
   } catch (error) {
     connection.vault.close();
@@ -91,10 +93,10 @@ export async function logInByServiceAccount(
 export function logInAgain(
   pod: OwnPod,
   vault: VaultClient,
-  account: AccountLogin,
+  serviceAccountLogin: ServiceAccountLogin,
   signal: AbortSignal,
 ): Promise<ClientToken> {
-  return requestTokenWithRetries(pod, vault, account, { timeoutAt: Infinity, signal });
+  return requestTokenWithRetries(pod, vault, serviceAccountLogin, { timeoutAt: Infinity, signal });
 }
 
 /**
@@ -104,7 +106,7 @@ export function logInAgain(
 async function requestTokenWithRetries(
   pod: OwnPod,
   vault: VaultClient,
-  account: AccountLogin,
+  serviceAccountLogin: ServiceAccountLogin,
   { timeoutAt, ...options }: { readonly timeoutAt: number } & Pick<CallOptions, 'signal'>,
 ): Promise<ClientToken> {
   const { clock, random, log } = pod;
@@ -115,7 +117,7 @@ async function requestTokenWithRetries(
     const leftMs = Math.max(MIN_ATTEMPT_TIMEOUT_MS, timeoutAt - clock.now());
     const deadlineMs = Math.min(attempt * ATTEMPT_TIMEOUT_STEP_MS, MAX_ATTEMPT_TIMEOUT_MS, leftMs);
     try {
-      return await requestToken(pod, vault, account, { ...options, deadlineMs });
+      return await requestToken(pod, vault, serviceAccountLogin, { ...options, deadlineMs });
     } catch (error) {
       if (!(error instanceof InitError || error instanceof RetryableVaultError)) throw error;
       const isVague = error.cause instanceof RefusedLoginError && error.cause.isVague;

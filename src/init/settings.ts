@@ -60,7 +60,7 @@ const DEFAULT_CREDENTIALS_MODE = 0o444;
 const DEFAULT_TIMEOUT_MS = 5 * 60_000;
 const DEFAULT_REFRESH_MS = 5 * 60_000;
 const NO_TOKEN = 'no token is retrieved (RETRIEVE_TOKEN is false)';
-const UNPINNED_WARNING =
+const NO_VAULT_ADDR_WARNING =
   'VAULT_ADDR is not set: anyone who can reach this port can choose the Vault that gets the role_id and gives the app its secrets';
 
 /**
@@ -78,7 +78,7 @@ export function readSettings(
   const reader = new EnvironmentReader(environment);
   const login = readLogin(reader, readFile);
   const mode = readMode(reader);
-  if (login.account !== undefined && mode !== 'token') {
+  if (login.serviceAccountLogin !== undefined && mode !== 'token') {
     reader.addProblem('RETRIEVE_TOKEN', 'is false, but an app can log in only with VAULT_ROLE_ID');
   }
   const credentialsPath = reader.text('CREDENTIALS_PATH') ?? DEFAULT_CREDENTIALS_PATH;
@@ -217,11 +217,11 @@ function checkStatePath(
   settings: Settings,
   directories: DirectoryChecks,
 ): void {
-  const { statePath, mode, pins, credentialsPath } = settings;
+  const { statePath, mode, pinnedVault, credentialsPath } = settings;
   if (statePath === undefined) return;
   const addProblem = (problem: string) => reader.addProblem('STATE_PATH', problem);
   if (mode !== 'token') addProblem(`is set, but ${NO_TOKEN}`);
-  if (pins === undefined) {
+  if (pinnedVault === undefined) {
     addProblem('needs VAULT_ADDR, since a restarted sidecar gets no push that names Vault');
   }
   const isShared = `${join(statePath)}/`.startsWith(join(credentialsPath, '/'));
@@ -232,9 +232,9 @@ function checkStatePath(
   }
 }
 
-function securityWarnings({ pins }: Settings): string[] {
-  if (pins === undefined) return [UNPINNED_WARNING];
-  if (!/^http:/i.test(pins.address)) return [];
+function securityWarnings({ pinnedVault }: Settings): string[] {
+  if (pinnedVault === undefined) return [NO_VAULT_ADDR_WARNING];
+  if (!/^http:/i.test(pinnedVault.address)) return [];
   return ['VAULT_ADDR is http: anyone between this pod and Vault can read the credential'];
 }
 

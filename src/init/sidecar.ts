@@ -5,7 +5,7 @@ import { rewriteOrWarn, writeCredential } from './credential-files.ts';
 import { DenialHandler, rateLimitedLogins, type TryNewLogin } from './denials.ts';
 import { FormerTokens } from './former-tokens.ts';
 import { type Login, loginWithToken } from './login.ts';
-import type { AccountLogin } from './login-settings.ts';
+import type { ServiceAccountLogin } from './login-settings.ts';
 import type { OwnPod } from './pod.ts';
 import type { SecretRotation, WrittenSecrets } from './pod-secrets.ts';
 import type { SidecarHealth } from './probes.ts';
@@ -58,18 +58,19 @@ export function startSidecar(
   const { vault, role } = firstLogin;
   const controller = new AbortController();
   const { signal } = controller;
-  const account = settings.account?.gets === 'token' ? settings.account : undefined;
+  const serviceAccountLogin =
+    settings.serviceAccountLogin?.gets === 'token' ? settings.serviceAccountLogin : undefined;
   const formerTokens = new FormerTokens(pod);
   const deps = {
     ...pod,
     formerTokens,
-    tryNewLogin: account && rateLimitedLogins(pod, vault, account),
+    tryNewLogin: serviceAccountLogin && rateLimitedLogins(pod, vault, serviceAccountLogin),
   };
   let login = firstLogin;
   let token = firstToken;
   let current = keepTokenFresh(deps, login, token, secrets);
 
-  const logInForever = async (serviceAccount: AccountLogin): Promise<never> => {
+  const logInForever = async (serviceAccount: ServiceAccountLogin): Promise<never> => {
     const replaceSpent = loginsWithBackoff(pod, serviceAccount, signal);
     for (;;) {
       const cause = await Promise.race([current.spent, current.denials.betterToken]);
@@ -88,13 +89,15 @@ export function startSidecar(
     }
   };
 
-  const restriction = account ? undefined : tokenRestriction(token);
+  const restriction = serviceAccountLogin ? undefined : tokenRestriction(token);
   if (restriction !== undefined) {
     log.warn({}, `the sidecar will keep restarting, because ${restriction}`);
   }
   const { spent, denials } = current;
   return {
-    needsPush: account ? logInForever(account) : Promise.race([spent, denials.needsPush]),
+    needsPush: serviceAccountLogin
+      ? logInForever(serviceAccountLogin)
+      : Promise.race([spent, denials.needsPush]),
     problems: () => current.problems(),
     expiry: () => current.expiry(),
     stop(outcome) {
@@ -115,7 +118,11 @@ export function startSidecar(
  * Returns a function that replaces a spent token by logging in again. It backs off while tokens keep being spent early,
  * so that a misconfigured role does not flood Vault with logins.
  */
-function loginsWithBackoff(pod: OwnPod, account: AccountLogin, signal: AbortSignal) {
+function loginsWithBackoff(
+  pod: OwnPod,
+  serviceAccountLogin: ServiceAccountLogin,
+  signal: AbortSignal,
+) {
   const { clock } = pod;
   let delayMs = 1_000;
   return async ({ vault, loggedInAt }: Login, spent: ClientToken): Promise<ClientToken> => {
@@ -125,7 +132,7 @@ function loginsWithBackoff(pod: OwnPod, account: AccountLogin, signal: AbortSign
     if (ageMs >= Math.min(halfTtlMs, 2 * MAX_LOGIN_DELAY_MS)) delayMs = 1_000;
     await pause(clock, Math.min(delayMs, halfTtlMs) - ageMs, signal);
     delayMs = Math.min(2 * delayMs, MAX_LOGIN_DELAY_MS);
-    return await logInAgain(pod, vault, account, signal);
+    return await logInAgain(pod, vault, serviceAccountLogin, signal);
   };
 }
 

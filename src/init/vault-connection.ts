@@ -29,9 +29,12 @@ type VaultEndpoint = IssuingVault &
 export type Connect = (endpoint: VaultEndpoint) => VaultClient;
 
 /** Connects to the Vault that VAULT_ADDR names. */
-export function connectToPinnedVault(deps: ConnectionDeps, pins: PinnedSettings): VaultConnection {
-  const ca = caReloader(pins, deps);
-  return { vault: vaultConnector(deps)({ ...pins, ca }), address: pins.address, ca };
+export function connectToPinnedVault(
+  deps: ConnectionDeps,
+  pinnedVault: PinnedSettings,
+): VaultConnection {
+  const ca = caReloader(pinnedVault, deps);
+  return { vault: vaultConnector(deps)({ ...pinnedVault, ca }), address: pinnedVault.address, ca };
 }
 
 /** Returns a function that creates Vault clients. The first time that a client goes through a proxy, this is logged. */

@@ -8,7 +8,8 @@ const compiledPrograms = new Map<string, (activation: Fields) => unknown>();
 /**
  * Evaluates a CEL expression of our admission policies as the API server does.
  * @param activation the variables that the expression can use, such as `object`. Integers must be bigints.
- * @throws InputError if the expression fails. The policies do not fail on valid objects, so the manifest is at fault.
+ * @throws InputError if the expression fails. The admission policies do not fail on valid objects, so the manifest is
+ * at fault.
  */
 export function evaluate(expression: string, activation: Fields): unknown {
   try {

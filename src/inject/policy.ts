@@ -10,7 +10,8 @@ export interface Policy {
 }
 
 /**
- * Our policies, by what they do. Each list has one policy for each installation of kubernetes-vault that includes it.
+ * Our admission policies, by what they do. Each list has one policy for each installation of kubernetes-vault that
+ * includes it.
  */
 export interface Policies {
   /** The mutating policies for our own annotations, pod.boostport.com/vault-*. */

@@ -9,7 +9,7 @@ import { overlap } from '../secrets/grammar.ts';
 import type { App, PolicyVariables } from './policy.ts';
 import { findTemplateError } from './template-check.ts';
 
-/** An app, with the result of evaluating the policy for the injector's annotations on it. */
+/** An app, with the result of evaluating the admission policy for the injector's annotations on it. */
 export interface EvaluatedApp extends App {
   readonly variables: PolicyVariables['agent'];
 }

@@ -22,7 +22,7 @@ import { findWorkloads, listApps, type Workload } from './workloads.ts';
 export interface InjectCommand {
   /** The manifests to read. `-` means the standard input. */
   readonly filename?: readonly string[];
-  /** A file from which to read the policies, instead of from the cluster. */
+  /** A file from which to read the admission policies, instead of from the cluster. */
   readonly policy?: string;
   /** The namespace of objects that do not name one. For a report on a cluster, it is the namespace to report on. */
   readonly namespace?: string;

@@ -1,7 +1,7 @@
 /**
- * Removes what an earlier `inject` has added to a pod, so that the policy sees the pod as its author wrote it. That run
- * may have used another release, so the additions are recognized by their connection to our container instead of by a
- * fixed list.
+ * Removes what an earlier `inject` has added to a pod, so that the admission policy sees the pod as its author wrote
+ * it. That run may have used another release, so the additions are recognized by their connection to our container
+ * instead of by a fixed list.
  */
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
@@ -57,8 +57,8 @@ export function uninject(pod: Fields, additions: PossibleAdditions): UninjectRes
     if (usedAgentAnnotations) restoreAgentMounts(app, !usesOurAnnotations(annotationsOf(pod)));
     restoreProbe(app, ourContainers, diagnostics);
   }
-  // If an app still mounts our volume, for example for a single file, the author has declared that volume, perhaps with
-  // a sizeLimit. It stays.
+  // If an app still mounts our volume, for example for a single file, the manifest's author has declared that volume,
+  // perhaps with a sizeLimit. It stays.
   const isDeclared = containersOf(pod).some((app) =>
     listOf(app, 'volumeMounts').some((mount) => nameOf(mount) === OUR_NAME),
   );

@@ -9,7 +9,7 @@ export interface Workload {
   /** The workload's name in messages, such as `Deployment shop/web`. */
   readonly title: string;
   readonly namespace: string;
-  /** The object that the policies evaluate. It contains `pod`, or is the pod itself. */
+  /** The object that the admission policies evaluate. It contains `pod`, or is the pod itself. */
   readonly object: Fields;
   readonly pod: Fields;
 }
@@ -22,7 +22,7 @@ export interface FoundWorkloads {
 
 const TEMPLATE_PATH = ['spec', 'template'];
 
-/** The kinds that the policies know, each with the path to its pod template. */
+/** The kinds that the admission policies know, each with the path to its pod template. */
 const POD_PATHS: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['Pod', []],
   ['Deployment', TEMPLATE_PATH],
@@ -77,7 +77,7 @@ function findInObject(
 
   const mappings = nestedMappings(object, '');
   const templates = mappings.filter(({ value }) => isPodTemplate(value) && isAnnotated(value));
-  // The policies know only the built-in kinds, so each template is wrapped in a Deployment for them.
+  // The admission policies know only the built-in kinds, so each template is wrapped in a Deployment for them.
   const workloads = templates.map(({ path, value: pod }) => ({
     ...describe(templates.length > 1 ? ` (${path})` : ''),
     object: { kind: 'Deployment', metadata: { name }, spec: { template: pod } },
@@ -126,7 +126,7 @@ function isPodTemplate(value: unknown): boolean {
 
 /**
  * Whether the template has any of our annotations or the injector's. This keeps things that only look like a pod
- * template, such as a policy engine's pattern, away from our policies.
+ * template, such as a policy engine's pattern, away from our admission policies.
  */
 function isAnnotated(pod: Fields): boolean {
   const keys = Object.keys(annotationsOf(pod));
@@ -170,12 +170,13 @@ function isTopLevel(object: Fields): boolean {
 function withoutInjectorChanges(object: Fields): Fields {
   const status = 'vault.hashicorp.com/agent-inject-status';
   if (!(status in annotationsOf(object))) return object;
-  const isAuthorsOwn = (item: unknown) => {
+  // The injector never mounts with a subPath, so such a mount comes from the app's own manifest.
+  const isFromManifest = (item: unknown) => {
     const { name, subPath } = fields(item);
     return subPath !== undefined || !/^vault-secrets(-custom-\d+)?$/.test(text(name) ?? '');
   };
   const withoutAdded = (key: string, value: unknown) => {
-    if (key === 'volumes' || key === 'volumeMounts') return elements(value).filter(isAuthorsOwn);
+    if (key === 'volumes' || key === 'volumeMounts') return elements(value).filter(isFromManifest);
     return key === status ? undefined : value;
   };
   return JSON.parse(JSON.stringify(object, withoutAdded));

@@ -20,8 +20,8 @@ export interface Condition extends Explanation {
 type Reason = Extract<Progress, { reason: string }>['reason'] | SecretWarning['reason'];
 type MessageTemplate = (detail: string) => readonly [message: string, remedy: string];
 
-const USE_RESTART = 'use vault-on-change: restart';
-const ROLL_BACK_SECRET = 'if the value is wrong, write a good one or run vault kv rollback';
+const USE_RESTART_REMEDY = 'use vault-on-change: restart';
+const ROLL_BACK_SECRET_REMEDY = 'if the value is wrong, write a good one or run vault kv rollback';
 
 const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   'more-writes': () => ['the rollout waits until the writes have stopped', 'wait'],
@@ -35,7 +35,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'pod-unready': (pod) => [
     `the new pod ${pod} does not become ready`,
-    `read its log; ${ROLL_BACK_SECRET}`,
+    `read its log; ${ROLL_BACK_SECRET_REMEDY}`,
   ],
   'pod-to-delete': (pod) => [
     `the StatefulSet does not replace the pod ${pod}, because it is not ready`,
@@ -45,18 +45,21 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'no pod has been replaced for 10 minutes',
     'look for a quota, an admission policy or a pod that does not terminate',
   ],
-  paused: () => ['the Deployment is paused', `run kubectl rollout resume, or ${USE_RESTART}`],
+  paused: () => [
+    'the Deployment is paused',
+    `run kubectl rollout resume, or ${USE_RESTART_REMEDY}`,
+  ],
   recreate: () => [
     'the strategy Recreate would stop all pods at once',
-    `use the strategy RollingUpdate, or ${USE_RESTART}`,
+    `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
   ],
   'on-delete': () => [
     'the strategy OnDelete replaces no pod',
-    `use the strategy RollingUpdate, or ${USE_RESTART}`,
+    `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
   ],
   partition: () => [
     "the StatefulSet's partition would leave pods out",
-    `set the partition to 0, or ${USE_RESTART}`,
+    `set the partition to 0, or ${USE_RESTART_REMEDY}`,
   ],
   'not-asked': () => [
     'the pod template does not have the annotation vault-on-change: rollout',
@@ -64,7 +67,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'no-workload': () => [
     'the pod belongs to no Deployment, StatefulSet or DaemonSet',
-    `${USE_RESTART}, or remove the annotation`,
+    `${USE_RESTART_REMEDY}, or remove the annotation`,
   ],
   refused: (error) => [
     `the API server refuses the controllers (${error})`,
@@ -76,7 +79,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   undone: () => [
     'something has removed the annotation vault-versions, which will be set again in 10 minutes',
-    `deploy with apply rather than replace; ${ROLL_BACK_SECRET}`,
+    `deploy with apply rather than replace; ${ROLL_BACK_SECRET_REMEDY}`,
   ],
   'too-often': () => [
     'the workload has rolled so often that it now gets only one rollout in 10 minutes',
@@ -84,7 +87,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   halted: () => [
     `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so no other starts`,
-    `${ROLL_BACK_SECRET}; to take it anyway, run kubectl rollout restart`,
+    `${ROLL_BACK_SECRET_REMEDY}; to take it anyway, run kubectl rollout restart`,
   ],
   'needs-deleted': (path) => [
     `new pods could not start, because ${path} is deleted`,
@@ -98,18 +101,18 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `the latest version of ${path} is deleted or destroyed, and the pods keep the value that they have`,
     'write it again or run vault kv undelete, before a new pod needs it',
   ],
-  lease: (paths) => [`nothing renews the lease of ${paths}`, USE_RESTART],
+  lease: (paths) => [`nothing renews the lease of ${paths}`, USE_RESTART_REMEDY],
   'static-role': (paths) => [
     `the password of ${paths} stops working before a rollout could replace it`,
-    USE_RESTART,
+    USE_RESTART_REMEDY,
   ],
   'short-lived': (paths) => [
     `${paths} lasts less than an hour, which is too short for rollouts`,
-    `ask for a longer ttl, or ${USE_RESTART}`,
+    `ask for a longer ttl, or ${USE_RESTART_REMEDY}`,
   ],
   unversioned: (paths) => [
     `a change of ${paths} starts no rollout, because only KV version 2 has versions`,
-    `move it to KV version 2, or ${USE_RESTART}`,
+    `move it to KV version 2, or ${USE_RESTART_REMEDY}`,
   ],
   'no-report': () => [
     'the init container has not said which versions it read',
@@ -117,16 +120,16 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'report-cut': () => [
     "some secrets start no rollout, because their paths do not fit into the init container's termination message",
-    `put the values into fewer secrets, or ${USE_RESTART}`,
+    `put the values into fewer secrets, or ${USE_RESTART_REMEDY}`,
   ],
   // This message names no path, so that the controllers never repeat a tenant's text about a path that is not granted.
   'not-granted': () => [
     'some secrets start no rollout, because the controllers do not follow their paths for this namespace',
-    `move them to the namespace's folder, add a prefix to rollouts.paths, or ${USE_RESTART}`,
+    `move them to the namespace's folder, add a prefix to rollouts.paths, or ${USE_RESTART_REMEDY}`,
   ],
   'too-many': () => [
     `some secrets start no rollout, because the namespace has more than ${MAX_PATHS_PER_NAMESPACE} paths`,
-    `put the values into fewer secrets, or ${USE_RESTART}`,
+    `put the values into fewer secrets, or ${USE_RESTART_REMEDY}`,
   ],
   unreadable: (pathAndError) => [
     `a secret starts no rollout, because the controllers cannot read ${pathAndError}`,

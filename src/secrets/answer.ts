@@ -62,7 +62,7 @@ export function namespaceOf({ request: { path }, engine, json }: Exchange): stri
 }
 
 /** Whether the answer is from a static role that Vault rotates on a `rotation_schedule`. */
-export function isScheduled(answer: SecretAnswer): boolean {
+export function hasRotationSchedule(answer: SecretAnswer): boolean {
   return answer.lifetime.kind === 'rotated' && Boolean(fieldsOf(answer)['rotation_schedule']);
 }
 
@@ -78,7 +78,7 @@ export function isRotationPending(current: SecretAnswer, next: SecretAnswer, now
   const wasDue = current.endsAt - now < TTL_TOLERANCE_MS;
   const wasTtlReset = next.endsAt - current.endsAt > TTL_TOLERANCE_MS;
   return (
-    isScheduled(next) &&
+    hasRotationSchedule(next) &&
     wasDue &&
     wasTtlReset &&
     comparableValues(next) === comparableValues(current)

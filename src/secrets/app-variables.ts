@@ -50,7 +50,9 @@ export class AppVariables {
     const answers = [...new Set(answersIn(variables))];
     const expiryTimes = new Map(answers.map((answer) => [answer, answer.endsAt]));
     const leases = answers.filter(({ lifetime }) => lifetime.kind === 'leased');
-    if (leases.length > 0 && access.login.uses === 0) {
+    // A token with a limited number of uses must save them for reading secrets.
+    const hasUnlimitedUses = access.login.uses === 0;
+    if (leases.length > 0 && hasUnlimitedUses) {
       const tokenMs = await maxTokenTtlMs(access);
       for (const lease of leases) {
         const leaseMs = (await maxLeaseTtlMs(access, lease)) ?? Infinity;
@@ -104,8 +106,8 @@ export class AppVariables {
           ? { reason: 'variable-expired', name, reportFrom: Math.max(time, endsAt), time }
           : { reason: 'variable-outdated', name, reportFrom: time, time },
     );
-    // A prediction no longer applies once its answer has been replaced, because a value can outlive its answer. The
-    // user name of a static role is an example.
+    // Drop a prediction once Vault has returned a newer version of the secret that it was based on. The variable may be
+    // unchanged and still valid, like the user name of a static role after its password was rotated.
     const inUse = new Set(answersIn(outputs));
     const predicted = this.#predicted.filter(
       ({ name, answers }) =>

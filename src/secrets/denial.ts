@@ -3,7 +3,7 @@ import type { VaultAccess } from '../init/pod-secrets.ts';
 import type { Engine } from './engine.ts';
 import { looksLikeKv, mayNeedDataSegment, policyLine, type SecretRequest } from './request.ts';
 
-export type LoginInfo = Pick<VaultAccess, 'role' | 'account'>;
+export type LoginInfo = Pick<VaultAccess, 'role' | 'serviceAccountLogin'>;
 
 /**
  * Explains what to change when a Vault policy denies a request. The likely fix comes first, because an Event shows only
@@ -14,11 +14,11 @@ export type LoginInfo = Pick<VaultAccess, 'role' | 'account'>;
 export function explainDenial(
   request: SecretRequest,
   engine: Engine | undefined,
-  { role, account }: LoginInfo,
+  { role, serviceAccountLogin }: LoginInfo,
 ): string {
-  const owner = `the ${account?.gets === 'token' ? 'role' : 'AppRole'} ${role}`;
+  const owner = `the ${serviceAccountLogin?.gets === 'token' ? 'role' : 'AppRole'} ${role}`;
   const missingRule = `the policy of ${owner} needs: ${suggestRule(request, engine)}`;
-  const folder = account?.folder;
+  const folder = serviceAccountLogin?.folder;
   if (folder === undefined) return missingRule;
   const mount = engine?.mount ?? guessMount(request.path);
   const path = engine

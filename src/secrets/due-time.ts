@@ -1,6 +1,6 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { RetryDeps } from '../init/retry.ts';
-import { isScheduled, type SecretAnswer } from './answer.ts';
+import { hasRotationSchedule, type SecretAnswer } from './answer.ts';
 import { isGenerated } from './lifetime.ts';
 import type { SecretRequest } from './request.ts';
 
@@ -36,11 +36,13 @@ export function dueInMs(
     // The longer a rotation is overdue, the less often the sidecar polls Vault.
     const overdueMs = clock.now() - changedAt - current.lifetime.ms;
     const backoffMs = Math.min(overdueMs / 10, ROTATION_GRACE_MS / 2);
-    // A pod may start in the few seconds when a scheduled role already has its new ttl but still has its old password.
-    const isUnconfirmed = isScheduled(current) && clock.now() - changedAt < 2 * ROTATION_TICK_MS;
+    // For a few seconds, a role with a `rotation_schedule` already has its new ttl but still has its old password. A pod
+    // may start just then, so a new answer is soon read again.
+    const mayHaveOldPassword =
+      hasRotationSchedule(current) && clock.now() - changedAt < 2 * ROTATION_TICK_MS;
     return Math.min(
       refreshMs,
-      isUnconfirmed ? ROTATION_TICK_MS : Infinity,
+      mayHaveOldPassword ? ROTATION_TICK_MS : Infinity,
       Math.max(500, remainingMs, backoffMs),
     );
   }

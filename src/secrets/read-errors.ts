@@ -54,8 +54,8 @@ export function didYouMean(path: string, engine?: Engine): string {
   return suggestion === undefined ? '' : `did you mean ${sanitize(suggestion)}? `;
 }
 
-const SEE_LOG = "the init container's log says why";
-const ADD_ARGUMENT =
+const SEE_LOG_HINT = "the init container's log says why";
+const ADD_ARGUMENT_HINT =
   'takes only writes: add an argument to the line, such as ttl=1h, or an empty one in a template: secret "PATH" ""';
 
 /**
@@ -75,7 +75,7 @@ export function explainReadError(
   const question = didYouMean(written.path, engine);
   const isWriteOnly = engine?.kvVersion === undefined && needsArguments(written);
   if (kind === 'denied') {
-    const hint = isWriteOnly ? `${path} probably ${ADD_ARGUMENT}. ` : question;
+    const hint = isWriteOnly ? `${path} probably ${ADD_ARGUMENT_HINT}. ` : question;
     const otherwise = hint && `${hint}Otherwise, `;
     return new InitError(
       'secret-denied',
@@ -89,11 +89,14 @@ export function explainReadError(
   }
   if (kind === 'rejected' && detail.startsWith('HTTP 405 ')) {
     const advice =
-      written.args === undefined ? ADD_ARGUMENT : 'takes only reads: remove the arguments';
+      written.args === undefined ? ADD_ARGUMENT_HINT : 'takes only reads: remove the arguments';
     return new InitError('secret-rejected', `${path} ${advice}`);
   }
   if (kind === 'rejected') {
-    return new InitError('secret-rejected', `Vault rejected the request for ${path}: ${SEE_LOG}`);
+    return new InitError(
+      'secret-rejected',
+      `Vault rejected the request for ${path}: ${SEE_LOG_HINT}`,
+    );
   }
   if (isOverLeaseQuota(error)) {
     const advice = 'raise the quota (sys/quotas/lease-count), or revoke unused leases';
@@ -110,6 +113,6 @@ function outageAdvice({ detail }: VaultError): string {
   if (detail.includes('rate limit quota'))
     return 'raise its rate limit quota (sys/quotas/rate-limit)';
   return detail.startsWith('HTTP 500 ')
-    ? `check the engine and the system behind it, such as its database; ${SEE_LOG}`
+    ? `check the engine and the system behind it, such as its database; ${SEE_LOG_HINT}`
     : 'check Vault, and the network between it and the pod';
 }

@@ -106,6 +106,7 @@ export class SecretReader {
   /** Converts a Vault error into an error that tells the operator what to do. */
   explain(error: VaultError, request: SecretRequest): InitError {
     const { role, login } = this.access;
+    // `uses` is the token's limit on requests, and 0 means no limit.
     const isUsedUp = login.uses > 0 && this.#sender.requestCount >= login.uses;
     const restriction =
       isUsedUp || error.detail.includes('batch token') ? tokenRestriction(login) : undefined;

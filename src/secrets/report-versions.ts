@@ -33,7 +33,7 @@ type Tracking =
 export function reportVersions(
   outputs: readonly Output[],
   engines: Engines,
-  { pins }: Pick<Settings, 'pins'>,
+  { pinnedVault }: Pick<Settings, 'pinnedVault'>,
 ): VersionReport {
   const versions = new Map<string, SecretVersion>();
   const unfollowed: { reason: Unfollowed['reason']; path: string }[] = [];
@@ -54,7 +54,7 @@ export function reportVersions(
     }
   }
   return {
-    vaultNamespace: pins && (pins.namespace ?? ''),
+    vaultNamespace: pinnedVault && (pinnedVault.namespace ?? ''),
     replaceAfterSeconds:
       shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {

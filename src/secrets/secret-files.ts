@@ -52,7 +52,10 @@ async function writeSecrets(
 ): Promise<WrittenSecrets> {
   const { clock, log, plan, restarts, store, environment, settings } = deps;
   const { token } = access.login;
-  const reader = new SecretReader(deps, { ...access, account: settings.account });
+  const reader = new SecretReader(deps, {
+    ...access,
+    serviceAccountLogin: settings.serviceAccountLogin,
+  });
   const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 

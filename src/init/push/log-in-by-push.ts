@@ -38,8 +38,12 @@ const STILL_READING: Answer = {
  */
 export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
   const { log, settings } = pod;
-  const { mode, account } = settings;
-  const roleId = account === undefined ? settings.roleId : fetchRoleId.bind(null, pod, account);
+  const { mode, serviceAccountLogin } = settings;
+  // A pod that uses its namespace's role has no VAULT_ROLE_ID, and reads the role_id with its service account.
+  const roleId =
+    serviceAccountLogin === undefined
+      ? settings.roleId
+      : fetchRoleId.bind(null, pod, serviceAccountLogin);
   const selector = new PushSelector({
     ...pod,
     resolveTarget: targetResolver(pod),
@@ -62,7 +66,7 @@ export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
       address: hostPort(address, port),
       mode,
       timeout: formatDuration(settings.timeoutMs),
-      pinned: settings.pins !== undefined,
+      pinned: settings.pinnedVault !== undefined,
     },
     'waiting for the controller to push a wrapped secret_id',
   );
@@ -100,6 +104,7 @@ function loginFromPush(
     vault,
     address,
     ca,
+    // Messages say "the AppRole NAME", or "the AppRole of the pod" if the name is unknown.
     role: sanitize(push.role ?? target.role ?? 'of the pod'),
     accessors: accessorLogFields(credential, push),
     loggedInAt: pod.clock.now(),
@@ -129,7 +134,7 @@ function accessorLogFields(credential: Credential, push: Push): LogFields {
 }
 
 function timeoutMessage(
-  { timeoutMs, listenPort, account }: Settings,
+  { timeoutMs, listenPort, serviceAccountLogin }: Settings,
   pushCount: number,
   lastAnswer?: Answer,
 ): string {
@@ -139,7 +144,7 @@ function timeoutMessage(
   }
   return [
     `no push after ${time} (TIMEOUT). Check that`,
-    account === undefined
+    serviceAccountLogin === undefined
       ? "the pod's annotation pod.boostport.com/vault-approle names a role,"
       : "namespaceRoles is on in the controller's configuration, and includes this namespace,",
     "the pod's annotation pod.boostport.com/vault-init-container names this init container,",

@@ -3,7 +3,7 @@ import type { CallOptions } from '../../vault/client/vault-client.ts';
 import { FinalVaultError } from '../../vault/client/vault-error.ts';
 import { readRoleId } from '../../vault/token.ts';
 import { InitError } from '../../wire/termination.ts';
-import type { AccountLogin } from '../login-settings.ts';
+import type { ServiceAccountLogin } from '../login-settings.ts';
 import type { OwnPod } from '../pod.ts';
 import { requestToken } from '../service-account.ts';
 import type { Target } from './target.ts';
@@ -15,19 +15,19 @@ import type { Target } from './target.ts';
  */
 export async function fetchRoleId(
   pod: Pick<OwnPod, 'readFile' | 'log'>,
-  account: AccountLogin,
+  serviceAccountLogin: ServiceAccountLogin,
   { vault, mount, role }: Target,
   options: CallOptions,
 ): Promise<Secret> {
   const path = `auth/${mount}/role/${role}/role-id`;
-  const { token } = await requestToken(pod, vault, account, options);
+  const { token } = await requestToken(pod, vault, serviceAccountLogin, options);
   try {
     return await readRoleId(vault, path, token, options);
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
     let problem = error.detail;
     if (error.kind === 'denied') {
-      problem = `the policy of auth/${account.mount}/role/${account.role} is missing or was changed, or ${role} is another namespace's role`;
+      problem = `the policy of auth/${serviceAccountLogin.mount}/role/${serviceAccountLogin.role} is missing or was changed, or ${role} is another namespace's role`;
     } else if (error.kind === 'missing') {
       problem = 'the role was deleted after the push';
     }

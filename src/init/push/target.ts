@@ -23,13 +23,13 @@ export interface Target
  * the push names. The function throws BadPushError if the push names no usable Vault.
  */
 export function targetResolver(deps: ConnectionDeps): (push: Push) => Target {
-  // The pins are the Vault settings in the pod's manifest, which override those in a push.
-  const { pins } = deps.settings;
-  if (pins === undefined) {
+  // The Vault settings in the pod's manifest override those in a push.
+  const { pinnedVault } = deps.settings;
+  if (pinnedVault === undefined) {
     const connect = vaultConnector(deps);
     return (push) => targetFromPush(push, connect);
   }
-  const target = { ...pins, ...connectToPinnedVault(deps, pins), release: () => {} };
+  const target = { ...pinnedVault, ...connectToPinnedVault(deps, pinnedVault), release: () => {} };
   return () => target;
 }
 

@@ -14,12 +14,17 @@ test("VAULT_ROLE alone logs in at the usual mount, with the pod's usual token", 
   const { settings, problems, warnings } = read(OWN);
   assert.deepEqual([problems, warnings], [[], []]);
   const jwtFile = '/var/run/secrets/kubernetes.io/serviceaccount/token';
-  assert.deepEqual(settings.account, { gets: 'token', role: 'web', mount: 'kubernetes', jwtFile });
+  assert.deepEqual(settings.serviceAccountLogin, {
+    gets: 'token',
+    role: 'web',
+    mount: 'kubernetes',
+    jwtFile,
+  });
 });
 
 test('the mount may be written as other clients want it', () => {
   const mountOf = (text: string) =>
-    read({ ...OWN, VAULT_LOGIN_MOUNT: text }).settings.account?.mount;
+    read({ ...OWN, VAULT_LOGIN_MOUNT: text }).settings.serviceAccountLogin?.mount;
   for (const text of ['k8s/a/', 'auth/k8s/a', 'v1/auth/k8s/a', '/v1/auth/k8s/a/login']) {
     assert.equal(mountOf(text), 'k8s/a', text);
   }
@@ -29,7 +34,10 @@ test('the mount may be written as other clients want it', () => {
 test("the namespace's role is pinned, and has a folder of its name", () => {
   const { settings, problems, warnings } = read({ ...NAMESPACE, VAULT_KV_FOLDER: 'secret/apps/' });
   assert.deepEqual([problems, warnings], [[], []]);
-  assert.deepEqual([settings.pins?.role, settings.account?.folder], ['shop', 'secret/apps/shop/']);
+  assert.deepEqual(
+    [settings.pinnedVault?.role, settings.serviceAccountLogin?.folder],
+    ['shop', 'secret/apps/shop/'],
+  );
 });
 
 test('a pod with VAULT_ROLE_ID still starts, whatever the variables of the other logins say', () => {
@@ -38,7 +46,7 @@ test('a pod with VAULT_ROLE_ID still starts, whatever the variables of the other
     VAULT_ROLE_ID: 'id',
     VAULT_LOGIN_MOUNT: '?',
   });
-  assert.deepEqual([settings.account, problems], [undefined, []]);
+  assert.deepEqual([settings.serviceAccountLogin, problems], [undefined, []]);
   assert.match(warnings.join(), /^VAULT_ROLE has no effect: .*,VAULT_LOGIN_MOUNT has no effect/);
 });
 

@@ -44,7 +44,7 @@ const PINNED = { VAULT_ADDR: 'https://vault:8200' };
 test('with only a role_id, everything else is as in the original', () => {
   assert.deepEqual(good({}).settings, {
     roleId: 'role-id',
-    account: undefined,
+    serviceAccountLogin: undefined,
     revokeOnExit: true,
     mode: 'token',
     credentialsPath: '/var/run/secrets/boostport.com',
@@ -60,7 +60,7 @@ test('with only a role_id, everything else is as in the original', () => {
     logLevel: 'debug',
     listenAddress: undefined,
     listenPort: 50_000,
-    pins: undefined,
+    pinnedVault: undefined,
     clientCertificate: undefined,
   });
 });
@@ -197,7 +197,7 @@ test('S28 all problems are reported at once', () => {
 });
 
 test('S24 with VAULT_ADDR alone, there is no namespace, the mount is approle, the system’s CAs count, and any role is accepted', () => {
-  assert.deepEqual(good(PINNED).settings.pins, {
+  assert.deepEqual(good(PINNED).settings.pinnedVault, {
     address: 'https://vault:8200',
     ca: undefined,
     caFile: undefined,
@@ -209,13 +209,13 @@ test('S24 with VAULT_ADDR alone, there is no namespace, the mount is approle, th
 });
 
 test('S24 every pin is accepted, and the role is spelled as in Vault', () => {
-  const pins = {
+  const pinnedVault = {
     VAULT_CACERT: '/ca.pem',
     VAULT_NAMESPACE: 'team/a',
     VAULT_APPROLE: 'MyRole',
     VAULT_APPROLE_MOUNT: '/team/approle/',
   };
-  assert.deepEqual(good({ ...PINNED, ...pins }).settings.pins, {
+  assert.deepEqual(good({ ...PINNED, ...pinnedVault }).settings.pinnedVault, {
     address: 'https://vault:8200',
     ca: CA,
     caFile: '/ca.pem',
@@ -296,8 +296,8 @@ const PINS: readonly [Environment, object][] = [
 
 for (const [environment, expected] of PINS) {
   test(`S24 the pin ${JSON.stringify(environment)} is corrected`, () => {
-    const { pins } = good({ ...PINNED, ...environment }).settings;
-    assert.deepEqual({ ...pins, ...expected }, pins);
+    const { pinnedVault } = good({ ...PINNED, ...environment }).settings;
+    assert.deepEqual({ ...pinnedVault, ...expected }, pinnedVault);
   });
 }
 
@@ -319,7 +319,7 @@ test('a TOKEN_FILE with the path of vault-token keeps the JSON there, and causes
 
 test('an address that ends in /v1 is kept, with a warning', () => {
   const { settings, warnings } = good({ VAULT_ADDR: 'https://proxy/vault/v1' });
-  assert.equal(settings.pins?.address, 'https://proxy/vault/v1');
+  assert.equal(settings.pinnedVault?.address, 'https://proxy/vault/v1');
   assert.match(warnings.join(), /^VAULT_ADDR ends in \/v1/);
 });
 

@@ -96,11 +96,14 @@ test('the init container reports a static role as such, however long its passwor
     files: [],
     sources: [{ request, optional: false, answer }],
   };
-  assert.deepEqual(reportVersions([output], { engineOf: () => undefined }, { pins: undefined }), {
-    ...NOTHING,
-    unfollowed: [{ reason: 'static-role', paths: [request.path] }],
-    versions: [],
-  });
+  assert.deepEqual(
+    reportVersions([output], { engineOf: () => undefined }, { pinnedVault: undefined }),
+    {
+      ...NOTHING,
+      unfollowed: [{ reason: 'static-role', paths: [request.path] }],
+      versions: [],
+    },
+  );
 });
 
 test('an init container that reports no versions gets a warning', async () => {

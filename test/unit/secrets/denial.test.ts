@@ -6,8 +6,17 @@ import type { Engine } from '../../../src/secrets/engine.ts';
 const kv = (mount: string): Engine => ({ type: 'kv', mount, namespace: '', kvVersion: 2 });
 
 function denial(path: string, engine?: Engine, folder?: string): string {
-  const account = { gets: 'role-id', mount: 'a', role: 'role-id', jwtFile: '', folder } as const;
-  return explainDenial({ path, query: '', args: undefined }, engine, { role: 'shop', account });
+  const serviceAccountLogin = {
+    gets: 'role-id',
+    mount: 'a',
+    role: 'role-id',
+    jwtFile: '',
+    folder,
+  } as const;
+  return explainDenial({ path, query: '', args: undefined }, engine, {
+    role: 'shop',
+    serviceAccountLogin,
+  });
 }
 
 test('a path that misses the folder gets the one that was probably meant', () => {

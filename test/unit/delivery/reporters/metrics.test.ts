@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  deliveryCounter,
   measureWaiting,
+  metricsReporter,
 } from '../../../../src/delivery/reporters/metrics-reporter.ts';
 import { createMetrics } from '../../../../src/telemetry/metrics/metrics.ts';
 import { aPod } from '../../../support/delivery/pods.ts';
@@ -17,7 +17,7 @@ async function measured() {
   const usage = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
   const metrics = createMetrics({ version: '1', runtime: 'v24' }, usage);
   const rig: Rig = await leading([], { onReport: (report) => count(report) });
-  const count = deliveryCounter(metrics.delivery, rig.clock);
+  const count = metricsReporter(metrics.delivery, rig.clock);
   measureWaiting(metrics, rig.controller, rig.clock);
   const value = async (name: string, labels: Labels = {}) =>
     sampleOf(await metrics.expose(), name, labels);
