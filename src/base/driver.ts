@@ -17,7 +17,7 @@ export interface Wake {
   readonly kind: 'wake';
 }
 
-interface DriverParts<Input, Action> extends Timing {
+interface DriverDeps<Input, Action> extends Timing {
   readonly core: PureCore<Input | Wake, Action>;
   readonly perform: (action: Action) => void;
 }
@@ -30,8 +30,8 @@ export interface Driver<Input> {
   stop(): void;
 }
 
-export function drive<Input, Action>(parts: DriverParts<Input, Action>): Driver<Input> {
-  const { core, clock, random, perform } = parts;
+export function drive<Input, Action>(deps: DriverDeps<Input, Action>): Driver<Input> {
+  const { core, clock, random, perform } = deps;
   const waiting: (Input | Wake)[] = [];
   let isStopped = false;
   const timer = wakeTimer(clock, () => feed({ kind: 'wake' }));

@@ -5,7 +5,7 @@ import { type Cancel, pause, type Timing } from './clock.ts';
 import { messageOf } from './errors.ts';
 import { decodeText } from './user-text.ts';
 
-export interface FreshParts<T> extends Timing {
+export interface FreshDeps<T> extends Timing {
   readonly load: () => Promise<T>;
   /** Returns in how many ms to load again. An exception counts as a failure. */
   readonly onLoaded: (value: T) => number;
@@ -18,8 +18,8 @@ export interface FreshParts<T> extends Timing {
  * Loads a value now, reloads it when it is due, and retries after failures with backoff. Returns a
  * function that stops it.
  */
-export function keepFresh<T>(parts: FreshParts<T>): Cancel {
-  const { load, onLoaded, onFailed, backoff, clock, random } = parts;
+export function keepFresh<T>(deps: FreshDeps<T>): Cancel {
+  const { load, onLoaded, onFailed, backoff, clock, random } = deps;
   const running = inBackground(async (signal) => {
     let failures = 0;
     while (!signal.aborted) {

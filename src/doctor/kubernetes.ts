@@ -8,8 +8,8 @@ import { impersonating, type KubeCredentials } from '../kube/api/credentials.ts'
 import { createKubeClient, type KubeClient, patientKubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError, type KubeError } from '../kube/api/kube-error.ts';
 import { askApiServer, examineApiServer } from './api-server.ts';
+import type { DoctorDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
-import type { DoctorParts } from './parts.ts';
 import { isUsable } from './probe.ts';
 
 /** Has clients for further checks, unless no further requests are possible. */
@@ -24,8 +24,8 @@ interface Kubernetes {
 }
 
 /** Checks the API server, which user it authenticates us as, and what that user may do. */
-export async function examineKubernetes(parts: DoctorParts): Promise<Kubernetes> {
-  const { credentials, command, settings, inPod, clock, progress, atEnd } = parts;
+export async function examineKubernetes(deps: DoctorDeps): Promise<Kubernetes> {
+  const { credentials, command, settings, inPod, clock, progress, atEnd } = deps;
   const findings = await examineApiServer(credentials, clock);
   if (!isUsable(findings)) return { findings };
 

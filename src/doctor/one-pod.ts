@@ -13,11 +13,11 @@ import { PolicyProbe } from '../kube/policy-probe.ts';
 import { decodeClaimingPod } from '../tokens/claim.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { askApiServer } from './api-server.ts';
+import type { DoctorDeps } from './deps.ts';
 import { checkElectionForPod, examineElection } from './election.ts';
 import { about, type Finding } from './finding.ts';
 import { examineKubernetes } from './kubernetes.ts';
 import { examineNamespaceRoles } from './namespace-roles.ts';
-import type { DoctorParts } from './parts.ts';
 import {
   checkSteps,
   eligibilityIfRunning,
@@ -35,9 +35,9 @@ import { examineAppRole } from './vault-policy.ts';
 type PodName = Pick<PodFacts, 'namespace' | 'name'>;
 
 /** Checks every step between one pod and its credential, in order. Changes nothing. */
-export async function examinePod(parts: DoctorParts, name: PodName): Promise<Finding[]> {
-  const { podSelector } = parts.settings.kubernetes;
-  const { findings, clients } = await examineKubernetes(parts);
+export async function examinePod(deps: DoctorDeps, name: PodName): Promise<Finding[]> {
+  const { podSelector } = deps.settings.kubernetes;
+  const { findings, clients } = await examineKubernetes(deps);
   if (clients === undefined) {
     return [...findings, about('pod.exists').skipped('cannot query the API server')];
   }
@@ -46,27 +46,27 @@ export async function examinePod(parts: DoctorParts, name: PodName): Promise<Fin
   return [
     ...findings,
     exists,
-    ...(await examineSteps(parts, clients.controller, found)),
-    await examineLastEvent(clients.own, found.pod, parts.clock.wallClock()),
+    ...(await examineSteps(deps, clients.controller, found)),
+    await examineLastEvent(clients.own, found.pod, deps.clock.wallClock()),
   ];
 }
 
 async function examineSteps(
-  parts: DoctorParts,
+  deps: DoctorDeps,
   client: KubeClient,
   found: FoundPod,
 ): Promise<Finding[]> {
   const { pod } = found;
-  const scope = podScope(parts.settings.kubernetes.watch);
+  const scope = podScope(deps.settings.kubernetes.watch);
   if (pod.unserved) {
-    return await examineUnserved(found, pod.unserved, scope, new PolicyProbe({ ...parts, client }));
+    return await examineUnserved(found, pod.unserved, scope, new PolicyProbe({ ...deps, client }));
   }
   return [
-    ...checkSteps(found, scope, parts.eligibility, parts.clock.wallClock()),
-    ...(await examinePodSecrets(parts, found)),
+    ...checkSteps(found, scope, deps.eligibility, deps.clock.wallClock()),
+    ...(await examinePodSecrets(deps, found)),
     ...(isServed(pod)
-      ? await examinePodToken(parts, found)
-      : await examineDelivery(parts, client, found)),
+      ? await examinePodToken(deps, found)
+      : await examineDelivery(deps, client, found)),
   ];
 }
 
@@ -108,14 +108,14 @@ function isServed({ container }: PodFacts): boolean {
  * controller without a Vault token cannot become the leader. A pod that logs in by itself needs none of this.
  */
 async function examineDelivery(
-  parts: DoctorParts,
+  deps: DoctorDeps,
   client: KubeClient,
   found: FoundPod,
 ): Promise<Finding[]> {
-  const { settings, clock } = parts;
+  const { settings, clock } = deps;
   const { approle = '', vaultRole, usesNamespaceRole } = found.pod;
   if (vaultRole !== undefined) return [];
-  const vault = await examineVault(parts);
+  const vault = await examineVault(deps);
   const role = parseRoleName(approle);
   const mount = usesNamespaceRole ? settings.namespaceRoles?.mount : settings.vault.appRoleMount;
   const findings = [...vault.findings];
@@ -127,11 +127,11 @@ async function examineDelivery(
     findings.push(await examineAppRole(vault.client, mount, role));
   }
   const election = await examineElection(client, settings.kubernetes, clock);
-  return [...findings, checkElectionForPod(election), await examinePort(parts, found)];
+  return [...findings, checkElectionForPod(election), await examinePort(deps, found)];
 }
 
-async function examinePort(parts: DoctorParts, { pod, json }: FoundPod): Promise<Finding> {
-  const { eligibility, inPod, clock } = parts;
+async function examinePort(deps: DoctorDeps, { pod, json }: FoundPod): Promise<Finding> {
+  const { eligibility, inPod, clock } = deps;
   const it = about('pod.port');
   const [ip] = pod.ips;
   if (pod.container.kind !== 'running') return it.skipped('its init container is not running');

@@ -12,11 +12,11 @@ import {
   isSupportedKind,
   WORKLOADS_RBAC_RULE,
 } from '../rollouts/workloads-api.ts';
+import type { DoctorDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
 import { examineRight } from './kubernetes.ts';
-import type { DoctorParts } from './parts.ts';
 
-type RolloutParts = Pick<DoctorParts, 'settings' | 'command' | 'inPod'>;
+type RolloutDeps = Pick<DoctorDeps, 'settings' | 'command' | 'inPod'>;
 
 interface Sample {
   readonly owner: Owner;
@@ -29,13 +29,13 @@ const GUIDE = 'docs/guide/rollouts.md#the-guard';
 /** Proves with dry runs that the controllers can set their one annotation in a workload, and no other. */
 export async function examineRollouts(
   client: KubeClient | undefined,
-  parts: RolloutParts,
+  deps: RolloutDeps,
 ): Promise<Finding[]> {
-  const { settings, command, inPod } = parts;
+  const { settings, command, inPod } = deps;
   const isController = inPod || command.as !== undefined;
   if (command.pre) return [];
   if (!settings.rollouts.enabled) {
-    return client && isController ? await examineLeftoverRight(client, parts) : [];
+    return client && isController ? await examineLeftoverRight(client, deps) : [];
   }
   if (client === undefined) return [it.skipped('the API server cannot be asked')];
   if (!isController) {
@@ -43,7 +43,7 @@ export async function examineRollouts(
       it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
     ];
   }
-  const sample = await sampleOf(client, parts);
+  const sample = await sampleOf(client, deps);
   if (sample === undefined) return [it.skipped('there is no workload yet to try it on')];
   const { owner, asks } = sample;
   const name = nameOf(owner);
@@ -66,12 +66,12 @@ export async function examineRollouts(
 }
 
 /** With rollouts off, the only finding is a right to patch that has no guard. */
-async function examineLeftoverRight(client: KubeClient, parts: RolloutParts): Promise<Finding[]> {
-  const { watch } = parts.settings.kubernetes;
+async function examineLeftoverRight(client: KubeClient, deps: RolloutDeps): Promise<Finding[]> {
+  const { watch } = deps.settings.kubernetes;
   const namespace = watch.kind === 'one' ? watch.name : undefined;
   const right = { verb: 'patch', group: 'apps', resource: 'deployments', namespace };
   if ((await examineRight(client, right)).result !== 'ok') return [];
-  const sample = await sampleOf(client, parts);
+  const sample = await sampleOf(client, deps);
   if (sample === undefined) return [];
   const guarded = await isGuarded(client, sample.owner, new AbortController().signal).catch(
     asKubeError,
@@ -88,7 +88,7 @@ function nameOf({ kind, namespace, name }: Owner): string {
 /** A workload that asks for rollouts, or else any other that the controllers have the right to patch. */
 async function sampleOf(
   client: KubeClient,
-  { settings }: RolloutParts,
+  { settings }: RolloutDeps,
 ): Promise<Sample | undefined> {
   const { watch, podSelector, serviceNamespace, service } = settings.kubernetes;
   const scope = podScope(watch);

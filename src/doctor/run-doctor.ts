@@ -14,13 +14,13 @@ import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { PolicyProbe } from '../kube/policy-probe.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { examineKubelets } from './api-server.ts';
+import type { DoctorCommand, DoctorDeps } from './deps.ts';
 import { examineElection, examineRaftDir } from './election.ts';
 import { about, type Finding, hasFailed, podHeadline, renderJson, renderTable } from './finding.ts';
 import { examineInjection } from './injection.ts';
 import { examineKubernetes } from './kubernetes.ts';
 import { examineNamespaceRoles } from './namespace-roles.ts';
 import { examinePod } from './one-pod.ts';
-import type { DoctorCommand, DoctorParts } from './parts.ts';
 import { examineRollouts } from './rollouts.ts';
 import { examineTokens } from './tokens.ts';
 import { examineUnwatchedPods } from './unwatched-pods.ts';
@@ -73,10 +73,10 @@ async function examine(
   command: DoctorCommand,
   settings: ControllerSettings,
   variables: Environment,
-  progress: DoctorParts['progress'],
+  progress: DoctorDeps['progress'],
 ): Promise<Finding[]> {
   await using atEnd = new AsyncDisposableStack();
-  const parts = {
+  const deps = {
     atEnd,
     command,
     settings,
@@ -87,7 +87,7 @@ async function examine(
     clock: systemClock,
     progress,
   };
-  return await (command.pod === undefined ? examineAll(parts) : examinePod(parts, command.pod));
+  return await (command.pod === undefined ? examineAll(deps) : examinePod(deps, command.pod));
 }
 
 /** Missing credentials become a finding, and do not end the examination. */
@@ -100,14 +100,14 @@ function credentialsFrom(variables: Environment): KubeCredentials {
 }
 
 /** Checks everything that pods need to get their credentials. Mints, issues and pushes nothing. */
-async function examineAll(parts: DoctorParts): Promise<Finding[]> {
-  const { settings, command, inPod, clock } = parts;
-  const [kubernetes, vault] = await Promise.all([examineKubernetes(parts), examineVault(parts)]);
+async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
+  const { settings, command, inPod, clock } = deps;
+  const [kubernetes, vault] = await Promise.all([examineKubernetes(deps), examineVault(deps)]);
   const client = kubernetes.clients?.controller;
   const leader = command.pre ? [] : [await examineElection(client, settings.kubernetes, clock)];
   const { election } = settings;
   const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
-  const pods = command.pre ? { findings: [] } : await examineAllPods(client, parts);
+  const pods = command.pre ? { findings: [] } : await examineAllPods(client, deps);
   const named = command.roles.map(parseRoleName).filter((role) => role !== undefined);
   const roles = [...new Set([...named, ...(pods.roles ?? [])])].map((role) =>
     examineAppRole(vault.client, settings.vault.appRoleMount, role),
@@ -115,7 +115,7 @@ async function examineAll(parts: DoctorParts): Promise<Finding[]> {
   return [
     ...kubernetes.findings,
     ...(await examineKubelets(kubernetes.clients?.own)),
-    ...(await examineRollouts(client, parts)),
+    ...(await examineRollouts(client, deps)),
     ...leader,
     ...raftDir,
     ...vault.findings,
@@ -124,22 +124,22 @@ async function examineAll(parts: DoctorParts): Promise<Finding[]> {
     ...(settings.tokens.keepAlive ? [await examineKeepAlive(vault.client)] : []),
     ...(await examinePki(vault.client, settings.prometheus)),
     ...pods.findings,
-    ...(await examineTokens(parts, client, vault.client)),
+    ...(await examineTokens(deps, client, vault.client)),
   ];
 }
 
 /** The admission policy, and the pods that have no credential. */
 async function examineAllPods(
   client: KubeClient | undefined,
-  parts: DoctorParts,
+  deps: DoctorDeps,
 ): Promise<ExaminedPods> {
   if (client === undefined) {
     return { findings: [about('pods').skipped('cannot query the API server')] };
   }
-  const { kubernetes } = parts.settings;
-  const policy = new PolicyProbe({ ...parts, client });
+  const { kubernetes } = deps.settings;
+  const policy = new PolicyProbe({ ...deps, client });
   const api = createPodsApi(client, podScope(kubernetes.watch), kubernetes.podSelector);
-  const pods = await examinePods(api, { ...parts, policy });
+  const pods = await examinePods(api, { ...deps, policy });
   const injection = await examineInjection(policy, kubernetes.watch, pods.namespaces ?? []);
   const unwatched = await examineUnwatchedPods(client, kubernetes);
   return { ...pods, findings: [...injection, ...pods.findings, ...unwatched] };

@@ -5,11 +5,11 @@ import {
   problemsWithSidecar,
 } from '../freshness/problems.ts';
 import { decodeRunningPod } from '../freshness/running-pod.ts';
+import type { DoctorDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
-import type { DoctorParts } from './parts.ts';
 import type { FoundPod } from './pod-steps.ts';
 
-export interface SecretsParts extends Pick<DoctorParts, 'eligibility' | 'inPod' | 'clock'> {
+export interface SecretsDeps extends Pick<DoctorDeps, 'eligibility' | 'inPod' | 'clock'> {
   readonly settings: { readonly tokens: { readonly keepAlive: boolean } };
 }
 
@@ -19,7 +19,7 @@ const KEPT_ALIVE = { outlook: () => undefined };
 
 /** Checks that the secrets of a running pod are current, by the leader's rules. No finding while it has none. */
 export async function examinePodSecrets(
-  { eligibility, settings, inPod, clock }: SecretsParts,
+  { eligibility, settings, inPod, clock }: SecretsDeps,
   { pod: facts, json }: Pick<FoundPod, 'pod' | 'json'>,
 ): Promise<Finding[]> {
   const it = about(CHECK);

@@ -20,8 +20,8 @@ import {
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { parseToken } from '../wire/termination.ts';
+import type { DoctorDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
-import type { DoctorParts } from './parts.ts';
 import type { FoundPod } from './pod-steps.ts';
 import { examineVault } from './vault.ts';
 import { examineKeepAlive } from './vault-policy.ts';
@@ -33,23 +33,23 @@ const SECOND_LOOK_MS = 1_000;
 
 /** Checks that Vault still knows the tokens that the controllers keep alive, or an even sample of them. */
 export async function examineTokens(
-  parts: DoctorParts,
+  deps: DoctorDeps,
   kube: KubeClient | undefined,
   client: VaultClient | undefined,
 ): Promise<Finding[]> {
-  const { settings, command, clock } = parts;
+  const { settings, command, clock } = deps;
   if (!settings.tokens.keepAlive || command.pre) return [];
   const it = about('pods.tokens');
   if (kube === undefined) return [it.skipped('cannot query the API server')];
   if (client === undefined) return [it.skipped('cannot query Vault')];
-  const claims = await listClaims(parts, kube).catch(asKubeError);
+  const claims = await listClaims(deps, kube).catch(asKubeError);
   if (isKubeError(claims)) return [it.skipped(`the pods cannot be listed: ${claims.message}`)];
   if (claims.length === 0)
     return [it.ok('no running pod depends on the controllers for its token')];
 
   const step = Math.ceil(claims.length / MOST_LOOKUPS);
   const sample = claims.filter((_, at) => at % step === 0);
-  const dead = await findDead(accessorsOf(parts, client), sample, clock).catch(vaultFailure);
+  const dead = await findDead(accessorsOf(deps, client), sample, clock).catch(vaultFailure);
   if (isVaultError(dead)) return [it.skipped(`a lookup failed: ${dead.detail}`)];
   const rest = step === 1 ? '' : `; kubernetes-vault status covers all ${claims.length}`;
   const summary = `${sample.length} looked up, ${dead.length} dead${rest}`;
@@ -62,7 +62,7 @@ export async function examineTokens(
   ];
 }
 
-function listClaims({ settings }: DoctorParts, kube: KubeClient) {
+function listClaims({ settings }: DoctorDeps, kube: KubeClient) {
   const { watch, podSelector } = settings.kubernetes;
   const api = createPodsApi(kube, podScope(watch), podSelector, decodeClaimingPod);
   const decode = (object: unknown) => {
@@ -93,10 +93,10 @@ async function findDead<T extends { readonly accessor: string }>(
 
 /** Checks that the token of a served pod will last as long as the pod, without renewing it. */
 export async function examinePodToken(
-  parts: DoctorParts,
+  deps: DoctorDeps,
   { pod, json }: FoundPod,
 ): Promise<Finding[]> {
-  if (!parts.settings.tokens.keepAlive || hasEnded(pod)) return [];
+  if (!deps.settings.tokens.keepAlive || hasEnded(pod)) return [];
   const it = about('pod.token');
   const claim = typeof pod.claim === 'object' ? pod.claim : undefined;
   const { accessor = '', use } =
@@ -105,10 +105,10 @@ export async function examinePodToken(
   if (claim === undefined && accessor === '') {
     return [it.skipped('its sidecar or its app looks after the token')];
   }
-  const { client, findings } = await examineVault(parts);
+  const { client, findings } = await examineVault(deps);
   const before = [...findings, await examineKeepAlive(client)];
   if (client === undefined) return [...before, it.skipped('cannot query Vault')];
-  const vault = accessorsOf(parts, client);
+  const vault = accessorsOf(deps, client);
   const examining = claim ? examineKept(vault, claim) : examineLeftAlone(vault, pod, accessor);
   const found = await examining.catch(vaultFailure);
   return [
@@ -143,6 +143,6 @@ async function examineLeftAlone(
   );
 }
 
-function accessorsOf({ settings }: DoctorParts, client: VaultClient): Accessors {
+function accessorsOf({ settings }: DoctorDeps, client: VaultClient): Accessors {
   return vaultAccessors(client, settings.vault.appRoleMount, settings.namespaceRoles?.mount);
 }

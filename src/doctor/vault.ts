@@ -25,8 +25,8 @@ import { loginBy, readCredential } from '../vault/own-token/sources.ts';
 import { RefusedLoginError } from '../vault/refused-login.ts';
 import { revokeSelf } from '../vault/token.ts';
 import { apiUrl } from '../wire/vault-address.ts';
+import type { VaultDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
-import type { VaultParts } from './parts.ts';
 import {
   checkCertificate,
   checkClock,
@@ -43,9 +43,9 @@ const ofToken = about('vault.token');
 
 /** Also returns a client with the controller's token, unless no further requests are possible. */
 export async function examineVault(
-  parts: VaultParts,
+  deps: VaultDeps,
 ): Promise<{ readonly findings: readonly Finding[]; readonly client?: VaultClient }> {
-  const { settings, variables, clock, atEnd, progress } = parts;
+  const { settings, variables, clock, atEnd, progress } = deps;
   const patiently = patience('Vault', clock, progress);
   const { address, namespace, clientCertificate, ownToken } = settings.vault;
   const connection = { routes: routesOf(variables), clientCertificate: clientCertificate?.first };
@@ -62,7 +62,7 @@ export async function examineVault(
     send: (...call) => patiently(() => direct.send(...call)),
   };
   try {
-    token = await obtainToken(client, parts);
+    token = await obtainToken(client, deps);
   } catch (error) {
     return { findings: [...findings, explainNoToken(error, settings)] };
   }
@@ -232,8 +232,8 @@ const KEYS = {
 } as const;
 
 /** @throws VaultError, or another error with a message that is safe to show */
-async function obtainToken(client: VaultClient, parts: VaultParts): Promise<Secret> {
-  const { settings, variables, clock, atEnd } = parts;
+async function obtainToken(client: VaultClient, deps: VaultDeps): Promise<Secret> {
+  const { settings, variables, clock, atEnd } = deps;
   const { ownToken } = settings.vault;
   if (ownToken.kind === 'token') return ownToken.token;
   if (ownToken.kind === 'file') return await readCredential(ownToken.path, read);

@@ -13,8 +13,8 @@ import { listAll } from '../kube/collections.ts';
 import type { Collection } from '../kube/list-watch.ts';
 import { type PodFacts, roleOf } from '../kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
+import type { DoctorDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
-import type { DoctorParts } from './parts.ts';
 
 /** The running and pending pods in the watched namespaces. */
 interface PodsFacts {
@@ -36,21 +36,18 @@ export interface ExaminedPods {
   readonly namespaces?: string[];
 }
 
-interface PodParts extends Pick<DoctorParts, 'eligibility' | 'clock'> {
+interface PodDeps extends Pick<DoctorDeps, 'eligibility' | 'clock'> {
   readonly policy: PolicyStates;
 }
 
-export async function examinePods(
-  api: Collection<PodFacts>,
-  parts: PodParts,
-): Promise<ExaminedPods> {
+export async function examinePods(api: Collection<PodFacts>, deps: PodDeps): Promise<ExaminedPods> {
   const facts = await gatherPods(api).catch(asKubeError);
   if (isKubeError(facts)) {
     const remedy = 'check the findings about the API server and permissions';
     return { findings: [about('pods').failed(`they cannot be listed: ${facts.message}`, remedy)] };
   }
-  const roles = rolesOfWaiting(facts, parts.eligibility);
-  return { findings: await checkPods(facts, parts), roles, namespaces: facts.namespaces };
+  const roles = rolesOfWaiting(facts, deps.eligibility);
+  return { findings: await checkPods(facts, deps), roles, namespaces: facts.namespaces };
 }
 
 /** Lists the pods page by page, and keeps those that request a credential. */
@@ -78,9 +75,9 @@ export function rolesOfWaiting(facts: PodsFacts, options: EligibilityOptions): R
 }
 
 /** Reports why each pod has no credential, by the controller's own rules. Failures come first. */
-export async function checkPods({ total, pods }: PodsFacts, parts: PodParts): Promise<Finding[]> {
+export async function checkPods({ total, pods }: PodsFacts, deps: PodDeps): Promise<Finding[]> {
   const it = about('pods');
-  const checked = await Promise.all(pods.map((pod) => checkPod(pod, parts)));
+  const checked = await Promise.all(pods.map((pod) => checkPod(pod, deps)));
   const { failed = [], warning = [] } = Object.groupBy(checked.flat(), ({ result }) => result);
   const all = [...failed, ...warning];
   const unserved = pods.filter((pod) => pod.unserved && !pod.deleting).length;
@@ -95,11 +92,11 @@ export async function checkPods({ total, pods }: PodsFacts, parts: PodParts): Pr
 }
 
 /** No finding if the pod needs nothing. */
-async function checkPod(pod: PodFacts, parts: PodParts): Promise<Finding[]> {
-  const result = checkEligibility(pod, parts.eligibility);
+async function checkPod(pod: PodFacts, deps: PodDeps): Promise<Finding[]> {
+  const result = checkEligibility(pod, deps.eligibility);
   if (result.kind === 'not-needed') return [];
-  if (result.kind === 'eligible') return [checkWait(pod, result.pod, parts.clock.wallClock())];
-  return [checkIneligible(pod, await withCause(result, pod, parts.policy))];
+  if (result.kind === 'eligible') return [checkWait(pod, result.pod, deps.clock.wallClock())];
+  return [checkIneligible(pod, await withCause(result, pod, deps.policy))];
 }
 
 function checkIneligible(pod: PodFacts, ineligible: Ineligible): Finding {

@@ -37,7 +37,7 @@ export function readHello(line: string): Hello | undefined {
   return { identity, heartbeatMs: isInterval ? heartbeatMs : undefined };
 }
 
-interface PeerServerParts {
+interface PeerServerDeps {
   readonly endpoint: ListenAddress;
   /** Names this process. No other process has the same. */
   readonly identity: string;
@@ -50,8 +50,8 @@ interface PeerServerParts {
  * client that the process has ended. Disposing of the server closes the port and all connections.
  * @throws ListenError
  */
-export async function startPeerServer(parts: PeerServerParts): Promise<Disposable> {
-  const { endpoint, identity, clock, logger } = parts;
+export async function startPeerServer(deps: PeerServerDeps): Promise<Disposable> {
+  const { endpoint, identity, clock, logger } = deps;
   const hello = encodeHello(identity);
   const connections = connectionLimit(MOST_CONNECTIONS);
   const server = createServer({ ...KEEP_ALIVE, noDelay: true }, (socket) => {

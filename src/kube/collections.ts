@@ -56,7 +56,7 @@ export function collectionAt<T>(
   return { client, name, path, selectors: {}, decode, rbacRule, ...limits };
 }
 
-interface FollowParts<T> extends Timing {
+interface FollowDeps<T> extends Timing {
   readonly collection: Collection<T>;
   /** A watch without data for this time counts as dead. By default, a little more than the server's timeout. */
   readonly silenceMs?: number;
@@ -74,23 +74,23 @@ const SHORT_WATCH_MS = 1_000;
  * unreadable event.
  * @throws the KubeError on which `retries` gives up; the signal's reason
  */
-export async function followObjects<T>(parts: FollowParts<T>, signal: AbortSignal): Promise<never> {
-  const { name, rbacRule } = parts.collection;
+export async function followObjects<T>(deps: FollowDeps<T>, signal: AbortSignal): Promise<never> {
+  const { name, rbacRule } = deps.collection;
   for (;;) {
     try {
-      const hasLasted = await listAndWatch(parts, signal);
-      if (!hasLasted) await parts.retries.pauseAfter(undefined, signal);
+      const hasLasted = await listAndWatch(deps, signal);
+      if (!hasLasted) await deps.retries.pauseAfter(undefined, signal);
     } catch (error) {
       const isUnreadable = error instanceof MalformedJsonError;
       const failure = isUnreadable ? withRbacHint(error, `list ${name}`, rbacRule) : error;
-      await parts.retries.pauseAfter(asKubeError(failure), signal);
+      await deps.retries.pauseAfter(asKubeError(failure), signal);
     }
   }
 }
 
 /** Returns whether the watch has lasted long enough for the next list to follow at once. */
-async function listAndWatch<T>(parts: FollowParts<T>, signal: AbortSignal): Promise<boolean> {
-  const { collection, retries, onChange, clock, random } = parts;
+async function listAndWatch<T>(deps: FollowDeps<T>, signal: AbortSignal): Promise<boolean> {
+  const { collection, retries, onChange, clock, random } = deps;
   const objects = new Map<string, T>();
   const store = (object: unknown) => {
     const decoded = collection.decode(object);
@@ -111,7 +111,7 @@ async function listAndWatch<T>(parts: FollowParts<T>, signal: AbortSignal): Prom
     clock,
     random,
     version,
-    silenceMs: parts.silenceMs,
+    silenceMs: deps.silenceMs,
     provenAfterMs: SHORT_WATCH_MS,
     onProven() {
       hasLasted = true;

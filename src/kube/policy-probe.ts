@@ -24,7 +24,7 @@ export type PolicyState =
   /** The installation includes the policy, but it does not answer. */
   | 'not-in-effect';
 
-interface ProbeParts {
+interface ProbeDeps {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly variables: Environment;
@@ -44,17 +44,17 @@ const MOST_REMEMBERED = 1_000;
 export class PolicyProbe {
   /** The chart and the component `injection` say so. */
   readonly isInstalled: boolean;
-  readonly #parts: ProbeParts;
+  readonly #deps: ProbeDeps;
   readonly #loadedBy: number;
   readonly #answers = new RecentMap<{ at: number; state: PolicyState | KubeError }>(
     MOST_REMEMBERED,
   );
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: ProbeParts) {
-    this.#parts = parts;
-    this.isInstalled = parseBoolean(parts.variables['KUBERNETES_VAULT_INJECTION'] ?? '') === true;
-    this.#loadedBy = parts.clock.now() + (this.isInstalled ? LOADING_MS : 0);
+  constructor(deps: ProbeDeps) {
+    this.#deps = deps;
+    this.isInstalled = parseBoolean(deps.variables['KUBERNETES_VAULT_INJECTION'] ?? '') === true;
+    this.#loadedBy = deps.clock.now() + (this.isInstalled ? LOADING_MS : 0);
   }
 
   /** @returns the error if the API server does not say */
@@ -62,7 +62,7 @@ export class PolicyProbe {
     namespace: string,
     annotations: readonly RequestAnnotation[],
   ): Promise<PolicyState | KubeError> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const key = [namespace, ...annotations].join(' ');
     const answer = this.#last.then(async () => {
       const known = this.#answers.get(key);
@@ -76,7 +76,7 @@ export class PolicyProbe {
   }
 
   async #find(namespace: string, annotations: readonly string[]): Promise<PolicyState> {
-    const { client, clock, settings } = this.#parts;
+    const { client, clock, settings } = this.#deps;
     if (namespace === 'kube-system' || namespace === settings.kubernetes.serviceNamespace) {
       return 'namespace-excluded';
     }

@@ -23,7 +23,7 @@ export interface SetupCommand extends Omit<SetupPlan, 'cluster' | 'vault'> {
   readonly podVaultAddr?: string;
 }
 
-interface SetupParts {
+interface SetupDeps {
   readonly variables: Environment;
   readonly readFile: ReadFile;
   readonly connect: () => KubeClient;
@@ -36,13 +36,13 @@ interface SetupParts {
 class SetupError extends Error {}
 
 /** Returns the exit code. */
-export async function runSetup(command: SetupCommand, parts: SetupParts): Promise<number> {
-  const { variables, print, complain } = parts;
+export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<number> {
+  const { variables, print, complain } = deps;
   try {
-    const vault = findVault(command, parts);
-    const cluster = await readCluster(parts.connect());
+    const vault = findVault(command, deps);
+    const cluster = await readCluster(deps.connect());
     const name = command.cluster ?? shortClusterName(contextCluster(variables) ?? '', cluster.id);
-    const warning = await checkTrust(vault, parts);
+    const warning = await checkTrust(vault, deps);
     if (warning !== undefined) complain(`kubernetes-vault: warning: ${warning}\n`);
     print(setupScript({ ...command, cluster: { ...cluster, name }, vault }));
     return 0;
@@ -54,7 +54,7 @@ export async function runSetup(command: SetupCommand, parts: SetupParts): Promis
 
 const THIS_MACHINE = /^(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/;
 
-function findVault(command: SetupCommand, { variables, readFile }: SetupParts): SetupPlan['vault'] {
+function findVault(command: SetupCommand, { variables, readFile }: SetupDeps): SetupPlan['vault'] {
   const variable = (name: string) => variables[`VAULT_${name}`] || variables[`BAO_${name}`];
   const written = variable('ADDR');
   if (!written) throw new SetupError("set VAULT_ADDR to Vault's address");
@@ -106,7 +106,7 @@ function certificatesIn(file: string, readFile: ReadFile): string {
  */
 async function checkTrust(
   { address, addressForPods, ca }: SetupPlan['vault'],
-  { variables, clock }: SetupParts,
+  { variables, clock }: SetupDeps,
 ): Promise<string | undefined> {
   const { protocol, hostname } = new URL(addressForPods);
   if (protocol === 'http:') return `pods will reach Vault without TLS, at ${addressForPods}`;

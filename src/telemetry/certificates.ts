@@ -11,7 +11,7 @@ import {
 } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
 
-interface RefreshParts extends Timing {
+interface RefreshDeps extends Timing {
   readonly logger: Logger;
 }
 
@@ -45,7 +45,7 @@ function lifeLeft({ notBefore, notAfter }: ServerIdentity, wallClock: number): n
   return Math.max(0, Math.min(notAfter - wallClock, notAfter - notBefore));
 }
 
-interface IdentityFilesParts extends RefreshParts {
+interface IdentityFilesDeps extends RefreshDeps {
   readonly files: { readonly certFile: string; readonly keyFile: string };
   readonly read: ReadTextFile;
   readonly show: (identity: ServerIdentity) => void;
@@ -55,13 +55,13 @@ interface IdentityFilesParts extends RefreshParts {
  * Loads a certificate and its key from two PEM files, and reloads them when they change. If they do
  * not match, the old ones stay in use. Returns a function that stops it.
  */
-export function keepIdentityOfFiles(parts: IdentityFilesParts): Cancel {
-  const { files, read, show, logger } = parts;
+export function keepIdentityOfFiles(deps: IdentityFilesDeps): Cancel {
+  const { files, read, show, logger } = deps;
   const { certFile, keyFile } = files;
   let isLoaded = false;
   // Both at once, because they are replaced together.
   const load = async () => (await Promise.all([read(certFile), read(keyFile)])).join('\0');
-  const { stop } = followText({ load, ...FROM_FILES }, parts, {
+  const { stop } = followText({ load, ...FROM_FILES }, deps, {
     changed(text) {
       const [chain = '', key = ''] = text.split('\0');
       show(parseServerIdentity(chain, new Secret(key)));
@@ -76,7 +76,7 @@ export function keepIdentityOfFiles(parts: IdentityFilesParts): Cancel {
   return stop;
 }
 
-interface IssuedIdentityParts extends RefreshParts {
+interface IssuedIdentityDeps extends RefreshDeps {
   readonly issue: () => Promise<KeyPair>;
   readonly show: (identity: ServerIdentity) => void;
   readonly metrics: Record<'certificateRenewals' | 'certificateRenewalFailures', { inc(): void }>;
@@ -86,8 +86,8 @@ interface IssuedIdentityParts extends RefreshParts {
  * Gets a certificate from Vault, and a new one after half of its lifetime. If that fails, the
  * old one stays in use, and it retries with backoff. Returns a function that stops it.
  */
-export function keepIssuedIdentity(parts: IssuedIdentityParts): Cancel {
-  const { issue, show, metrics, clock, random } = parts;
+export function keepIssuedIdentity(deps: IssuedIdentityDeps): Cancel {
+  const { issue, show, metrics, clock, random } = deps;
   let current: ServerIdentity | undefined;
   return keepFresh({
     async load() {
@@ -102,7 +102,7 @@ export function keepIssuedIdentity(parts: IssuedIdentityParts): Cancel {
     },
     onFailed(error, retryInMs) {
       metrics.certificateRenewalFailures.inc();
-      logFailure(parts, current, { error, retryInMs: Math.round(retryInMs) });
+      logFailure(deps, current, { error, retryInMs: Math.round(retryInMs) });
     },
     backoff: FROM_VAULT.retry,
     clock,
@@ -111,7 +111,7 @@ export function keepIssuedIdentity(parts: IssuedIdentityParts): Cancel {
 }
 
 function logFailure(
-  { logger, clock }: IssuedIdentityParts,
+  { logger, clock }: IssuedIdentityDeps,
   current: ServerIdentity | undefined,
   fields: { readonly error: unknown; readonly retryInMs: number },
 ): void {
@@ -144,7 +144,7 @@ export interface ClientCaSource {
 export function keepClientCas(
   { names, read, pace }: ClientCaSource,
   trust: (pem: string) => void,
-  { logger, ...timing }: RefreshParts,
+  { logger, ...timing }: RefreshDeps,
 ): Cancel {
   const authorities = names.join(', ');
   const subject = `the client CA for the metrics server (${authorities})`;

@@ -16,7 +16,7 @@ import {
   WorkerPool,
 } from './schedule.ts';
 
-interface KeepAliveParts extends Timing {
+interface KeepAliveDeps extends Timing {
   readonly vault: Accessors;
   /** Asks the API server. @throws KubeError */
   readonly isAlive: (claim: TokenClaim) => Promise<boolean>;
@@ -59,7 +59,7 @@ const TOLERANCE_MS = 100;
  * Every controller tracks the tokens, and only the leader sends requests.
  */
 export class KeepAlive implements Disposable {
-  readonly #parts: KeepAliveParts;
+  readonly #deps: KeepAliveDeps;
   /** By the pod's UID. */
   readonly #tokens = new Map<string, Token>();
   /** Separate, so that a wave of one kind, or a slow API server, does not delay the other. */
@@ -72,9 +72,9 @@ export class KeepAlive implements Disposable {
   #unlisted = new Set<string>();
   #term: Term | undefined;
 
-  constructor(parts: KeepAliveParts) {
-    this.#parts = parts;
-    parts.metrics.onScrape(() => this.#measure());
+  constructor(deps: KeepAliveDeps) {
+    this.#deps = deps;
+    deps.metrics.onScrape(() => this.#measure());
   }
 
   take(event: PodEvent): void {
@@ -121,7 +121,7 @@ export class KeepAlive implements Disposable {
 
   #track(claim: TokenClaim, pod: PodState): void {
     this.#forget(claim.uid);
-    const since = this.#parts.clock.now();
+    const since = this.#deps.clock.now();
     const token = { claim, pod, since, failures: 0, misses: 0, risk: undefined, cancel: undefined };
     this.#tokens.set(claim.uid, token);
     if (pod === 'alive' && isWorthChecking(claim)) this.#round.add(token, since);
@@ -142,7 +142,7 @@ export class KeepAlive implements Disposable {
 
   /** Sets the token's only timer. */
   #plan(token: Token, inMs: number): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     if (!this.#isCurrent(token)) return;
     token.cancel?.();
     if (this.#hasTerm()) {
@@ -156,7 +156,7 @@ export class KeepAlive implements Disposable {
   /** A slow Vault slows the round down, so that no backlog builds up. */
   #checkNext(): void {
     if (!this.#hasTerm()) return;
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const due = this.#checks.isBehind ? [] : this.#round.take(clock.now());
     for (const token of due) this.#checks.add(token);
     this.#cancelRound = clock.callAt(this.#round.nextAt(clock.now()), () => this.#checkNext());
@@ -166,7 +166,7 @@ export class KeepAlive implements Disposable {
   async #check(token: Token): Promise<void> {
     const { claim } = token;
     if (!this.#mayAct(token) || !isWorthChecking(claim)) return;
-    const { vault, clock } = this.#parts;
+    const { vault, clock } = this.#deps;
     const leftMs = await vault.timeLeft(claim.accessor).catch(() => 'failed' as const);
     if (leftMs === 'failed') return;
     if (leftMs === undefined) return token.misses === 0 ? this.#noteMiss(token) : undefined;
@@ -181,7 +181,7 @@ export class KeepAlive implements Disposable {
     token.misses += 1;
     if (token.misses < MISSES) return this.#plan(token, secondLookDelay(token.claim));
     if (token.claim.isUnused) return this.#note(token, undefined);
-    token.endsAt = Math.min(token.endsAt ?? Infinity, this.#parts.clock.wallClock());
+    token.endsAt = Math.min(token.endsAt ?? Infinity, this.#deps.clock.wallClock());
     this.#note(token, 'gone');
   }
 
@@ -192,12 +192,12 @@ export class KeepAlive implements Disposable {
     } catch (error) {
       this.#note(token, 'failing', messageOf(error));
       this.#retry(token);
-      await pause(this.#parts.clock, AFTER_FAILURE_MS);
+      await pause(this.#deps.clock, AFTER_FAILURE_MS);
     }
   }
 
   async #renew(token: Token): Promise<void> {
-    const { vault, clock, metrics } = this.#parts;
+    const { vault, clock, metrics } = this.#deps;
     const { claim } = token;
     const found = await vault.lookUp(claim);
     if (!this.#mayAct(token)) return this.#retry(token);
@@ -219,7 +219,7 @@ export class KeepAlive implements Disposable {
   }
 
   async #revoke(token: Token): Promise<void> {
-    const { vault, isAlive, clock, logger, metrics } = this.#parts;
+    const { vault, isAlive, clock, logger, metrics } = this.#deps;
     const { claim } = token;
     if (clock.now() - token.since > REVOKE_FOR_MS) return this.#forget(claim.uid);
     const { isOwn } = await vault.lookUp(claim);
@@ -239,7 +239,7 @@ export class KeepAlive implements Disposable {
   #retry(token: Token): void {
     token.failures += 1;
     const backoff = retryBackoff(token.claim);
-    this.#plan(token, backoffDelay(backoff, token.failures, this.#parts.random()));
+    this.#plan(token, backoffDelay(backoff, token.failures, this.#deps.random()));
   }
 
   #isCurrent(token: Token): boolean {
@@ -251,19 +251,19 @@ export class KeepAlive implements Disposable {
   }
 
   #mayAct(token: Token): boolean {
-    return this.#isCurrent(token) && this.#term?.isValid(this.#parts.clock.now()) === true;
+    return this.#isCurrent(token) && this.#term?.isValid(this.#deps.clock.now()) === true;
   }
 
   #note(token: Token, risk: TokenRisk | undefined, detail?: string): void {
     if (risk !== undefined && risk !== token.risk) {
       const [message, remedy] = RISKS[risk];
-      this.#parts.logger.warn({ ...about(token.claim), reason: risk, detail, remedy }, message);
+      this.#deps.logger.warn({ ...about(token.claim), reason: risk, detail, remedy }, message);
     }
     token.risk = risk;
   }
 
   #measure(): void {
-    const { atRisk } = this.#parts.metrics.tokens;
+    const { atRisk } = this.#deps.metrics.tokens;
     atRisk.reset();
     if (!this.#hasTerm()) return;
     const byRisk = Map.groupBy(this.#tokens.values(), ({ risk }) => risk);

@@ -89,8 +89,8 @@ async function doctorSays(enabled = true): Promise<string> {
   const loaded = loadSettings(config, {}, (path) => readFileSync(path, 'utf8'));
   assert.ok(loaded.ok);
   const command = { pod: undefined, pre: false, roles: [], as: undefined, output: 'json' } as const;
-  const parts = { settings: loaded.settings, command, inPod: true };
-  return (await examineRollouts(controller, parts)).map(inShort).join();
+  const deps = { settings: loaded.settings, command, inPod: true };
+  return (await examineRollouts(controller, deps)).map(inShort).join();
 }
 
 const inTemplate = (template: object) => ({ spec: { template } });

@@ -22,8 +22,8 @@ function world(seed: number) {
   const knowledge = podKnowledge(churn.truth);
   const process = startProcess(clock, random, anyClockError(random));
   const api = unreliableApi({ server, process, random, weather });
-  const parts = { pods: api.pods, pageLimit: 3, clock: process.clock, random };
-  const start = () => followPods({ ...parts, sink: knowledge.take, report: () => {} });
+  const deps = { pods: api.pods, pageLimit: 3, clock: process.clock, random };
+  const start = () => followPods({ ...deps, sink: knowledge.take, report: () => {} });
   return { random, clock, server, weather, churn, knowledge, api, start };
 }
 

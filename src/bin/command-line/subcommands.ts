@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import { parsePort } from '../../config/schema/value-types.ts';
-import type { DoctorCommand } from '../../doctor/parts.ts';
+import type { DoctorCommand } from '../../doctor/deps.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
 import type { SetupCommand } from '../../setup/run-setup.ts';
 import { parseRoleName } from '../../wire/role-name.ts';

@@ -17,7 +17,7 @@ import { followPeers, type Peer } from '../../kube/peers.ts';
 import type { ControllerContext } from './context.ts';
 import { KEEP_CONNECTED_MS } from './vault.ts';
 
-type ElectionParts = ControllerContext & { readonly onTerm: (term: Term) => void };
+type ElectionDeps = ControllerContext & { readonly onTerm: (term: Term) => void };
 
 /** What this controller has seen of the others. */
 export interface Roster {
@@ -34,9 +34,9 @@ export interface Roster {
  * @throws StorageError or RaftDirInUseError if Raft cannot use its directory
  */
 export async function startElection(
-  parts: ElectionParts,
+  deps: ElectionDeps,
 ): Promise<{ readonly election: Election; readonly roster: Roster } & Disposable> {
-  const { settings, variables, kube, clock, random, logger, metrics } = parts;
+  const { settings, variables, kube, clock, random, logger, metrics } = deps;
   const { peerPort: port, election: engine } = settings;
   const self = selfOf(variables);
   const roster: Roster = { self, peers: [], leaders: [] };
@@ -49,19 +49,19 @@ export async function startElection(
     name: settings.kubernetes.service,
   };
   const api = createLeaseApi(LEADER_LEASE, kube, service, { clock, random });
-  const startLease = (hooks: Partial<LeaseHooks>) => startByLease(parts, roster, api, hooks);
+  const startLease = (hooks: Partial<LeaseHooks>) => startByLease(deps, roster, api, hooks);
   let election: Election;
   if (engine.kind === 'raft') {
     const { electByRaft } = await loadRaft();
     const followPods = (see: (ips: string[]) => void) =>
-      followControllers(parts, roster, (all) => see(all.map(({ ip }) => ip)));
-    const raftParts = { ...parts, settings: engine, self, service, startLease, followPods };
-    election = starting.use(await electByRaft(raftParts));
+      followControllers(deps, roster, (all) => see(all.map(({ ip }) => ip)));
+    const raftDeps = { ...deps, settings: engine, self, service, startLease, followPods };
+    election = starting.use(await electByRaft(raftDeps));
   } else {
     election = starting.adopt(startLease({}), (lease) => lease.stop());
     // The Lease does not show how many controllers there are, so the metric comes from the Service.
     starting.use(
-      followControllers(parts, roster, (all) => metrics.cluster.raftNodes.set(all.length)),
+      followControllers(deps, roster, (all) => metrics.cluster.raftNodes.set(all.length)),
     );
   }
 
@@ -97,7 +97,7 @@ function ownAddress(variables: Environment): string {
 }
 
 function startByLease(
-  { settings, clock, random, logger, metrics, onTerm }: ElectionParts,
+  { settings, clock, random, logger, metrics, onTerm }: ElectionDeps,
   roster: Roster,
   api: LeasesApi,
   { onRenewed, supersedes, ...hooks }: Partial<LeaseHooks>,

@@ -15,11 +15,11 @@ import type { VaultClient } from '../../vault/client/vault-client.ts';
 import { issueCertificate, readCaCertificate } from '../../vault/pki.ts';
 import type { ControllerContext } from './context.ts';
 
-type ServeMetricsParts = ControllerContext & { readonly vault: VaultClient };
+type ServeMetricsDeps = ControllerContext & { readonly vault: VaultClient };
 
 /** @throws ListenError */
-export async function serveMetrics(parts: ServeMetricsParts): Promise<Disposable> {
-  const { settings, metrics, logger } = parts;
+export async function serveMetrics(deps: ServeMetricsDeps): Promise<Disposable> {
+  const { settings, metrics, logger } = deps;
   const { address, port, certificate, clients } = settings.prometheus;
   const endpoint = { port, address, portKey: 'prometheus.port', addressKey: 'prometheus.address' };
   if (certificate.kind === 'none')
@@ -29,13 +29,13 @@ export async function serveMetrics(parts: ServeMetricsParts): Promise<Disposable
   });
   const running = new DisposableStack();
   running.use(await serve(server, endpoint));
-  keepCertificates(parts, server, running);
+  keepCertificates(deps, server, running);
   return running;
 }
 
 /** Keeps the server's certificate and the CAs of its clients up to date. */
 function keepCertificates(
-  { settings, metrics, vault, logger, clock, random }: ServeMetricsParts,
+  { settings, metrics, vault, logger, clock, random }: ServeMetricsDeps,
   server: TlsMetricsServer,
   running: DisposableStack,
 ): void {

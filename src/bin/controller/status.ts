@@ -25,7 +25,7 @@ import type { ControllerContext } from './context.ts';
 import type { Roster } from './election.ts';
 import type { ControllerVault } from './vault.ts';
 
-interface StatusParts extends ControllerContext {
+interface StatusDeps extends ControllerContext {
   readonly vault: ControllerVault;
   readonly delivery: DeliveryController;
   readonly freshness: FreshnessMonitor;
@@ -37,14 +37,14 @@ interface StatusParts extends ControllerContext {
 }
 
 /** @throws ListenError, unless the port is the default */
-export async function serveStatus(parts: StatusParts): Promise<Disposable> {
-  const { settings, logger } = parts;
+export async function serveStatus(deps: StatusDeps): Promise<Disposable> {
+  const { settings, logger } = deps;
   const { port } = settings.status;
   const running = new DisposableStack();
   if (port === 0) return running;
   // A request to a silent peer must not delay the controller's exit.
   const { signal } = running.adopt(new AbortController(), (requests) => requests.abort());
-  const server = statusServer(statusReader({ ...parts, signal }), (error) =>
+  const server = statusServer(statusReader({ ...deps, signal }), (error) =>
     logger.error({ error }, 'could not serve the status page'),
   );
   try {
@@ -58,9 +58,9 @@ export async function serveStatus(parts: StatusParts): Promise<Disposable> {
   return running;
 }
 
-function statusReader(parts: StatusParts & GetTextOptions): ReadStatus {
-  const { settings, clock, delivery, freshness, rollouts, election, roster, history } = parts;
-  const healthOf = peerHealth(settings.health.port, parts);
+function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
+  const { settings, clock, delivery, freshness, rollouts, election, roster, history } = deps;
+  const healthOf = peerHealth(settings.health.port, deps);
   return async (filterText) => {
     const { pod: source, address } = roster.self;
     const others = await healthOf(
@@ -73,8 +73,8 @@ function statusReader(parts: StatusParts & GetTextOptions): ReadStatus {
     return {
       time: timeText(clock.wallClock()),
       source,
-      leader: leadership(parts),
-      controllers: [ownStatus(parts), ...others],
+      leader: leadership(deps),
+      controllers: [ownStatus(deps), ...others],
       waiting: grouped(listWaiting(delivery.waitingPods(), clock)),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
@@ -85,7 +85,7 @@ function statusReader(parts: StatusParts & GetTextOptions): ReadStatus {
   };
 }
 
-function leadership({ election, roster, clock }: StatusParts): Leadership | null {
+function leadership({ election, roster, clock }: StatusDeps): Leadership | null {
   const leader = election.leader();
   // After a restart, the Lease still names the previous process of this pod.
   if (leader === undefined || (podOf(leader.identity) === roster.self.pod && !leader.isUs)) {
@@ -103,7 +103,7 @@ function podOf(identity: string): string {
   return sanitize(identity.replace(/_[^_]*$/, ''));
 }
 
-function ownStatus({ roster, checks, vault, metrics, clock }: StatusParts): ControllerStatus {
+function ownStatus({ roster, checks, vault, metrics, clock }: StatusDeps): ControllerStatus {
   const now = clock.wallClock();
   const { tokenLifetime, certificateNotBefore, certificateNotAfter } = metrics.credentials;
   const msOf = (seconds: Metric) => (seconds.samples()[0]?.[1] ?? Number.NaN) * 1_000;

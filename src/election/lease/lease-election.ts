@@ -29,7 +29,7 @@ export interface LeaseHooks {
   readonly onRenewed: () => void;
 }
 
-export interface LeaseElectionParts
+export interface LeaseElectionDeps
   extends Partial<Pick<LeaseHooks, 'mayLead' | 'onLeaderGone'>>,
     Timing {
   readonly api: LeasesApi;
@@ -52,7 +52,7 @@ export class LeaseElection implements Election {
     state: () => (this.#isStopping ? { reason: 'stopping' } : this.#readiness.state()),
   };
   readonly #readiness = new Readiness<'requests' | 'watch'>('the Lease has not been seen yet');
-  readonly #parts: LeaseElectionParts;
+  readonly #deps: LeaseElectionDeps;
   readonly #core: LeaseCore;
   readonly #driver: Driver<LeaseInput>;
   readonly #abort = new AbortController();
@@ -64,11 +64,11 @@ export class LeaseElection implements Election {
   #leadsUntil = 0;
   #isStopping = false;
 
-  constructor(parts: LeaseElectionParts) {
-    this.#parts = parts;
-    this.#core = new LeaseCore(parts.settings);
-    this.#driver = drive({ ...parts, core: this.#core, perform: (one) => this.#perform(one) });
-    this.#leaseWatch = parts.api.follow(
+  constructor(deps: LeaseElectionDeps) {
+    this.#deps = deps;
+    this.#core = new LeaseCore(deps.settings);
+    this.#driver = drive({ ...deps, core: this.#core, perform: (one) => this.#perform(one) });
+    this.#leaseWatch = deps.api.follow(
       (sight) => {
         this.#readiness.seen();
         this.#driver.feed({ kind: 'seen', sight });
@@ -121,7 +121,7 @@ export class LeaseElection implements Election {
       case 'follow':
         return this.#watchHolder(action.holder);
       case 'leader-gone':
-        return this.#parts.onLeaderGone?.(action.claim);
+        return this.#deps.onLeaderGone?.(action.claim);
       case 'report':
         return this.#report(action.report);
       case 'ended':
@@ -132,7 +132,7 @@ export class LeaseElection implements Election {
   }
 
   async #request(action: Extract<LeaseAction, { request: number }>): Promise<void> {
-    const answer = await requestLease(this.#parts.api, action, this.#abort.signal);
+    const answer = await requestLease(this.#deps.api, action, this.#abort.signal);
     if (answer === undefined) return;
     if (answer.kind !== 'failed') this.#readiness.seen();
     this.#driver.feed(answer);
@@ -143,7 +143,7 @@ export class LeaseElection implements Election {
     if (this.#term !== undefined && !this.#term.signal.aborted) return;
     this.#term = new AbortController();
     const { signal } = this.#term;
-    const { mayLead = () => true, onTerm } = this.#parts;
+    const { mayLead = () => true, onTerm } = this.#deps;
     onTerm({ signal, isValid: (now) => !signal.aborted && now < this.#leadsUntil && mayLead(now) });
   }
 
@@ -151,7 +151,7 @@ export class LeaseElection implements Election {
     this.#peerWatch?.[Symbol.dispose]();
     this.#peerWatch =
       holder &&
-      this.#parts.watchPeer(holder, (sign) =>
+      this.#deps.watchPeer(holder, (sign) =>
         this.#driver.feed({ kind: `holder-${sign}`, holder: holder.identity }),
       );
   }
@@ -159,6 +159,6 @@ export class LeaseElection implements Election {
   #report(report: LeaseReport): void {
     if (report.kind === 'failing') this.#readiness.trouble('requests', report.error);
     if (report.kind === 'recovered') this.#readiness.trouble('requests', undefined);
-    this.#parts.report(report);
+    this.#deps.report(report);
   }
 }

@@ -21,7 +21,7 @@ import {
   writeEvent,
 } from './events-api.ts';
 
-interface RecorderParts extends EventsApi, Timing {
+interface RecorderDeps extends EventsApi, Timing {
   readonly logger: Logger;
 }
 
@@ -47,7 +47,7 @@ const FINISHING_WRITES = 16;
 
 /** Writes notices as Events in the background. A repeated notice raises the count of its Event. */
 export class EventRecorder {
-  readonly #parts: RecorderParts;
+  readonly #deps: RecorderDeps;
   readonly #sleeper: Sleeper;
   readonly #running: Disposable;
   readonly #queue = new EventQueue();
@@ -63,9 +63,9 @@ export class EventRecorder {
   #cancelDropReport: Cancel | undefined;
   #finishing: { readonly since: number; readonly done: () => void } | undefined;
 
-  constructor(parts: RecorderParts) {
-    this.#parts = parts;
-    this.#sleeper = new Sleeper(parts.clock);
+  constructor(deps: RecorderDeps) {
+    this.#deps = deps;
+    this.#sleeper = new Sleeper(deps.clock);
     this.#running = inBackground((signal) => this.#run(signal));
   }
 
@@ -73,7 +73,7 @@ export class EventRecorder {
   write(given: PodNotice): void {
     const notice = compacted(given);
     const { pod, reason, topic, type, urgency } = notice;
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     if (this.#isForbidden(notice, now)) return;
     if (type === 'Normal') {
       this.#queue.remove(pod.uid, (entry) => entry.notice.urgency === 'patient');
@@ -87,7 +87,7 @@ export class EventRecorder {
       return;
     }
     const dueAt = urgency === 'patient' ? now + PATIENCE_MS : -Infinity;
-    const at = this.#parts.clock.wallClock();
+    const at = this.#deps.clock.wallClock();
     const rank = this.#rankOf(notice);
     const entry = { key, notice, firstAt: at, at, dueAt, count: 1, attempts: 0, rank };
     for (const dropped of this.#queue.add(entry)) this.#countDropped(dropped.notice);
@@ -100,7 +100,7 @@ export class EventRecorder {
    * is held back stays unwritten. Resolves when that is done, or after `withinMs`.
    */
   async finish(withinMs: number): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const { promise, resolve: done } = Promise.withResolvers<void>();
     const cancel = clock.callAt(clock.now() + withinMs, done);
     this.#finishing = { since: clock.now(), done };
@@ -135,8 +135,8 @@ export class EventRecorder {
   }
 
   async #run(signal: AbortSignal): Promise<never> {
-    const { logger } = this.#parts;
-    const retries = new Retries(RETRY, this.#parts, (report) => {
+    const { logger } = this.#deps;
+    const retries = new Retries(RETRY, this.#deps, (report) => {
       if (report.kind === 'recovered') return logger.info({}, 'can write Events again');
       const { error, retryInMs } = report;
       logger.warn({ error, retryInMs }, `cannot write Events: ${error.message}`);
@@ -156,7 +156,7 @@ export class EventRecorder {
 
   /** Takes what may be written now, at most one entry of each pod. */
   #takeDue(): { readonly entries: readonly QueuedEvent[]; readonly nextAt: number } {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const dueBy = this.#finishing?.since ?? now;
     const entries: QueuedEvent[] = [];
     const taken = new Set<string>();
@@ -192,14 +192,14 @@ export class EventRecorder {
   async #send(entry: QueuedEvent, signal: AbortSignal): Promise<KubeError | undefined> {
     const { key, notice } = entry;
     const { uid, namespace } = notice.pod;
-    const { random } = this.#parts;
+    const { random } = this.#deps;
     const event = this.#events.get(key) ?? newEvent(entry, this.#created++, random());
     this.#events.set(key, event);
     event.count += entry.count;
     entry.count = 0;
     if (notice.type === 'Warning') this.#warned.set(uid, true);
     try {
-      await writeEvent(this.#parts, event, entry, signal);
+      await writeEvent(this.#deps, event, entry, signal);
     } catch (thrown) {
       const error = asKubeError(thrown);
       const isTemporary = error.retryable || error.kind === 'unauthorized';
@@ -212,13 +212,13 @@ export class EventRecorder {
     if (this.#forbiddenUntil.has(namespace)) {
       // If one namespace allows Events again, the others probably do, too.
       this.#forbiddenUntil.clear();
-      this.#parts.logger.info({}, 'the controller may write Events again');
+      this.#deps.logger.info({}, 'the controller may write Events again');
     }
     return undefined;
   }
 
   #refused(notice: PodNotice, error: KubeError): void {
-    const { clock, logger } = this.#parts;
+    const { clock, logger } = this.#deps;
     if (error.kind !== 'forbidden' || isNamespaceTerminating(error)) {
       this.#countDropped(notice);
       return logger.debug({ error }, 'the API server refused an Event');
@@ -237,7 +237,7 @@ export class EventRecorder {
   }
 
   #countDropped({ type }: PodNotice): void {
-    const { clock, logger } = this.#parts;
+    const { clock, logger } = this.#deps;
     this.#dropped[type === 'Normal' ? 'normal' : 'warning'] += 1;
     this.#cancelDropReport ??= clock.callAt(clock.now() + REPORT_DROPS_AFTER_MS, () => {
       const message = 'some Events were not written: there were too many, or they were refused';

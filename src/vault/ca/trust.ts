@@ -66,7 +66,7 @@ export function fileTrust(
   return { ...KNOWN_AT_START, ...file, pem: () => pem };
 }
 
-interface MountTrustParts extends Timing {
+interface MountTrustDeps extends Timing {
   /** Fetches the CA certificates without verifying Vault. Throws CaFetchError. */
   readonly look: () => Promise<CaBundle>;
   /** Fetches the CA certificates and checks that they verify Vault. Throws CaFetchError. */
@@ -84,26 +84,26 @@ const RETRY_AT_START: Backoff = { baseMs: 500, capMs: 5_000 };
  * Verifies Vault by the CA certificates that its own PKI mounts return at start. They are pinned for the
  * life of the process: a later change is only reported.
  */
-export function mountTrust(parts: MountTrustParts): VaultTrust {
+export function mountTrust(deps: MountTrustDeps): VaultTrust {
   const { promise: ready, resolve, reject } = Promise.withResolvers<void>();
   // Not an unhandled rejection where nothing awaits it.
   ready.catch(() => {});
   let pinned: { readonly pem: string; readonly watch: FollowedText } | undefined;
   let missing = 'not fetched yet';
 
-  const load = async () => (await parts.fetch()).pem;
-  const fetching = followText({ load, everyMs: EVERY_MS, retry: RETRY_AT_START }, parts, {
+  const load = async () => (await deps.fetch()).pem;
+  const fetching = followText({ load, everyMs: EVERY_MS, retry: RETRY_AT_START }, deps, {
     changed(pem) {
       const { fingerprints } = caBundle([pem]);
-      requireListed(fingerprints, parts.sha256);
+      requireListed(fingerprints, deps.sha256);
       fetching.stop();
-      pinned = { pem, watch: watchMounts(parts, fingerprints) };
-      logPinned(parts, fingerprints);
+      pinned = { pem, watch: watchMounts(deps, fingerprints) };
+      logPinned(deps, fingerprints);
       resolve();
     },
     failed(error) {
       missing = messageOf(error);
-      parts.logger.error({}, `${UNREADABLE}: ${missing}`);
+      deps.logger.error({}, `${UNREADABLE}: ${missing}`);
       if (error instanceof CaFetchError && error.retryable) return;
       fetching.stop();
       reject(error);
@@ -126,7 +126,7 @@ function requireListed(fingerprints: readonly string[], sha256: readonly string[
   throw new CaFetchError(problem, false);
 }
 
-function logPinned({ logger, sha256 }: MountTrustParts, fingerprints: readonly string[]): void {
+function logPinned({ logger, sha256 }: MountTrustDeps, fingerprints: readonly string[]): void {
   const message = 'the CA certificates for Vault were fetched from vault.tls.vaultCABackends';
   if (sha256.length > 0) return logger.info({ fingerprints }, message);
   const remedy = `if they are the right ones, add this to vault.tls: ${pinsOf(fingerprints)}`;
@@ -139,11 +139,11 @@ function pinsOf(fingerprints: readonly string[]): string {
 }
 
 /** Reports each change of the mounts' certificates away from the pinned ones. */
-function watchMounts(parts: MountTrustParts, pinned: readonly string[]): FollowedText {
-  const { look, logger } = parts;
+function watchMounts(deps: MountTrustDeps, pinned: readonly string[]): FollowedText {
+  const { look, logger } = deps;
   const load = async () => (await look()).fingerprints.join();
   const retry = { baseMs: EVERY_MS / 10, capMs: EVERY_MS };
-  return followText({ load, everyMs: EVERY_MS, retry }, parts, {
+  return followText({ load, everyMs: EVERY_MS, retry }, deps, {
     changed(text) {
       if (text === pinned.join()) return;
       const remedy = `if that was intended, add this to vault.tls: ${pinsOf(text.split(','))}, and restart the controller`;

@@ -9,14 +9,14 @@ import { isVaultError, type VaultError, vaultFailure } from '../client/vault-err
 import { lookupSelf, renewSelf } from '../token.ts';
 import type { TokenFacts } from './requirements.ts';
 
-export interface RenewalParts extends Timing {
+export interface RenewalDeps extends Timing {
   readonly client: VaultClient;
   readonly logger: Logger;
   readonly metrics: Record<'tokenRenewals' | 'tokenRenewalFailures', { inc(): void }> &
     Record<'tokenLifetime' | 'tokenTtl', { set(seconds: number): void }>;
 }
 
-interface HeldTokenParts extends RenewalParts {
+interface HeldTokenDeps extends RenewalDeps {
   /** Gets another token, when renewing no longer restores the TTL. Undefined if there is no way. */
   readonly replace: (() => void) | undefined;
   /** Must stop this token. */
@@ -48,7 +48,7 @@ const LONGEST_REQUEST_MS = 10_000;
 
 /** Renews and checks the token in use, until it is stopped. Times are ms on a monotonic clock. */
 export class HeldToken {
-  readonly #parts: HeldTokenParts;
+  readonly #deps: HeldTokenDeps;
   readonly #token: Secret;
   readonly #sleeper: Sleeper;
   readonly #running: Disposable;
@@ -65,12 +65,12 @@ export class HeldToken {
   /** Why renewals fail. */
   #trouble: { since: number; failures: number; detail: string } | undefined;
 
-  constructor(parts: HeldTokenParts, { token, facts, askedAt }: CheckedToken) {
-    this.#parts = parts;
+  constructor(deps: HeldTokenDeps, { token, facts, askedAt }: CheckedToken) {
+    this.#deps = deps;
     this.#token = token;
-    this.#sleeper = new Sleeper(parts.clock);
+    this.#sleeper = new Sleeper(deps.clock);
     this.#grantedMs = lifetimeOf(facts);
-    parts.metrics.tokenLifetime.set(this.#grantedMs / 1_000);
+    deps.metrics.tokenLifetime.set(this.#grantedMs / 1_000);
     this.#isExhausted = !facts.token.renewable;
     this.#validUntil(askedAt + facts.token.ttlSeconds * 1_000);
     this.#renewAt = this.#expiresAt - this.#grantedMs / 2;
@@ -78,7 +78,7 @@ export class HeldToken {
   }
 
   status(): TokenStatus {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const leftMs = Math.max(0, this.#expiresAt - clock.now());
     const valid = `valid until ${wallTime(clock, this.#expiresAt)}`;
     if (this.#trouble === undefined) return { kind: 'valid', reason: valid, leftMs };
@@ -99,7 +99,7 @@ export class HeldToken {
   }
 
   async #keep(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     while (!signal.aborted && clock.now() < this.#expiresAt) {
       if (this.#isDoubted && this.#confirmAt === Infinity) {
         this.#confirmAt = this.#confirmedAt + CONFIRM_EVERY_MS;
@@ -112,7 +112,7 @@ export class HeldToken {
   }
 
   async #renew(signal: AbortSignal): Promise<void> {
-    const { clock, client, logger, metrics, replace } = this.#parts;
+    const { clock, client, logger, metrics, replace } = this.#deps;
     if (this.#isExhausted && replace !== undefined) {
       this.#renewAt = Infinity;
       return replace();
@@ -143,7 +143,7 @@ export class HeldToken {
   }
 
   #renewLater({ message, retryable }: VaultError): void {
-    const { clock, random, logger, metrics } = this.#parts;
+    const { clock, random, logger, metrics } = this.#deps;
     const now = clock.now();
     const failures = (this.#trouble?.failures ?? 0) + 1;
     this.#trouble = { since: this.#trouble?.since ?? now, failures, detail: message };
@@ -159,7 +159,7 @@ export class HeldToken {
 
   /** Checks that Vault still accepts the token. */
   async #confirm(signal: AbortSignal): Promise<void> {
-    const { clock, client, onLost } = this.#parts;
+    const { clock, client, onLost } = this.#deps;
     const askedAt = clock.now();
     const answer = await lookupSelf(client, this.#token, { signal }).catch(vaultFailure);
     signal.throwIfAborted();
@@ -171,7 +171,7 @@ export class HeldToken {
 
   /** The expiry has its own timer, because it must not wait for a request that hangs. */
   #validUntil(expiresAt: number): void {
-    const { clock, onLost } = this.#parts;
+    const { clock, onLost } = this.#deps;
     const expire = () => onLost('expired', this.#trouble?.detail ?? '');
     this.#confirmedAt = clock.now();
     this.#confirmAt = Infinity;

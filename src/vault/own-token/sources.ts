@@ -13,7 +13,7 @@ import { loginAppRole, loginKubernetes } from '../token.ts';
 /** Makes a new token each time. Throws VaultError, or UnreadableCredentialError. */
 export type ControllerLogin = (options?: CallOptions) => Promise<Secret>;
 
-export interface LoginParts {
+export interface LoginDeps {
   /** Its own token, if it has one, is never used: requests carry the token they are about. */
   readonly client: VaultClient;
   readonly clock: Clock;
@@ -24,12 +24,12 @@ export interface LoginParts {
 type LoginSettings = Extract<OwnTokenSettings, { mount: string }>;
 
 /** Each login reads its file again, since the kubelet replaces it. */
-export function loginBy(settings: LoginSettings, parts: LoginParts): ControllerLogin {
-  if (settings.kind === 'approle') return appRoleLogin(settings, parts);
-  const { mount, role, jwtFile = join(parts.serviceAccountDir, 'token') } = settings;
+export function loginBy(settings: LoginSettings, deps: LoginDeps): ControllerLogin {
+  if (settings.kind === 'approle') return appRoleLogin(settings, deps);
+  const { mount, role, jwtFile = join(deps.serviceAccountDir, 'token') } = settings;
   return async (options) => {
-    const jwt = await readCredential(jwtFile, parts.read);
-    return (await loginKubernetes(parts.client, { mount, role, jwt }, options)).token;
+    const jwt = await readCredential(jwtFile, deps.read);
+    return (await loginKubernetes(deps.client, { mount, role, jwt }, options)).token;
   };
 }
 
@@ -41,7 +41,7 @@ const REJECTED_AGAIN_MS = 60 * 60_000;
 
 function appRoleLogin(
   { mount, roleId, secretIdFile }: Extract<LoginSettings, { kind: 'approle' }>,
-  { client, read, clock }: LoginParts,
+  { client, read, clock }: LoginDeps,
 ): ControllerLogin {
   let rejected: { secretId: string; until: number; error: FinalVaultError } | undefined;
   return async (options) => {

@@ -23,10 +23,10 @@ export class SimInitContainer {
   constructor({ clock, random, vault }: SimCluster, role: string, onExit: (code: number) => void) {
     const settings = { ...SETTINGS, roleId: ROLE_ID(role) };
     const target = aTarget(vault.client(undefined));
-    const parts = { clock, random, log: SILENT };
+    const deps = { clock, random, log: SILENT };
     const { files } = this.#volume;
     this.#selector = new PushSelector({
-      ...parts,
+      ...deps,
       timeoutAt: clock.now() + TIMEOUT_MS,
       resolveTarget: () => target,
       lookUp: (job, options) => checkToken(job.push, job.target, SILENT, options),
@@ -43,7 +43,7 @@ export class SimInitContainer {
       for (;;) {
         const accepted = await this.#selector.nextAccepted();
         if (accepted === undefined) return exit(false);
-        const outcome = await exchange(parts, settings, accepted);
+        const outcome = await exchange(deps, settings, accepted);
         accepted.finish('result' in outcome ? outcome : EXCHANGED);
         if ('result' in outcome) continue;
         writeCredential(files, settings, outcome, target);

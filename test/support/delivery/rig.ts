@@ -108,9 +108,9 @@ export class Rig {
       onReport?.(one);
     };
     const policy = { stateFor: async () => 'not-installed' as const };
-    const parts = { vault, pusher, policy, report, random, clock: this.clock };
+    const deps = { vault, pusher, policy, report, random, clock: this.clock };
     const eligibility = { authorization, namespaceRoles, allowLoopback: false };
-    this.controller = new DeliveryController({ ...parts, ...eligibility });
+    this.controller = new DeliveryController({ ...deps, ...eligibility });
   }
 
   #call<Kind extends keyof Requests>(

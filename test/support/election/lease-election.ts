@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Term } from '../../../src/base/term.ts';
 import {
   LeaseElection,
-  type LeaseElectionParts,
+  type LeaseElectionDeps,
 } from '../../../src/election/lease/lease-election.ts';
 import {
   DEFAULT_TIMES,
@@ -39,7 +39,7 @@ export const forbidden = new FinalKubeError('forbidden', 'list the Lease', '403 
 export const CLAIM = 'c/2/5';
 
 /** An election with an API server and a peer that a test controls. */
-export function electing(change: Partial<LeaseElectionParts> = {}) {
+export function electing(change: Partial<LeaseElectionDeps> = {}) {
   const clock = virtualClock();
   const asked: Asked[] = [];
   const terms: Term[] = [];
@@ -86,7 +86,7 @@ export function electing(change: Partial<LeaseElectionParts> = {}) {
 }
 
 /** As electing, and it leads. */
-export async function leading(change: Partial<LeaseElectionParts> = {}) {
+export async function leading(change: Partial<LeaseElectionDeps> = {}) {
   const parts = electing(change);
   parts.election.campaign(CLAIM);
   parts.watch.see(LEASE);

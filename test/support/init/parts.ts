@@ -36,8 +36,8 @@ export function aPush(ttl = 60): Push {
 
 type Exchange = (accepted: AcceptedPush) => Promise<Answer>;
 
-/** Creates a selector whose Vault behaves as `parts` says. By default, every push is accepted and exchanged at once. */
-export function aPushSelector(parts: Partial<PushSelectorDeps> & { exchange?: Exchange } = {}) {
+/** Creates a selector whose Vault behaves as `deps` says. By default, every push is accepted and exchanged at once. */
+export function aPushSelector(deps: Partial<PushSelectorDeps> & { exchange?: Exchange } = {}) {
   const clock = virtualClock();
   const released: number[] = [];
   const vault: VaultClient = { send: () => assert.fail('no request is expected'), close() {} };
@@ -49,14 +49,14 @@ export function aPushSelector(parts: Partial<PushSelectorDeps> & { exchange?: Ex
     log: createLog('error', clock, () => {}),
     resolveTarget: () => target,
     lookUp: async () => ({ kind: 'accepted' }),
-    ...parts,
+    ...deps,
   });
   const exchangeAll = async (exchange: Exchange) => {
     for (let next = await selector.nextAccepted(); next; next = await selector.nextAccepted()) {
       next.finish(await exchange(next));
     }
   };
-  void exchangeAll(parts.exchange ?? (async () => EXCHANGED));
+  void exchangeAll(deps.exchange ?? (async () => EXCHANGED));
   /** Returns the time of the next timer, ignoring the timer of an infinite TIMEOUT. */
   const nextWake = () => (Number.isFinite(clock.nextWake()) ? clock.nextWake() : undefined);
   return { selector, clock, released, nextWake };

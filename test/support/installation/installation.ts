@@ -69,7 +69,7 @@ export function sharedInstallation(options?: InstallationOptions): Promise<Insta
   return shared(startInstallation(options));
 }
 
-interface Parts {
+interface Deps {
   readonly servers: Servers;
   readonly options: ServerOptions & InstallationOptions;
   readonly initPort: number;
@@ -85,7 +85,7 @@ export class Installation implements AsyncDisposable {
   readonly ports: ConfigInput['ports'];
   /** Vault's address for the controller and the pods. */
   readonly vaultAddr: string;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #folder = new ScratchFolder('installation');
   readonly #nextAddress = podAddresses();
   readonly #writer: PodWriter;
@@ -94,12 +94,12 @@ export class Installation implements AsyncDisposable {
   #isOver = false;
   #pods = 0;
 
-  constructor(parts: Parts) {
-    const { servers, options, initPort } = parts;
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    const { servers, options, initPort } = deps;
+    this.#deps = deps;
     this.servers = servers;
     this.initPort = initPort;
-    this.ports = parts.ports;
+    this.ports = deps.ports;
     this.vaultAddr = options.proxied ? servers.vaultProxy.url : servers.vault.addr;
     // A test can kill the API server without ending the pods.
     this.#writer = podWriter(patientApi(servers.plane, () => this.#isOver));
@@ -134,7 +134,7 @@ export class Installation implements AsyncDisposable {
 
   /** Writes a controller's configuration, and returns the path of its file. */
   writeConfig(change?: ConfigChange): string {
-    const { servers, options, ports } = this.#parts;
+    const { servers, options, ports } = this.#deps;
     const input = {
       vaultAddr: this.vaultAddr,
       vaultCaFile: this.#vaultCaFile(),
@@ -159,7 +159,7 @@ export class Installation implements AsyncDisposable {
 
   async #writeEnvironment(): Promise<Readonly<Record<string, string>>> {
     const { plane, kubeProxy, home } = this.servers;
-    const { port, caPem } = this.#parts.options.proxied ? kubeProxy : plane;
+    const { port, caPem } = this.#deps.options.proxied ? kubeProxy : plane;
     const directory = this.file('service-account');
     await plane.writeServiceAccountDir(home.namespace, home.serviceAccount, directory, caPem);
     return {
@@ -192,7 +192,7 @@ export class Installation implements AsyncDisposable {
     this.#pods += 1;
     const { name = `pod-${this.#pods}`, role = 'web', image = initWithin } = wish;
     const { ip = this.anotherIp() } = wish;
-    const namespace = wish.namespace ?? this.#parts.options.podNamespaces[0] ?? '';
+    const namespace = wish.namespace ?? this.#deps.options.podNamespaces[0] ?? '';
     const folder = this.#volume();
     const plain = aPod({ name, namespace }).annotated(role, INIT_CONTAINER);
     const pod = (wish.but ?? same)(plain.withInitPort(this.initPort).withIp(ip));
@@ -285,7 +285,7 @@ export class Installation implements AsyncDisposable {
   }
 
   #vaultCaFile(): string | undefined {
-    const { servers, options } = this.#parts;
+    const { servers, options } = this.#deps;
     return options.tls && !options.proxied ? servers.vault.caFile : undefined;
   }
 }

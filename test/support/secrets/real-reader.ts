@@ -52,8 +52,8 @@ export async function realReader(server: OpenBao, options: ReaderOptions = {}) {
   };
   const lines: string[] = [];
   const log = createLog('warn', systemClock, (line) => void lines.push(line));
-  const parts = { clock: systemClock, random: () => 0.5, log };
-  const reader = new SecretReader(parts, { vault, login, role: 'shop' });
+  const deps = { clock: systemClock, random: () => 0.5, log };
+  const reader = new SecretReader(deps, { vault, login, role: 'shop' });
   /** Reads as a starting pod does, but without retries. */
   const answer = async (path: string, more?: More) => {
     const one = wanted(path, more);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { renewalDelay } from '../../../src/base/backoff.ts';
-import { type FreshParts, followFile, keepFresh } from '../../../src/base/keep-fresh.ts';
+import { type FreshDeps, followFile, keepFresh } from '../../../src/base/keep-fresh.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const HOUR = 3_600_000;
@@ -11,7 +11,7 @@ const HOUR = 3_600_000;
  * Records the times of loading in `loads`. `outcomes` has the lifetime of each result, or undefined for a
  * failure.
  */
-function rig(outcomes: readonly (number | undefined)[], but: Partial<FreshParts<number>> = {}) {
+function rig(outcomes: readonly (number | undefined)[], but: Partial<FreshDeps<number>> = {}) {
   const clock = virtualClock();
   const loads: number[] = [];
   const failures: number[] = [];

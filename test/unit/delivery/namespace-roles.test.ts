@@ -74,8 +74,8 @@ test('mints that find the role deleted at the same time create it once', async (
     await new Promise(setImmediate);
     exists = true;
   };
-  const parts = { client: { send } as unknown as VaultClient, policy: 'p', report: () => {} };
-  const source = withRoleCreation({ mint } as unknown as CredentialSource, parts);
+  const deps = { client: { send } as unknown as VaultClient, policy: 'p', report: () => {} };
+  const source = withRoleCreation({ mint } as unknown as CredentialSource, deps);
   const pod = { uid: 'u', namespace: 'shop', name: 'web', serviceAccount: 'web', ips: [] };
   await Promise.all([1, 2, 3].map(() => source.mint(namespaceRole('shop'), pod)));
   assert.deepEqual(sent, ['auth/pods/role/shop']);

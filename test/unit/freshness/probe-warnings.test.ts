@@ -29,14 +29,14 @@ function cluster() {
       reason,
       message: `Readiness probe warning: Probe terminated redirects, Response body: ${body}`,
     });
-  const parts = {
+  const deps = {
     ...kube,
     kube: kube.client,
     logger,
     scope: podScope({ kind: 'one', name: 'default' }),
   };
   const follow = () =>
-    inBackground((signal) => followProbeWarnings(parts, (uid) => seen.push(uid), signal));
+    inBackground((signal) => followProbeWarnings(deps, (uid) => seen.push(uid), signal));
   return { ...kube, lines, seen, record, follow };
 }
 

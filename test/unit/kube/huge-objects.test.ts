@@ -57,9 +57,9 @@ test('listed Events are passed on one by one, with a bounded UID', async () => {
     resolve();
     await new Promise(() => {});
   }
-  const parts = { ...inMemoryKube(), kube: { stream }, logger, scope: { path: '/api/v1/pods' } };
+  const deps = { ...inMemoryKube(), kube: { stream }, logger, scope: { path: '/api/v1/pods' } };
   using _following = inBackground((signal) =>
-    followProbeWarnings(parts, (uid) => seen.push(uid), signal),
+    followProbeWarnings(deps, (uid) => seen.push(uid), signal),
   );
   await pageHasArrived;
   assert.equal(seen.length, events.length);

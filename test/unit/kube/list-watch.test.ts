@@ -40,8 +40,8 @@ async function watch(pods: Collection<PodFacts>, jitter = 0) {
   const onEvent = ({ type, version, object }: WatchEvent<PodFacts>) =>
     events.push(`${type} ${version} ${object?.name ?? '-'}`);
   const timing = { clock: virtualClock(), random: () => jitter };
-  const parts = { ...timing, version: '4', provenAfterMs: 1, onProven() {}, onEvent };
-  return { events, ...(await watchOnce(pods, parts, signal)) };
+  const deps = { ...timing, version: '4', provenAfterMs: 1, onProven() {}, onEvent };
+  return { events, ...(await watchOnce(pods, deps, signal)) };
 }
 
 const json = (value: unknown) => Buffer.from(JSON.stringify(value));

@@ -29,7 +29,7 @@ function rig({
     POD_IP: '127.0.0.1',
   };
   const log = createLog('error', clock, () => {});
-  const parts = { clock, random: () => chance, log, environment };
+  const deps = { clock, random: () => chance, log, environment };
   const probe = (restarts: Restarts, headers = {}) =>
     restarts.answerProbe('app', Object.assign(new IncomingMessage(new Socket()), { headers }));
   let failures = 0;
@@ -42,7 +42,7 @@ function rig({
         .filter(({ reportFrom }) => reportFrom <= clock.now())
         .map(({ reason, name }) => `${name} ${reason}`),
     sidecar: () =>
-      new Restarts(parts, parseRestartableContainers(environment, assert.fail), folder.path),
+      new Restarts(deps, parseRestartableContainers(environment, assert.fail), folder.path),
     /** Probes like the kubelet up to that second, and returns the seconds at which it has restarted the app. */
     async restartsUntil(restarts: Restarts, second: number, neighbor?: () => Promise<unknown>) {
       const seconds = [];

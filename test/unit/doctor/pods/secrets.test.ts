@@ -16,9 +16,9 @@ async function examined(
   const [json, clock] = [builder.build(), virtualClock()];
   clock.advance(minutes * 60_000);
   const eligibility = { authorization: undefined, allowLoopback: true };
-  const parts = { eligibility, inPod, clock, settings: { tokens: { keepAlive } } };
+  const deps = { eligibility, inPod, clock, settings: { tokens: { keepAlive } } };
   const pod = decodeClaimingPod(json) ?? assert.fail();
-  return (await examinePodSecrets(parts, { pod, json })).map(inShort).join('\n');
+  return (await examinePodSecrets(deps, { pod, json })).map(inShort).join('\n');
 }
 
 for (const [status, body, inPod, says] of [

@@ -41,8 +41,8 @@ function watching(port: number, host = '127.0.0.1') {
       }),
   };
   const holder = { identity: IDENTITY, peer: hostPort(host, port) };
-  const parts = { transport, clock: systemClock, random: () => 0 };
-  const watch = watchPeer(holder, (sign) => signs.push(sign), parts);
+  const deps = { transport, clock: systemClock, random: () => 0 };
+  const watch = watchPeer(holder, (sign) => signs.push(sign), deps);
   return Object.assign(watch, { heard, signs });
 }
 

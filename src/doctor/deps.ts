@@ -18,7 +18,7 @@ export interface DoctorCommand {
 }
 
 /** What every examination needs. */
-export interface DoctorParts {
+export interface DoctorDeps {
   readonly command: DoctorCommand;
   readonly settings: ControllerSettings;
   /** The environment, which may name a proxy. */
@@ -35,7 +35,4 @@ export interface DoctorParts {
   readonly atEnd: AsyncDisposableStack;
 }
 
-export type VaultParts = Pick<
-  DoctorParts,
-  'settings' | 'variables' | 'clock' | 'progress' | 'atEnd'
->;
+export type VaultDeps = Pick<DoctorDeps, 'settings' | 'variables' | 'clock' | 'progress' | 'atEnd'>;
