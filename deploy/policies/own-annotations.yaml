@@ -1,8 +1,9 @@
 # Adds the init container to new pods that have the annotations pod.boostport.com/vault-*.
 # docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
-# The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect.
-# It calls no server, and refuses no pod: a pod with a mistake gets an init container that fails with the explanation.
+# The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect,
+# which it answers in that Event's message. It calls no server, and refuses no pod: a pod with a mistake gets an
+# init container that fails with the explanation.
 # It grants nothing: the controllers and Vault decide whether a pod may have the role that it asks for.
 #
 # THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
@@ -20,21 +21,22 @@
 #   OURS.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
 #   OURS.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
 #   OURS.securityContext: That of the settings, which by default has no privileges and a read-only root.
-#   OURS.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. Never 0.
+#   OURS.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. A pod can't make it 0.
 #   OURS.securityContext.runAsGroup: An app's group if a private file needs it.
-#   OURS.volumeMounts: The volumes above, and none of the pod's own.
+#   OURS.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
 #   OURS.restartPolicy: Always, if the container stays as a sidecar.
 #   OURS.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
 #   OURS.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
 #   APP.env: The variables of vault-env, before the app's own, which stay as they are.
-#   APP.livenessProbe: With vault-on-change: restart, the probe asks the sidecar, which forwards it to the app.
+#   APP.livenessProbe: With vault-on-change: restart, it asks the sidecar, which forwards it to the app. Its timeout and threshold may rise, and an app without one gets one.
 #
 # HOW TO READ IT. Each variable uses only those above it. Parts 1 to 5 only read the pod. Part 6 builds our containers
 # and volumes, and part 7 is the JSON patch. No expression may fail, because the API server would then refuse the pod.
 # CEL has three quirks. The values of a list or map must have one type, so mixed values are wrapped in dyn(). There are
 # no local variables, so `[value].map(name, …)[0]` gives a value a name. And `findAll(regex, n)` takes at most n matches,
-# which keeps the cost of an expression within the API server's budget.
+# which keeps the cost of an expression within the API server's budget. Where n is 100, that is also the most lines,
+# variables or containers that an annotation may list.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -52,7 +54,7 @@ spec:
       # The dry run with which the controllers and the doctor find out whether this policy is in effect.
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [events], resourceNames: [kubernetes-vault-probe] }
   matchConditions:
-    # The chart and the component replace this with a condition on the namespace.
+    # The Helm chart or the kustomize component replaces this with a condition on the namespace.
     - name: watched
       expression: 'true'
     - name: annotated

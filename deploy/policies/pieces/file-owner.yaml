@@ -28,7 +28,8 @@
   expression: |-
     variables.readers.filter(c, variables.privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
       !((variables.groupForFiles >= 0 ? variables.groupForFiles : variables.defaultGroup) in c.groups))).map(c, int(c.user))
-# An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
+# If the apps can see the sidecar's process, it doesn't take an app's user for the files, because that app could then read
+# the sidecar's token through /proc. A runAsUser for the whole pod still applies to it.
 - name: seesSidecar
   expression: |-
     variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))

@@ -1,4 +1,4 @@
-# The volumes that only our containers mount: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+# The volumes that the policy mounts only into our containers: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
 - name: privateVolumes
   expression: |-
     (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -44,7 +44,8 @@
         // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
         variables.initEnv.filter(name, variables.initEnv[name] != '' && (container.isSidecar || name != 'KEEP_RENEWING')).sort()
           .map(name, dyn({'name': dyn(name), 'value': dyn(variables.initEnv[name].split('$').join('$$'))}))),
-      // The API server warns if two containers declare the same port, and the controllers know the default anyway.
+      // A sidecar declares its port, and so does a container that waits for a push. The exception is the first of two
+      // containers on the default port: the API server warns of a port declared twice, and the controllers know the default.
       'ports': dyn(container.isSidecar ||
         (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
         ? [{'containerPort': variables.port}] : []),

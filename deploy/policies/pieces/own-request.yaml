@@ -52,7 +52,8 @@
 # The apps are the containers that get the secrets.
 - name: apps
   expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
-# The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get.
+# The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
+# every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
 # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
 # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
 # a period of 10 seconds and a threshold of 3.

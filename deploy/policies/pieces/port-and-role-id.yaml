@@ -1,4 +1,5 @@
-# The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
+# The port on which the init container waits for the controller, and a sidecar answers probes.
+# A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
 - name: port
   expression: |-
     variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))

@@ -1,4 +1,4 @@
-# The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+# The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
 # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
 # Overlays patch the settings by their position, so a new one goes last.
 - name: image

@@ -3,8 +3,9 @@
 # Adds the init container to new pods that have the annotations pod.boostport.com/vault-*.
 # docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
-# The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect.
-# It calls no server, and refuses no pod: a pod with a mistake gets an init container that fails with the explanation.
+# The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect,
+# which it answers in that Event's message. It calls no server, and refuses no pod: a pod with a mistake gets an
+# init container that fails with the explanation.
 # It grants nothing: the controllers and Vault decide whether a pod may have the role that it asks for.
 #
 # THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
@@ -22,21 +23,22 @@
 #   OURS.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
 #   OURS.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
 #   OURS.securityContext: That of the settings, which by default has no privileges and a read-only root.
-#   OURS.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. Never 0.
+#   OURS.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. A pod can't make it 0.
 #   OURS.securityContext.runAsGroup: An app's group if a private file needs it.
-#   OURS.volumeMounts: The volumes above, and none of the pod's own.
+#   OURS.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
 #   OURS.restartPolicy: Always, if the container stays as a sidecar.
 #   OURS.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
 #   OURS.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
 #   APP.env: The variables of vault-env, before the app's own, which stay as they are.
-#   APP.livenessProbe: With vault-on-change: restart, the probe asks the sidecar, which forwards it to the app.
+#   APP.livenessProbe: With vault-on-change: restart, it asks the sidecar, which forwards it to the app. Its timeout and threshold may rise, and an app without one gets one.
 #
 # HOW TO READ IT. Each variable uses only those above it. Parts 1 to 5 only read the pod. Part 6 builds our containers
 # and volumes, and part 7 is the JSON patch. No expression may fail, because the API server would then refuse the pod.
 # CEL has three quirks. The values of a list or map must have one type, so mixed values are wrapped in dyn(). There are
 # no local variables, so `[value].map(name, …)[0]` gives a value a name. And `findAll(regex, n)` takes at most n matches,
-# which keeps the cost of an expression within the API server's budget.
+# which keeps the cost of an expression within the API server's budget. Where n is 100, that is also the most lines,
+# variables or containers that an annotation may list.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -56,7 +58,7 @@ spec:
       # The dry run with which the controllers and the doctor find out whether this policy is in effect.
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [events], resourceNames: [kubernetes-vault-probe] }
   matchConditions:
-    # The chart and the component replace this with a condition on the namespace.
+    # The Helm chart or the kustomize component replaces this with a condition on the namespace.
     - name: watched
       expression: 'true'
     - name: annotated
@@ -65,7 +67,7 @@ spec:
           .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)
   variables:
     # ---- 1. SETTINGS
-    # The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+    # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
     # Overlays patch the settings by their position, so a new one goes last.
     - name: image
@@ -151,7 +153,8 @@ spec:
     - name: role
       expression: |-
         'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
-    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
+    # The port on which the init container waits for the controller, and a sidecar answers probes.
+    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: port
       expression: |-
         variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
@@ -206,7 +209,8 @@ spec:
     # The apps are the containers that get the secrets.
     - name: apps
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
-    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get.
+    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
+    # every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
     # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
     # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
     # a period of 10 seconds and a threshold of 3.
@@ -279,7 +283,8 @@ spec:
       expression: |-
         variables.readers.filter(c, variables.privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
           !((variables.groupForFiles >= 0 ? variables.groupForFiles : variables.defaultGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
+    # If the apps can see the sidecar's process, it doesn't take an app's user for the files, because that app could then read
+    # the sidecar's token through /proc. A runAsUser for the whole pod still applies to it.
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
@@ -468,7 +473,8 @@ spec:
           .transformMapEntry(i, key, {key: variables.ourAnnotations[key]})
 
     # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
-    # its QoS class. docs/guide/annotations.md#resources has the rules as a table.
+    # its QoS class. docs/guide/annotations.md#resources has the rules as a table. For a security review, only the result
+    # matters: `initResources` holds nothing but the requests and limits of our own container.
     - name: podLevel
       expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
     # The resources for which the pod as a whole has a budget. The init container must not change that budget.
@@ -522,7 +528,7 @@ spec:
         : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
           variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
-    # The volumes that only our containers mount: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+    # The volumes that the policy mounts only into our containers: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: privateVolumes
       expression: |-
         (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -568,7 +574,8 @@ spec:
             // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
             variables.initEnv.filter(name, variables.initEnv[name] != '' && (container.isSidecar || name != 'KEEP_RENEWING')).sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.initEnv[name].split('$').join('$$'))}))),
-          // The API server warns if two containers declare the same port, and the controllers know the default anyway.
+          // A sidecar declares its port, and so does a container that waits for a push. The exception is the first of two
+          // containers on the default port: the API server warns of a port declared twice, and the controllers know the default.
           'ports': dyn(container.isSidecar ||
             (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
             ? [{'containerPort': variables.port}] : []),

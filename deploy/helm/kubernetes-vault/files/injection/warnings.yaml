@@ -27,7 +27,7 @@ spec:
         !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
           object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue())
   variables:
-    # The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+    # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
     # Overlays patch the settings by their position, so a new one goes last.
     - name: image
@@ -117,7 +117,8 @@ spec:
     - name: role
       expression: |-
         'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
-    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
+    # The port on which the init container waits for the controller, and a sidecar answers probes.
+    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: port
       expression: |-
         variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
@@ -172,7 +173,8 @@ spec:
     # The apps are the containers that get the secrets.
     - name: apps
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
-    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get.
+    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
+    # every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
     # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
     # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
     # a period of 10 seconds and a threshold of 3.
@@ -244,7 +246,8 @@ spec:
       expression: |-
         variables.readers.filter(c, variables.privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
           !((variables.groupForFiles >= 0 ? variables.groupForFiles : variables.defaultGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
+    # If the apps can see the sidecar's process, it doesn't take an app's user for the files, because that app could then read
+    # the sidecar's token through /proc. A runAsUser for the whole pod still applies to it.
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
@@ -365,7 +368,8 @@ spec:
     # The containers that get the secrets. As with the injector, the init containers always do.
     - name: injector_apps
       expression: variables.containers.filter(c, size(variables.injector_listedContainers) == 0 || c.name in variables.injector_listedContainers || c.isInit)
-    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
+    # The port on which the init container waits for the controller, and a sidecar answers probes.
+    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: injector_port
       expression: |-
         variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
@@ -561,7 +565,8 @@ spec:
       expression: |-
         variables.injector_readers.filter(c, variables.injector_privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
           !((variables.injector_groupForFiles >= 0 ? variables.injector_groupForFiles : variables.injector_defaultGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
+    # If the apps can see the sidecar's process, it doesn't take an app's user for the files, because that app could then read
+    # the sidecar's token through /proc. A runAsUser for the whole pod still applies to it.
     - name: injector_seesSidecar
       expression: |-
         variables.injector_isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))

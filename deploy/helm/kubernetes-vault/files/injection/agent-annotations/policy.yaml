@@ -31,7 +31,7 @@ spec:
     - name: annotated
       expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations
   variables:
-    # The chart and the component replace these values; the chart's values.yaml explains each under `injection`. They are not
+    # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
     # Overlays patch the settings by their position, so a new one goes last.
     - name: image
@@ -133,7 +133,8 @@ spec:
     # The containers that get the secrets. As with the injector, the init containers always do.
     - name: apps
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers || c.isInit)
-    # The port on which the init container waits for the controller, and a sidecar answers probes. It must be unprivileged.
+    # The port on which the init container waits for the controller, and a sidecar answers probes.
+    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: port
       expression: |-
         variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
@@ -329,7 +330,8 @@ spec:
       expression: |-
         variables.readers.filter(c, variables.privateFiles.exists(file, !file.mode.matches('[4-7].$') ||
           !((variables.groupForFiles >= 0 ? variables.groupForFiles : variables.defaultGroup) in c.groups))).map(c, int(c.user))
-    # An app that sees the sidecar's process must not share its user, or it could read the sidecar's own token.
+    # If the apps can see the sidecar's process, it doesn't take an app's user for the files, because that app could then read
+    # the sidecar's token through /proc. A runAsUser for the whole pod still applies to it.
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
@@ -489,7 +491,8 @@ spec:
             key.substring(size('agent-')) + (key.endsWith('mem') ? 'ory' : key.endsWith('cpu') ? '' : '-storage'): variables.agent[key]})
 
     # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
-    # its QoS class. docs/guide/annotations.md#resources has the rules as a table.
+    # its QoS class. docs/guide/annotations.md#resources has the rules as a table. For a security review, only the result
+    # matters: `initResources` holds nothing but the requests and limits of our own container.
     - name: podLevel
       expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
     # The resources for which the pod as a whole has a budget. The init container must not change that budget.
@@ -543,7 +546,7 @@ spec:
         : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
           variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
-    # The volumes that only our containers mount: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+    # The volumes that the policy mounts only into our containers: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: privateVolumes
       expression: |-
         (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -589,7 +592,8 @@ spec:
             // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
             variables.initEnv.filter(name, variables.initEnv[name] != '' && (container.isSidecar || name != 'KEEP_RENEWING')).sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.initEnv[name].split('$').join('$$'))}))),
-          // The API server warns if two containers declare the same port, and the controllers know the default anyway.
+          // A sidecar declares its port, and so does a container that waits for a push. The exception is the first of two
+          // containers on the default port: the API server warns of a port declared twice, and the controllers know the default.
           'ports': dyn(container.isSidecar ||
             (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
             ? [{'containerPort': variables.port}] : []),
