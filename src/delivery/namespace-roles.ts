@@ -60,6 +60,7 @@ export function withRoleCreation(
   return {
     ...source,
     async mint(role, pod) {
+      // A `named` role is one that an administrator manages, so the controller never creates it.
       if (role.kind === 'named') return await source.mint(role, pod);
       try {
         return await source.mint(role, pod);

@@ -132,6 +132,7 @@ function podEvent(
   { uid, namespace, name }: PodIdentity,
   type: PodNotice['type'],
   reason: string,
+  // Reports with the same pod, reason and topic are counted in one Event.
   topic: string,
   message: string,
 ): PodNotice {

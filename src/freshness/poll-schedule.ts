@@ -5,7 +5,8 @@ import type { PodIdentity } from './running-pod.ts';
 const POLL_INTERVAL_MS = 30_000;
 /**
  * Each group of sidecars has its own limit, so that no group can starve another. The limit for healthy sidecars is the
- * lowest, because the leader spends those TLS handshakes all the time (docs/adr/0025-stale-secrets.md).
+ * lowest, because their polls never stop and each costs the leader a TLS handshake
+ * (docs/adr/0025-stale-secrets.md).
  */
 const POLLS_PER_SECOND = { urgent: 20, unhealthy: 20, newOrHealthy: 10 };
 

@@ -82,8 +82,8 @@ function readServiceAccountLogin(reader: EnvironmentReader): ServiceAccountLogin
 }
 
 /**
- * Completes the settings for a namespace's AppRole. The role is always pinned, because its name is part of the path
- * from which the role_id is read.
+ * Completes the settings for a namespace's AppRole. Only this one role is accepted, because its name is part of the
+ * path from which the role_id is read.
  */
 function withNamespaceRole(
   reader: EnvironmentReader,

@@ -1,4 +1,7 @@
-/** The exit codes. With `spent`, a native sidecar exits so that it gets a new token when the kubelet restarts it. */
+/**
+ * The exit codes. `spent` means that the token cannot be renewed any further or has lost its rights. A native sidecar
+ * then exits, so that it gets a new token when the kubelet restarts it.
+ */
 export const EXIT = { written: 0, failed: 1, badSettings: 2, spent: 3 } as const;
 
 /** What `kubernetes-vault-init --help` prints. */

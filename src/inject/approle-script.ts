@@ -25,8 +25,8 @@ export function scriptBlockers(app: EvaluatedApp, mount: string): string[] {
     ...Object.entries(names)
       .filter(([, name]) => !VALID_NAME.test(name))
       .map(([field]) => `the name of its ${field} is not valid`),
-    // An app that logs in at another mount has another role. The role of the same name at this mount may have the
-    // policies of a different app.
+    // The script copies policies from the role at `mount`. If the app logs in at a different mount, the role of the
+    // same name at `mount` may belong to an unrelated app.
     ...(authPath && parseAuthMount(authPath) !== mount
       ? [`it logs in at ${authPath}, but this cluster's mount (--auth-path) is auth/${mount}`]
       : []),
@@ -44,7 +44,8 @@ export function isOnHostNetwork({ pod }: App): boolean {
 
 /**
  * A manifest can name any role. So the script checks that the Kubernetes auth role already admits the pod's service
- * account, and grants only the access that the pod has today.
+ * account, and grants only the access that the pod has today. The shell function `lists ROLE FIELD NAME` tests whether
+ * the role's `bound_service_account_FIELD` has a pattern that matches NAME.
  */
 const SCRIPT_HEADER = String.raw`
 # Run this file with sh, logged in to Vault. It creates an AppRole with the policies and CIDR limits of each

@@ -17,7 +17,10 @@ const MAX_WARNINGS_PER_SECOND = 3;
 /** Kubernetes deletes an Event after an hour, so a warning that still applies is written again before that. */
 const REPEAT_MS = 30 * 60_000;
 
-/** Conditions in other states get no Warning Event. */
+/**
+ * Conditions in other states get no Warning Event. `unfollowed` means that a change of one of the workload's secrets
+ * would start no rollout, or that the secret is deleted.
+ */
 const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], string>>> = {
   stuck: 'VaultRolloutStuck',
   outdated: 'VaultRolloutBlocked',
@@ -86,16 +89,19 @@ export class EventReporter {
     );
   }
 
-  /** Writes the Event on the workload, or on one of its pods if the workload has not been fetched. */
+  /**
+   * Writes the Event on the workload, or on one of its pods if the workload has not been fetched.
+   * @param topic a deduplication key: reports with the same object, reason and topic are counted in one Event
+   */
   #write(
-    { owner, facts, pods: [firstPod] }: TrackedWorkload,
+    { owner, facts: fetchedWorkload, pods: [firstPod] }: TrackedWorkload,
     type: PodNotice['type'],
     reason: string,
     topic: string,
     message: string,
   ): void {
-    const involvedObject = facts
-      ? { ...owner, uid: facts.uid }
+    const involvedObject = fetchedWorkload
+      ? { ...owner, uid: fetchedWorkload.uid }
       : firstPod && { uid: firstPod.uid, namespace: owner.namespace, name: firstPod.name };
     if (involvedObject === undefined) return;
     // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.

@@ -10,6 +10,7 @@ import type { WorkloadFacts } from './workloads-api.ts';
 
 interface EvaluatedWorkload {
   readonly owner: Owner;
+  /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
   readonly facts: WorkloadFacts | undefined;
   readonly status: WorkloadStatus;
 }

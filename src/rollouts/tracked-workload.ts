@@ -22,6 +22,7 @@ export class TrackedWorkload implements ObservedWorkload {
   readonly owner: Owner;
   readonly rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
   pods: readonly RolloutPod[] = [];
+  /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
   facts: WorkloadFacts | undefined;
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;

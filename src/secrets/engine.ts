@@ -69,7 +69,7 @@ const METADATA_ENDPOINT = /^(?:metadata|subkeys)\//;
 /**
  * Returns the paths to read for a requested path. KV version 2 keeps its secrets under `data/`, which users may leave
  * out. `secret/config` therefore means the secret `config`, not the engine's configuration.
- * @returns the path to read, and a fallback if the path is ambiguous: `metadata/` can also be a folder of secrets
+ * @returns the path to read, and a fallback if `metadata/` or `subkeys/` in it could also be a folder of secrets
  */
 export function pathsToRead(path: string, engine: Engine | undefined): [string, string?] {
   const endpoint = endpointOf(path, engine);

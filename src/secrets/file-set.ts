@@ -36,6 +36,7 @@ export function writeFiles(
   files: readonly RenderedFile[],
 ): boolean {
   const { credentialsPath: root, credentialsMode: mode } = settings;
+  // `agentRoot` is set if the files must be written as Vault Agent writes them, without symlinks.
   if (plan.agentRoot !== undefined) return writePlainFiles(root, plan.agentRoot, files, mode);
   const previous = replaceFiles(root, files, mode)?.previous;
   if (previous === undefined) return false;

@@ -60,7 +60,7 @@ const ADD_ARGUMENT_HINT =
 
 /**
  * Converts Vault's error into an InitError with advice.
- * @param written the request as the user wrote it in a line or template, before `data/` was inserted
+ * @param written the request as the user wrote it in a `FILE = PATH` line or a template, before `data/` was inserted
  */
 export function explainReadError(
   error: VaultError,

@@ -124,16 +124,17 @@ export class SecretReader {
    */
   async read(requested: RequestedSecret, timeoutMs?: number): Promise<SecretAnswer | undefined> {
     const { request, optional } = requested;
-    const current = this.answers.get(requestKey(request));
+    const previous = this.answers.get(requestKey(request));
     const attempt =
       request.args === undefined
-        ? this.#read(requested, current, timeoutMs)
+        ? this.#read(requested, previous, timeoutMs)
         : this.#write(request, timeoutMs);
     const result = await attempt.catch(vaultFailure);
-    if (!isVaultError(result)) return this.#markIfRotationPending(result, current);
+    if (!isVaultError(result)) return this.#markIfRotationPending(result, previous);
     const engine = this.#mounts.cached(request.path);
     const mismatch = engineMismatch(result);
-    if (mismatch !== undefined && (current ?? engine) !== undefined) {
+    const hasSeenEngine = (previous ?? engine) !== undefined;
+    if (mismatch !== undefined && hasSeenEngine) {
       throw new EngineChangedError(request.path, mismatch.change);
     }
     if (!optional || result.kind !== 'missing') throw result;
@@ -162,23 +163,24 @@ export class SecretReader {
   /** Reads a secret according to its cached engine, and reads it again if the engine turns out to have changed. */
   async #read(
     requested: RequestedSecret,
-    current: SecretAnswer | undefined,
+    previous: SecretAnswer | undefined,
     timeoutMs: number | undefined,
   ): Promise<SecretAnswer> {
     const { path } = requested.request;
     const readFrom = (engine: Engine | undefined) => {
-      if (current !== undefined) checkEngineCompatible(requested, current, engine);
+      if (previous !== undefined) checkEngineCompatible(requested, previous, engine);
       return this.#readWithFallback(requested, engine, timeoutMs).catch(vaultFailure);
     };
-    const assumed = (await this.#mounts.find(path)) ?? current?.engine;
+    const assumed = (await this.#mounts.find(path)) ?? previous?.engine;
     let result = await readFrom(assumed);
     if (isVaultError(result) && !isDeniedOrMissing(result)) throw result;
-    // After an upgrade to KV version 2, most old paths fail, which triggers a new lookup. A few paths succeed but reach
-    // another endpoint, so those need a lookup after every read.
-    const mayBeOtherEndpoint =
-      current !== undefined && assumed?.kvVersion === 1 && isReservedInKvV2(path, assumed);
+    // After a mount is upgraded to KV version 2, reading an old path usually fails, and the engine is looked up again.
+    // A path that version 2 reserves, such as `MOUNT/config`, can succeed and return something other than the secret,
+    // so its engine is looked up after every read.
+    const mayHideUpgrade =
+      previous !== undefined && assumed?.kvVersion === 1 && isReservedInKvV2(path, assumed);
     const lookup =
-      isVaultError(result) || mayBeOtherEndpoint
+      isVaultError(result) || mayHideUpgrade
         ? this.#mounts.lookUp(path)
         : this.#mounts.find(path, true);
     const engine = (await lookup) ?? assumed;
@@ -187,7 +189,10 @@ export class SecretReader {
     return result;
   }
 
-  /** Reads the request's path. If the path is ambiguous and is denied or missing, this tries the fallback path. */
+  /**
+   * Reads the request's path. In KV version 2, a path such as `MOUNT/metadata/x` can mean the metadata of `x` or a
+   * secret in a folder named `metadata`. If the first is denied or missing, this tries the second.
+   */
   async #readWithFallback(
     { request, optional }: RequestedSecret,
     engine: Engine | undefined,
@@ -224,9 +229,9 @@ export class SecretReader {
   }
 
   /** Marks a static role's password as due now if Vault has reset its `ttl` but has not rotated the password yet. */
-  #markIfRotationPending(next: SecretAnswer, current: SecretAnswer | undefined): SecretAnswer {
+  #markIfRotationPending(next: SecretAnswer, previous: SecretAnswer | undefined): SecretAnswer {
     const now = this.#deps.clock.now();
-    return current !== undefined && isRotationPending(current, next, now)
+    return previous !== undefined && isRotationPending(previous, next, now)
       ? { ...next, endsAt: now }
       : next;
   }
@@ -237,22 +242,24 @@ function isDeniedOrMissing({ kind }: VaultError): boolean {
 }
 
 /**
- * Throws if a change of engine has changed what the request means. A plain line keeps working after an upgrade to KV
- * version 2. A template does not, because its `.Data.key` becomes `.Data.data.key`.
+ * Throws if a change of engine has changed what the request means. A `FILE = PATH` line in VAULT_SECRETS or an
+ * annotation keeps working after an upgrade to KV version 2. A template does not, because its `.Data.key` becomes
+ * `.Data.data.key`.
  */
 function checkEngineCompatible(
   { request: { path }, inTemplate }: RequestedSecret,
-  current: SecretAnswer,
+  previous: SecretAnswer,
   engine: Engine | undefined,
 ): void {
-  const before = kvVersionOf(current);
+  const before = kvVersionOf(previous);
   if (before === undefined || engine?.mount === undefined || engine.kvVersion === before) return;
   if (engine.kvVersion !== 2) {
     // If the engine was unknown at the last read, the earlier version was only a guess.
-    if (current.engine === undefined) return;
+    if (previous.engine === undefined) return;
     throw new EngineChangedError(path, 'was replaced by another kind');
   }
-  // The path `config` still reaches the secret, because `data/` is inserted before it.
+  // A path that version 2 reserves no longer reaches the secret if it is sent unchanged. `MOUNT/config` is reserved
+  // but safe, because it is sent as `MOUNT/data/config`.
   const isMisread = isReservedInKvV2(path, engine) && pathsToRead(path, engine)[0] === path;
   if (inTemplate || isMisread) throw new EngineChangedError(path, 'was upgraded to KV version 2');
 }

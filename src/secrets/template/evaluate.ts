@@ -107,6 +107,7 @@ class Evaluation {
       throw new TemplateProblem('this template takes too many steps', offset);
   }
 
+  /** With `=` (`assigns` is true), this updates the innermost variable of that name. With `:=`, it declares one. */
   #setVariable({ assigns }: Pipe, name: string, value: Value): void {
     const variable = assigns
       ? this.#variables.findLast((candidate) => candidate.name === name)
