@@ -5,8 +5,8 @@ import { needsAction, type PodProblem } from './problems.ts';
 import type { PodIdentity } from './running-pod.ts';
 
 /**
- * This is half of the Event recorder's rate limit. So the recorder drops none of these Events, and still has capacity
- * for Events about pods that are waiting for a credential.
+ * This is half the rate limit of the controller's Event recorder. The recorder therefore drops none of these Events,
+ * and still has capacity for Events about pods that are waiting for a credential.
  */
 const MAX_EVENTS_PER_SECOND = 5;
 /** Kubernetes deletes an Event after an hour, so a problem that persists is reported again before that. */
@@ -35,7 +35,7 @@ export class EventReporter {
   readonly #pods = new Map<string, PodRecord>();
   /** Pods with a new problem that needs action. */
   readonly #highPriority = new FairQueue<PodRecord>();
-  /** Pods that are due for a notice, a repeated warning, or the Event about their recovery. */
+  /** Pods that are due for an Event about a problem that needs no action, a repeated warning, or their recovery. */
   readonly #lowPriority = new FairQueue<PodRecord>();
 
   constructor(deps: EventReporterDeps) {
@@ -132,7 +132,7 @@ function podEvent(
   { uid, namespace, name }: PodIdentity,
   type: PodNotice['type'],
   reason: string,
-  // Reports with the same pod, reason and topic are counted in one Event.
+  // The topic tells apart Events with the same pod and reason. A repeated topic only increments its Event's count.
   topic: string,
   message: string,
 ): PodNotice {

@@ -1,6 +1,6 @@
 /**
- * When a sidecar's problems change, it answers its readiness probe in a way that makes the kubelet record a
- * ProbeWarning Event. The leader watches these Events to learn which sidecars to poll first.
+ * When a sidecar's problems with its secrets change, it answers its readiness probe in a way that makes the kubelet
+ * record a ProbeWarning Event. The leading controller watches these Events to learn which sidecars to poll first.
  */
 
 import type { Timing } from '../base/clock.ts';
@@ -55,6 +55,7 @@ export async function followProbeWarnings(
       if (!isListed) await listEach(warnings, {}, onWarning, signal);
       isListed = true;
       let wasStable = false;
+      // `watchOnce` calls this when the watch has stayed open for SHORT_WATCH_MS.
       const onProven = () => {
         wasStable = true;
         retries.succeeded();
@@ -87,7 +88,7 @@ function probeWarningEvents({ kube, scope }: ProbeWarningDeps): Collection<strin
 function logRetry(logger: Logger, report: RetryReport): void {
   if (report.kind === 'recovered') return logger.info({}, 'can watch Events again');
   const { error, retryInMs } = report;
-  // Other errors are only debug lines, because the pod watch already reports API server outages.
+  // Other errors are logged only at debug level, because the pod watch already reports API server outages.
   if (error.kind !== 'forbidden') return logger.debug({ error, retryInMs }, 'cannot watch Events');
   logger.warn(
     { error, retryInMs, remedy: `grant the controller's service account the rule ${RBAC_RULE}` },

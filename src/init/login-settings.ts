@@ -1,3 +1,8 @@
+/**
+ * Reads the environment variables that choose how the pod logs in to Vault. An AppRole login also needs a secret_id,
+ * which the controller sends to the pod in a request called a push.
+ */
+
 import { credentialProblem, type ReadFile } from '../base/user-text.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { parseAuthMount, parseMountPath } from '../wire/vault-address.ts';
@@ -53,7 +58,7 @@ export function readLogin(reader: EnvironmentReader, readFile: ReadFile): LoginS
 }
 
 function checkRoleId(reader: EnvironmentReader, roleId: string): void {
-  // Only JSON is refused, because an AppRole may have any other text as its role_id.
+  // Only a value that looks like JSON is refused, because an AppRole may have any other text as its role_id.
   if (/^[[{]/.test(roleId)) reader.addProblem('VAULT_ROLE_ID', credentialProblem(roleId) ?? '');
   if (reader.content('VAULT_ROLE_ID_LOGIN') !== undefined) {
     reader.addProblem('VAULT_ROLE_ID', 'is set, but VAULT_ROLE_ID_LOGIN fetches it: remove one');
@@ -82,8 +87,9 @@ function readServiceAccountLogin(reader: EnvironmentReader): ServiceAccountLogin
 }
 
 /**
- * Completes the settings for a namespace's AppRole. Only this one role is accepted, because its name is part of the
- * path from which the role_id is read.
+ * Completes the settings for VAULT_ROLE_ID_LOGIN, which uses the AppRole of the pod's Kubernetes namespace unless
+ * VAULT_APPROLE names another. A push is accepted only for that role, because the role's name is part of the Vault path
+ * from which the role_id is read.
  */
 function withNamespaceRole(
   reader: EnvironmentReader,

@@ -1,3 +1,8 @@
+/**
+ * The interface between the init container's login code and `src/secrets`, which turns Vault secrets into files and
+ * environment variables.
+ */
+
 import type { IncomingMessage } from 'node:http';
 import type { Environment } from '../base/user-text.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
@@ -66,13 +71,13 @@ export interface WrittenSecrets {
   keepFresh(renewal: TokenState, signal: AbortSignal): SecretRotation;
 }
 
-/** The state of the token that reads the secrets. It matters to them because their leases end when the token does. */
+/** The state of the Vault token that reads the secrets. A secret's lease ends when that token expires. */
 export interface TokenState {
   /** The time on the monotonic clock at which the token expires. */
   readonly endsAt: number;
   /**
    * Call this when Vault has denied access to a secret, so that the sidecar can try to get a better token. It resolves
-   * once it is clear that the current token stays in use.
+   * once the sidecar has decided to keep the current token.
    * @param hasLostEngine checks whether the token has lost all access to the secret's engine
    */
   onDenial(hasLostEngine: () => Promise<boolean>): Promise<void>;

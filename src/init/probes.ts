@@ -20,8 +20,8 @@ const PROBE_WAIT_MS = 800;
 /** If no probe arrives within this time, which is twice the default probe period, a warning is logged. */
 const FIRST_PROBE_TIMEOUT_MS = 20_000;
 /**
- * After a probe from an old kubelet, the sidecar waits this long for a probe from a supported one. The startup probe
- * runs every second, so the real kubelet is seen well within that time.
+ * After a probe that claims to come from an old kubelet, the sidecar waits this long for a probe from a supported one.
+ * The startup probe runs every second, so the real kubelet is seen well within that time.
  */
 const SUPPORTED_KUBELET_WAIT_MS = 10_000;
 /**
@@ -42,7 +42,7 @@ export interface SidecarHealth {
 export interface Probes {
   /** After this call, the sidecar's health decides whether the pod is ready. */
   setSidecar(health: SidecarHealth): void;
-  /** Resolves if the kubelet is too old to start the app with its variables. */
+  /** Resolves if the kubelet is too old to give the app the environment variables that hold its secrets. */
   readonly kubeletTooOld: Promise<InitError>;
 }
 

@@ -14,12 +14,15 @@ import type { PinnedSettings } from './pins.ts';
 import type { OwnPod } from './pod.ts';
 import { connectToPinnedVault } from './vault-connection.ts';
 
-/** A starting pod should log in soon after Vault is back. A running app still has its files, so it can wait longer. */
+/**
+ * A starting pod should log in soon after a Vault outage ends. A running app still has its files, so it can wait
+ * longer.
+ */
 const STARTUP_BACKOFF = { baseMs: 200, capMs: 5_000 };
 const SIDECAR_BACKOFF = { baseMs: 500, capMs: 30_000 };
 /**
  * Each attempt gets this much more time than the previous one. If the API server hangs, Vault reports that only after
- * its own TokenReview request has timed out.
+ * its own TokenReview request has timed out, so a short attempt would never see the cause.
  */
 const ATTEMPT_TIMEOUT_STEP_MS = 10_000;
 const MAX_ATTEMPT_TIMEOUT_MS = 60_000;
@@ -110,7 +113,7 @@ async function requestTokenWithRetries(
   { timeoutAt, ...options }: { readonly timeoutAt: number } & Pick<CallOptions, 'signal'>,
 ): Promise<ClientToken> {
   const { clock, random, log } = pod;
-  const isRunning = timeoutAt === Infinity;
+  const isAppRunning = timeoutAt === Infinity;
   let lastReason = '';
   let unexplainedRefusals = 0;
   for (let attempt = 1; ; attempt += 1) {
@@ -122,10 +125,14 @@ async function requestTokenWithRetries(
       if (!(error instanceof InitError || error instanceof RetryableVaultError)) throw error;
       const isVague = error.cause instanceof RefusedLoginError && error.cause.isVague;
       const shouldRetry =
-        isRunning ||
+        isAppRunning ||
         !(error instanceof InitError) ||
         (isVague && ++unexplainedRefusals < MAX_UNEXPLAINED_REFUSALS);
-      const delay = backoffDelay(isRunning ? SIDECAR_BACKOFF : STARTUP_BACKOFF, attempt, random());
+      const delay = backoffDelay(
+        isAppRunning ? SIDECAR_BACKOFF : STARTUP_BACKOFF,
+        attempt,
+        random(),
+      );
       if (!shouldRetry || clock.now() + delay >= timeoutAt) throw error;
       const reason = error.message;
       if (reason !== lastReason) log.warn({ reason }, 'could not log in: retrying');

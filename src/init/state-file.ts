@@ -7,7 +7,7 @@ import type { ReadFile } from '../base/user-text.ts';
 import type { Files } from './files.ts';
 import type { Settings } from './settings.ts';
 
-/** A file with another version is ignored. The only cost is that the pod needs a new token. */
+/** The version of the file format. A file with another version is ignored, so the pod then needs a new token. */
 const VERSION = 1;
 
 export interface StateFileDeps {

@@ -19,6 +19,7 @@ export interface Manifest {
  * @throws InputError
  */
 export function parseManifest(content: string, file: string): Manifest {
+  // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
   const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
   const source = toYamlDocuments(content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
   const documents = parseDocuments(source).map((document) => {
@@ -50,6 +51,7 @@ function toYamlDocuments(source: string): string {
   const objects: string[] = [];
   let depth = 0;
   let start = 0;
+  // Strings are matched as whole tokens, so that braces inside them are not counted.
   for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
     if (token === '{') depth += 1;
     if (token !== '}' || --depth > 0) continue;

@@ -8,7 +8,7 @@ export interface GrantSettings extends Pick<ControllerSettings, 'namespaceRoles'
 }
 
 export interface GrantedVersion extends SecretVersion {
-  /** The Vault path that the leader polls, such as `secret/metadata/shop/api`. */
+  /** The Vault path that the leading controller polls for new versions, such as `secret/metadata/shop/api`. */
   readonly metadataPath: string;
 }
 
@@ -16,8 +16,9 @@ export interface GrantedVersion extends SecretVersion {
 const UNSAFE_SEGMENT = /(?:^|\/)\.{0,2}(?:\/|$)/;
 
 /**
- * Returns the secrets in a pod's report whose paths the configuration grants to the pod's namespace. A tenant can
- * write anything in a report, so without this filter it could find out when other tenants' secrets change.
+ * A pod reports which versions of which KV secrets it uses. This returns only the secrets whose paths the configuration
+ * grants to the pod's Kubernetes namespace. A tenant can write anything in a report, so without this filter it could
+ * find out when other tenants' secrets change.
  */
 export function grantedVersions(
   settings: GrantSettings,
@@ -51,8 +52,11 @@ function grantedPrefixes({ namespaceRoles, rollouts }: GrantSettings, namespace:
  * Returns the pod's Vault namespace relative to that of the controllers, such as `team/`, or '' if they are the same.
  * Returns undefined if the pod's namespace is outside of the controllers' namespace.
  */
-function relativeVaultNamespace(ofControllers: string, ofPod = ofControllers): string | undefined {
-  const [parent = '', child = ''] = [ofControllers, ofPod]
+function relativeVaultNamespace(
+  controllerNamespace: string,
+  podNamespace = controllerNamespace,
+): string | undefined {
+  const [parent = '', child = ''] = [controllerNamespace, podNamespace]
     .map(namespacePath)
     .map((path) => path && `${path}/`);
   return child.startsWith(parent) ? child.slice(parent.length) : undefined;

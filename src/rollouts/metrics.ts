@@ -2,9 +2,16 @@ import type { Metrics } from '../telemetry/metrics/metrics.ts';
 import { conditionsOf } from './conditions.ts';
 import type { RolloutController } from './rollout-controller.ts';
 
+/**
+ * `unfollowed` means that a change to one of the workload's secrets would start no rollout, or that a secret is
+ * deleted.
+ */
 const STATES = ['current', 'waiting', 'rolling', 'stuck', 'outdated', 'unfollowed'] as const;
 
-/** Counts the workloads by state at each scrape. A workload counts once, and only the leader exports samples. */
+/**
+ * Counts the workloads by rollout state at each scrape. A workload with several conditions counts only under the first.
+ * Only the leading controller exports samples.
+ */
 export function registerRolloutMetrics(
   metrics: Pick<Metrics, 'rollouts' | 'onScrape'>,
   rollouts: Pick<RolloutController, 'workloads'>,

@@ -17,13 +17,17 @@ const INITIAL_STATUS: WorkloadStatus = {
  */
 const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
 
-/** The pods of one owner, and what the leader has learned about that owner during its term. */
+/**
+ * A workload, such as a Deployment, with its pods and what the leading controller has learned about it since its
+ * election.
+ */
 export class TrackedWorkload implements ObservedWorkload {
   readonly owner: Owner;
   readonly rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
   pods: readonly RolloutPod[] = [];
   /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
   facts: WorkloadFacts | undefined;
+  /** The reason why the controller cannot roll out this workload, if there is one. */
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;
   status = INITIAL_STATUS;
@@ -44,8 +48,8 @@ export class TrackedWorkload implements ObservedWorkload {
     const isUnchanged =
       pods.length === this.pods.length && pods.every((pod, index) => pod === this.pods[index]);
     if (isUnchanged) return;
-    // Workloads are not watched. A new pod with an unexpected annotation is the only sign that someone else has
-    // changed the annotation in the template.
+    // Workloads are not watched. A new pod with an unexpected `vault-versions` annotation is the only sign that someone
+    // else has changed that annotation in the pod template.
     const isUnexpected = (pod: RolloutPod) =>
       pod.versionsAnnotation !== this.facts?.versionsAnnotation &&
       !this.pods.some((known) => known.uid === pod.uid);

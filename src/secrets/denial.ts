@@ -16,17 +16,19 @@ export function explainDenial(
   engine: Engine | undefined,
   { role, serviceAccountLogin }: LoginInfo,
 ): string {
-  const owner = `the ${serviceAccountLogin?.gets === 'token' ? 'role' : 'AppRole'} ${role}`;
-  const missingRule = `the policy of ${owner} needs: ${suggestRule(request, engine)}`;
+  const roleLabel = `the ${serviceAccountLogin?.gets === 'token' ? 'role' : 'AppRole'} ${role}`;
+  const missingRule = `the policy of ${roleLabel} needs: ${suggestRule(request, engine)}`;
+  // A pod that uses its namespace's AppRole has a KV folder of its own, such as `secret/apps/shop/`.
   const folder = serviceAccountLogin?.folder;
   if (folder === undefined) return missingRule;
   const mount = engine?.mount ?? guessMount(request.path);
+  // The folder is written without the `data/` segment of KV version 2, so remove that segment before comparing.
   const path = engine
     ? request.path.replace(`${mount}data/`, () => mount)
     : request.path.replace('/data/', '/');
   if (path.startsWith(folder)) {
     const advice = 'kubernetes-vault doctor says what is wrong with it';
-    return `Vault denies ${sanitize(path)}, though it is in the pod's folder: the policy of ${owner} is missing or was changed, and ${advice}`;
+    return `Vault denies ${sanitize(path)}, though it is in the pod's folder: the policy of ${roleLabel} is missing or was changed, and ${advice}`;
   }
   const outside = `${sanitize(path)} is outside the pod's folder, ${folder}`;
   const isKv = folder.startsWith(mount) || engine?.kvVersion !== undefined || looksLikeKv(path);

@@ -34,6 +34,7 @@ const LASTING: Lifetime = { kind: 'lasting', ms: NEVER };
  */
 export function lifetimeOf(exchange: Exchange, now: number): Lifetime {
   const { auth, lease_id: id, lease_duration: duration } = exchange.json;
+  // An answer with `auth` is a new token. Unless it is an orphan, it is revoked with the token that created it.
   if (isObject(auth)) {
     return {
       kind: auth['orphan'] ? 'expiring' : 'leased',
@@ -143,10 +144,12 @@ function certificateExpiry(text: unknown): number {
 function sshValidBefore(type: string, bytes: Buffer): number {
   const skipStrings = (count: number, offset: number): number =>
     count === 0 ? offset : skipStrings(count - 1, offset + 4 + bytes.readUInt32BE(offset));
+  // The number of fields in the public key depends on its algorithm. RSA and ECDSA keys have two.
   const keyParts = type.endsWith('ed25519') ? 1 : type.endsWith('dss') ? 4 : 2;
   // Skip the type, the nonce and the public key. A security key (`sk-`) also has an application string.
   const serialOffset = skipStrings(2 + keyParts + (type.startsWith('sk-') ? 1 : 0), 0);
   // Skip 12 bytes for the serial number and the certificate type, and then the key ID and the principals.
   const validAfterOffset = skipStrings(2, serialOffset + 12);
+  // The 8-byte `valid before` field, in Unix seconds, follows the 8-byte `valid after` field.
   return Number(bytes.readBigUInt64BE(validAfterOffset + 8)) * 1_000;
 }

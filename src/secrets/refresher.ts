@@ -21,6 +21,7 @@ const REJECTION_GRACE_MS = 5_000;
 
 export interface RefresherDeps extends PodSecretsDeps {
   readonly reader: SecretReader;
+  /** The state of the Vault token that reads the secret. */
   readonly renewal: TokenState;
   /** The answers whose leases were revoked before they expired. */
   readonly revoked: WeakSet<SecretAnswer>;
@@ -35,6 +36,7 @@ export interface RefresherDeps extends PodSecretsDeps {
   readonly onAnswer: (hasChanged: boolean) => void;
 }
 
+/** A problem that is not yet attributed to a file or variable. */
 type UnnamedProblem = Omit<LocalProblem, 'name'>;
 
 /** Keeps one secret fresh by renewing its lease or reading it again, until the signal aborts. */
@@ -81,7 +83,10 @@ export class SecretRefresher {
     }
   }
 
-  /** Waits until the secret is due. Meanwhile, it checks every SECRETS_REFRESH that the lease has not been revoked. */
+  /**
+   * Waits until the secret is due for a refresh. Meanwhile, it checks that the lease has not been revoked, at the
+   * interval set by the variable SECRETS_REFRESH.
+   */
   async #waitUntilDue(
     current: SecretAnswer | undefined,
     changedAt: number,
@@ -89,6 +94,8 @@ export class SecretRefresher {
   ): Promise<void> {
     const { clock, reader, inherited } = this.#deps;
     const { request } = this.requested;
+    // A restored secret is read again at once if the read creates no new credential, or if its lease belongs to an
+    // earlier token.
     if (checkNow && (!createsSecret(request, current) || (current && inherited.has(current))))
       return;
     const dueAt =
@@ -194,8 +201,8 @@ export class SecretRefresher {
   }
 
   /**
-   * Whether the token has lost all access to the secret's mount. This is false until the secret has been read once, so
-   * that a permanent denial restarts the sidecar only once.
+   * Whether the token has lost all access to the secret's mount, in which case a new token may help. This is false
+   * until the secret has been read once, so that a permanent denial does not restart the sidecar over and over.
    */
   async #hasLostMountAccess(): Promise<boolean> {
     const { clock, reader } = this.#deps;
@@ -216,7 +223,7 @@ export class SecretRefresher {
   }
 }
 
-const PROBLEM_BY_END_REASON: Readonly<Partial<Record<FailureReason, ProblemReason>>> = {
+const PROBLEM_BY_FAILURE_REASON: Readonly<Partial<Record<FailureReason, ProblemReason>>> = {
   'secret-denied': 'denied',
   'secret-missing': 'missing',
   'secret-rejected': 'rejected',
@@ -228,6 +235,6 @@ const PROBLEM_BY_END_REASON: Readonly<Partial<Record<FailureReason, ProblemReaso
 export function problemReasonOf(error: unknown): ProblemReason {
   if (error instanceof EngineChangedError) return 'engine-changed';
   return (
-    (error instanceof InitError ? PROBLEM_BY_END_REASON[error.reason] : undefined) ?? 'unusable'
+    (error instanceof InitError ? PROBLEM_BY_FAILURE_REASON[error.reason] : undefined) ?? 'unusable'
   );
 }

@@ -17,7 +17,9 @@ import {
  * together. The spread is normally at least this long.
  */
 const MIN_SPREAD_MS = 60_000;
-/** With a spread of ten times the app's startup time, three replicas are all down at once in 3% of the changes. */
+/**
+ * With a spread of ten times the app's startup time, only 3% of secret changes take all of three replicas down at once.
+ */
 const SPREAD_STARTUP_FACTOR = 10;
 /**
  * Caps the spread for a value that has no expiry, such as one from KV: the old value may already have stopped working.
@@ -26,19 +28,22 @@ const MAX_SPREAD_WITHOUT_EXPIRY_MS = 10 * 60_000;
 /** The kubelet backs off by up to 5 minutes if a container restarts more often than this. */
 const MIN_RESTART_INTERVAL_MS = 10 * 60_000;
 /**
- * A restart causes a warning unless it is done this long after its spread. That is three probes at the default period.
+ * A restart causes a warning if it is still not done this long after the spread ends. That is three probes at the
+ * default period.
  */
 const GRACE_AFTER_SPREAD_MS = 30_000;
-/** For a value that has no expiry, a restart causes a warning unless it is done this long after the change. */
-const LIMIT_WITHOUT_EXPIRY_MS = 60_000;
-/** A warning starts this much earlier, because the kubelet sees it only at its next readiness probe. */
+/** For a value that has no expiry, a restart causes a warning if it is still not done this long after the change. */
+const LATE_AFTER_WITHOUT_EXPIRY_MS = 60_000;
+/**
+ * A warning starts this long before the restart is late, because the kubelet sees it only at its next readiness probe.
+ */
 const WARNING_AHEAD_MS = 10_000;
 
 interface PendingRestart {
   /** When the liveness probes should start to fail. */
   dueAt: number;
   /** The restart causes a warning if it is not done this long after a change. */
-  limitMs: number;
+  lateAfterMs: number;
   /** Maps the name of each changed file or variable to the time when it first changed. */
   readonly changes: Map<string, number>;
 }
@@ -111,13 +116,13 @@ export class Restarts {
       // The old secret should work until the kubelet has seen enough failures, and the app has shut down.
       const latest = Math.max(now, oldExpiresAt - failureDurationMs(container) - container.graceMs);
       const backoffEndsAt = container.failsUntil + MIN_RESTART_INTERVAL_MS;
-      const { spreadMs, limitMs } = restartSpread(container, oldExpiresAt < Infinity);
+      const { spreadMs, lateAfterMs } = restartSpread(container, oldExpiresAt < Infinity);
       const earliest = Math.max(now, Math.min(backoffEndsAt, latest - spreadMs));
       const dueAt = earliest + jitter * Math.min(spreadMs, latest - earliest);
-      container.pendingRestart ??= { dueAt, limitMs, changes: new Map() };
+      container.pendingRestart ??= { dueAt, lateAfterMs, changes: new Map() };
       const { name, pendingRestart } = container;
       pendingRestart.dueAt = Math.max(container.failsUntil, Math.min(pendingRestart.dueAt, dueAt));
-      pendingRestart.limitMs = Math.min(pendingRestart.limitMs, limitMs);
+      pendingRestart.lateAfterMs = Math.min(pendingRestart.lateAfterMs, lateAfterMs);
       for (const changedName of names)
         pendingRestart.changes.set(changedName, pendingRestart.changes.get(changedName) ?? now);
       const delay = formatDuration(Math.max(0, Math.round(pendingRestart.dueAt - now)));
@@ -190,39 +195,39 @@ export class Restarts {
 function restartSpread(
   container: RestartableContainer,
   hasExpiry: boolean,
-): { spreadMs: number; limitMs: number } {
+): { spreadMs: number; lateAfterMs: number } {
   const idealMs = Math.max(MIN_SPREAD_MS, SPREAD_STARTUP_FACTOR * container.startMs);
   const fullMs = hasExpiry ? idealMs : Math.min(idealMs, MAX_SPREAD_WITHOUT_EXPIRY_MS);
-  const limitMs = hasExpiry ? fullMs + GRACE_AFTER_SPREAD_MS : LIMIT_WITHOUT_EXPIRY_MS;
-  const availableMs = limitMs - failureDurationMs(container);
-  // If the app's startup or its probe is too slow to meet the limit, keep the full spread and accept the warning.
-  const isTooSlow = fullMs > limitMs || availableMs <= 0;
-  return { spreadMs: isTooSlow ? fullMs : Math.min(fullMs, availableMs), limitMs };
+  const lateAfterMs = hasExpiry ? fullMs + GRACE_AFTER_SPREAD_MS : LATE_AFTER_WITHOUT_EXPIRY_MS;
+  const availableMs = lateAfterMs - failureDurationMs(container);
+  // If the app's startup or its probe is too slow for a timely restart, keep the full spread and accept the warning.
+  const isTooSlow = fullMs > lateAfterMs || availableMs <= 0;
+  return { spreadMs: isTooSlow ? fullMs : Math.min(fullMs, availableMs), lateAfterMs };
 }
 
 /**
- * Returns how long the probes must fail. That is long enough for `threshold` probes, whenever the first one comes, and
- * too short to restart the new container as well.
+ * Returns how long the probes must fail. That is long enough to reach the probe's failureThreshold, whenever the first
+ * probe comes, and too short to restart the new container as well.
  */
 function failureDurationMs({ threshold, periodMs }: RestartableContainer): number {
   return (threshold + 0.5) * periodMs;
 }
 
 /**
- * Returns the warnings for a late restart. They start at once if the restart is scheduled past its limit. Otherwise
- * they start when it becomes overdue, for example because the kubelet is not probing the app.
+ * Returns the warnings for a late restart. They start at once if the restart is scheduled too late to finish within
+ * `lateAfterMs`. Otherwise they start when it becomes overdue, for example because the kubelet is not probing the app.
  */
 function lateRestartProblems(
   { pendingRestart, threshold, periodMs }: AppContainer,
   now: number,
 ): LocalProblem[] {
   if (pendingRestart === undefined) return [];
-  const { dueAt, limitMs, changes } = pendingRestart;
+  const { dueAt, lateAfterMs, changes } = pendingRestart;
   const probesMs = threshold * periodMs;
   const time = Math.max(dueAt, now) + probesMs;
   return [...changes].map(([name, changedAt]) => {
-    const isScheduledLate = dueAt + probesMs - changedAt > limitMs;
-    const reportFrom = changedAt + (isScheduledLate ? 0 : limitMs - WARNING_AHEAD_MS);
+    const isScheduledLate = dueAt + probesMs - changedAt > lateAfterMs;
+    const reportFrom = changedAt + (isScheduledLate ? 0 : lateAfterMs - WARNING_AHEAD_MS);
     return { reason: 'restart-postponed', name, reportFrom, time };
   });
 }

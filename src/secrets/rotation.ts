@@ -34,13 +34,14 @@ import type { SecretsState, SecretsStore } from './saved-secrets.ts';
 
 interface RotationDeps extends PodSecretsDeps, OutputDeps {
   readonly restarts: Restarts;
+  /** The state of the Vault token that reads the secrets. */
   readonly renewal: TokenState;
   readonly store: SecretsStore;
   /** Aborts when the sidecar stops or switches to a new token. */
   readonly signal: AbortSignal;
 }
 
-/** The result of the first write with the current token, from which the rotation continues. */
+/** The result of writing the files and variables (the outputs) for the first time with the current Vault token. */
 interface InitialWrite {
   /** The state that was saved by the previous run of the sidecar, or under the previous token. */
   readonly restored: SecretsState;
@@ -68,10 +69,11 @@ export class Rotation implements SecretRotation {
   readonly #refreshers = new Map<string, { refresher: SecretRefresher; stop: AbortController }>();
   /** The files and variables that are in the volume now. */
   #outputs: readonly Output[];
-  /** The problems of the outputs that could not be updated, or that are empty variables. */
+  /** One problem for each file or variable that could not be updated, and for each variable that is empty. */
   #outputProblems: readonly (LocalProblem & { readonly message?: string })[] = [];
+  /** The most recently queued write. Each write is chained to it, so that writes never overlap. */
   #writing: Promise<unknown> = Promise.resolve();
-  #cancelExpiry: Cancel | undefined;
+  #cancelExpiryTimer: Cancel | undefined;
 
   constructor(deps: RotationDeps, { restored, rendered, outputs, changed }: InitialWrite) {
     const { plan, reader, signal } = deps;
@@ -83,7 +85,7 @@ export class Rotation implements SecretRotation {
     // Each secret listens on the signal, and Node would warn of a leak if there are more than 10 listeners.
     setMaxListeners(0, signal);
     // After a new login, the sidecar creates a new Rotation. A pending timer would keep this one in memory.
-    signal.addEventListener('abort', () => this.#cancelExpiry?.());
+    signal.addEventListener('abort', () => this.#cancelExpiryTimer?.());
     this.#recordOutputs(rendered, outputs, restored.outputs.length > 0);
     this.#notify(changed ? outputs.map(({ name }) => name) : restored.pendingNotifications);
     if (rendered.some(({ error }) => error)) this.#runInBackground(this.#writeUntilDone());
@@ -323,9 +325,9 @@ export class Rotation implements SecretRotation {
         log.error({ path }, 'a secret has expired: the pod is not ready until it is replaced');
       }
     }
-    this.#cancelExpiry?.();
+    this.#cancelExpiryTimer?.();
     const next = Math.min(...expiryTimes);
-    if (next < Infinity) this.#cancelExpiry = clock.callAt(next, () => this.#logExpired());
+    if (next < Infinity) this.#cancelExpiryTimer = clock.callAt(next, () => this.#logExpired());
   }
 
   /**

@@ -12,7 +12,9 @@ import type { RequestedSecret } from './request.ts';
 export interface SecretsState {
   /** The latest answer to each request, including answers that could not be rendered into an output. */
   readonly latest: ReadonlyMap<string, SecretAnswer | undefined>;
+  /** The files and variables that were rendered from Vault's answers. */
   readonly outputs: readonly Output[];
+  /** The old values of variables, which the running app may still be using. */
   readonly replacedValues: readonly ReplacedValue[];
   /** The changed files for which the app has not yet confirmed a notification at NOTIFY_URL. */
   readonly pendingNotifications: readonly string[];
@@ -74,6 +76,7 @@ export function secretsStore(deps: PodSecretsDeps): SecretsStore {
         tokenEndsAt: toUnixTime(clock, tokenEndsAt),
         ...encode(clock, state),
       });
+      // A later `restore` in this process uses the state in memory, so it works without STATE_PATH.
       load = content;
       file.write(content);
     },
@@ -118,6 +121,7 @@ function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash'
 }
 
 function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsState {
+  // A new token cannot renew the leases of the saved token, so they end when the saved token expires.
   const leasesEndAt = isSameToken ? Infinity : fromUnixTime(clock, saved.tokenEndsAt);
   const restoreExpiry = (endsAt: number, isLeased: boolean) =>
     Math.min(fromUnixTime(clock, endsAt), isLeased ? leasesEndAt : Infinity);

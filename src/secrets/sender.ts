@@ -15,11 +15,11 @@ import { looksLikeKv, type SecretRequest } from './request.ts';
 
 const MIN_TIMEOUT_MS = 10_000;
 /**
- * Vault's own default limit for a request. A client that gives up sooner can leave an orphaned account, such as a
- * database user, behind on every attempt.
+ * Vault's own default timeout for a request. If the client gives up sooner, Vault may still create the credential, so
+ * every attempt could leave an unused database user behind.
  */
 const MAX_TIMEOUT_MS = 90_000;
-/** These arguments are not redacted in Vault's error messages. Any other argument could be a password. */
+/** The arguments whose values are not redacted from Vault's error messages. Any other argument could be a password. */
 const PUBLIC_ARGUMENT = /^(?:common_name|alt_names|(?:ip|uri)_sans|valid_principals|policies)$/;
 /** Matches a bare certificate or public key, which some endpoints of the PKI and SSH engines return instead of JSON. */
 const PLAIN_TEXT = /^(?:-----BEGIN |ssh-|ecdsa-)/;
@@ -97,14 +97,15 @@ export class SecretSender {
       const problem = `this node's clock is ${skew} ${now > date ? 'ahead of' : 'behind'} Vault's`;
       log.warn({}, `${problem}, so the app may reject valid certificates: check NTP on both`);
     }
+    // Without a Date header, `skewMs` is NaN and the node's time is used.
     return skewMs > 2_000 ? date : now;
   }
 }
 
 function bodyOf(args: Readonly<Record<string, string>>): Fields {
-  const protect = (name: string, text: string) =>
+  const wrapIfSensitive = (name: string, text: string) =>
     PUBLIC_ARGUMENT.test(name) ? text : new Secret(text);
   return Object.fromEntries(
-    Object.entries(args).map(([name, text]) => [name, protect(name, text)]),
+    Object.entries(args).map(([name, text]) => [name, wrapIfSensitive(name, text)]),
   );
 }

@@ -10,7 +10,8 @@ import { type LookUpOutcome, refusal } from './push-selector.ts';
 import type { Target } from './target.ts';
 
 /**
- * Asks Vault whether a pushed token may be exchanged here, without using up the token.
+ * The controller pushes a single-use wrapping token that holds an AppRole secret_id. This looks the token up in Vault,
+ * without using it up, and checks that it matches the pod's settings.
  * @throws the abort reason if the signal is aborted
  */
 export async function checkToken(
@@ -26,8 +27,8 @@ export async function checkToken(
     namespacePath(pushedNamespace) !== namespacePath(namespace ?? '')
   ) {
     const difference = `VAULT_NAMESPACE is ${namespace ?? 'not set'}, but the controller uses the Vault namespace ${sanitize(pushedNamespace)}`;
-    // A parent namespace would look up and unwrap the token too, but then refuse the login. That would waste the
-    // secret_id, so the push is refused first.
+    // Without VAULT_NAMESPACE, the pod would use a parent of the controller's Vault namespace. Vault would unwrap the
+    // token there, but then refuse the login. That would waste the secret_id, so the push is refused first.
     if (namespace === undefined) return pinMismatch(`${difference}: set VAULT_NAMESPACE to it`);
     log.warn({}, difference);
   }
@@ -49,6 +50,7 @@ export async function checkToken(
   }
 }
 
+/** Refuses a push that does not match a setting that the pod has fixed (pinned), such as VAULT_APPROLE. */
 function pinMismatch(reason: string): LookUpOutcome {
   return { kind: 'refused', answer: refusal('pin-mismatch', sanitize(reason)) };
 }

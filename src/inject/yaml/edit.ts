@@ -156,6 +156,7 @@ class Editor {
     }
   }
 
+  /** Whether the node contains an alias whose anchored node was changed or removed. */
   #hasStaleAlias(node: unknown): boolean {
     let isStale = false;
     visit(node as Node | null, {
@@ -173,12 +174,12 @@ class Editor {
  */
 function matchItems(before: readonly unknown[], wanted: readonly unknown[]): Entry[] {
   const identity = (item: unknown) => fields(item)['name'] ?? item;
-  let next = 0;
+  let searchFrom = 0;
   return wanted.map((item, position) => {
     const isSame = (old: unknown, index: number) =>
-      index >= next && isDeepStrictEqual(identity(old), identity(item));
+      index >= searchFrom && isDeepStrictEqual(identity(old), identity(item));
     const index = before.length === wanted.length ? position : before.findIndex(isSame);
-    next = Math.max(next, index + 1);
+    searchFrom = Math.max(searchFrom, index + 1);
     return { index, before: before[index], wanted: item };
   });
 }

@@ -52,8 +52,8 @@ export function hasEntries(value: unknown): value is object {
 }
 
 /**
- * Only names and paths are written without quotes. A string like `E3` is quoted, because some parsers read it as a
- * number.
+ * Only names and paths are written without quotes, and only if YAML reads them as strings, unlike `yes` or `null`. A
+ * string like `E3` is quoted too, because some parsers read it as a number.
  */
 function scalarText(value: unknown): string {
   const isName = typeof value === 'string' && /^(?!e[-\d])[a-z/][\w./-]*$/i.test(value);

@@ -1,3 +1,8 @@
+/**
+ * The functions that a template can call. As in Go, they work on bytes: each character of a string here is one byte of
+ * UTF-8 or binary data.
+ */
+
 import { hash } from 'node:crypto';
 import { print, printAll, printf, quote, toJson, toYaml, unicodeEscape } from './format.ts';
 import {
@@ -21,7 +26,7 @@ type TemplateFunction = (...values: Value[]) => Value;
 export const MAX_STRING_LENGTH = 1024 * 1024;
 
 /** The characters for which Go's `unicode.IsSpace` is true. */
-const SPACE = toByteString(
+const WHITESPACE = toByteString(
   ' \t\n\v\f\r\x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000',
 );
 const MAX_LOOP_LENGTH = 10_000;
@@ -64,7 +69,7 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   base64Decode: stringFunction(decodeBase64),
   toUpper: stringFunction((text) => mapCharacters(text, (character) => character.toUpperCase())),
   toLower: stringFunction((text) => mapCharacters(text, (character) => character.toLowerCase())),
-  trimSpace: stringFunction((text) => trim(SPACE, text)),
+  trimSpace: stringFunction((text) => trim(WHITESPACE, text)),
   trim: stringFunction((cutset, text) => trim(cutset, text)),
   trimPrefix: stringFunction((start, text) =>
     text.slice(text.startsWith(start) ? start.length : 0),
@@ -73,9 +78,9 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
     text.endsWith(end) ? text.slice(0, text.length - end.length) : text,
   ),
   replaceAll: stringFunction(replaceAll),
-  split: stringFunction((separator, text) => split(separator, trim(SPACE, text))),
+  split: stringFunction((separator, text) => split(separator, trim(WHITESPACE, text))),
   join: fixedArity((separator, list) => join(stringsOf(list), stringOf(separator))),
-  indent: fixedArity((spaces, text) => indent(positionOf(spaces), stringOf(text))),
+  indent: fixedArity((spaces, text) => indent(nonNegativeIntegerOf(spaces), stringOf(text))),
   add: integerFunction((a, b) => a + b),
   subtract: integerFunction((a, b) => a - b),
   multiply: integerFunction((a, b) => a * b),
@@ -135,7 +140,7 @@ function integerOf(value: Value): bigint {
   throw new TemplateProblem('takes whole numbers');
 }
 
-function positionOf(value: Value): number {
+function nonNegativeIntegerOf(value: Value): number {
   const position = Number(integerOf(value));
   if (position >= 0 && position <= MAX_STRING_LENGTH) return position;
   throw new TemplateProblem('takes a non-negative number');
@@ -180,7 +185,7 @@ function itemOf(collection: Value, key: Value): Value {
   if (collection instanceof Missing)
     throw new TemplateProblem('was given a key that does not exist');
   const items = itemsOf(collection);
-  const position = positionOf(key);
+  const position = nonNegativeIntegerOf(key);
   const item = items[position];
   if (item === undefined)
     throw new TemplateProblem(`has only ${items.length} items to choose from`);
@@ -189,7 +194,7 @@ function itemOf(collection: Value, key: Value): Value {
 
 function slice(collection: Value = null, ...bounds: Value[]): Value {
   const items = itemsOf(collection);
-  const [from = 0, to = items.length] = bounds.map(positionOf);
+  const [from = 0, to = items.length] = bounds.map(nonNegativeIntegerOf);
   if (from <= to && to <= items.length) return items.slice(from, to);
   throw new TemplateProblem('takes a start and an end within the value');
 }
@@ -275,6 +280,7 @@ function join(texts: readonly string[], separator: string): string {
   return texts.join(separator);
 }
 
+/** Throws if the strings among `values` would exceed MAX_STRING_LENGTH when joined with a separator. */
 export function checkLength(values: readonly Value[], separatorLength = 0): void {
   const length = values.reduce<number>(
     (sum, value) => sum + separatorLength + (typeof value === 'string' ? value.length : 0),

@@ -88,13 +88,14 @@ export async function renderTemplate(
     const request = requestOf(args);
     const answer = answers.get(requestKey(request));
     if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
-    if (answers.size < MAX_SECRETS) throw new SecretNeeded(request);
+    if (answers.size < MAX_SECRETS) throw new SecretNeededError(request);
     throw new TemplateProblem(`is used for more than ${MAX_SECRETS} secrets`);
   };
-  // The evaluator is synchronous. When it needs a secret that has not been read yet, it throws SecretNeeded, and the
+  // The evaluator is synchronous. When it needs a secret that has not been read yet, it throws SecretNeededError, and the
   // evaluation starts over once that secret has been read.
   for (;;) {
     try {
+      // The evaluator's strings hold one byte per character, and the latin1 encoding keeps those bytes unchanged.
       const content = withPosition(source, () =>
         Buffer.from(evaluateTemplate(nodes, callExternal), 'latin1'),
       );
@@ -102,7 +103,7 @@ export async function renderTemplate(
         if (data.wasReadAsKvV1()) warn?.(request, KV_V1_WARNING);
       return content;
     } catch (error) {
-      if (!(error instanceof SecretNeeded)) throw error;
+      if (!(error instanceof SecretNeededError)) throw error;
       const json = await read(error.request);
       const answer = withPosition(source, () => toSecretValue(json));
       answers.set(requestKey(error.request), answer);
@@ -141,7 +142,8 @@ function withPosition<T>(source: string, operation: () => T): T {
   }
 }
 
-class SecretNeeded extends Error {
+/** Interrupts the evaluation of a template, so that `renderTemplate` can read a secret. */
+class SecretNeededError extends Error {
   readonly request: SecretRequest;
 
   constructor(request: SecretRequest) {
@@ -164,6 +166,7 @@ function readEnvironment(
   return value === undefined ? fallback : toByteString(value);
 }
 
+/** Converts the arguments of `secret` or `pkiCert` into a request to Vault. */
 function requestOf(values: readonly Value[]): SecretRequest {
   const [target = '', ...pairs] = values.map((value) => {
     if (typeof value === 'string') return fromByteString(value).trim();
@@ -228,11 +231,12 @@ function unconditionalRequests(nodes: readonly Node[]): SecretRequest[] {
     const [body = []] =
       'body' in node ? [node.body, node.otherwise].map(unconditionalRequests) : [];
     // A secret is never empty, so the body of `with secret` is always rendered.
-    const inside = node.kind === 'with' && isRequest(first) ? body : [];
+    const inside = node.kind === 'with' && isSecretFunction(first) ? body : [];
     return [...requestsIn(node.pipe), ...inside];
   });
 }
 
+/** Lists the requests in a pipeline that have only literal arguments and that `and` or `or` cannot skip. */
 function requestsIn(pipe: Pipe): SecretRequest[] {
   return pipe.commands.flatMap(([first, ...operands], index) => {
     const name = first.kind === 'function' ? first.name : '';
@@ -243,11 +247,11 @@ function requestsIn(pipe: Pipe): SecretRequest[] {
     const literals = operands.flatMap((operand) =>
       operand.kind === 'value' ? [operand.value] : [],
     );
-    const isKnown = isRequest(first) && index === 0 && literals.length === operands.length;
+    const isKnown = isSecretFunction(first) && index === 0 && literals.length === operands.length;
     return isKnown ? [...inner, inCall(name, first.offset, () => requestOf(literals))] : inner;
   });
 }
 
-function isRequest(operand: Operand | undefined): boolean {
+function isSecretFunction(operand: Operand | undefined): boolean {
   return operand?.kind === 'function' && (operand.name === 'secret' || operand.name === 'pkiCert');
 }
