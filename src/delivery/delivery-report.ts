@@ -1,3 +1,7 @@
+/**
+ * The events and states that the controller reports while it delivers credentials. In a delivery, it gets ("mints") a
+ * wrapped secret_id from Vault, and sends ("pushes") the wrapping token to the pod's init container.
+ */
 import type { PodFacts } from '../kube/pod-facts.ts';
 import type { VaultErrorKind } from '../vault/client/vault-error.ts';
 import type { Result } from '../wire/push-answer.ts';
@@ -12,7 +16,8 @@ export interface PodAndRole {
 }
 
 /**
- * How certain it is that someone other than the init container has used its token. These are values of a metric label.
+ * How certain it is that someone other than the init container has used the wrapping token that was meant for it. These
+ * are values of a metric label.
  */
 export const CERTAINTIES = ['suspected', 'possible', 'delivered-but-not-seen-to-finish'] as const;
 export type Certainty = (typeof CERTAINTIES)[number];
@@ -34,7 +39,7 @@ export type DeliveryReport =
     }
   | (PodAndRole & { readonly kind: 'pushed' })
   | (PodAndRole & { readonly kind: 'push-failed'; readonly reason: DelayReason })
-  /** The token expired before the init container listened. */
+  /** The wrapping token expired before the init container was listening. */
   | (PodAndRole & { readonly kind: 'undelivered' })
   | (PodAndRole & {
       readonly kind: 'delivered';
@@ -131,7 +136,7 @@ export type DelayReason =
   | { readonly kind: 'foreign-answer'; readonly status: number; readonly detail: string }
   | { readonly kind: 'no-answer'; readonly address: string; readonly detail: string }
   | { readonly kind: 'not-finished' }
-  /** The init container is ready like a sidecar, but the pod's status does not show a started one. */
+  /** The init container keeps running as a sidecar would, but the pod's status does not show a started sidecar. */
   | { readonly kind: 'keeps-running' }
   | { readonly kind: 'mint-limit' }
   | { readonly kind: 'address-shared'; readonly address: string };
@@ -142,7 +147,7 @@ export interface RoleProblem {
     | 'role-missing'
     | 'role-denied'
     | 'role-rejected'
-    /** The last two occur only for namespace roles. */
+    /** The next two occur only for the AppRoles that the controller creates, one for each namespace. */
     | 'mount-missing'
     | 'role-not-created';
   readonly role: Role;

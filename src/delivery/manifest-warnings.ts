@@ -53,7 +53,8 @@ export class ManifestWarnings {
   }
 
   /**
-   * Reports the warnings that the previous leader may have missed. The timer lets the waiting deliveries start first.
+   * Reports the warnings that the previous leader may have missed. This is deferred with a timer, so that the new
+   * leader first starts to deliver credentials to the waiting pods.
    */
   takeOver(): void {
     this.#clock.callAt(this.#clock.now(), () => {

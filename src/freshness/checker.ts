@@ -20,7 +20,10 @@ export interface CheckerDeps extends EventReporterDeps {
   readonly tokens: TokenKeepAlive;
   /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
   readonly ask: (sidecar: PushTarget, signal: AbortSignal) => Promise<SidecarAnswer | undefined>;
-  /** Calls `onWarning` with a pod's UID whenever its sidecar warns through a probe, until the signal aborts. */
+  /**
+   * Calls `onWarning` with a pod's UID whenever its sidecar reports a warning in its response to a kubelet probe, until
+   * the signal aborts.
+   */
   readonly followWarnings: (
     onWarning: (uid: string) => void,
     signal: AbortSignal,
@@ -49,8 +52,8 @@ export interface Findings {
 const RESYNC_MS = 15_000;
 
 /**
- * The leader's loop for one term: polls sidecars, and keeps a list of the problems of all running pods. All maps and
- * sets use the pod's UID as their key.
+ * Polls the sidecars, and keeps a list of the problems of all running pods, for as long as this controller is the
+ * leader. All maps and sets use the pod's UID as their key. A pod is 'unknown' if it cannot be checked.
  */
 export class Checker implements Disposable {
   readonly #deps: CheckerDeps;
@@ -66,6 +69,7 @@ export class Checker implements Disposable {
   readonly #unchecked = new Set<string>();
   /** Holds only the latest poll of each sidecar. The answer to an earlier poll is ignored. */
   readonly #pollsInFlight = new Map<string, Promise<unknown>>();
+  /** True until every sidecar has been polled once. */
   #isFirstPass = true;
 
   constructor(deps: CheckerDeps, pods: ReadonlyMap<string, RunningPod | 'unknown'>, term: Term) {
@@ -134,7 +138,7 @@ export class Checker implements Disposable {
     for (const uid of this.#schedule.takeBatch(now, isInFlight)) {
       const pod = this.#podWithSidecar(uid);
       if (pod === undefined) continue;
-      // A sidecar has no target while it restarts. It counts as unhealthy until it can be polled.
+      // A sidecar has no `target` address while it restarts. It counts as unhealthy until it can be polled.
       if (pod.target === undefined) this.#schedule.markPolled(pod, true, now);
       else void this.#poll(uid, pod.target);
     }
@@ -150,7 +154,8 @@ export class Checker implements Disposable {
     if (pod === undefined || this.#pollsInFlight.get(uid) !== request) return;
     this.#pollsInFlight.delete(uid);
 
-    // A pod with `vault-role` needs no connection from the controllers, so it may have a network policy that blocks it.
+    // A pod with the `vault-role` annotation logs in by itself and needs no connection from the controllers. Its
+    // network policy may block the poll on purpose, so it does not count as unchecked.
     if (answer === undefined && !pod.usesVaultRole) this.#unchecked.add(uid);
     else this.#unchecked.delete(uid);
     // If the sidecar has restarted during the poll, its answer is ignored: a new process has not noticed any problem yet.

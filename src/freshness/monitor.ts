@@ -6,7 +6,9 @@ import type { RunningPod } from './running-pod.ts';
 
 /**
  * Stores the running pods that have secrets. Every controller does this, so that a new leader can start at once. Only
- * the leader runs a Checker, which polls the sidecars and writes Events about stale secrets.
+ * the leader runs a Checker (`this.work`), which polls the sidecars and writes Events about stale secrets.
+ * A pod is stored as 'unknown' if it cannot be checked: the leader may not connect to its sidecar, or its init
+ * container did not report what it delivered.
  */
 export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checker> {
   readonly #deps: CheckerDeps;
@@ -33,7 +35,8 @@ export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checker>
       this.pods.set(uid, running);
       return;
     }
-    // Until the sidecar has started for the first time, src/delivery reports the pod's problems.
+    // A sidecar has no `target` address until it has started. Before its first start, src/delivery reports the pod's
+    // problems.
     if (running.kind === 'sidecar' && running.target === undefined && previous === undefined)
       return;
     this.pods.set(uid, running);

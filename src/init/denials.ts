@@ -1,6 +1,7 @@
 /**
  * A token keeps the policies that it was created with. If its role is later given another policy, Vault denies secrets
- * that a new token could read. So after a denial, the sidecar tries a new login and keeps the better of the two tokens.
+ * that a new token could read. So after a denial, the sidecar tries a new token and keeps the better of the two. It
+ * either logs in by itself, or exits so that the controller pushes a new credential after the restart.
  */
 
 import { pause } from '../base/clock.ts';
@@ -35,7 +36,7 @@ interface DenialHandlerDeps extends OwnPod {
   readonly vault: VaultClient;
   readonly token: ClientToken;
   readonly renewal: Renewal;
-  /** This is undefined for a pod that gets its tokens by push. */
+  /** Logs in again. It is undefined if the controller pushes the pod's credentials. */
   readonly tryNewLogin: TryNewLogin | undefined;
   readonly tokenUsage: () => TokenUsage;
   /** This aborts when the sidecar stops using the token. */
@@ -51,6 +52,7 @@ export class DenialHandler implements TokenState {
   readonly betterToken = this.#betterToken.promise;
   /** Resolves when the sidecar should exit, because the controller only pushes a new token after a restart. */
   readonly needsPush = this.#needsPush.promise;
+  /** The running attempt to replace the token, which concurrent denials share. */
   #attempt: Promise<boolean> | undefined;
 
   constructor(deps: DenialHandlerDeps) {
@@ -64,8 +66,8 @@ export class DenialHandler implements TokenState {
   async onDenial(hasLostEngine: () => Promise<boolean>): Promise<void> {
     const { clock, signal } = this.#deps;
     this.#attempt ??= this.#tryNewToken(hasLostEngine);
-    // If the token is being replaced, the caller would log misleading advice about it. So the caller is held here until
-    // the signal aborts.
+    // If the token is being replaced, the caller would log misleading advice about the denial. So the caller waits here
+    // until the signal aborts, which happens when the sidecar stops using the token.
     if (await this.#attempt) await pause(clock, MAX_LOGIN_DELAY_MS, signal);
     this.#attempt = undefined;
   }

@@ -41,8 +41,8 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   using server = await listen(pod);
   const probes = serveProbes(pod, server);
 
-  // Get a token, or reuse the one that an earlier run saved. Once there is a token, SIGTERM must no longer end the
-  // process at once, because the token has to be revoked first.
+  // Get a token, or reuse the one that an earlier run saved. From then on, SIGTERM is caught instead of ending the
+  // process, because the token has to be revoked first. `stopSignal` resolves with the exit code for the signal.
   using login = await resumeOrLogIn(pod, server, logIn);
   const token = tokenOf(login);
   const stopSignal = pod.catchStopSignal();
@@ -71,7 +71,8 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
     return EXIT.spent;
   }
 
-  // The pod is terminating, or its kubelet is too old. Revoking the token also revokes the leases of its secrets.
+  // The pod is terminating, or its kubelet is too old for native sidecars (`cause` is then an InitError). Revoking the
+  // token also revokes the leases of its secrets.
   const shouldRevoke = pod.settings.revokeOnExit || cause instanceof InitError;
   sidecar.stop(shouldRevoke ? 'revoked' : 'kept');
   const revocationFailed = shouldRevoke && !(await sidecar.revoke());
@@ -131,6 +132,7 @@ function successMessage(
   secrets?: WrittenSecrets,
 ): string {
   if (clientToken === undefined) return NO_TOKEN;
+  // The token is saved for a sidecar that starts next. That sidecar renews it, so the controllers must not.
   if (settings.statePath !== undefined) return HANDED_OVER;
   const { token, accessor, leaseDurationSeconds: ttlSeconds } = clientToken;
   const { shortestTtlMs = Infinity, hasLeases = false, expiring, problems = [] } = secrets ?? {};
@@ -143,6 +145,7 @@ function successMessage(
       ttlSeconds,
       secretTtlSeconds,
       expiring,
+      // If the app does not get the token, `use` tells the controllers whether any leases depend on the token.
       use: appHasToken ? undefined : hasLeases ? 'leases' : 'none',
       problems: currentProblems(problems, clock),
     },

@@ -13,8 +13,9 @@ import {
 import { type EnvironmentReader, parser } from './variables.ts';
 
 /**
- * The Vault settings that are fixed ("pinned") in the pod's manifest. They override what a push says, because anyone
- * who can reach the pod's port can push.
+ * The Vault settings that are fixed ("pinned") in the pod's manifest. The controller sends the same settings when it
+ * pushes a credential to the pod. The pinned ones take precedence, because anyone who can reach the pod's port can
+ * push.
  */
 export interface PinnedSettings {
   readonly address: string;
@@ -25,6 +26,7 @@ export interface PinnedSettings {
   /** The name in Vault's certificate, if that is not the host of `address`. */
   readonly serverName: string | undefined;
   readonly namespace: string | undefined;
+  /** The path at which the AppRole auth method is mounted. */
   readonly mount: string;
   /** If this is set, only secret_ids of this role are accepted. */
   readonly role: RoleName | undefined;

@@ -35,7 +35,8 @@ export const FULL_TTL_RATIO = 0.9;
 export const RECHECK_MS = 10_000;
 
 /**
- * Returns whether Vault itself is down or unreachable. A proxy that only blocks some paths does not count as an outage.
+ * Returns whether Vault itself is down or unreachable. An error from a proxy that blocks only some paths is not an
+ * outage.
  */
 export function isOutage({ kind }: VaultError): boolean {
   return kind === 'unreachable' || kind === 'unavailable';
@@ -52,9 +53,9 @@ export class Renewal {
   readonly #deps: RenewalDeps;
   readonly #invalidated = Promise.withResolvers<void>();
   #renewedAt: number;
-  /** This is set while a renewal is in progress. */
+  /** When the current renewal began, or undefined if none is in progress. */
   #renewingSince: number | undefined;
-  /** This is set while Vault does not answer the revocation checks. */
+  /** Since when Vault has not answered the revocation checks, or undefined if it answers. */
   #unansweredSince: number | undefined;
   #pendingRecheck: Promise<void> | undefined;
 
@@ -73,8 +74,9 @@ export class Renewal {
   }
 
   /**
-   * Returns the problems of the file `name`, which holds the token. An expired token does not make the pod unready: it
-   * only expires while Vault is unavailable, and then a new token would be of no use to the app either.
+   * Returns the problems of the file `name`, which holds the token. Each problem only counts from its `reportFrom`
+   * time, so `expired` is always listed. An expired token does not make the pod unready: it only expires while Vault is
+   * unavailable, and then a new token would be of no use to the app either.
    */
   problems(name: string): LocalProblem[] {
     const time = this.#unansweredSince ?? this.#renewingSince;
@@ -123,7 +125,8 @@ export class Renewal {
       token = { ...token, leaseDurationSeconds: ttlSeconds, renewable };
       onRenewal(token, ttlSeconds !== previousTtlSeconds || !renewable);
     }
-    // Wait until Vault answers. A restart during an outage would get no new token, and would only make the pod unready.
+    // Report the token as spent only once Vault answers, because the sidecar may then exit to get a new one. During an
+    // outage, that restart would get no new token, and would only make the pod unready.
     await this.#checkValidity();
     this.isSpent = true;
   }

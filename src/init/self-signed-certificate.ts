@@ -5,6 +5,8 @@ const COMMON_NAME = 'kubernetes-vault-init';
 /** The certificate is backdated by this much, to tolerate a client whose clock is behind. */
 const BACKDATED_MS = 5 * 60_000;
 
+// These certificate fields never change, so they are encoded in DER in advance: the signature algorithm, an extension's
+// `critical` flag, the X.509 version, and the key usage.
 const ECDSA_WITH_SHA256 = sequence(objectId('1.2.840.10045.4.3.2'));
 const CRITICAL = Buffer.of(0x01, 0x01, 0xff);
 const VERSION_3 = Buffer.of(0xa0, 0x03, 0x02, 0x01, 0x02);

@@ -36,8 +36,9 @@ export interface Sidecar extends SidecarHealth {
 
 /** The dependencies that all successive tokens of the sidecar share. */
 interface SidecarDeps extends OwnPod {
+  /** The tokens that have been replaced, and may still have to be revoked. */
   readonly formerTokens: FormerTokens;
-  /** This is undefined for a pod that gets its tokens by push. */
+  /** Logs in again after a denial. It is undefined if the controller pushes the pod's credentials. */
   readonly tryNewLogin: TryNewLogin | undefined;
 }
 
@@ -126,7 +127,8 @@ function loginsWithBackoff(
   const { clock } = pod;
   let delayMs = 1_000;
   return async ({ vault, loggedInAt }: Login, spent: ClientToken): Promise<ClientToken> => {
-    const halfTtlMs = Math.max(1_000, spent.leaseDurationSeconds * 500);
+    // Half of the TTL is when the first renewal is due. A login is never delayed beyond that point.
+    const halfTtlMs = Math.max(1_000, (spent.leaseDurationSeconds * 1_000) / 2);
     const ageMs = clock.now() - loggedInAt;
     // A token that lasted for a normal time resets the backoff.
     if (ageMs >= Math.min(halfTtlMs, 2 * MAX_LOGIN_DELAY_MS)) delayMs = 1_000;
@@ -158,6 +160,7 @@ function keepTokenFresh(
     ...(settings.writeToken ? ['vault-token'] : []),
     ...(settings.tokenFile === undefined ? [] : [basename(settings.tokenFile)]),
   ];
+  // The app depends on the token if it has the token in a file, or has secrets that expire with the token.
   const isInUse = () => tokenFiles.length > 0 || rotation?.dependsOnToken() === true;
   const tokenUsage = () => ({ needs: rotation?.requiredCapabilities() ?? [], isInUse: isInUse() });
 

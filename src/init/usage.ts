@@ -14,15 +14,15 @@ Usage: kubernetes-vault-init            run, configured by the variables below
 
 The login, one of:
   VAULT_ROLE_ID        the AppRole's role_id; the controller pushes its secret_id
-  VAULT_ROLE_ID_LOGIN  the same for a namespace's role: the JWT role whose token reads that role_id
+  VAULT_ROLE_ID_LOGIN  use the AppRole of the pod's namespace; names the JWT role that may read its role_id
   VAULT_ROLE           a Kubernetes or JWT role: log in with the service account, without a push
 For the last two, which need VAULT_ADDR:
   VAULT_LOGIN_MOUNT    where the Kubernetes or JWT auth method is mounted (kubernetes)
   VAULT_LOGIN_TOKEN_FILE  the service account token (/var/run/secrets/kubernetes.io/serviceaccount/token)
   VAULT_KV_FOLDER      VAULT_ROLE_ID_LOGIN: the parent of the namespaces' folders, for messages (none)
-Environment:
+General settings (defaults in parentheses; "NAME:" means that a setting applies only with NAME):
   CREDENTIALS_PATH     directory for the credential files (/var/run/secrets/boostport.com)
-  CREDENTIALS_MODE     their octal mode, at most 0664 and readable by the owner (0444)
+  CREDENTIALS_MODE     the files' octal mode, at most 0664 and readable by the owner (0444)
   TOKEN_FILE           also write the bare token to this file (mount its directory, not the file)
   KEEP_RENEWING        true: run as a native sidecar that renews the token, and revokes it at the end (false)
   REVOKE_ON_EXIT       KEEP_RENEWING: false leaves the token and its leases valid at the end (true)
@@ -35,7 +35,7 @@ Environment:
   LISTEN_ADDRESS       IP address to listen on (all, IPv4 and IPv6)
   LISTEN_PORT          port to listen on (50000)
   VAULT_CLIENT_CERT    PEM certificate file, for a Vault that requires client certificates (none)
-  VAULT_CLIENT_KEY     its PEM key file
+  VAULT_CLIENT_KEY     the PEM file with that certificate's key
   HTTPS_PROXY          proxy for Vault; HTTP_PROXY and NO_PROXY also apply (none)
   VAULT_PROXY_ADDR     proxy for Vault that overrides those three (none)
 Secrets as files:
@@ -54,8 +54,8 @@ Set by the admission policy:
   KEEPS_EMPTY_VALUES   true: the app's variables have an empty default, so an empty secret needs no warning
   APP_FOLDER           where the app has its files; only kubernetes-vault inject reads it
   INJECTION_PROBLEMS   mistakes in the annotations, to report with exit code 2
-Pins, which override what a push says (recommended):
-  VAULT_ADDR           Vault's address; the ones below need it
+Pinned Vault settings, which override those that the controller pushes (recommended):
+  VAULT_ADDR           Vault's address; the variables below require it
   VAULT_CACERT         PEM file with the only CAs that verify Vault (the system's)
   VAULT_CACERT_BYTES   those certificates themselves, instead of a file
   VAULT_TLS_SERVER_NAME  the name in Vault's certificate (the host of VAULT_ADDR)

@@ -19,9 +19,11 @@ const RESPONSE_FIELDS =
   /^(RequestID|LeaseID|LeaseDuration|Renewable|Data|Warnings|Auth|WrapInfo|MountType)$/;
 /** One sample of each JSON type. The string is also a valid integer and valid base64, so that conversions accept it. */
 const DATA_SAMPLES: readonly Value[] = ['1111', 1, true, [], {}].map((json) => fromJson(json));
+/** The samples for a value of unknown type. They add the template language's integer (a bigint) and a fraction. */
 const ALL_SAMPLES: readonly Value[] = [...DATA_SAMPLES, 1n, 1.5];
 /** These functions are not checked, because whether they fail depends on the values and not only on their types. */
 const VALUE_DEPENDENT = ['index', 'slice'];
+/** A call with more combinations of sample arguments than this is not checked, because that would take too long. */
 const MAX_COMBINATIONS = 3_000;
 
 /** Returns an error such as `line 2, column 7: eq cannot compare …`, or undefined if the template can work. */
@@ -102,6 +104,7 @@ function inferField(parent: Inferred, name: string, offset: number): Inferred {
  */
 function tryCall(name: string, args: readonly Inferred[]): void {
   const call = functions.get(name);
+  // printf can only be checked if its format string is a literal.
   const isValueDependent =
     name === 'printf' ? typeof args[0] !== 'object' : VALUE_DEPENDENT.includes(name);
   const choices = args.map((inferred) => {

@@ -25,7 +25,7 @@ export const MAX_ROLLOUTS_PER_NAMESPACE = 3;
 export const HALT_AFTER_STUCK_NAMESPACES = 3;
 const MAX_STARTS_PER_SECOND = 5;
 
-/** Counts the unfinished rollouts of one change against the limits. */
+/** Counts the unfinished rollouts of one change, such as a new version of a secret, against the limits. */
 class RolloutCounter {
   #clusterWide = 0;
   readonly #byNamespace = new Map<string, number>();
@@ -49,7 +49,8 @@ class RolloutCounter {
 }
 
 /**
- * Returns a new progress for each due workload: still `due` if its rollout may start, or else why it has to wait.
+ * Decides the next state of each workload that is due for a rollout. The state stays `due` if the rollout may start,
+ * and otherwise says why it may not.
  * @param now milliseconds since the Unix epoch
  */
 export function pace<Workload extends EvaluatedWorkload>(
@@ -64,11 +65,13 @@ export function pace<Workload extends EvaluatedWorkload>(
   };
 
   for (const { owner, facts, status } of workloads) {
+    // Each line of the annotation is the ID of a change that the workload's last rollout delivers.
     const lines = annotationLines(status.versionsAnnotation);
     if (status.progress.state === 'rolling') {
       const isSlow = (facts?.patchedAt ?? now) + STUCK_AFTER_MS <= now;
       for (const id of lines) counterOf(id).add(owner.namespace, isSlow ? 'slow' : 'active');
     } else if (status.progress.state === 'stuck' && !lines.includes(WAS_UNREADY_LINE)) {
+      // Only a workload that was ready before its rollout is evidence that the new version is wrong.
       for (const id of lines) counterOf(id).add(owner.namespace, 'stuck');
     }
   }
@@ -81,6 +84,7 @@ export function pace<Workload extends EvaluatedWorkload>(
   for (const workload of roundRobin(due, ({ owner }) => owner.namespace)) {
     const { namespace } = workload.owner;
     const { changes, versionsAnnotation } = workload.status;
+    // A change triggers a rollout once writes to the secret have stopped, unless it has been rolled out already.
     const triggers = changes.filter(
       ({ id, isSettled }) => isSettled && !versionsAnnotation.includes(id),
     );

@@ -11,8 +11,8 @@ interface RolloutControllerDeps extends ReconcilerDeps {
 }
 
 /**
- * Stores the pods that ask for rollouts. Every controller does this, so that a new leader can start at once. Only the
- * leader runs a Reconciler, which polls Vault and patches workloads.
+ * Stores the pods whose workloads should be rolled out when a secret changes. Every controller does this, so that a new
+ * leader can start at once. Only the leader runs a Reconciler (`this.work`), which polls Vault and patches workloads.
  */
 export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   readonly #deps: RolloutControllerDeps;
@@ -36,7 +36,8 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     if (pod === undefined) return this.forget(uid);
     const { settings, clock } = this.#deps;
     const previous = this.pods.get(uid);
-    // After a restart of the pod's node, the init container runs again and writes a new report.
+    // The init container's report lists the secret versions that the pod has. After a restart of the pod's node, the
+    // init container runs again and writes a new report.
     const isSameReport = previous !== undefined && previous.initFinishedAt === pod.initFinishedAt;
     this.pods.set(uid, {
       ...pod,

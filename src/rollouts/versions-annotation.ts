@@ -35,12 +35,15 @@ export function certificateChange(dueAt: number): Change {
 }
 
 /**
- * An extra line for a workload that was already unhealthy. If its rollout gets stuck, that is no evidence that the
- * secret's new value is wrong.
+ * An extra line in the annotation for a workload that was not ready before its rollout. If that rollout gets stuck, it
+ * is no evidence that the secret's new value is wrong.
  */
 export const WAS_UNREADY_LINE = 'some pods were not ready before';
 
-/** The annotation lists only this many of the latest changes, which keeps it shorter than `LONGEST_TEXT`. */
+/**
+ * The annotation lists only this many of the latest changes, so that it stays short enough for `readVersionsAnnotation`
+ * to accept.
+ */
 export const MAX_CHANGES = 10;
 
 export function formatVersionsAnnotation(changes: readonly Change[], wasReady: boolean): string {

@@ -1,3 +1,4 @@
+/** Supports pods that are annotated for HashiCorp's Vault Agent Injector, by writing the files that it would write. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '../base/errors.ts';
@@ -13,8 +14,9 @@ export function agentRootOf(annotationsPath: string): string {
 }
 
 /**
- * Whether the files are written as Vault Agent writes them, without symlinks. A sidecar that logs in with an AppRole
- * keeps using symlinks, for compatibility with earlier versions.
+ * Whether to write regular files, as Vault Agent does, instead of symlinks. That applies to pods with the injector's
+ * annotations, except that a sidecar that logs in with an AppRole keeps using symlinks, for compatibility with earlier
+ * versions.
  */
 export function usesPlainFiles(
   annotationsPath: string,

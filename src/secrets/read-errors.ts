@@ -48,7 +48,7 @@ function isOverLeaseQuota({ kind, detail }: VaultError): boolean {
   return kind === 'throttled' && detail.includes('lease count quota');
 }
 
-/** Returns "did you mean …? " to start a message with if the path looks copied from elsewhere, and otherwise ''. */
+/** Returns "did you mean …? " as the start of a message if the path looks copied from the Vault UI, and otherwise ''. */
 export function didYouMean(path: string, engine?: Engine): string {
   const suggestion = suggestPath(path, engine);
   return suggestion === undefined ? '' : `did you mean ${sanitize(suggestion)}? `;

@@ -1,3 +1,7 @@
+/**
+ * Lists the secret versions that a pod has received. The leader among the controllers reads this report from the
+ * termination message, and rolls out the workload when a secret is outdated.
+ */
 import { count, fields, time } from '../base/json.ts';
 import type { Settings } from '../init/settings.ts';
 import {
@@ -55,6 +59,7 @@ export function reportVersions(
   }
   return {
     vaultNamespace: pinnedVault && (pinnedVault.namespace ?? ''),
+    // The pod is replaced after two thirds of the lifetime of its shortest-lived secret.
     replaceAfterSeconds:
       shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
@@ -72,6 +77,7 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
   // A pinned version never changes. Version 0 is not a pin: in Vault, it means the latest version.
   if (Number(new URLSearchParams(request.query).get('version')) > 0) return { kind: 'constant' };
   if (answer === undefined) {
+    // Vault has no such secret. It is reported without a version, so that its creation starts a rollout.
     const engine = engines.engineOf(request.path);
     const path = engine?.kvVersion === 2 && kvPathOf(pathsToRead(request.path, engine)[0], engine);
     if (!path) return unfollowed('unversioned');
@@ -84,6 +90,7 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
     if (ms < SHORTEST_LIFE_SECONDS * 1_000) return unfollowed('short-lived');
     return { kind: 'by-expiry', lifetimeMs: ms };
   }
+  // A generated secret differs on every request, so there is no newer version to follow.
   if (isGenerated(answer)) return { kind: 'constant' };
   const path = kvVersionOf(answer) === 2 && kvPathOf(answer.request.path, answer.engine);
   const metadata = fields(fields(answer.json['data'])['metadata']);

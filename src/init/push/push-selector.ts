@@ -1,3 +1,8 @@
+/**
+ * A push is a request from the controller that carries a Vault wrapping token. Anyone who can reach the pod can send
+ * one, so each token is first looked up in Vault, which does not use it up. Only then is a token exchanged for the
+ * pod's credential.
+ */
 import { type Backoff, backoffDelay } from '../../base/backoff.ts';
 import { type Cancel, pause, type Timing } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
