@@ -30,7 +30,7 @@ export class DeliveryController {
   readonly #warnings: ManifestWarnings;
   readonly #stopTimers: Cancel;
   /** While the watch lists all pods again, these are the known pods that the list has not included yet. */
-  #unlisted = new Set<string>();
+  #notYetRelisted = new Set<string>();
   /** The leadership term. It is set while this controller leads, and during the grace period of `stop`. */
   #term: Pick<Term, 'isValid'> | undefined;
   #isStopping = false;
@@ -62,21 +62,21 @@ export class DeliveryController {
   take(event: PodEvent): void {
     switch (event.kind) {
       case 'pod':
-        this.#unlisted.delete(event.facts.uid);
+        this.#notYetRelisted.delete(event.facts.uid);
         this.#warnings.update(event.facts);
         return this.#update(event.facts);
       case 'gone':
         return this.#podDeleted(event.uid);
       case 'sync-started':
-        this.#unlisted = new Set([
+        this.#notYetRelisted = new Set([
           ...this.#pods.keys(),
           ...this.#deps.secretIds.podUids,
           ...this.#warnings.uids,
         ]);
         return;
       case 'sync-finished':
-        for (const uid of this.#unlisted) this.#podDeleted(uid);
-        return this.#unlisted.clear();
+        for (const uid of this.#notYetRelisted) this.#podDeleted(uid);
+        return this.#notYetRelisted.clear();
       case 'pending-listed':
         return;
     }
@@ -90,19 +90,22 @@ export class DeliveryController {
     const facts = delivery?.withSidecarDoubt(observed, this.#isLeading()) ?? observed;
     if (delivery !== undefined) {
       delivery.pod.facts = facts;
-      // Only exit code 0 proves a delivery. For a sidecar that has started, `exitCodeOf` returns 0 too.
+      // Only exit code 0 proves that the pod has its credential. `exitCodeOf` also returns 0 for a sidecar that has
+      // started.
       const exitCode = exitCodeOf(delivery.target.start, facts);
       if (exitCode === 0) this.#succeeded(delivery);
       else if (exitCode !== undefined) reports.notFinished(delivery, exitCode);
     }
     secretIds.update(facts, delivery?.usesKnownToken ?? false);
     const eligibility = checkEligibility(facts, this.#options);
-    // A delivery gives up only after an answer that explains the failure, and that answer has been reported.
-    const isReported = delivery?.step.kind === 'given-up';
+    // A delivery gives up only after the init container has answered with the reason for its failure. That answer has
+    // already been reported.
+    const isFailureReported = delivery?.step.kind === 'given-up';
     if (eligibility.kind === 'not-needed') {
       const known = this.#pods.get(facts.uid);
       // With restartPolicy Never, the pod ends with the first failure of its init container.
-      if (known && facts.phase === 'Failed') reports.initFailed({ ...known, facts }, isReported);
+      if (known && facts.phase === 'Failed')
+        reports.initFailed({ ...known, facts }, isFailureReported);
       return this.#cancelAndForget(facts.uid);
     }
     const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#deps.clock.now() };
@@ -110,7 +113,7 @@ export class DeliveryController {
     pod.facts = facts;
     if (eligibility.kind === 'eligible') this.#ensureDelivery(pod, eligibility.pod);
     else this.#markIneligible(pod, eligibility);
-    reports.initFailed(pod, isReported);
+    reports.initFailed(pod, isFailureReported);
   }
 
   #ensureDelivery(pod: KnownPod, target: EligiblePod): void {
@@ -187,7 +190,8 @@ export class DeliveryController {
     this.#isStopping = true;
     this.#stepDown(({ step }) => step.kind === 'connecting');
     this.#term = { isValid: (now) => now <= endsAt };
-    // The pause lets the interrupted deliveries queue their unsent tokens for cleanup first.
+    // The pause of 0 ms lets the interrupted deliveries first queue the cleanup of the wrapping tokens that they have
+    // not sent.
     await Promise.race([pause(clock, 0).then(() => queue.waitUntilIdle()), pause(clock, withinMs)]);
     for (const delivery of this.#running) delivery.finish('cancelled');
     this.#stopTimers();
@@ -197,12 +201,17 @@ export class DeliveryController {
     return !this.#isStopping && this.#term?.isValid(this.#deps.clock.now()) === true;
   }
 
-  /** Interrupts all deliveries if the term has expired without a signal, which happens when the process is paused. */
+  /**
+   * Interrupts all deliveries if the term has expired before its abort signal fired, as when the process was suspended.
+   */
   stepDownIfExpired(): void {
     if (this.#term?.isValid(this.#deps.clock.now()) === false) this.#stepDown();
   }
 
-  /** Another controller may be leading by now, so no further mint or push starts, and unsent tokens are destroyed. */
+  /**
+   * Gives up the term, and interrupts each delivery that `mayFinish` does not accept. Another controller may be leading
+   * by now, so no further secret_id is requested or pushed, and unsent wrapping tokens are destroyed.
+   */
   #stepDown(mayFinish?: (delivery: Delivery) => boolean): void {
     this.#term = undefined;
     for (const delivery of this.#running) if (!mayFinish?.(delivery)) delivery.interrupt();

@@ -26,15 +26,19 @@ export class FairQueue<Pod extends Ticket = Ticket> {
 
   add(pod: Pod): void {
     const { namespace, role, uid } = pod;
-    const lane = ensureInner(ensureInner(this.#allLanes, role), namespace).set(uid, pod);
-    if (!this.#parkedRoles.has(role)) ensureInner(this.#activeLanes, namespace).set(role, lane);
+    const lane = getOrCreateInnerMap(getOrCreateInnerMap(this.#allLanes, role), namespace).set(
+      uid,
+      pod,
+    );
+    if (!this.#parkedRoles.has(role))
+      getOrCreateInnerMap(this.#activeLanes, namespace).set(role, lane);
   }
 
   remove({ namespace, role, uid }: Ticket): void {
     const lane = this.#allLanes.get(role)?.get(namespace);
     if (!lane?.delete(uid) || lane.size > 0) return;
-    deleteInner(this.#activeLanes, namespace, role);
-    deleteInner(this.#allLanes, role, namespace);
+    deleteFromInnerMap(this.#activeLanes, namespace, role);
+    deleteFromInnerMap(this.#allLanes, role, namespace);
   }
 
   /**
@@ -58,14 +62,14 @@ export class FairQueue<Pod extends Ticket = Ticket> {
   park(role: string): void {
     this.#parkedRoles.add(role);
     for (const [namespace] of this.#allLanes.get(role) ?? []) {
-      deleteInner(this.#activeLanes, namespace, role);
+      deleteFromInnerMap(this.#activeLanes, namespace, role);
     }
   }
 
   unpark(role: string): void {
     if (!this.#parkedRoles.delete(role)) return;
     for (const [namespace, lane] of this.#allLanes.get(role) ?? []) {
-      ensureInner(this.#activeLanes, namespace).set(role, lane);
+      getOrCreateInnerMap(this.#activeLanes, namespace).set(role, lane);
     }
   }
 
@@ -90,7 +94,7 @@ export class FairQueue<Pod extends Ticket = Ticket> {
 }
 
 /** Returns the inner map at `key`, and creates it if it is missing. */
-function ensureInner<Value>(
+function getOrCreateInnerMap<Value>(
   maps: Map<string, Map<string, Value>>,
   key: string,
 ): Map<string, Value> {
@@ -99,7 +103,11 @@ function ensureInner<Value>(
   return map;
 }
 
-function deleteInner(maps: Map<string, Map<string, unknown>>, key: string, innerKey: string): void {
+function deleteFromInnerMap(
+  maps: Map<string, Map<string, unknown>>,
+  key: string,
+  innerKey: string,
+): void {
   const map = maps.get(key);
   map?.delete(innerKey);
   if (map?.size === 0) maps.delete(key);

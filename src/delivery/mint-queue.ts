@@ -25,7 +25,7 @@ export interface QueueDeps extends Timing {
 interface Pause<Problem> {
   readonly failures: number;
   readonly problem: Problem;
-  /** A role's most recent problem. Unlike `problem`, it is kept during a trial. */
+  /** The most recent problem of a paused role. Unlike `problem`, it is kept during a trial. */
   readonly lastProblem?: Problem;
   hasElapsed?: boolean;
   trial?: MintTicket;
@@ -55,10 +55,10 @@ export class MintQueue<Pod extends MintTicket> {
   readonly #unaccepted = new FairQueue<Pod>();
   readonly #accepted = new FairQueue<Pod>();
   /** Has an entry for each role that Vault has ever minted for. The value says whether Vault still does. */
-  readonly #isAccepted = new Map<string, boolean>();
+  readonly #isAcceptedByRole = new Map<string, boolean>();
   readonly #rolePauses = new Map<string, Pause<RoleProblem | undefined>>();
   /** The roles that got a 403 whose cause is still being looked up. */
-  readonly #denied = new Map<string, RoleProblem>();
+  readonly #pendingDenials = new Map<string, RoleProblem>();
   readonly #vaultPauses = new Map<string | typeof ALL_NAMESPACES, Pause<VaultProblem>>();
   /** The namespaces whose mints have failed since Vault last worked. */
   readonly #failingNamespaces = new Set<string>();
@@ -73,7 +73,7 @@ export class MintQueue<Pod extends MintTicket> {
   }
 
   add(pod: Pod): void {
-    (this.#isAccepted.get(pod.role) ? this.#accepted : this.#unaccepted).add(pod);
+    (this.#isAcceptedByRole.get(pod.role) ? this.#accepted : this.#unaccepted).add(pod);
     const problem = this.problemFor(pod.namespace, pod.appRole);
     if (problem !== undefined) pod.onBlocked(problem);
   }
@@ -103,7 +103,8 @@ export class MintQueue<Pod extends MintTicket> {
     const { namespace, role } = trial;
     const pause = this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
     if (pause !== undefined) pause.trial = trial;
-    if (this.#isAccepted.get(role)) return;
+    if (this.#isAcceptedByRole.get(role)) return;
+    // Until Vault accepts the role, only one of its mints is in flight at a time.
     this.#pauseRole(role).trial = trial;
     const now = this.#deps.clock.now();
     this.#unacceptedRate.take(now);
@@ -118,10 +119,10 @@ export class MintQueue<Pod extends MintTicket> {
   succeeded({ namespace, role, appRole }: MintTicket): void {
     this.#resumeVault(namespace);
     this.#resumeVault(ALL_NAMESPACES);
-    if (this.#isAccepted.get(role)) return;
-    this.#isAccepted.set(role, true);
+    if (this.#isAcceptedByRole.get(role)) return;
+    this.#isAcceptedByRole.set(role, true);
     this.#rolePauses.delete(role);
-    this.#denied.delete(role);
+    this.#pendingDenials.delete(role);
     for (const pod of this.#unaccepted.drain(role)) this.#accepted.add(pod);
     this.#unaccepted.unpark(role);
     this.#deps.report({ kind: 'role-accepted', role: appRole });
@@ -139,7 +140,7 @@ export class MintQueue<Pod extends MintTicket> {
     this.#roleRefused({ kind: roleProblem ?? defaultKind, role, detail });
   }
 
-  /** Whether the namespace is paused. Without a namespace, it says whether all requests to Vault are paused. */
+  /** Whether the namespace has a pause of its own. Without a namespace, whether all requests to Vault are paused. */
   isPaused(namespace?: string): boolean {
     return blockingProblem(this.#vaultPauses.get(namespace)) !== undefined;
   }
@@ -158,7 +159,7 @@ export class MintQueue<Pod extends MintTicket> {
 
   /** Whether Vault has ever minted for the role. */
   wasAccepted(role: Role): boolean {
-    return this.#isAccepted.has(qualifiedName(role));
+    return this.#isAcceptedByRole.has(qualifiedName(role));
   }
 
   get pausedRoles(): number {
@@ -173,25 +174,25 @@ export class MintQueue<Pod extends MintTicket> {
     const denied = qualifiedName(denial.role);
     if (blockingProblem(this.#rolePauses.get(denied)) !== undefined) return;
     this.#pauseRole(denied);
-    this.#denied.set(denied, denial);
+    this.#pendingDenials.set(denied, denial);
     if (this.#isLookingUpSelf) return;
     this.#isLookingUpSelf = true;
     const problem = await this.#deps.vault.lookUpSelf();
     this.#isLookingUpSelf = false;
     if (problem === undefined) this.#resumeVault(ALL_NAMESPACES);
     else this.#pauseVault(ALL_NAMESPACES, problem);
-    for (const [role, roleProblem] of this.#denied) {
+    for (const [role, roleProblem] of this.#pendingDenials) {
       if (problem === undefined) this.#roleRefused(roleProblem);
       else this.#retryRole(role);
     }
-    this.#denied.clear();
+    this.#pendingDenials.clear();
     this.#onChange();
   }
 
   #roleRefused(problem: RoleProblem): void {
     const role = qualifiedName(problem.role);
     if (blockingProblem(this.#rolePauses.get(role)) !== undefined) return;
-    this.#denied.delete(role);
+    this.#pendingDenials.delete(role);
     const pause = this.#pauseRole(role, problem);
     const retryInMs = backoffDelay(ROLE_BACKOFF, pause.failures, this.#deps.random());
     this.#deps.report({ kind: 'role-problem', problem, retryInMs });
@@ -203,7 +204,7 @@ export class MintQueue<Pod extends MintTicket> {
 
   /** Holds back the role's pods. Without a `problem`, they only wait for the result of a request that is in flight. */
   #pauseRole(role: string, problem?: RoleProblem): Pause<RoleProblem | undefined> {
-    if (this.#isAccepted.has(role)) this.#isAccepted.set(role, false);
+    if (this.#isAcceptedByRole.has(role)) this.#isAcceptedByRole.set(role, false);
     this.#unaccepted.park(role);
     for (const pod of this.#accepted.drain(role)) this.#unaccepted.add(pod);
     const { failures = 0, lastProblem } = this.#rolePauses.get(role) ?? {};

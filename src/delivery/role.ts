@@ -17,8 +17,8 @@ export interface NamespaceRole {
 }
 
 /**
- * Identifies a role in logs and maps: `shop` is a named AppRole, and `pods/shop` is a namespace role. The mount is
- * included because two roles of different kinds can have the same name.
+ * Identifies a role in logs and maps: `shop` is an administrator's AppRole, and `pods/shop` is a namespace role at the
+ * mount `pods`. The mount is included because two roles of different kinds can have the same name.
  */
 export function qualifiedName(role: Role): string {
   return role.kind === 'namespace' ? `${role.mount}/${role.name}` : role.name;

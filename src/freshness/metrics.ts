@@ -1,7 +1,10 @@
 import type { Metrics } from '../telemetry/metrics/metrics.ts';
 import type { FreshnessMonitor } from './monitor.ts';
 
-/** Counts the pods with problems at each scrape. Only the leader exports samples, and only for reasons that occur now. */
+/**
+ * At each scrape, counts the pods that have problems with their secrets, and those that were not checked. Only the
+ * leading controller exports samples, and only for the reasons that some pod currently has.
+ */
 export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings'>,

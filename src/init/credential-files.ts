@@ -1,3 +1,4 @@
+/** Writes the pod's Vault credential, and the CA that verifies Vault, into the volume that the app reads. */
 import { dirname, join } from 'node:path';
 import { codeOf, messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
@@ -55,7 +56,8 @@ const ADVICE_BY_ERROR_CODE: Readonly<Record<string, string>> = {
 };
 
 /**
- * Checks that the credential can be written, so that a bad volume is reported before a push is used up.
+ * Checks that the credential can be written, so that a bad volume is reported before the single-use token that the
+ * controller pushes is spent.
  * @throws InitError if a directory is missing or not writable, or if a file cannot be replaced
  */
 export function requireDirectories(files: Files, settings: FileSettings): void {
@@ -88,13 +90,13 @@ export function writeCredential(
   const { credentialsPath, credentialsMode, tokenFile, roleId, writeToken, writeCa } = settings;
   const ca = source.ca();
   const toWrite: FileToWrite[] = [];
-  if (writeCa && ca !== undefined) toWrite.push(credentialsFile(settings, CA_FILE, ca));
+  if (writeCa && ca !== undefined) toWrite.push(fileInCredentialsPath(settings, CA_FILE, ca));
   if (tokenFile !== undefined && credential.kind === 'token') {
     toWrite.push({ variable: 'TOKEN_FILE', path: tokenFile, content: credential.token.token });
   }
   if (writeToken) {
     const content = JSON.stringify(credentialFields(credential, roleId, source.address));
-    toWrite.push(credentialsFile(settings, CREDENTIAL_FILE[credential.kind], content));
+    toWrite.push(fileInCredentialsPath(settings, CREDENTIAL_FILE[credential.kind], content));
   }
   const obsolete = writeCa && ca === undefined ? join(credentialsPath, CA_FILE) : undefined;
   replaceAll(files, toWrite, credentialsMode, obsolete);
@@ -129,7 +131,7 @@ function replaceAll(files: Files, toWrite: FileToWrite[], mode: number, obsolete
  */
 export function writeCa(files: Files, settings: FileSettings, ca: string): void {
   if (!settings.writeCa) return;
-  replaceAll(files, [credentialsFile(settings, CA_FILE, ca)], settings.credentialsMode);
+  replaceAll(files, [fileInCredentialsPath(settings, CA_FILE, ca)], settings.credentialsMode);
 }
 
 /** Replaces a file that the app already has. The app can keep using the old file, so a failure is only logged. */
@@ -142,7 +144,7 @@ export function rewriteOrWarn(log: Logger, warning: string, write: () => void): 
   }
 }
 
-function credentialsFile(
+function fileInCredentialsPath(
   { credentialsPath }: FileSettings,
   name: string,
   text: string,

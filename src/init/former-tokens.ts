@@ -5,6 +5,9 @@ import type { OwnPod } from './pod.ts';
 import { revoke } from './retry.ts';
 import { fromUnixTime, type StateFile, stateFile, toUnixTime } from './state-file.ts';
 
+/** A token that expires this soon is treated as expired, and is not revoked. */
+const EXPIRY_MARGIN_MS = 1_000;
+
 /** A token as it is stored in `former-tokens.json`. */
 interface FormerToken extends Omit<ClientToken, 'token'> {
   readonly token: string;
@@ -50,7 +53,9 @@ export class FormerTokens {
 
   #unexpired(): FormerToken[] {
     const { clock } = this.#pod;
-    return this.#tokens.filter(({ endsAt }) => fromUnixTime(clock, endsAt) > clock.now() + 1_000);
+    return this.#tokens.filter(
+      ({ endsAt }) => fromUnixTime(clock, endsAt) > clock.now() + EXPIRY_MARGIN_MS,
+    );
   }
 
   #save(tokens: readonly FormerToken[]): void {

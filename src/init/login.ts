@@ -23,7 +23,7 @@ export interface Login extends VaultConnection, Disposable {
   readonly accessors: LogFields;
   /** The time on the monotonic clock from which the token's TTL counts. */
   readonly loggedInAt: number;
-  /** Whether the token was saved by an earlier run. If so, a running app may be using its leases. */
+  /** Whether an earlier run of this container saved the token. If so, a running app may be using the token's leases. */
   readonly isResumed?: boolean;
   /** Tells the controller that the files are written, if it pushed the credential. */
   reportSuccess(): Promise<void>;
@@ -31,7 +31,10 @@ export interface Login extends VaultConnection, Disposable {
   reportFailure(reason: string): Promise<void>;
 }
 
-/** Creates the login for a token that was not pushed. No controller waits for its result, so the reports do nothing. */
+/**
+ * Creates the login for a token that no controller has pushed. No controller waits for the result, so `reportSuccess`
+ * and `reportFailure` do nothing.
+ */
 export function loginWithToken(
   connection: VaultConnection,
   token: ClientToken,

@@ -71,7 +71,7 @@ export function readOwnPod(machine: Machine): OwnPod {
   if (problems.length > 0) throw new BadSettingsError(problems, warnings);
   const log = createLog(settings.logLevel, clock, writeLine);
   const secrets = machine.planPodSecrets?.({ ...machine, settings, log });
-  // An array is the list of problems in the requested secrets.
+  // `planPodSecrets` returns an array of problems if the pod's request for secrets is invalid.
   if (secrets !== undefined && 'length' in secrets) throw new BadSettingsError(secrets, warnings);
 
   for (const warning of warnings) log.warn({}, warning);
@@ -80,8 +80,8 @@ export function readOwnPod(machine: Machine): OwnPod {
 }
 
 /**
- * Starts the HTTPS server with a new self-signed certificate for the pod's addresses. A pod that expects neither pushes
- * nor probes gets no server.
+ * Starts the HTTPS server with a new self-signed certificate for the pod's addresses. A pod that expects neither a
+ * credential pushed by the controller nor the kubelet's probes gets no server.
  * @throws InitError
  */
 export async function listen(pod: OwnPod): Promise<Server> {

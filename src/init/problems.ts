@@ -1,3 +1,7 @@
+/**
+ * The sidecar reports problems with its secrets through its readiness probe. It can pass a probe with a warning, which
+ * the kubelet records as a Warning Event on the pod.
+ */
 import type { Clock } from '../base/clock.ts';
 import {
   fitProblems,
@@ -31,8 +35,8 @@ export const OUTAGE_GRACE_MS = 30_000;
  */
 const WARNING_DURATION_MS = 12_000;
 /**
- * The first repeat comes early because the first warning can be lost: after 25 Warning Events for a pod, the kubelet
- * records only one every five minutes.
+ * When a warning is first repeated. This is early because the first warning can be lost: after 25 Warning Events for a
+ * pod, the kubelet records only one every five minutes.
  */
 const FIRST_REPEAT_MS = 5 * 60_000;
 /** Warnings are repeated at this interval, because Kubernetes deletes Events after an hour. */

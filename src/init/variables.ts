@@ -98,18 +98,22 @@ export function parser<T>(read: Parse<T | undefined>, problem: string): Parse<T>
   };
 }
 
-/** Allows modes that the owner can read and that stay within 0664: not executable, world-writable, setuid or setgid. */
+/**
+ * Allows file modes that the owner can read and that stay within 0664: not executable, world-writable, setuid or
+ * setgid.
+ */
 export function isAllowedMode(mode: number): boolean {
   return (mode & 0o400) !== 0 && (mode & ~0o664) === 0;
 }
 
+/** Parses a positive duration in Go's syntax, and returns it in milliseconds. */
 export function parseTimeout(text: string): number {
   const ms = parseGoDuration(text);
   if (ms !== undefined && ms > 0 && ms <= MAX_TIMEOUT_MS) return ms;
   throw new Error('is not a positive duration, such as 5m or 1m30s');
 }
 
-const PREFIX = /^(?:VAULT|BAO)_/i;
+const VAULT_OR_BAO_PREFIX = /^(?:VAULT|BAO)_/i;
 
 /** Matches the variables that Kubernetes sets for each Service in the namespace, such as VAULT_SERVICE_HOST. */
 const SERVICE_LINK = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)$/;
@@ -127,18 +131,18 @@ const ALTERNATIVES: Readonly<Record<string, string>> = {
 function adviceFor(name: string, unset: readonly string[]): string | undefined {
   const equivalent = unset.find((known) => normalizeName(known) === normalizeName(name));
   if (equivalent !== undefined) return `write ${equivalent}`;
-  if (!PREFIX.test(name)) return undefined;
+  if (!VAULT_OR_BAO_PREFIX.test(name)) return undefined;
   const alternative = ALTERNATIVES[withoutPrefix(name)];
   if (alternative !== undefined) return alternative;
   // Compare the names without their common prefix, which would make all short names look alike.
-  const candidates = unset.filter((known) => PREFIX.test(known)).map(withoutPrefix);
+  const candidates = unset.filter((known) => VAULT_OR_BAO_PREFIX.test(known)).map(withoutPrefix);
   const nearest = nearestName(withoutPrefix(name), candidates);
   if (nearest !== undefined) return `did you mean VAULT_${nearest}?`;
   return '`kubernetes-vault-init --help` lists the variables that this container reads';
 }
 
 function withoutPrefix(name: string): string {
-  return name.toUpperCase().replace(PREFIX, '');
+  return name.toUpperCase().replace(VAULT_OR_BAO_PREFIX, '');
 }
 
 function normalizeName(name: string): string {

@@ -28,7 +28,9 @@ type VaultEndpoint = IssuingVault &
 
 export type Connect = (endpoint: VaultEndpoint) => VaultClient;
 
-/** Connects to the Vault that VAULT_ADDR names. */
+/**
+ * Connects to the Vault that the pod's own VAULT_ADDR names ("pins"), instead of one that a controller's push names.
+ */
 export function connectToPinnedVault(
   deps: ConnectionDeps,
   pinnedVault: PinnedSettings,
@@ -92,17 +94,17 @@ function certificateReloader(
   { certFile, keyFile, first }: ClientCertificateFiles,
   readFile: ReadFile,
 ): () => KeyPair {
-  let last = first;
+  let lastValid = first;
   return () => {
     try {
       const chain = certificateBundle(readFile(certFile));
       const key = readFile(keyFile);
-      if (chain === last.chain && key === last.key.reveal()) return last;
+      if (chain === lastValid.chain && key === lastValid.key.reveal()) return lastValid;
       checkPrivateKey(key, chain);
-      last = { chain, key: new Secret(key) };
+      lastValid = { chain, key: new Secret(key) };
     } catch {
       // The files are probably being replaced, so the last valid pair stays in use. The next request reads them again.
     }
-    return last;
+    return lastValid;
   };
 }

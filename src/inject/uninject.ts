@@ -1,7 +1,7 @@
 /**
- * Removes what an earlier `inject` has added to a pod, so that the admission policy sees the pod as its author wrote
- * it. That run may have used another release, so the additions are recognized by their connection to our container
- * instead of by a fixed list.
+ * Removes what an earlier run of the `inject` command has added to a pod by applying our admission policy, so that the
+ * policy can be applied again to the pod as its author wrote it. That run may have used another release, so the
+ * additions are recognized by their connection to our init container instead of by a fixed list.
  */
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
@@ -59,10 +59,12 @@ export function uninject(pod: Fields, additions: PossibleAdditions): UninjectRes
   }
   // If an app still mounts our volume, for example for a single file, the manifest's author has declared that volume,
   // perhaps with a sizeLimit. It stays.
-  const isDeclared = containersOf(pod).some((app) =>
+  const isVolumeDeclaredByAuthor = containersOf(pod).some((app) =>
     listOf(app, 'volumeMounts').some((mount) => nameOf(mount) === OUR_NAME),
   );
-  const addedVolumes = volumes.filter((volume) => !(isDeclared && nameOf(volume) === OUR_NAME));
+  const addedVolumes = volumes.filter(
+    (volume) => !(isVolumeDeclaredByAuthor && nameOf(volume) === OUR_NAME),
+  );
   remove(spec, 'volumes', (volume) => addedVolumes.includes(volume));
   return { usedAgentAnnotations, ...diagnostics };
 }
@@ -87,8 +89,8 @@ function injectedContainer(pod: Fields): Fields | undefined {
 }
 
 /**
- * Warns about environment variables of our old container that the current policy does not set. They were either removed
- * from the settings or added by hand.
+ * Warns about environment variables of our old container that the current policy does not set, which means that their
+ * names are not among the `words` of its expressions. They were either removed from the settings or added by hand.
  */
 function lostVariableWarnings(container: Fields, { words }: PossibleAdditions): string[] {
   const lost = listOf(container, 'env')
@@ -152,8 +154,8 @@ function excludedContainers(pod: Fields): Fields[] {
 
 /**
  * Removes the mounts for secrets that have a folder of their own. The app's remaining mounts of our volume were
- * originally mounts of the injector's volume, so they get that name back if the pod still has the injector's
- * annotations.
+ * originally mounts of the Vault Agent Injector's volume, `vault-secrets`. They get that name back if the pod still has
+ * the injector's annotations.
  */
 function restoreAgentMounts(app: Fields, hasAgentAnnotations: boolean): void {
   remove(app, 'volumeMounts', (mount) => EXTRA_FOLDER_VOLUME.test(nameOf(mount)));
@@ -202,6 +204,7 @@ function restoreProbe(
 ): void {
   const probe = fields(app['livenessProbe']);
   const { path, port, httpHeaders } = fields(probe['httpGet']);
+  // A line has the container's name, its failure threshold and its original probe: `app 3 HTTP 8080 /healthz`.
   const lines = variableLines(ourContainers, 'RESTART_CONTAINERS');
   const line = lines.find((candidate) => path === `/livez/${candidate.split(' ')[0]}`);
   const targetsSidecar =
@@ -240,7 +243,8 @@ function restoreProbe(
 
 /**
  * The policy adds one second to the timeout, for the detour through the sidecar, and saves the original in
- * RESTART_PROBES. Any other timeout stays: the author has changed it, or an older release added nothing.
+ * RESTART_PROBES, whose lines read `CONTAINER PERIOD TIMEOUT GRACE`. Any other timeout stays: the author has changed
+ * it, or an older release added nothing.
  */
 function restoreTimeout(
   probe: Fields,
@@ -251,6 +255,7 @@ function restoreTimeout(
     lines.map((line) => line.split(' ')).find(([name]) => name === container)?.[2],
   );
   if (probe['timeoutSeconds'] !== originalTimeout + 1) return;
+  // One second is the default in Kubernetes, so the field can be left out.
   if (originalTimeout === 1) Reflect.deleteProperty(probe, 'timeoutSeconds');
   else Reflect.set(probe, 'timeoutSeconds', originalTimeout);
 }

@@ -22,17 +22,22 @@ export interface ReconcilerDeps extends PollerDeps, EventReporterDeps {
 }
 
 const TICK_MS = 1_000;
-/** Idle workloads are evaluated this often too, because a certificate becomes due without any event. */
+/**
+ * Every this many ticks, idle workloads are evaluated too, because a certificate nears its expiry without any event.
+ */
 const RESYNC_EVERY_TICKS = 15;
 const MAX_FETCHES_PER_TICK = 10;
 /**
- * How long to wait before setting the annotation again after something has removed it. Without this delay, a
- * deployment tool that removes it at each sync would keep the workload rolling.
+ * How long to wait before setting the annotation `vault-versions` again after something has removed it. Without this
+ * delay, a deployment tool that removes it at each sync would keep the workload rolling.
  */
 const RETRY_AFTER_UNDO_MS = 600_000;
 const RETRY_WHILE_VAULT_IS_DOWN_MS = 5_000;
 
-/** The leader's loop for one term: polls Vault for new versions, and patches the workloads whose pods are outdated. */
+/**
+ * The loop that runs during one leadership term. It polls Vault for new versions of secrets. If a workload's pods are
+ * outdated, it starts a rollout by patching the annotation `vault-versions` in the workload's pod template.
+ */
 export class Reconciler implements Disposable {
   readonly #deps: ReconcilerDeps;
   readonly #pods: ReadonlyMap<string, RolloutPod>;
@@ -93,7 +98,7 @@ export class Reconciler implements Disposable {
     }
   }
 
-  /** Also tells the poller which secrets the pods use. */
+  /** Rebuilds the workloads from the current pods, and tells the poller which secrets those pods use. */
   #groupPodsByOwner(): void {
     this.#havePodsChanged = false;
     const now = this.#deps.clock.wallClock();
@@ -201,6 +206,7 @@ export class Reconciler implements Disposable {
     if (progress.state !== 'due') return;
 
     try {
+      // A workload is patched only if an admission policy restricts what the controllers can change in it.
       if (!(await isGuarded(kube, owner, signal))) {
         return this.#backOff(workload, { state: 'outdated', reason: 'unguarded' }, intervalMs);
       }
@@ -215,8 +221,8 @@ export class Reconciler implements Disposable {
       return this.#backOff(workload, { state: 'outdated', reason: 'refused', detail }, intervalMs);
     }
 
-    // The backoff after a successful patch takes effect only if another rollout becomes due. For the same changes,
-    // that means that something has removed the annotation.
+    // The backoff after a successful patch takes effect only if another rollout becomes due. If that rollout is for the
+    // same changes, something must have removed the annotation, so the reason is `undone`.
     const now = clock.now();
     rateLimiter.take(now);
     const throttledMs = rateLimiter.allowsAt(now) - now;

@@ -34,7 +34,7 @@ export interface RolloutPod {
   readonly initFinishedAt: number | undefined;
   /** The secret versions that the init container listed in its termination message. */
   readonly report: ReceivedReport | undefined;
-  /** The versions in `report` whose paths the leader may look up for the pod's namespace. */
+  /** The versions in `report` whose Vault paths the leading controller is allowed to poll for the pod's namespace. */
   readonly grantedVersions: readonly GrantedVersion[];
   /** When this controller first saw `report`, in milliseconds on the monotonic clock. */
   readonly reportSeenAt: number;
@@ -46,8 +46,8 @@ const CRASHING_AFTER_RESTARTS = 2;
 const MAX_OWNER_NAME_LENGTH = 253;
 
 /**
- * Returns the fields that come from the pod itself; the RolloutController adds the other two when it stores the pod.
- * Returns undefined if the pod does not ask for rollouts, or has ended.
+ * Decodes the fields that come from the pod itself. The RolloutController adds `grantedVersions` and `reportSeenAt`
+ * when it stores the pod. Returns undefined if the pod does not ask for rollouts, or has ended.
  * @param json the `v1` Pod
  */
 export function decodeRolloutPod(
@@ -86,8 +86,9 @@ export function decodeRolloutPod(
 }
 
 /**
- * The value must match exactly, because the admission policy that guards our patches accepts no other spelling.
- * @param metadata of a pod or a pod template
+ * Whether the annotation `vault-on-change` is exactly `rollout`. The admission policy that restricts which workloads
+ * the controllers may patch accepts no other spelling.
+ * @param metadata the metadata of a pod or a pod template
  */
 export function asksForRollouts(metadata: Fields): boolean {
   return fields(metadata['annotations'])[ANNOTATION.onChange] === 'rollout';

@@ -9,6 +9,7 @@ export function roundRobin<Item>(
   namespaceOf: (item: Item) => string,
   limit = Infinity,
 ): Item[] {
+  // FairQueue also takes turns among roles. All items get the same role here, so only their namespaces count.
   const queue = new FairQueue<{ namespace: string; role: ''; uid: string; item: Item }>();
   for (const [index, item] of items.entries()) {
     queue.add({ namespace: namespaceOf(item), role: '', uid: String(index), item });

@@ -18,7 +18,7 @@ export interface PollerDeps {
 export type PollResult =
   | (LatestVersion & {
       readonly kind: 'read';
-      /** When the request was sent (ms, monotonic). A pod that reported later may have a newer version. */
+      /** When the request was sent (ms, monotonic). A pod that reported its versions later may have a newer one. */
       readonly polledAt: number;
       /** False while the secret was written so recently that more writes may follow. */
       readonly isSettled: boolean;
@@ -39,7 +39,7 @@ interface PolledSecret {
   hasFailed?: boolean;
 }
 
-/** The leader makes one more request before it starts rollouts, so Vault gets at most 10 a second in total. */
+/** The reconciler adds one health check before it starts rollouts, so Vault gets at most 10 requests a second. */
 const MAX_READS_PER_SECOND = 9;
 export const MAX_PATHS_PER_NAMESPACE = 1_000;
 /**
@@ -101,7 +101,7 @@ export class VersionPoller {
     const polledAt = clock.now();
     const request = readLatestVersion(vault, secret.path, clock.wallClock(), signal);
     const latest = await request.catch(vaultFailure);
-    // Polling a second early leaves time for the patch, so a rollout starts within one interval of the write.
+    // Polling a second early leaves time to patch the workload, so its rollout starts within one interval of the write.
     secret.nextPollAt = polledAt + intervalMs - 1_000;
     if (isVaultError(latest)) return this.#handleError(secret, latest);
     this.#isVaultFailing = false;
@@ -119,7 +119,8 @@ export class VersionPoller {
 
   #handleError(secret: PolledSecret, error: VaultError): void {
     const { clock, logger } = this.#deps;
-    // A tenant can report a path that returns something other than KV metadata. That must not look like an outage.
+    // The paths come from the pods, so a tenant can name one that returns something other than KV metadata. That must
+    // not look like an outage.
     if (!error.retryable || (error.kind === 'malformed' && secret.result?.kind !== 'read')) {
       secret.result = { kind: 'unreadable', detail: error.detail };
       return;

@@ -1,3 +1,7 @@
+/**
+ * To restart an app when a secret changes, the admission policy points the app's liveness probe at the sidecar, which
+ * can then fail it. This file runs the app's original probe on the kubelet's behalf.
+ */
 import { get as getHttp, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { get as getHttps } from 'node:https';
 import { connect } from 'node:net';
@@ -22,7 +26,7 @@ export interface RestartableContainer {
   readonly timeoutMs: number;
   /** How long the kubelet lets the container shut down. */
   readonly graceMs: number;
-  /** How long the probes allow the pod's slowest restartable container to start, or 0 if that is unknown. */
+  /** The longest startup time that the probes of any restartable container in the pod allow, or 0 if it is unknown. */
   readonly startMs: number;
   /** The liveness probe that the container had before admission, if it had one. */
   readonly probe: OriginalProbe | undefined;
@@ -32,7 +36,7 @@ interface OriginalProbe {
   readonly scheme: string;
   readonly port: number;
   readonly path: string;
-  /** Undefined if the admission policy predates RESTART_PROBES. Only the kubelet's requests carry the headers then. */
+  /** Undefined if RESTART_PROBES is missing. The headers are then copied from each request of the kubelet. */
   readonly headers: OutgoingHttpHeaders | undefined;
 }
 
@@ -66,6 +70,7 @@ export function parseRestartableContainers(
       .find((detail) => /^[1-9]\d* [1-9]\d* \d+$/.test(detail))
       ?.split(' ')
       .map(Number);
+    // The defaults are guesses for a pod without RESTART_PROBES. The 10 and the 30 are the defaults of Kubernetes.
     const [period = scheme ? 10 : 5, timeout = period, grace = 30] = seconds ?? [];
     const escapedPath = `/${path.replace(/[^\x21-\x7e]+/g, encodeURI)}`;
     const headers = seconds && probeHeaders(containerDetails);

@@ -5,7 +5,7 @@ import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vau
 import { type Engine, parseEngine } from './engine.ts';
 
 /** A lookup before a read has a short timeout, because the secret can be read without the lookup's result. */
-const OPTIONAL_LOOKUP = { deadlineMs: 5_000 };
+const OPTIONAL_LOOKUP_OPTIONS = { deadlineMs: 5_000 };
 
 type LookupResult = Engine | VaultError | undefined;
 
@@ -20,12 +20,12 @@ export class Mounts {
   readonly #engines = new Map<string, Engine>();
   /** The paths that have already been looked up. */
   readonly #lookedUpPaths = new Set<string>();
-  /** The path prefixes that turned out not to be namespaces. */
+  /** The path prefixes that turned out not to be Vault namespaces. */
   readonly #nonNamespaces = new Set<string>();
   /** The lookups in progress, keyed by the first segment of their path. */
   readonly #inFlight = new Map<string, Promise<LookupResult>>();
   /** Whether the lookup endpoint is unavailable. Old versions of Vault lack it, and a proxy may block it. */
-  #isBlocked = false;
+  #isEndpointBlocked = false;
 
   constructor(access: VaultAccess) {
     this.#access = access;
@@ -42,10 +42,11 @@ export class Mounts {
    */
   async find(path: string, isVaultUp = false): Promise<Engine | undefined> {
     const cached = this.cached(path);
-    if (cached !== undefined || this.#isBlocked || this.#lookedUpPaths.has(path)) return cached;
+    if (cached !== undefined || this.#isEndpointBlocked || this.#lookedUpPaths.has(path))
+      return cached;
     const result = await this.lookUp(path).catch(vaultFailure);
     if (!isVaultError(result)) return result;
-    this.#isBlocked ||= isVaultUp;
+    this.#isEndpointBlocked ||= isVaultUp;
     return undefined;
   }
 
@@ -98,13 +99,14 @@ export class Mounts {
    * the root namespace, OpenBao reports a child namespace's mounts only when that child is asked directly.
    */
   async #searchNamespaces(path: string, isRequired: boolean): Promise<LookupResult> {
-    const options = isRequired ? {} : OPTIONAL_LOOKUP;
+    const options = isRequired ? {} : OPTIONAL_LOOKUP_OPTIONS;
     const result = await this.#requestMount('', path, options);
     if (isVaultError(result) && isOutage(result)) return result;
     this.#lookedUpPaths.add(path);
-    this.#isBlocked = isVaultError(result) ? !isMountDenial(result) : result === undefined;
+    this.#isEndpointBlocked = isVaultError(result) ? !isMountDenial(result) : result === undefined;
     if (!isVaultError(result) || !isMountDenial(result)) return result;
-    // If the first segment is not a namespace, Vault treats the lookup as an ordinary request, which costs a token use.
+    // If the first segment is not a namespace, Vault treats a lookup below it as an ordinary request, which costs a
+    // token use. So a token with limited uses (0 means unlimited) searches only if the result is required.
     if (this.#access.login.uses > 0 && !isRequired) return result;
     const segments = path.split(/(?<=\/)/);
     for (let depth = 1; depth < segments.length - 1; depth += 1) {

@@ -1,3 +1,7 @@
+/**
+ * Renders the files and environment variables that a pod asks for from Vault's answers, and keeps the last value of any
+ * that fails. A pod asks for each with a template, or with a line of its settings such as `NAME = PATH#FIELD`.
+ */
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
 import { InitError } from '../wire/termination.ts';
@@ -93,7 +97,8 @@ export async function renderOutputs(deps: OutputDeps, deadlineAt?: number): Prom
     };
     try {
       const files = await renderOutput(planned, read, deps);
-      // The result is not used: this only throws if the kubelet could not read the value.
+      // The result is discarded. `kubeletLine` is called only because it throws if the kubelet could not read the
+      // value.
       if (isVariable) files.map(kubeletLine);
       outputs.push({ name, isVariable, files, sources: [...sources.values()] });
     } catch (cause) {
@@ -153,8 +158,8 @@ export function keepLastValues(rendered: readonly Output[], last: readonly Outpu
   const isNewCredential = (answer: SecretAnswer) =>
     !inUse.has(answer) &&
     (answer.lifetime.kind === 'leased' || answer.lifetime.kind === 'expiring');
-  // Only outputs made entirely from new credentials count. A template that also reads other secrets may have failed
-  // because of those secrets.
+  // A credential is withheld only if a failed output was made entirely from new credentials. A template that also reads
+  // other secrets may have failed because of those secrets.
   const failed = rendered.filter(
     (output) => output.error && answersIn([output]).every(isNewCredential),
   );

@@ -34,7 +34,10 @@ export interface PlannedFile extends Omit<SecretFile, 'source'> {
 /** The validated secret settings of a pod: which files and variables to write, and what to do when they change. */
 export interface SecretPlan {
   readonly files: readonly PlannedFile[];
-  /** Set if the files are written as Vault Agent writes them. Files with absolute paths go under this folder. */
+  /**
+   * Set if the files are written as Vault Agent writes them. A file with an absolute path is then written below this
+   * folder.
+   */
   readonly agentRoot: string | undefined;
   /** The sidecar sends a request to this URL whenever the files change. */
   readonly notifyUrl: URL | undefined;
@@ -68,10 +71,10 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
     ({ path }) => join(settings.credentialsPath, path) === settings.tokenFile,
   );
   if (clash !== undefined) report('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
-  // The value is parsed elsewhere with the other settings, and only validated here. For compatibility, an invalid value
-  // is an error only in a pod that has secrets.
+  // SECRETS_REFRESH is parsed with the other settings, and only validated here. An invalid value is thus an error only
+  // in a pod that asks for secrets, and other pods keep starting.
   reader.parsed('SECRETS_REFRESH', parseTimeout);
-  const isPlain =
+  const writesLikeVaultAgent =
     annotationsPath && usesPlainFiles(annotationsPath, environment, hasSidecar(settings));
   const notifyUrl = reader.parsed('NOTIFY_URL', parseLoopbackUrl);
   const restartableContainers = parseRestartableContainers(environment, report);
@@ -88,7 +91,7 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
   }
   return {
     files,
-    agentRoot: isPlain ? agentRootOf(annotationsPath) : undefined,
+    agentRoot: writesLikeVaultAgent ? agentRootOf(annotationsPath) : undefined,
     notifyUrl,
     restartableContainers,
     problems: [...problems, ...reader.problems],
@@ -122,12 +125,12 @@ function planFiles(
   const planned = annotationsPath
     ? planAnnotated(annotationsPath, environment, report)
     : planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, report);
-  const linesOrigin = annotationsPath ? 'vault-secrets' : 'VAULT_SECRETS';
-  const templatesOrigin = annotationsPath
+  const linesSettingName = annotationsPath ? 'vault-secrets' : 'VAULT_SECRETS';
+  const templatesSettingName = annotationsPath
     ? 'TEMPLATES_PATH (the ConfigMap of vault-templates)'
     : 'TEMPLATES_PATH';
   const reserved = annotationsPath ? RESERVED_FILES : undefined;
-  const reportTemplates = (problem: string) => report(templatesOrigin, problem);
+  const reportTemplates = (problem: string) => report(templatesSettingName, problem);
   const folder = reader.text('TEMPLATES_PATH');
   const emptyMessage = annotationsPath
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
@@ -136,7 +139,7 @@ function planFiles(
   for (const file of readTemplates(folder, reportTemplates, emptyMessage)) {
     const isTaken = planned.some(({ path }) => overlap(path, file.path));
     const problem =
-      fileProblem(file.path, reserved) ?? (isTaken && `is written by ${linesOrigin}, too`);
+      fileProblem(file.path, reserved) ?? (isTaken && `is written by ${linesSettingName}, too`);
     if (problem) reportTemplates(`${sanitize(file.path)} ${problem}`);
     else planned.push(...planFile(file, reportTemplates, { left, right }));
   }
@@ -153,8 +156,8 @@ function planLines(text: string, delimiters: Delimiters, report: ReportProblem):
 }
 
 /**
- * Plans an annotated pod. Each variable is planned as a file named after it, and all are grouped into the kubelet's env
- * file.
+ * Plans the files and variables that the pod's annotations ask for. Each variable is planned as a file named after it,
+ * and all are grouped into the env file from which the kubelet sets the app's variables.
  */
 function planAnnotated(
   folder: string,

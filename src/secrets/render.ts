@@ -1,3 +1,4 @@
+/** Turns the fields of a secret into the content of files: a single value, JSON, YAML, .properties or .env. */
 import { isUtf8 } from 'node:buffer';
 import type { Fields } from '../base/json.ts';
 import { nearestName } from '../base/nearest-name.ts';
@@ -35,7 +36,8 @@ export class MissingFieldError extends UnusableSecretError {
 }
 
 /**
- * Renders the files of one line: a single file, or one file for each field if `path` is a folder.
+ * Renders the files that one line of the pod's settings, such as `NAME = PATH#FIELD`, asks for: a single file, or one
+ * file for each field if `path` is a folder.
  * @throws UnusableSecretError
  */
 export function renderSecret(
@@ -100,13 +102,13 @@ function propertiesLine(name: string, value: unknown): string {
  * These variables make a program load or run other code. They are written only if `only=` names them, so that someone
  * who can write the secret cannot take over the app by adding a field.
  */
-const RUNS_CODE =
+const CODE_LOADING_VARIABLE =
   /^(?:PATH|LD_.*|BASH_ENV|NODE_OPTIONS|NODE_PATH|PYTHON(?:PATH|HOME|STARTUP)|PERL5(?:OPT|LIB|DB)|RUBY(?:OPT|LIB)|.*JAVA_.*OPTIONS|GIT_(?:SSH|EXEC|CONFIG).*)$/;
 
 /** Renders a `.env` line that a shell and Node's `--env-file` read in the same way. */
 function environmentLine(name: string, text: string, isSelectedByOnly: boolean): string {
   if (!/^[A-Za-z_]\w*$/.test(name)) throw fieldError(name, 'cannot be the name of a variable');
-  if (!isSelectedByOnly && RUNS_CODE.test(name)) {
+  if (!isSelectedByOnly && CODE_LOADING_VARIABLE.test(name)) {
     throw fieldError(name, 'can make the app run other code: choose the fields with [only=A,B]');
   }
   if (/^[\w@%+:,./-]*$/.test(text)) return `${name}=${text}`;
@@ -156,7 +158,7 @@ function fieldError(field: string, problem: string): UnusableSecretError {
 const MAX_VALUE_BYTES = 63 * 1024;
 
 /**
- * Renders a variable as a line of the kubelet's env file.
+ * Renders a variable as a line of the env file from which the kubelet sets the app's variables (`fileKeyRef`).
  * @throws InitError if the kubelet would not read the value back unchanged
  */
 export function kubeletLine({ path: name, content }: RenderedFile): string {

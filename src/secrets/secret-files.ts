@@ -42,8 +42,9 @@ interface WriteDeps extends PodSecretsDeps {
 }
 
 /**
- * Reads the secrets and writes the files for the first time with a token. After a restart or a new login, the sidecar
- * already has files and the app is running, so a secret that fails keeps its last value and does not cause an error.
+ * Reads the secrets and writes their files, once after each login. If the sidecar has restarted or logged in again, the
+ * files already exist and the app is running. A secret that fails then keeps its last value and does not cause an
+ * error.
  */
 async function writeSecrets(
   deps: WriteDeps,
@@ -83,7 +84,7 @@ async function writeSecrets(
   const reportFrom = clock.now();
   return {
     shortestTtlMs: Math.min(...lifetimes.map(({ ms }) => ms)),
-    expiring: outputs.filter(expires).map(({ name }) => name),
+    expiring: outputs.filter(hasExpiringSecret).map(({ name }) => name),
     hasLeases: lifetimes.some(({ kind }) => kind === 'leased'),
     problems: emptyVariables(outputs, environment).map((name) => ({
       reason: 'variable-empty',
@@ -96,13 +97,14 @@ async function writeSecrets(
   };
 }
 
-function expires(output: Output): boolean {
+function hasExpiringSecret(output: Output): boolean {
   return answersIn([output]).some(({ lifetime }) => lifetime.kind !== 'lasting');
 }
 
 function warnAboutExpiry(deps: PodSecretsDeps, outputs: readonly Output[]): void {
   const { log, environment, settings } = deps;
-  // With vault-on-change: rollout, the leader replaces the pod before its secrets expire, or reports why it cannot.
+  // `reportVersions` is set by `vault-on-change: rollout`. The leading controller then replaces the pod before its
+  // secrets expire, or reports why it cannot.
   if (settings.reportVersions) return;
   const expiring = outputs.flatMap(({ sources }) =>
     sources.filter(({ answer }) => answer && answer.lifetime.kind !== 'lasting'),

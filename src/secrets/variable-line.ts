@@ -18,11 +18,12 @@ const NO_WILDCARD_MESSAGE =
  * @throws LineError
  */
 export function parseVariableLine(line: string): SecretFile[] {
-  const [, list, rest] = LINE.exec(line) ?? [];
-  if (list === undefined)
+  const [, nameList, rest] = LINE.exec(line) ?? [];
+  if (nameList === undefined)
     throw new LineError(WILDCARD.test(line) ? NO_WILDCARD_MESSAGE : SYNTAX_MESSAGE);
-  // Splitting stops at one name over the limit, which is enough for the caller to reject the line.
-  const names = list.split(/[ \t,]+/, MAX_LINES + 1);
+  // Each name counts as one line towards MAX_LINES. Splitting stops at one name over that limit, which is enough for
+  // the caller to reject the annotation.
+  const names = nameList.split(/[ \t,]+/, MAX_LINES + 1);
   const isList = names.length > 1;
   return names.map((name) => {
     const variable = parseLine(name + rest, '{{', [], isList ? name : undefined);

@@ -1,3 +1,7 @@
+/**
+ * The controller pushes a wrapping token to the init container. This file unwraps the secret_id in it, and logs in to
+ * Vault. An `Answer` is the init container's response to the push.
+ */
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { sanitize } from '../../base/sanitize.ts';
@@ -22,8 +26,8 @@ interface ExchangeSettings extends Pick<Settings, 'mode'> {
 }
 
 /**
- * An unwrap that does not find the token is repeated after this delay. The lookup has just found the token, but the
- * unwrap may have reached a Vault standby that does not know it yet.
+ * An unwrap that does not find the wrapping token is repeated after this delay. The token was looked up successfully
+ * when the push was accepted, but the unwrap may have reached a Vault standby that does not know it yet.
  */
 const STANDBY_LAG_MS = 500;
 
@@ -56,7 +60,7 @@ async function unwrapAndLogIn(
   const { token, ttl } = pending.push;
   if (mode === 'wrapped-secret-id') return { kind: mode, wrappingToken: token, ttlSeconds: ttl };
   // The role_id is fetched before the unwrap, so that a mistake in Vault's setup leaves the wrapping token unused. It
-  // cannot be fetched before the push, because the role may not exist until then.
+  // cannot be fetched before the push, because the controller may create the role only just before it pushes.
   const resolved = await resolveRoleId(deps, settings, pending);
   if ('result' in resolved) return resolved;
   const unwrapped = await unwrap(deps, pending);
@@ -65,7 +69,8 @@ async function unwrapAndLogIn(
   if (mode === 'secret-id') return { kind: mode, secretId, accessor };
 
   // A login whose response was lost may have used up the secret_id. Another login would then fail, and after five
-  // failures Vault locks the role for all pods (user lockout).
+  // failures Vault locks the role for all pods (user lockout). So `onResponseLost` allows a retry only while uses are
+  // left. In Vault, 0 uses means unlimited.
   let usesLeft = uses === 0 ? Number.POSITIVE_INFINITY : uses;
   const onResponseLost = () => {
     usesLeft -= 1;
@@ -103,9 +108,9 @@ async function resolveRoleId(
 
 async function unwrap(deps: RetryDeps, pending: PendingPush): Promise<Unwrapped | Answer> {
   const secrets = [pending.push.token];
-  let maybeUsed = false;
+  let mayHaveUsedToken = false;
   const onResponseLost = () => {
-    maybeUsed = true;
+    mayHaveUsedToken = true;
     return true;
   };
   const attempt = () =>
@@ -114,15 +119,15 @@ async function unwrap(deps: RetryDeps, pending: PendingPush): Promise<Unwrapped 
     );
   try {
     let unwrapped = await attempt();
-    if (unwrapped === undefined && !maybeUsed) {
+    if (unwrapped === undefined && !mayHaveUsedToken) {
       await pause(deps.clock, STANDBY_LAG_MS);
       unwrapped = await attempt();
     }
     if (unwrapped !== undefined) return unwrapped;
   } catch (error) {
-    return errorAnswer(error, maybeUsed, secrets);
+    return errorAnswer(error, mayHaveUsedToken, secrets);
   }
-  if (!maybeUsed) return TOKEN_GONE;
+  if (!mayHaveUsedToken) return TOKEN_GONE;
   const lost = `the answer to an unwrap was lost, and with it the secret_id (${pending.target.address})`;
   return { result: 'vault-unreachable', reason: sanitize(lost, secrets), tokenUsed: true };
 }
