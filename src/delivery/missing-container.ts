@@ -18,7 +18,8 @@ export type MissingCause =
 export type PolicyStates = Pick<PolicyProbe, 'stateFor'>;
 
 /**
- * Fills in `cause` by asking the cluster about the admission policy. A reason without a `cause` is returned unchanged.
+ * Fills in `cause` by asking the cluster about the admission policy. Only a missing init container has a `cause`, so
+ * a pod that is ineligible for another reason is returned unchanged.
  */
 export async function withCause(
   ineligible: Ineligible,
@@ -29,6 +30,7 @@ export async function withCause(
   const state = await policy.stateFor(namespace, unserved.annotations);
   if (isKubeError(state)) return { ...ineligible, cause: 'unknown' };
   if (state !== 'login-off') return { ...ineligible, cause: state };
+  // `login-off` means that the admission policy is in effect, but the kind of login that the pod needs is disabled.
   const hasRole = unserved.annotations.includes(ANNOTATION.role);
   return { ...ineligible, cause: hasRole ? 'vault-role-off' : 'no-role' };
 }

@@ -16,12 +16,12 @@ export interface ReportDeps {
 }
 
 /**
- * With the backoff, this many failed connections take about 5 s. On a busy node, a healthy container needs seconds to
- * start listening.
+ * With the delays between retries, this many failed connections take about 5 s. An earlier report could be a false
+ * alarm, because on a busy node a healthy init container needs seconds to start listening.
  */
 const FAILED_CONNECTIONS_BEFORE_REPORT = 9;
 /** A change of leader takes less time than this. */
-const TAKEOVER_MS = 15_000;
+const MAX_TAKEOVER_MS = 15_000;
 /** The leader writes one Event in this interval, and queues at most `EVENT_QUEUE_LENGTH` of them (docs/adr/0007). */
 const EVENT_INTERVAL_MS = 100;
 const EVENT_QUEUE_LENGTH = 1_000;
@@ -69,8 +69,8 @@ export class PodReports {
       }
     }
     for (const { report, dueAt } of this.#servedByLeader.splice(0).reverse()) {
-      const waitsAgain = pods.has(report.pod.uid);
-      if (!waitsAgain && dueAt + TAKEOVER_MS > this.#leadingSince) this.#report(report);
+      const isWaitingAgain = pods.has(report.pod.uid);
+      if (!isWaitingAgain && dueAt + MAX_TAKEOVER_MS > this.#leadingSince) this.#report(report);
     }
   }
 
@@ -108,7 +108,7 @@ export class PodReports {
 
   /**
    * Reports each failure for which the init container has left a termination message, once.
-   * @param isReported whether its answer to a push has already given the same reason
+   * @param isReported whether the init container's answer to a push has already given the same reason
    */
   initFailed(pod: KnownPod, isReported: boolean): void {
     const { failure } = pod.facts;
@@ -120,7 +120,7 @@ export class PodReports {
     this.#report({ kind: 'init-failed', pod: podRef(pod.facts), reason, detail, isReported });
   }
 
-  /** Reports that the init container failed. Without an exit code, it did not succeed in time. */
+  /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */
   notFinished({ pod, target, step, podAndRole }: Delivery, exitCode?: number): void {
     // A standby reports only the containers that it pushed to itself. The leader reports the others.
     const hasPushed = step.kind === 'sent' || step.kind === 'connecting';
@@ -130,8 +130,8 @@ export class PodReports {
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
     if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode });
     if (step.kind !== 'sent' || step.answer !== 'exchanged') return;
-    // The answer claimed success, but the container did not succeed. Someone else may have used the token and sent that
-    // answer.
+    // The answer to the push claimed success, but the init container did not succeed. Someone else may have intercepted
+    // the token and sent that answer.
     const certainty = 'delivered-but-not-seen-to-finish';
     this.#report({ kind: 'interception', certainty, ...podAndRole, accessor: step.token.accessor });
   }
@@ -159,7 +159,7 @@ export class PodReports {
     if (!hadNoCredential && !hasWarned) return;
     this.#term.stepDownIfExpired();
     // This controller has led all along, so no other one can have pushed. The container succeeded without a credential.
-    if (hadNoCredential && this.#term.isLeading() && seenAt > this.#leadingSince + TAKEOVER_MS)
+    if (hadNoCredential && this.#term.isLeading() && seenAt > this.#leadingSince + MAX_TAKEOVER_MS)
       return;
     const report: DeliveryReport = {
       kind: 'delivered-by-another',
@@ -167,9 +167,13 @@ export class PodReports {
       containerStartedAt: target.startedAt,
     };
     if (this.#term.isLeading() || hasWarned) return this.#report(report);
+    // Estimate when the leader will have written this Event, given that it writes its queued Events one by one.
     const served = this.#servedByLeader;
-    const next = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;
-    served.push({ report, dueAt: Math.min(next, now + EVENT_QUEUE_LENGTH * EVENT_INTERVAL_MS) });
+    const nextWriteAt = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;
+    served.push({
+      report,
+      dueAt: Math.min(nextWriteAt, now + EVENT_QUEUE_LENGTH * EVENT_INTERVAL_MS),
+    });
     if (served.length > EVENT_QUEUE_LENGTH) served.shift();
   }
 }

@@ -12,6 +12,7 @@ const MAX_ATTEMPTS = 5;
 /** A secret_id that was sent to one start of an init container, which may be using it. */
 interface SentSecretId {
   readonly token: WrappingToken;
+  /** Identifies one run of the init container. Each restart is a new start. */
   readonly start: ContainerStart;
   /** The latest time (ms, monotonic) at which the token may have reached the pod. */
   arrivedBy: number;
@@ -22,8 +23,9 @@ interface SentSecretId {
 type SecretIdsDeps = QueueDeps & { readonly queue: WorkQueue };
 
 /**
- * Destroys unused secret_ids in Vault. A secret_id that was sent to a pod is kept until no init container can be using
- * it. Even without an answer the push may have worked, and the fault that lost the answer may also delay the pod watch.
+ * Destroys unused secret_ids in Vault. A secret_id that was pushed (sent) to a pod is kept until no init container can
+ * be using it. A push that got no answer may still have arrived, and the network fault that lost the answer may also
+ * delay the pod's status updates.
  */
 export class SecretIds {
   readonly #deps: SecretIdsDeps;
@@ -63,8 +65,8 @@ export class SecretIds {
 
   /**
    * Handles a change of the pod. A push that was meant for an earlier start of the init container may have reached the
-   * start that succeeded. So the earlier secret_ids are destroyed only if `isTokenKnown` says that the pod uses another
-   * one.
+   * start that succeeded. So the secret_ids of earlier starts are destroyed only if `isTokenKnown`, which means that
+   * the pod is known to use a different secret_id.
    */
   update(facts: PodFacts, isTokenKnown: boolean): void {
     if (!this.#sentByPod.has(facts.uid)) return;

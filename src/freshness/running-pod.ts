@@ -46,7 +46,10 @@ export interface PodWithoutSidecar extends PodIdentity {
   readonly deliveredAt: number;
   /** The pod has `vault-keep-alive: "false"`, so the controllers leave its token to the app. */
   readonly appRenewsToken: boolean;
-  /** A rollout replaces the pod before a certificate expires, and src/rollouts warns about other expiring secrets. */
+  /**
+   * The pod has `vault-on-change: rollout`. It is replaced before its certificates expire, and src/rollouts warns about
+   * its other expiring secrets.
+   */
   readonly usesRollouts?: boolean;
 }
 
@@ -82,6 +85,7 @@ export function decodeRunningPod(
     return { kind: 'sidecar', ...pod, target, isReady, restartCount, appStartedAt };
   }
   const { message, finishedAt } = fields(fields(status['state'])['terminated']);
+  // `NO_TOKEN` means that the app received a secret_id and logs in by itself, so there is no token to check.
   if (container.kind !== 'ended' || container.exitCode !== 0 || message === NO_TOKEN) return;
   const delivered = parseToken(text(message) ?? '');
   const deliveredAt = time(finishedAt);
@@ -106,7 +110,7 @@ function sidecarAddress(
     const address = pushTargetOf(facts, container, options);
     return 'reason' in address ? 'unknown' : address;
   }
-  // Only a pod that is still waiting is eligible for a push, so check the pod as if it were.
+  // Only a pod whose sidecar has not started is eligible for a push, so check the pod as if that were the case.
   const waiting = { ...facts, container: { ...container, sidecarStarted: false } };
   const eligibility = checkEligibility(waiting, options);
   return eligibility.kind === 'eligible'
@@ -115,8 +119,8 @@ function sidecarAddress(
 }
 
 /**
- * Looks at the containers with a `fileKeyRef` to one of the sidecar's volumes. If there are none, it looks at all app
- * containers, because any of them may load the variables from the file by itself.
+ * Returns the earliest start time of the running containers that have a `fileKeyRef` to one of the sidecar's volumes.
+ * If no container has one, all app containers count, because any of them may load the variables from the file itself.
  */
 function earliestAppStart(json: Fields, sidecar: Fields): number {
   const spec = fields(json['spec']);

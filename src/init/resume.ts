@@ -1,3 +1,8 @@
+/**
+ * Lets a restarted sidecar continue with its saved Vault token. Otherwise it has to log in again, usually with a push:
+ * a credential that a controller sends to the pod.
+ */
+
 import { Secret } from '../base/secret.ts';
 import { vaultFailure } from '../vault/client/vault-error.ts';
 import type { ClientToken } from '../vault/token.ts';
@@ -51,7 +56,7 @@ export async function resumeOrLogIn(pod: OwnPod, server: Server, logIn: LogIn): 
   const tokenUsage = takeSavedTokenUsage(pod);
   const resumed = pod.settings.keepRenewing ? await resume(pod) : undefined;
   if (resumed !== undefined) {
-    // A saved usage means that the previous run exited after a denial, in order to try a new token.
+    // `tokenUsage` exists only if the previous run exited after Vault denied a request, in order to try a new token.
     const better = tokenUsage && (await tryNewToken(pod, server, logIn, resumed, tokenUsage));
     if (better === undefined) decline(DONE);
     return better ?? resumed;
@@ -62,7 +67,10 @@ export async function resumeOrLogIn(pod: OwnPod, server: Server, logIn: LogIn): 
   return login;
 }
 
-/** Waits for a new token, and returns the login with the better token. Returns undefined if none arrives in time. */
+/**
+ * Waits for a new token, and keeps it only if it has more of the required capabilities than the old one. Returns the
+ * login to continue with, or undefined if no token arrives in time.
+ */
 async function tryNewToken(
   pod: OwnPod,
   server: Server,
@@ -117,6 +125,7 @@ function tokenStateFile(pod: OwnPod): StateFile {
 async function resume(pod: OwnPod): Promise<Login | undefined> {
   const { clock, log, settings } = pod;
   const saved = tokenStateFile(pod).read() as SavedToken | undefined;
+  // `pinnedVault` is the Vault that VAULT_ADDR names. Without it, only a push could tell the sidecar Vault's address.
   if (saved === undefined || settings.pinnedVault === undefined) return undefined;
   const { role, renewedAt, isHandedOver, ...rest } = saved;
   const token = { ...rest, token: new Secret(saved.token) };

@@ -46,6 +46,7 @@ interface Evaluator {
 function indexedMacro(collect: (values: unknown[]) => unknown) {
   return (call: { receiver: ASTNode; args: [ASTNode, ASTNode, ASTNode] }) => {
     const [index, element, body] = call.args;
+    // CEL's dynamic type. It is looked up during the type check, which runs before the evaluation.
     let dyn: unknown;
     return {
       async: false,
@@ -76,9 +77,9 @@ const DECIMAL_SUFFIXES = 'num kMGTPE';
  * Parses a Kubernetes quantity such as `500m` or `1.5Gi`. Equal amounts give the same number, however they are written.
  */
 export function quantity(text: string): number {
-  const [, digits, suffix = ' ', binary] = /^(.*?[\d.])([numkKMGTPE])?(i)?$/.exec(text) ?? [];
+  const [, digits, suffix = ' ', binaryMarker] = /^(.*?[\d.])([numkKMGTPE])?(i)?$/.exec(text) ?? [];
   const power = DECIMAL_SUFFIXES.indexOf(suffix.replace('K', 'k')) - DECIMAL_SUFFIXES.indexOf(' ');
-  const amount = binary
+  const amount = binaryMarker
     ? Number(digits) * 1_024 ** power
     : Number(power === 0 ? digits : `${digits}e${3 * power}`);
   if (Number.isNaN(amount)) throw new Error(`${JSON.stringify(text)} is not a quantity`);
@@ -95,6 +96,7 @@ const FUNCTIONS = {
   'list.max(): int': (list: bigint[]) => list.reduce((max, item) => (item > max ? item : max)),
   'quantity(string): double': quantity,
   'double.isGreaterThan(double): bool': (a: number, b: number) => a > b,
+  // This is `strings.quote`. The constant `strings`, registered below, is an empty map that serves as its namespace.
   'map.quote(string): string': (_: unknown, text: string) => JSON.stringify(text),
   'string.findAll(string, int): list<string>': (text: string, regex: string, limit: bigint) =>
     (text.match(new RegExp(regex, 'g')) ?? []).slice(0, Number(limit)),

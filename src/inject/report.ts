@@ -11,12 +11,12 @@ import {
 
 export interface ReportInput {
   readonly apps: readonly EvaluatedApp[];
-  /** One message for each of the injector's annotations that was found outside a pod template. */
+  /** One message for each Vault Agent Injector annotation that was found outside a pod template. */
   readonly misplaced: readonly string[];
   readonly configMaps: ConfigMaps;
   /**
-   * The mount of this cluster's Kubernetes auth method, whose roles the script copies into AppRoles. It is undefined if
-   * the apps keep their roles, which needs no script.
+   * The mount of this cluster's Kubernetes auth method. The report includes a script that copies the roles of this
+   * mount into AppRoles. It is undefined if the apps keep their roles, which needs no script.
    */
   readonly scriptMount: string | undefined;
 }
@@ -100,9 +100,11 @@ function statusMark({ blockers, failures, uncheckedTemplates }: Assessment): 'âœ
 
 function describe(assessment: Assessment): string[] {
   const { app, blockers, failures, uncheckedTemplates } = assessment;
-  const used = Object.keys(app.variables.agent).filter((key) => !/^(agent-inject|role)$/.test(key));
+  const annotationsUsed = Object.keys(app.variables.agent).filter(
+    (key) => !/^(agent-inject|role)$/.test(key),
+  );
   const details = [
-    ...used.map((key) => `uses ${sanitize(key)}`),
+    ...annotationsUsed.map((key) => `uses ${sanitize(key)}`),
     ...(blockers.length > 0
       ? []
       : [...loginNotes(app), ...memoryNote(app)].map((note) => sanitize(note))),
@@ -117,7 +119,7 @@ function describe(assessment: Assessment): string[] {
   return ['', heading, ...details.map((line) => `    ${line}`)];
 }
 
-/** Describes what changes for an app that moves. */
+/** Describes how an app will log in to Vault after it has moved off the injector. */
 function loginNotes(app: EvaluatedApp): string[] {
   if (!app.variables.keepsRole) {
     const approle = app.variables.login?.mount

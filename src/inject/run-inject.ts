@@ -1,3 +1,8 @@
+/**
+ * Implements `kubernetes-vault inject`. It evaluates our Kubernetes admission policies locally to add the init
+ * container to manifests, or reports which apps can move off the Vault Agent Injector.
+ */
+
 import { messageOf } from '../base/errors.ts';
 import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
@@ -26,7 +31,9 @@ export interface InjectCommand {
   readonly policy?: string;
   /** The namespace of objects that do not name one. For a report on a cluster, it is the namespace to report on. */
   readonly namespace?: string;
+  /** Also handles pods that have the Vault Agent Injector's annotations. */
   readonly agentAnnotations?: boolean;
+  /** Prints the migration report instead of manifests. */
   readonly report?: boolean;
   /** The mount of this cluster's Kubernetes auth method, without `auth/`. Only the report uses it. */
   readonly authPath?: string;
@@ -39,6 +46,7 @@ interface InjectDeps {
   /** Returns the namespace that kubectl would use. It is called only if needed. */
   readonly currentNamespace: () => string;
   readonly print: (text: string) => void;
+  /** Writes to the standard error. */
   readonly complain: (text: string) => void;
 }
 
@@ -144,6 +152,8 @@ const UNCHANGED: Admission = { errors: [], warnings: [], patch: [] };
  * annotations as an error.
  */
 function admit(app: App, policies: Policies): Admission {
+  // The `native` policy handles our own annotations, `agent` handles the injector's, and `warning` finds mistakes.
+  // `asksUs` means that the pod has our own annotations.
   const native = policyForNamespace(policies.native, app.namespace);
   if (native === undefined) {
     const isAnnotated = policies.native.some(
@@ -176,10 +186,11 @@ async function buildReport(
     ? await readObjects(filename, deps)
     : await listApps(deps.connect(), namespace());
   const { workloads, misplaced } = findWorkloads(objects, namespace, [AGENT_REQUEST_ANNOTATION]);
-  // The report describes the state after its own commands have run, so it assumes that the namespace has the label and
-  // that each app's AppRole exists.
+  // The report describes the state after its own commands have run. So it assumes that the namespace has the label that
+  // enables the policy for the injector's annotations, and that each app's AppRole exists.
   const labelled = workloads.map((workload) => ({ ...workload, hasAgentLabel: true }));
   const keepRoles = labelled.some((app) => evaluatePolicy<'agent'>(policy, app).login?.mount);
+  // A policy variable is a CEL expression. This one is a string literal that serves as a placeholder role_id.
   const withAppRoles = { ...policy, variables: { ...policy.variables, roleId: "'created'" } };
   const apps = labelled.map((app) => ({
     ...app,

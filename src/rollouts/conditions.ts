@@ -12,7 +12,10 @@ import type { Change } from './versions-annotation.ts';
 import { WORKLOADS_RBAC_RULE } from './workloads-api.ts';
 
 export interface Condition extends Explanation {
-  /** `unfollowed` means that a change of some secret would start no rollout, or that a secret is deleted. */
+  /**
+   * `unfollowed` is a warning: a change to one of the workload's secrets would not start a rollout, or a secret has
+   * been deleted. evaluate.ts describes the other states.
+   */
   readonly state: Exclude<Progress['state'], 'current' | 'due'> | 'unfollowed';
   readonly reason: string;
 }
@@ -122,7 +125,8 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     "some secrets start no rollout, because their paths do not fit into the init container's termination message",
     `put the values into fewer secrets, or ${USE_RESTART_REMEDY}`,
   ],
-  // This message names no path, so that the controllers never repeat a tenant's text about a path that is not granted.
+  // This message names no path. The paths come from the pod, and the controllers do not repeat such untrusted text
+  // unless the path is allowed for the pod's namespace.
   'not-granted': () => [
     'some secrets start no rollout, because the controllers do not follow their paths for this namespace',
     `move them to the namespace's folder, add a prefix to rollouts.paths, or ${USE_RESTART_REMEDY}`,

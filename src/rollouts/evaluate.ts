@@ -24,7 +24,7 @@ interface Cause<Reason extends string> {
 /** Why no rollout of a workload can start, whichever secret changes. */
 export type Blocker = Cause<BlockingSetting | 'no-workload' | 'refused'>;
 
-/** Why a change of some secret would start no rollout, or that the secret has been deleted. */
+/** Warns that a change to a secret would not start a rollout (and why), or that a secret has been deleted. */
 export type SecretWarning = Cause<
   | Unfollowed['reason']
   | 'no-report'
@@ -83,7 +83,7 @@ export interface WorkloadStatus {
   /** The changes that at least one pod does not have yet, newest first. */
   readonly changes: readonly Change[];
   readonly warnings: readonly SecretWarning[];
-  /** The annotation `vault-versions` in the workload's current pod template. */
+  /** The pod template's annotation `vault-versions`. The leader starts a rollout by listing the changes in it. */
   readonly versionsAnnotation: string;
   /** All pods are ready. */
   readonly isReady: boolean;
@@ -92,7 +92,7 @@ export interface WorkloadStatus {
 /** Returns what Vault last said about a secret, or undefined if Vault has not been asked yet. */
 type LookUp = (metadataPath: string) => PollResult | undefined;
 
-/** The same as the default of a Deployment's progressDeadlineSeconds. */
+/** A rollout without progress for this long is stuck. It equals a Deployment's default progressDeadlineSeconds. */
 export const STUCK_AFTER_MS = 600_000;
 
 /** @param now milliseconds since the Unix epoch */
@@ -121,7 +121,8 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
   // A change that the annotation already lists is never rolled out a second time.
   const newChanges = changes.filter(({ id }) => !annotationLines(versionsAnnotation).includes(id));
   // Only a pod of the current template can make a rollout necessary. Kubernetes replaces the other pods anyway, and
-  // their replacements read the latest versions.
+  // their replacements read the latest versions. A pod whose init container has not finished has reported no versions,
+  // so it counts only if it is crashing.
   const needsReplacement = (pod: RolloutPod) =>
     hasCurrentTemplate(pod) &&
     (pod.initFinishedAt === undefined
@@ -131,7 +132,7 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
     const ongoing = ongoingRollout(pods, facts, versionsAnnotation, now);
     if (ongoing !== undefined) return status(ongoing);
     if (changes.length === 0) return status({ state: 'current' });
-    // The rollout is over, but the new pods have read another version than the leader sees.
+    // The rollout is over, but the new pods have read a different version from the one that the leader sees.
     return status({ state: 'outdated', reason: 'read-again' });
   }
 
@@ -141,6 +142,7 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
   if (deleted !== undefined) {
     return status({ state: 'outdated', reason: 'needs-deleted', detail: displayPath(deleted) });
   }
+  // A change is settled once its secret has not been written for a while, so a burst of writes causes one rollout.
   if (!newChanges.some(({ isSettled }) => isSettled)) {
     return status({ state: 'waiting', reason: 'more-writes' });
   }
@@ -212,6 +214,7 @@ function findWarnings(pods: readonly RolloutPod[], lookUp: LookUp): SecretWarnin
       continue;
     }
     if (!report.isComplete) warn('report-cut');
+    // `grantedVersions` has only the reported secrets whose paths the leader may look up for this namespace.
     if (grantedVersions.length < report.versions.length) warn('not-granted');
     for (const { reason, paths } of report.unfollowed) warn(reason, paths.join(', '));
     for (const secret of grantedVersions) {

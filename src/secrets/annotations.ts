@@ -1,3 +1,8 @@
+/**
+ * Runs in the init container, and reads which secrets the pod's annotations request: our own annotations, and those of
+ * the Vault Agent Injector.
+ */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../base/sanitize.ts';
@@ -43,8 +48,8 @@ export function readAnnotations(
     return files;
   };
   const variables = parseOwnAnnotation('vault-env');
-  const filesForAgent = agentFiles(agentAnnotations, templateReader(agentRootOf(folder)), report);
-  return { files: [...parseOwnAnnotation('vault-secrets'), ...filesForAgent], variables };
+  const injectorFiles = agentFiles(agentAnnotations, templateReader(agentRootOf(folder)), report);
+  return { files: [...parseOwnAnnotation('vault-secrets'), ...injectorFiles], variables };
 }
 
 function readAnnotationFolder(folder: string): Annotations {
@@ -86,6 +91,7 @@ function parseAnnotation(
  */
 export function checkKubeletVersion(userAgent: string | undefined): InitError | undefined {
   const minor = Number(/^kube-probe\/1\.(\d{1,2})\b/.exec(userAgent ?? '')?.[1]);
+  // `minor` is NaN if the header is missing or has another format, and the check then passes.
   if (!(minor < 35)) return undefined;
   const problem = `vault-env needs kubelet 1.35, and this node has 1.${minor}`;
   const advice = 'upgrade the node, or ask for files with vault-secrets';

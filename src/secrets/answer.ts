@@ -7,7 +7,10 @@ import type { Exchange, Lifetime } from './lifetime.ts';
  * restores it after a restart. Renaming a field therefore changes the format of that file.
  */
 export interface SecretAnswer extends Exchange {
-  /** The child namespace at the start of the path, such as `team/`, or ''. It is reliable only if there is a lease. */
+  /**
+   * The Vault namespace at the start of the path, relative to the token's namespace, such as `team/`, or ''. It is
+   * reliable only if the secret has a lease.
+   */
   readonly namespace: string;
   readonly lifetime: Lifetime;
   /** When the secret expires, on the monotonic clock. Each renewal moves this time. */
@@ -50,7 +53,7 @@ export function comparableValues(answer: SecretAnswer): string {
 }
 
 /**
- * Finds the child namespace in a request's path. A lease ID starts with the same path without the namespace, so the
+ * Finds the Vault namespace in a request's path. A lease ID starts with the same path without the namespace, so the
  * difference between the two is the namespace.
  */
 export function namespaceOf({ request: { path }, engine, json }: Exchange): string {
@@ -70,9 +73,9 @@ export function hasRotationSchedule(answer: SecretAnswer): boolean {
 const TTL_TOLERANCE_MS = 5_000;
 
 /**
- * Whether Vault is about to rotate the password of a scheduled static role. At the scheduled time, Vault resets the
- * `ttl` at once, but changes the password and `last_vault_rotation` only seconds later. In between, the password must
- * be treated as due, whatever its `ttl` says.
+ * Whether Vault is about to rotate the password of a static role with a `rotation_schedule`, judging by two consecutive
+ * reads. At the scheduled time, Vault resets the `ttl` at once, but changes the password and `last_vault_rotation` only
+ * seconds later. In between, the password must be treated as about to expire, whatever its `ttl` says.
  */
 export function isRotationPending(current: SecretAnswer, next: SecretAnswer, now: number): boolean {
   const wasDue = current.endsAt - now < TTL_TOLERANCE_MS;

@@ -8,7 +8,9 @@ export interface Engine {
   readonly type: string;
   /** The prefix of the engine's paths, such as `secret/` or `team/secret/`. Undefined if Vault does not report it. */
   readonly mount: string | undefined;
-  /** The child namespace at the start of `mount` if the lookup had to be sent to that namespace, and otherwise ''. */
+  /**
+   * The Vault namespace at the start of `mount` if the mount had to be looked up in that namespace, and otherwise ''.
+   */
   readonly namespace: string;
   /** Set for engines that return what users have stored. It is 2 for versioned KV, and 1 for all other such engines. */
   readonly kvVersion: 1 | 2 | undefined;
@@ -46,7 +48,7 @@ export function parseEngine(
 
 /**
  * Finds the prefix of `path` that is the mount. Vault's name for the mount is not always such a prefix: a mount in
- * another namespace is named from the root namespace, and an auth method is named without `auth/`.
+ * another namespace is named relative to the root namespace, and an auth method is named without `auth/`.
  */
 function findMountPrefix(path: string, reportedMount: string): string | undefined {
   const parts = reportedMount.split(/(?<=\/)/);
@@ -69,7 +71,8 @@ const METADATA_ENDPOINT = /^(?:metadata|subkeys)\//;
 /**
  * Returns the paths to read for a requested path. KV version 2 keeps its secrets under `data/`, which users may leave
  * out. `secret/config` therefore means the secret `config`, not the engine's configuration.
- * @returns the path to read, and a fallback if `metadata/` or `subkeys/` in it could also be a folder of secrets
+ * @returns the path to read, and a fallback under `data/` if the path continues with `metadata/` or `subkeys/` after
+ * the mount, because either can be an endpoint of the engine or a folder of secrets
  */
 export function pathsToRead(path: string, engine: Engine | undefined): [string, string?] {
   const endpoint = endpointOf(path, engine);

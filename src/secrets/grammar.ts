@@ -1,3 +1,8 @@
+/**
+ * Parses the list of secret files in the variable `VAULT_SECRETS` or the annotation `vault-secrets`. Each line has the
+ * form `FILE [OPTIONS] = SOURCE`, such as `db.json = database/creds/shop`.
+ */
+
 import { sanitize } from '../base/sanitize.ts';
 import { cleanText, unexpandedVariable } from '../base/user-text.ts';
 import { isAllowedMode } from '../init/variables.ts';
@@ -44,7 +49,7 @@ const DEFAULT_RESERVED_FILES: readonly string[] = [
 /** Matches `FILE [OPTIONS] = SOURCE`. */
 const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\])?\s*=\s*(?<source>.*)$/;
 /** Matches `PATH?QUERY#FIELD`, where the query and the field are optional. */
-const TARGET = /^(?<written>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
+const TARGET = /^(?<rawPath>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
 /** Matches `NAME="a value with spaces"`, or anything up to the next space. */
 const WORD = /\w+=(?:"[^"]*"|'[^']*')(?!\S)|\S+/g;
 /** Detects lines that YAML has folded into one: `FILE = ` after a path, or `FILE = PATH` after a template. */
@@ -210,11 +215,11 @@ function parseSource(
 ): SecretSource {
   const [target = '', ...words] = cleanText(text).match(WORD) ?? [];
   const {
-    written = '',
+    rawPath = '',
     query = '',
     field = defaultField,
   } = TARGET.exec(cleanText(target))?.groups ?? {};
-  const path = cleanText(written).replace(/^\/+|\/+$/g, '');
+  const path = cleanText(rawPath).replace(/^\/+|\/+$/g, '');
   if (!path.includes('/')) {
     // The error does not quote the text, because it may be an argument that contains a password.
     throw new LineError('= must be followed by a Vault path, such as secret/data/shop');
@@ -242,6 +247,7 @@ function parseArguments(path: string, words: readonly string[]): SecretRequest['
         'arguments after the path must have the form NAME=VALUE; for a space in the name of a field, use a template with index',
       );
     }
+    // Detect an argument that is really the next line, `FILE=PATH`, which YAML has folded onto this one.
     const isFileAndPath = /[./-]/.test(name) && value.includes('/');
     const isSameMount = value.startsWith(path.slice(0, path.indexOf('/') + 1));
     // An ARN, a URL or a ciphertext has a colon before its first slash, and a quoted value is taken literally.

@@ -1,3 +1,5 @@
+/** Renews the leases of a pod's secrets, and finds out whether they have been revoked and how long they can last. */
+
 import { type Fields, isObject, text } from '../base/json.ts';
 import { Secret } from '../base/secret.ts';
 import type { VaultAccess } from '../init/pod-secrets.ts';
@@ -18,6 +20,7 @@ export type LeaseRenewal =
   | { readonly kind: 'renewed'; readonly ttlMs: number }
   /** Vault no longer knows the lease. */
   | { readonly kind: 'gone' }
+  /** `rule` is the Vault policy rule that would allow the renewal. */
   | { readonly kind: 'denied'; readonly reason: string; readonly rule: string }
   /** The secret has no lease, or its engine does not renew it. */
   | { readonly kind: 'not-renewable' };
@@ -70,7 +73,7 @@ export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer):
   const { vault, login } = access;
   if (isObject(answer.json['auth'])) return await isTokenRevoked(vault, answer.json['auth']);
   const body = { lease_id: answer.json['lease_id'] };
-  // A token with a limited number of uses must save them for reading secrets.
+  // A token with a limited number of uses must save them for reading secrets. `uses` is 0 if there is no limit.
   if (!body.lease_id || login.uses > 0) return false;
   const name = 'look up a lease';
   const path = 'sys/leases/lookup';
@@ -82,7 +85,7 @@ export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer):
     if (!(error instanceof FinalVaultError)) throw error;
     if (error.kind !== 'denied') return isLeaseGoneError(error);
   }
-  // The token may not look up leases, but a renewal also reveals whether the lease still exists.
+  // The token is not allowed to look up leases, but a renewal also reveals whether the lease still exists.
   return (await renewLease(access, answer)).kind === 'gone';
 }
 
@@ -98,6 +101,7 @@ async function isTokenRevoked(vault: VaultClient, auth: Fields): Promise<boolean
   return lookup instanceof FinalVaultError && lookup.kind === 'denied';
 }
 
+/** The pattern excludes "lease not found or lease is not renewable", which does not prove that the lease is gone. */
 function isLeaseGoneError({ kind, detail }: { kind: string; detail: string }): boolean {
   return kind === 'rejected' && /invalid lease|lease not found(?! or)|lease expired/.test(detail);
 }
@@ -122,6 +126,7 @@ export async function maxLeaseTtlMs(
  */
 export async function maxTokenTtlMs({ vault, login }: VaultAccess): Promise<number> {
   const { token, renewable, leaseDurationSeconds } = login;
+  // A duration of 0 means that the token never expires.
   if (!renewable) return leaseDurationSeconds * 1_000 || Infinity;
   const lookup = await ignoreVaultError(lookupSelf(vault, token));
   if (lookup === undefined) return Infinity;

@@ -9,8 +9,8 @@ import { requestToken } from '../service-account.ts';
 import type { Target } from './target.ts';
 
 /**
- * Reads the role_id of a namespace's AppRole, after logging in with the pod's service account. The controllers cannot
- * read the role_id, so neither their token nor the service account alone is enough to log in to the AppRole.
+ * Reads the role_id of a namespace's AppRole, after logging in with the pod's service account. The controllers can
+ * create a secret_id but cannot read the role_id, so a login to the AppRole needs both them and the service account.
  * @throws RetryableVaultError, or InitError if Vault refuses
  */
 export async function fetchRoleId(

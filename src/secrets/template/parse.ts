@@ -1,3 +1,5 @@
+/** The parser for Go's text/template syntax, in which Vault Agent templates are written. */
+
 import { unquote } from './format.ts';
 import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
 import { type Action, type Token, unexpectedToken } from './scan.ts';
@@ -13,6 +15,7 @@ export interface Block {
   readonly kind: (typeof BLOCKS)[number];
   readonly pipe: Pipe;
   readonly body: readonly Node[];
+  /** The `else` branch. */
   readonly otherwise: readonly Node[];
 }
 
@@ -44,12 +47,13 @@ const BLOCKS = ['if', 'with', 'range'] as const;
 /** A recursive-descent parser that builds a syntax tree from the text and actions that `scan` returns. */
 export class Parser {
   readonly #pieces: Iterator<string | Action, undefined>;
-  /** The tokens of the current action, which starts at the offset `#actionAt` in the source. */
+  /** The tokens of the current action, which starts at the offset `#actionOffset` in the source. */
   #tokens: readonly Token[] = [];
   #position = 0;
-  #actionAt = 0;
+  #actionOffset = 0;
   #depth = 0;
   #rangeDepth = 0;
+  /** The variables in scope. Go predefines `$`. */
   readonly #variables = ['$'];
 
   constructor(pieces: readonly (string | Action)[]) {
@@ -65,7 +69,7 @@ export class Parser {
     if (this.#token === undefined) return nodes;
     throw new TemplateProblem(
       `there is no if, with or range for this ${this.#token.text}`,
-      this.#actionAt,
+      this.#actionOffset,
     );
   }
 
@@ -82,7 +86,7 @@ export class Parser {
         continue;
       }
       this.#tokens = piece.value.tokens;
-      this.#actionAt = piece.value.offset;
+      this.#actionOffset = piece.value.offset;
       this.#position = 0;
       if (this.#peek('else') || this.#peek('end')) break;
       nodes.push(this.#node());
@@ -96,13 +100,13 @@ export class Parser {
     const jump = (['break', 'continue'] as const).find((keyword) => this.#take(keyword));
     if (jump === undefined) return { kind: 'print', pipe: this.#pipeToEnd(false) };
     if (this.#rangeDepth === 0)
-      throw new TemplateProblem(`${jump} is only allowed inside range`, this.#actionAt);
+      throw new TemplateProblem(`${jump} is only allowed inside range`, this.#actionOffset);
     this.#requireEnd();
     return { kind: jump };
   }
 
   #block(kind: Block['kind']): Block {
-    const openedAt = this.#actionAt;
+    const openedAt = this.#actionOffset;
     const outerVariableCount = this.#variables.length;
     this.#enterNesting(openedAt);
     const pipe = this.#pipeToEnd(kind === 'range');
@@ -127,7 +131,7 @@ export class Parser {
       nodes = this.#nodes();
     }
     if (this.#peek('else'))
-      throw new TemplateProblem('this else comes after another else', this.#actionAt);
+      throw new TemplateProblem('this else comes after another else', this.#actionOffset);
     if (!this.#take('end')) throw new TemplateProblem(`this ${kind} has no end`, openedAt);
     this.#requireEnd();
     return nodes;
@@ -145,8 +149,8 @@ export class Parser {
   }
 
   #pipe(isRange: boolean): Pipe {
-    const offset = this.#token?.offset ?? this.#actionAt;
-    const { variables, assigns } = this.#targets(isRange);
+    const offset = this.#token?.offset ?? this.#actionOffset;
+    const { variables, assigns } = this.#assignmentTargets(isRange);
     const commands = [this.#command()];
     while (this.#take('|')) {
       const command = this.#command();
@@ -162,7 +166,10 @@ export class Parser {
   #command(): Command {
     const first = this.#operand();
     if (!first)
-      throw new TemplateProblem('a value is missing here', this.#token?.offset ?? this.#actionAt);
+      throw new TemplateProblem(
+        'a value is missing here',
+        this.#token?.offset ?? this.#actionOffset,
+      );
     const command: [Operand, ...Operand[]] = [first];
     for (let next = this.#operand(); next !== undefined; next = this.#operand()) {
       command.push(next);
@@ -172,7 +179,7 @@ export class Parser {
   }
 
   /** Parses `$name :=`, `$name =` or, in a range, `$key, $value :=`, if the pipeline starts with one of them. */
-  #targets(isRange: boolean): Pick<Pipe, 'variables' | 'assigns'> {
+  #assignmentTargets(isRange: boolean): Pick<Pipe, 'variables' | 'assigns'> {
     const start = this.#position;
     const names: string[] = [];
     do {
@@ -252,6 +259,7 @@ function parseNumber(text: string, offset: number): Value {
   const [, sign, digits = ''] = /^([+-]?)(.*)$/.exec(text.replaceAll('_', '')) ?? [];
   try {
     const isFloat = !/^0x/i.test(digits) && /[.e]/i.test(digits);
+    // Go reads a leading 0 as octal, which BigInt writes as `0o`.
     const octal = digits.replace(/^0(?=\d)/, '0o');
     const value = isFloat ? Number(digits) : BigInt(octal);
     if (Number.isNaN(value)) throw new SyntaxError();

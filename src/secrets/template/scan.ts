@@ -1,3 +1,5 @@
+/** The lexer for Go's text/template syntax, in which Vault Agent templates are written. */
+
 import { sanitize } from '../../base/sanitize.ts';
 import { TemplateProblem, trim } from './values.ts';
 
@@ -9,6 +11,7 @@ export interface Delimiters {
 
 /** A token inside an action. */
 export interface Token {
+  /** `text` is a string literal, `word` a keyword or function name, and `sign` an operator or punctuation. */
   readonly kind: 'text' | 'number' | 'field' | 'variable' | 'word' | 'sign';
   readonly text: string;
   readonly offset: number;
@@ -149,10 +152,11 @@ function scanError(
     return new TemplateProblem('this comment is not closed: write */', offset);
   if ('"`'.includes(character))
     return new TemplateProblem('this string has no closing quote', offset);
-  const before = source.slice(Math.max(0, offset - 100), offset);
-  const [, map, start] = /([$.\p{L}\p{Nd}_]*)\.([\p{L}\p{Nd}_]+)$/u.exec(before) ?? [];
-  if (character !== '-' || start === undefined) return unexpectedToken(character, offset);
-  const name = `${start}${/^[\w-]+/.exec(source.slice(offset, offset + 100))?.[0]}`;
+  // Detect a field name with a hyphen, such as `.Data.db-password`, which Go can only access with `index`.
+  const before = source.slice(Math.max(0, offset - MAX_NAME_LENGTH), offset);
+  const [, map, nameStart] = /([$.\p{L}\p{Nd}_]*)\.([\p{L}\p{Nd}_]+)$/u.exec(before) ?? [];
+  if (character !== '-' || nameStart === undefined) return unexpectedToken(character, offset);
+  const name = `${nameStart}${/^[\w-]+/.exec(source.slice(offset, offset + MAX_NAME_LENGTH))?.[0]}`;
   return new TemplateProblem(
     `a name with "-" needs index: write (index ${map || '.'} "${name}")`,
     offset,

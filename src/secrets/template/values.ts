@@ -1,3 +1,5 @@
+/** The values that templates work with. They behave like the Go values in a Vault Agent template. */
+
 /**
  * A value in a template. `bigint` represents Go's int and `number` its float64. A `string` is a byte string (see
  * `toByteString`).
@@ -67,7 +69,10 @@ export function fromByteString(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString();
 }
 
-/** Trims the characters in `cutset` from the ends of a byte string. A regular expression could take quadratic time. */
+/**
+ * Trims the characters in `cutset` from the ends of a byte string. It avoids a regular expression, which could take
+ * quadratic time.
+ */
 export function trim(cutset: string, text: string, atStart = true, atEnd = true): string {
   const characters = Array.from(new Set(fromByteString(cutset)), toByteString);
   let [from, to] = [0, text.length];
