@@ -42,8 +42,8 @@ async function admitted(pod: KubeObject, namespace: string): Promise<KubeObject>
     path,
     inNamespace(namespace, withoutToken),
   );
-  const { uid, namespace: _, creationTimestamp, managedFields, ...metadata } = answer.metadata;
-  return { metadata, spec: answer.spec };
+  const differsAnyway = { uid: '', namespace: '', creationTimestamp: '', managedFields: [] };
+  return { metadata: { ...answer.metadata, ...differsAnyway }, spec: answer.spec };
 }
 
 const isOurs = ({ name }: KubeObject) => name.startsWith('kubernetes-vault');
