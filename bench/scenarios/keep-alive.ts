@@ -7,7 +7,7 @@ import { Secret } from '../../src/base/secret.ts';
 import { vaultCredentialSource } from '../../src/delivery/credential-source.ts';
 import { podRef } from '../../src/delivery/delivery.ts';
 import { vaultAccessors } from '../../src/tokens/accessors.ts';
-import { decodeClaimingPod } from '../../src/tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../src/tokens/claim.ts';
 import { createVaultClient } from '../../src/vault/client/vault-client.ts';
 import { unwrapSecretId } from '../../src/vault/secret-id.ts';
 import type { RoleName } from '../../src/wire/role-name.ts';
@@ -176,7 +176,7 @@ async function loginsPerSecond(): Promise<Record<string, number>> {
 function newPod(hasSidecar: boolean) {
   const pod = aPod({ name: randomUUID() }).annotated(ROLE);
   const json = (hasSidecar ? pod.nativeSidecar() : pod).build();
-  return podRef(decodeClaimingPod(json) ?? assert.fail('the pod cannot be decoded'));
+  return podRef(decodePodWithTokenClaim(json) ?? assert.fail('the pod cannot be decoded'));
 }
 
 async function createRole(bao: OpenBao): Promise<void> {

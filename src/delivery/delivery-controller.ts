@@ -3,7 +3,7 @@ import type { Term } from '../base/term.ts';
 import { exitCodeOf, sameStart } from '../kube/init-facts.ts';
 import type { PodEvent, PodFacts } from '../kube/pod-facts.ts';
 import { type DeliveryDeps, deliver, type SharedDeliveryDeps } from './deliver.ts';
-import { Delivery, type KnownPod, type TermGuard } from './delivery.ts';
+import { Delivery, type KnownPod, type LeadershipGuard } from './delivery.ts';
 import type { DelayReason, WaitingPod } from './delivery-report.ts';
 import {
   checkEligibility,
@@ -38,21 +38,21 @@ export class DeliveryController {
   constructor(dependencies: DeliveryDeps & ReportDeps & EligibilityOptions) {
     const { stop, ...clock } = stoppable(dependencies.clock);
     const deps = { ...dependencies, clock };
-    const term: TermGuard = {
+    const leadership: LeadershipGuard = {
       isLeading: () => this.#isLeading(),
       stepDownIfExpired: () => this.stepDownIfExpired(),
     };
-    const queue = new WorkQueue(deps, term);
+    const queue = new WorkQueue(deps, leadership);
     this.#options = dependencies;
-    this.#warnings = new ManifestWarnings(deps.report, clock, term);
+    this.#warnings = new ManifestWarnings(deps.report, clock, leadership);
     this.#stopTimers = stop;
     this.#deps = {
       ...deps,
-      ...term,
+      ...leadership,
       queue,
       mintLimit: new PodMintLimit(),
       secretIds: new SecretIds({ ...deps, queue }),
-      reports: new PodReports(deps, term),
+      reports: new PodReports(deps, leadership),
       succeeded: (delivery) => this.#succeeded(delivery),
       recheck: ({ pod }) => this.#update(pod.facts),
     };
@@ -119,7 +119,7 @@ export class DeliveryController {
   #ensureDelivery(pod: KnownPod, target: EligiblePod): void {
     if (pod.delivery !== undefined && isSameTarget(pod.delivery.target, target)) {
       pod.delivery.target = target;
-      pod.delivery.mustProbe ||= target.mayHaveCredential;
+      pod.delivery.mustProbe ||= target.mayAlreadyHaveCredential;
       return;
     }
     pod.delivery?.finish('cancelled');

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
-import { podRef, type TermGuard } from './delivery.ts';
+import { type LeadershipGuard, podRef } from './delivery.ts';
 import type { DeliveryReport } from './delivery-report.ts';
 
 /** Only pods younger than this are reported. Otherwise each new leader would repeat the warnings of all pods. */
@@ -23,14 +23,14 @@ export function warningLines(text: string): string[] {
 export class ManifestWarnings {
   readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
-  readonly #term: TermGuard;
+  readonly #leadership: LeadershipGuard;
   /** The pods with warnings, by UID. A pod's facts are kept only until its warnings are reported. */
   readonly #pods = new Map<string, PodFacts | 'reported'>();
 
-  constructor(report: (report: DeliveryReport) => void, clock: Clock, term: TermGuard) {
+  constructor(report: (report: DeliveryReport) => void, clock: Clock, leadership: LeadershipGuard) {
     this.#report = report;
     this.#clock = clock;
-    this.#term = term;
+    this.#leadership = leadership;
   }
 
   get uids(): Iterable<string> {
@@ -43,7 +43,7 @@ export class ManifestWarnings {
       return this.forget(uid);
     }
     if (this.#pods.get(uid) === 'reported') return;
-    if (!this.#term.isLeading()) {
+    if (!this.#leadership.isLeading()) {
       this.#pods.set(uid, facts);
       return;
     }

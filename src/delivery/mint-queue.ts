@@ -10,7 +10,7 @@ export interface MintTicket extends Ticket {
   /** The queues group tickets by `role`, which is the `qualifiedName` of this role. */
   readonly appRole: Role;
   /** Called whenever a problem with Vault or with the role holds up this pod. */
-  readonly onBlocked: (problem: RoleProblem | VaultProblem) => void;
+  readonly onMintProblem: (problem: RoleProblem | VaultProblem) => void;
 }
 
 export interface QueueDeps extends Timing {
@@ -75,7 +75,7 @@ export class MintQueue<Pod extends MintTicket> {
   add(pod: Pod): void {
     (this.#isAcceptedByRole.get(pod.role) ? this.#accepted : this.#unaccepted).add(pod);
     const problem = this.problemFor(pod.namespace, pod.appRole);
-    if (problem !== undefined) pod.onBlocked(problem);
+    if (problem !== undefined) pod.onMintProblem(problem);
   }
 
   remove(pod: Pod): void {
@@ -196,7 +196,7 @@ export class MintQueue<Pod extends MintTicket> {
     const pause = this.#pauseRole(role, problem);
     const retryInMs = backoffDelay(ROLE_BACKOFF, pause.failures, this.#deps.random());
     this.#deps.report({ kind: 'role-problem', problem, retryInMs });
-    for (const pod of this.#unaccepted.waitingFor(role)) pod.onBlocked(problem);
+    for (const pod of this.#unaccepted.waitingFor(role)) pod.onMintProblem(problem);
     this.#schedule(retryInMs, () => {
       if (this.#rolePauses.get(role) === pause) this.#retryRole(role);
     });
@@ -253,7 +253,7 @@ export class MintQueue<Pod extends MintTicket> {
     const retryInMs = backoffDelay(VAULT_BACKOFF, failures, this.#deps.random());
     if (failures === 1) this.#deps.report({ kind: 'vault-paused', namespace, problem, retryInMs });
     for (const pod of [...this.#unaccepted, ...this.#accepted]) {
-      if (namespace === ALL_NAMESPACES || pod.namespace === namespace) pod.onBlocked(problem);
+      if (namespace === ALL_NAMESPACES || pod.namespace === namespace) pod.onMintProblem(problem);
     }
     this.#schedule(retryInMs, () => {
       pause.hasElapsed = true;

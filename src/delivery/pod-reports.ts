@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { type Delivery, type KnownPod, podRef, type TermGuard } from './delivery.ts';
+import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from './delivery.ts';
 import {
   type DelayReason,
   type DeliveryReport,
@@ -34,7 +34,7 @@ export class PodReports {
   readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
   readonly #policy: PolicyStates;
-  readonly #term: TermGuard;
+  readonly #leadership: LeadershipGuard;
   #leadingSince = 0;
   /**
    * On a standby, these are the pods that the leader has served, each with the time by which the leader should have
@@ -45,11 +45,11 @@ export class PodReports {
     readonly dueAt: number;
   }[] = [];
 
-  constructor({ report, clock, policy }: ReportDeps, term: TermGuard) {
+  constructor({ report, clock, policy }: ReportDeps, leadership: LeadershipGuard) {
     this.#report = report;
     this.#clock = clock;
     this.#policy = policy;
-    this.#term = term;
+    this.#leadership = leadership;
   }
 
   /** Reports what the previous leader may have missed. The timer lets the waiting deliveries start first. */
@@ -59,8 +59,8 @@ export class PodReports {
   }
 
   #catchUp(pods: ReadonlyMap<string, KnownPod>): void {
-    this.#term.stepDownIfExpired();
-    if (!this.#term.isLeading()) return;
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading()) return;
     for (const pod of pods.values()) {
       this.initFailed(pod, false);
       if (pod.ineligible && !isNormalAtStart(pod.ineligible.reason)) this.ineligible(pod);
@@ -76,12 +76,12 @@ export class PodReports {
 
   ineligible(pod: KnownPod): void {
     const { facts, ineligible } = pod;
-    this.#term.stepDownIfExpired();
-    if (!this.#term.isLeading() || ineligible === undefined) return;
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading() || ineligible === undefined) return;
     if (ineligible.cause === undefined) return this.#report({ ...ineligible, pod: podRef(facts) });
     // A short Job may have ended by the time the cause is known. Its pod still gets the Event.
     void withCause(ineligible, facts, this.#policy).then((explained) => {
-      if (pod.ineligible !== ineligible || !this.#term.isLeading()) return;
+      if (pod.ineligible !== ineligible || !this.#leadership.isLeading()) return;
       pod.ineligible = explained;
       this.#report({ ...explained, pod: podRef(facts) });
     });
@@ -91,8 +91,8 @@ export class PodReports {
    * Reports why a pod is waiting. Each leader reports each kind of reason once for each start of the init container.
    */
   waiting(delivery: Delivery, reason: DelayReason): void {
-    this.#term.stepDownIfExpired();
-    if (!this.#term.isLeading()) return;
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading()) return;
     if (
       reason.kind === 'not-listening' &&
       delivery.failedConnections < FAILED_CONNECTIONS_BEFORE_REPORT
@@ -112,8 +112,8 @@ export class PodReports {
    */
   initFailed(pod: KnownPod, isReported: boolean): void {
     const { failure } = pod.facts;
-    this.#term.stepDownIfExpired();
-    if (!this.#term.isLeading() || failure === undefined) return;
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading() || failure === undefined) return;
     if (pod.reportedFailure?.containerId === failure.containerId) return;
     pod.reportedFailure = failure;
     const { reason, message: detail } = failure;
@@ -124,8 +124,8 @@ export class PodReports {
   notFinished({ pod, target, step, podAndRole }: Delivery, exitCode?: number): void {
     // A standby reports only the containers that it pushed to itself. The leader reports the others.
     const hasPushed = step.kind === 'sent' || step.kind === 'connecting';
-    this.#term.stepDownIfExpired();
-    if (!this.#term.isLeading() && !hasPushed) return;
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading() && !hasPushed) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
     if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode });
@@ -157,16 +157,20 @@ export class PodReports {
     const { podAndRole, target, seenAt, reportedReasons, hadNoCredential } = delivery;
     const hasWarned = reportedReasons.size > 0;
     if (!hadNoCredential && !hasWarned) return;
-    this.#term.stepDownIfExpired();
+    this.#leadership.stepDownIfExpired();
     // This controller has led all along, so no other one can have pushed. The container succeeded without a credential.
-    if (hadNoCredential && this.#term.isLeading() && seenAt > this.#leadingSince + MAX_TAKEOVER_MS)
+    if (
+      hadNoCredential &&
+      this.#leadership.isLeading() &&
+      seenAt > this.#leadingSince + MAX_TAKEOVER_MS
+    )
       return;
     const report: DeliveryReport = {
       kind: 'delivered-by-another',
       ...podAndRole,
       containerStartedAt: target.startedAt,
     };
-    if (this.#term.isLeading() || hasWarned) return this.#report(report);
+    if (this.#leadership.isLeading() || hasWarned) return this.#report(report);
     // Estimate when the leader will have written this Event, given that it writes its queued Events one by one.
     const served = this.#servedByLeader;
     const nextWriteAt = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;

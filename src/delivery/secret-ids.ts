@@ -140,7 +140,7 @@ export class SecretIds {
 }
 
 /** Whether this start of the init container has ended, successfully or not. */
-function hasEnded(start: ContainerStart, { container }: PodFacts): boolean {
-  if (container.kind === 'ended') return container.start.restartCount >= start.restartCount;
-  return container.kind === 'running' && container.start.restartCount > start.restartCount;
+function hasEnded(start: ContainerStart, { initState }: PodFacts): boolean {
+  if (initState.kind === 'ended') return initState.start.restartCount >= start.restartCount;
+  return initState.kind === 'running' && initState.start.restartCount > start.restartCount;
 }

@@ -10,7 +10,7 @@ import { podScope } from '../kube/follow-pods.ts';
 import { isStartedSidecar } from '../kube/init-facts.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { PolicyProbe } from '../kube/policy-probe.ts';
-import { decodeClaimingPod } from '../tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../tokens/claim.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { askApiServer } from './api-server.ts';
 import type { DoctorDeps } from './deps.ts';
@@ -88,7 +88,7 @@ export async function findPod(
   const byName = await list({});
   if (isKubeError(byName)) return [unread(byName)];
   const json = fields(elements(byName['items'])[0]);
-  const pod = decodeClaimingPod(json);
+  const pod = decodePodWithTokenClaim(json);
   if (pod === undefined) {
     return [it.failed(`there is no pod ${name} in namespace ${namespace}`, 'correct its name')];
   }
@@ -98,9 +98,9 @@ export async function findPod(
   return [it.ok(`${namespace}/${name} exists, in phase ${sanitize(pod.phase)}`), found];
 }
 
-function isServed({ container }: PodFacts): boolean {
-  if (container.kind === 'ended') return container.exitCode === 0;
-  return container.kind === 'running' && isStartedSidecar(container);
+function isServed({ initState }: PodFacts): boolean {
+  if (initState.kind === 'ended') return initState.exitCode === 0;
+  return initState.kind === 'running' && isStartedSidecar(initState);
 }
 
 /**
@@ -134,7 +134,7 @@ async function examinePort(deps: DoctorDeps, { pod, json }: FoundPod): Promise<F
   const { eligibility, inPod, clock } = deps;
   const it = about('pod.port');
   const [ip] = pod.ips;
-  if (pod.container.kind !== 'running') return it.skipped('its init container is not running');
+  if (pod.initState.kind !== 'running') return it.skipped('its init container is not running');
   if (ip === undefined || unfitPodIp(ip, eligibility.allowLoopback) !== undefined) {
     return it.skipped('it has no usable IP');
   }

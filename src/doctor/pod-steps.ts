@@ -17,12 +17,12 @@ import type { PodScope } from '../kube/follow-pods.ts';
 import { findByName, isStartedSidecar, type RunningContainer } from '../kube/init-facts.ts';
 import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
 import { hasOurContainer, type UnservedRequest } from '../kube/unserved-request.ts';
-import type { ClaimingPod } from '../tokens/claim.ts';
+import type { PodWithTokenClaim } from '../tokens/claim.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
 
 export interface FoundPod {
   /** As the controller sees it. */
-  readonly pod: ClaimingPod;
+  readonly pod: PodWithTokenClaim;
   /** As the API server has it. */
   readonly json: Fields;
   /** Whether `podSelector` matches it. */
@@ -71,9 +71,9 @@ const DOCUMENTATION_IP = '192.0.2.1';
 
 /** Whether the pod would be eligible if its init container were running and it had an IP. */
 export function eligibilityIfRunning(pod: PodFacts, options: EligibilityOptions): Eligibility {
-  const { container } = pod;
+  const { initState } = pod;
   const start = { containerId: undefined, restartCount: 0, startedAt: '' };
-  const declaredPorts = container.kind === 'absent' ? [] : container.declaredPorts;
+  const declaredPorts = initState.kind === 'absent' ? [] : initState.declaredPorts;
   const sidecar = { sidecarStarted: false, isStartDoubtful: false };
   const running = { startedAt: undefined, ...sidecar, previous: undefined };
   const facts: PodFacts = {
@@ -82,7 +82,7 @@ export function eligibilityIfRunning(pod: PodFacts, options: EligibilityOptions)
     deleting: false,
     sidecarNotNative: false,
     ips: [DOCUMENTATION_IP],
-    container: { kind: 'running', start, declaredPorts, ...running },
+    initState: { kind: 'running', start, declaredPorts, ...running },
   };
   return checkEligibility(facts, options);
 }
@@ -156,35 +156,35 @@ export function ineligibleFinding(
 
 function checkContainer({ pod, json }: FoundPod, now: number): Finding {
   const it = about('pod.init-container');
-  const { container, failure } = pod;
+  const { initState, failure } = pod;
   if (pod.initContainer === undefined) return it.skipped('no annotation names it');
   const name = sanitize(pod.initContainer);
   if (pod.deleting) return it.failed('the pod is being deleted', 'no action needed');
   if (pod.sidecarNotNative) return ineligibleFinding(it, 'sidecar-not-native', name);
-  if (container.kind === 'absent') return ineligibleFinding(it, 'init-container-absent', name);
+  if (initState.kind === 'absent') return ineligibleFinding(it, 'init-container-absent', name);
   const said = failure === undefined ? '' : `; it said: ${failure.message}`;
-  if (container.kind === 'running') return checkRunning(it, container, said, now);
-  if (container.kind === 'waiting') {
+  if (initState.kind === 'running') return checkRunning(it, initState, said, now);
+  if (initState.kind === 'waiting') {
     const { message, remedy } = explainIneligible('init-container-not-running', name);
     return it.failed(`${message}${kubeletsReason(json, pod.initContainer)}${said}`, remedy);
   }
-  if (container.exitCode === 0) return it.ok('it has succeeded: the pod has its credential');
+  if (initState.exitCode === 0) return it.ok('it has succeeded: the pod has its credential');
   const previous = hasEnded(pod) ? '' : ' --previous';
   const remedy = `check its log: kubectl logs -n ${pod.namespace} ${pod.name} -c ${name}${previous}`;
-  return it.failed(`it ended with exit code ${container.exitCode}${said}`, remedy);
+  return it.failed(`it ended with exit code ${initState.exitCode}${said}`, remedy);
 }
 
 /** @param said the last words of the previous start, if that has failed */
 function checkRunning(
   it: FindingBuilder,
-  container: RunningContainer,
+  initState: RunningContainer,
   said: string,
   now: number,
 ): Finding {
-  if (isStartedSidecar(container)) {
+  if (isStartedSidecar(initState)) {
     return it.ok('it is a sidecar that has started: the pod has its credential');
   }
-  const { startedAt, isStartDoubtful } = container;
+  const { startedAt, isStartDoubtful } = initState;
   const runs =
     startedAt === undefined
       ? 'it is running'

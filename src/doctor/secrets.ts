@@ -38,7 +38,7 @@ export async function examinePodSecrets(
   if (pod.target === undefined) return [];
   const answer = await askSidecar(pod.target, { clock });
   if (answer) return findingsOf(problemsWithSidecar(pod, answer), 'the sidecar keeps them current');
-  if (pod.usesVaultRole) {
+  if (pod.logsInByItself) {
     return [
       it.skipped('its sidecar does not answer here, which a pod with vault-role need not do'),
     ];

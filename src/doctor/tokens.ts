@@ -10,10 +10,10 @@ import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { hasEnded } from '../kube/pod-facts.ts';
 import { type Accessors, RISKS, vaultAccessors } from '../tokens/accessors.ts';
 import {
-  type ClaimingPod,
-  decodeClaimingPod,
+  decodePodWithTokenClaim,
   isWorthChecking,
   KEEP_ALIVE,
+  type PodWithTokenClaim,
   type TokenClaim,
   terminationMessageOf,
 } from '../tokens/claim.ts';
@@ -64,9 +64,9 @@ export async function examineTokens(
 
 function listClaims({ settings }: DoctorDeps, kube: KubeClient) {
   const { watch, podSelector } = settings.kubernetes;
-  const api = createPodsApi(kube, podScope(watch), podSelector, decodeClaimingPod);
+  const api = createPodsApi(kube, podScope(watch), podSelector, decodePodWithTokenClaim);
   const decode = (object: unknown) => {
-    const pod: ClaimingPod | undefined = api.decode(object);
+    const pod: PodWithTokenClaim | undefined = api.decode(object);
     if (pod === undefined || pod.deleting || hasEnded(pod)) return undefined;
     return typeof pod.claim === 'object' && isWorthChecking(pod.claim) ? pod.claim : undefined;
   };
@@ -129,7 +129,7 @@ async function examineKept(vault: Accessors, claim: TokenClaim): Promise<Finding
 /** Only a warning, because the app may be done with this token, or have another by now. */
 async function examineLeftAlone(
   vault: Accessors,
-  { claim }: ClaimingPod,
+  { claim }: PodWithTokenClaim,
   accessor: string,
 ): Promise<Finding> {
   const it = about('pod.token');

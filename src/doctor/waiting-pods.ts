@@ -119,8 +119,8 @@ function forDetails({ namespace, name }: PodFacts): string {
 function checkWait(pod: PodFacts, target: EligiblePod, now: number): Finding {
   const it = about('pods.waiting', `${pod.namespace}/${pod.name}`);
   const details = forDetails(pod);
-  const { role, startedAt, mayHaveCredential } = target;
-  if (mayHaveCredential) {
+  const { role, startedAt, mayAlreadyHaveCredential } = target;
+  if (mayAlreadyHaveCredential) {
     return it.warning('its status does not show whether its sidecar has a credential', details);
   }
   const credential = `for a credential of role "${role.name}"`;

@@ -156,7 +156,7 @@ export class Checker implements Disposable {
 
     // A pod with the `vault-role` annotation logs in by itself and needs no connection from the controllers. Its
     // network policy may block the poll on purpose, so it does not count as unchecked.
-    if (answer === undefined && !pod.usesVaultRole) this.#unchecked.add(uid);
+    if (answer === undefined && !pod.logsInByItself) this.#unchecked.add(uid);
     else this.#unchecked.delete(uid);
     // If the sidecar has restarted during the poll, its answer is ignored: a new process has not noticed any problem yet.
     if (answer !== undefined && pod.target !== undefined) this.#lastAnswers.set(uid, answer);

@@ -45,7 +45,7 @@ export class EventReporter {
   /** Replaces the pod's problems. Call it periodically even if they are unchanged, so that warnings are repeated. */
   update(identity: PodIdentity, allProblems: readonly PodProblem[], now: number): void {
     const { uid, namespace, name, role } = identity;
-    const problems = allProblems.filter(({ isStatusOnly }) => !isStatusOnly);
+    const problems = allProblems.filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
     let pod = this.#pods.get(uid);
     if (problems.length === 0 && !pod?.hasWarned) return this.forget(uid);
     pod ??= { uid, namespace, name, role, problems, reportedAt: new Map(), hasWarned: false };

@@ -16,9 +16,10 @@ export function registerFreshnessMetrics(
     unchecked.reset();
     if (findings === undefined) return;
     unchecked.set(findings.unchecked);
+    // A problem that may be wrong or a duplicate is shown only by the status page and `doctor`.
     const reported = findings.podsWithProblems
       .flatMap(({ problems }) => problems)
-      .filter(({ isStatusOnly }) => !isStatusOnly);
+      .filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
     const groups = Map.groupBy(reported, ({ reason, impact }) => `${reason} ${impact}`);
     for (const group of groups.values()) {
       const [first] = group;

@@ -33,7 +33,7 @@ export interface PodProblem extends Explanation {
   /** A renewal is overdue, and `time` is when the secret or token expires. */
   readonly isOverdue?: true;
   /** Shown by the status page and `doctor`, but not in Events or metrics, because it may be wrong or a duplicate. */
-  readonly isStatusOnly?: true;
+  readonly skipsEventsAndMetrics?: true;
 }
 
 /** Every reason that is not listed has the impact `at-risk`. */
@@ -91,7 +91,10 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
     remedy: "the sidecar's log says why; check Vault, and the policy of the role",
   });
   // If the sidecar has also reported the cause, a second Event would only repeat it.
-  return [...reported, reported.some(needsAction) ? { ...overdue, isStatusOnly: true } : overdue];
+  return [
+    ...reported,
+    reported.some(needsAction) ? { ...overdue, skipsEventsAndMetrics: true } : overdue,
+  ];
 }
 
 /**
@@ -114,7 +117,7 @@ export function problemsWithoutSidecar(
   const renewal = keepAlive?.outlook(pod.uid);
   // The risk `unconfirmed` means that Vault does not confirm that the token belongs to this pod.
   const isExcludedFromKeepAlive =
-    pod.appRenewsToken || pod.usesVaultRole || renewal?.risk === 'unconfirmed';
+    pod.appRenewsToken || pod.logsInByItself || renewal?.risk === 'unconfirmed';
   const controllersRenewToken = keepAlive !== undefined && !isExcludedFromKeepAlive;
 
   // Vault revokes a token's leases when the token expires, so the token's TTL can limit the secrets' lifetime.
@@ -167,8 +170,8 @@ function overdueRenewal(
 }
 
 /** This problem gets no Event, because an app without a sidecar is expected to renew its own token. */
-function tokenNotRenewed({ usesVaultRole }: PodWithoutSidecar, expiresAt: number): PodProblem {
-  const howToRenew = usesVaultRole
+function tokenNotRenewed({ logsInByItself }: PodWithoutSidecar, expiresAt: number): PodProblem {
+  const howToRenew = logsInByItself
     ? ADD_SIDECAR_REMEDY
     : 'set tokens.keepAlive and recreate the pod';
   return {
@@ -179,7 +182,7 @@ function tokenNotRenewed({ usesVaultRole }: PodWithoutSidecar, expiresAt: number
     message: "the pod's token and its leases expire unless the app renews the token",
     remedy: `${howToRenew}; if the app does renew it, set the annotation ${KEEP_ALIVE} to "false"`,
     isOverdue: true,
-    isStatusOnly: true,
+    skipsEventsAndMetrics: true,
   };
 }
 

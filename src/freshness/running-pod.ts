@@ -13,7 +13,7 @@ import {
 import type { PushTarget } from '../delivery/pusher.ts';
 import { findByName } from '../kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
-import type { ClaimingPod } from '../tokens/claim.ts';
+import type { PodWithTokenClaim } from '../tokens/claim.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../wire/termination.ts';
 import { hasVersions } from '../wire/versions.ts';
 
@@ -21,7 +21,7 @@ export interface PodIdentity extends Pick<PodFacts, 'uid' | 'namespace' | 'name'
   /** The pod's Vault role, sanitised. */
   readonly role: string;
   /** The pod has the annotation `vault-role`, so it logs in to Vault by itself and needs no controller. */
-  readonly usesVaultRole?: boolean;
+  readonly logsInByItself?: boolean;
 }
 
 /** Only the sidecar knows whether its renewals succeed, so the leader has to poll it. */
@@ -57,14 +57,16 @@ export type RunningPod = PodWithSidecar | PodWithoutSidecar;
 
 /**
  * Returns undefined if the pod has no secrets to check, and `unknown` if it has some but they cannot be checked.
+ * @param facts the decoded pod. Its `claim` is what the pod says about its Vault token, or `opted-out` if the pod has
+ *   `vault-keep-alive: "false"`.
  * @param json the `v1` Pod
  */
 export function decodeRunningPod(
-  facts: ClaimingPod,
+  facts: PodWithTokenClaim,
   json: Fields,
   options: EligibilityOptions,
 ): RunningPod | 'unknown' | undefined {
-  const { initContainer, container, uid, namespace, name } = facts;
+  const { initContainer, initState, uid, namespace, name } = facts;
   const role = roleOf(facts);
   if (!role || facts.deleting || hasEnded(facts)) return undefined;
   const spec = findByName(initContainer, fields(json['spec'])['initContainers']);
@@ -74,19 +76,19 @@ export function decodeRunningPod(
     namespace,
     name,
     role: sanitize(role),
-    ...(facts.vaultRole !== undefined && { usesVaultRole: true }),
+    ...(facts.vaultRole !== undefined && { logsInByItself: true }),
   };
   if (spec?.['restartPolicy'] === 'Always') {
     const target = sidecarAddress(facts, options);
     if (target === 'unknown') return target;
     const isReady = status['ready'] === true;
-    const restartCount = 'start' in container ? container.start.restartCount : 0;
+    const restartCount = 'start' in initState ? initState.start.restartCount : 0;
     const appStartedAt = earliestAppStart(json, spec);
     return { kind: 'sidecar', ...pod, target, isReady, restartCount, appStartedAt };
   }
   const { message, finishedAt } = fields(fields(status['state'])['terminated']);
   // `NO_TOKEN` means that the app received a secret_id and logs in by itself, so there is no token to check.
-  if (container.kind !== 'ended' || container.exitCode !== 0 || message === NO_TOKEN) return;
+  if (initState.kind !== 'ended' || initState.exitCode !== 0 || message === NO_TOKEN) return;
   const delivered = parseToken(text(message) ?? '');
   const deliveredAt = time(finishedAt);
   if (delivered === undefined || deliveredAt === undefined) return 'unknown';
@@ -104,14 +106,14 @@ function sidecarAddress(
   facts: PodFacts,
   options: EligibilityOptions,
 ): PushTarget | 'unknown' | undefined {
-  const { container } = facts;
-  if (container.kind !== 'running' || !container.sidecarStarted) return undefined;
+  const { initState } = facts;
+  if (initState.kind !== 'running' || !initState.sidecarStarted) return undefined;
   if (facts.vaultRole !== undefined) {
-    const address = pushTargetOf(facts, container, options);
+    const address = pushTargetOf(facts, initState, options);
     return 'reason' in address ? 'unknown' : address;
   }
   // Only a pod whose sidecar has not started is eligible for a push, so check the pod as if that were the case.
-  const waiting = { ...facts, container: { ...container, sidecarStarted: false } };
+  const waiting = { ...facts, initState: { ...initState, sidecarStarted: false } };
   const eligibility = checkEligibility(waiting, options);
   return eligibility.kind === 'eligible'
     ? { ip: eligibility.pod.ip, port: eligibility.pod.port }

@@ -68,7 +68,7 @@ export interface WrittenSecrets {
   /** The versions of the secrets, which are reported only if REPORT_VERSIONS is true. */
   readonly versions?: VersionReport | undefined;
   /** Renews the secrets, and replaces the files when one of them changes, until the signal aborts. */
-  keepFresh(renewal: TokenState, signal: AbortSignal): SecretRotation;
+  keepFresh(tokenState: TokenState, signal: AbortSignal): SecretRotation;
 }
 
 /** The state of the Vault token that reads the secrets. A secret's lease ends when that token expires. */
@@ -100,6 +100,9 @@ export interface SecretRotation {
   dependsOnToken(): boolean;
   /** Saves the secrets for the next token, and for the next run of the sidecar. */
   save(tokenEndsAt: number): void;
-  /** Among the secrets whose replacement is overdue, returns the time left until the first one expires. */
-  expiringInMs(): number | undefined;
+  /**
+   * Considers the secrets that should have been renewed or replaced by now, and returns the time left until the first of
+   * them expires. The result is negative if it has expired, and undefined if no secret is overdue.
+   */
+  overdueExpiresInMs(): number | undefined;
 }

@@ -68,7 +68,7 @@ export class Renewal {
   }
 
   /** Returns the token's remaining TTL if its renewal is overdue, and otherwise undefined. */
-  expiringInMs(): number | undefined {
+  overdueExpiresInMs(): number | undefined {
     const leftMs = this.endsAt - this.#deps.clock.now();
     return expiresSoon(leftMs, this.endsAt - this.#renewedAt) ? leftMs : undefined;
   }

@@ -182,7 +182,10 @@ function keepTokenFresh(
       ...tokenFiles.flatMap((name) => renewal.problems(name)),
       ...(rotation?.problems() ?? []),
     ],
-    expiry: () => ({ tokenMs: renewal.expiringInMs(), secretMs: rotation?.expiringInMs() }),
+    expiry: () => ({
+      tokenMs: renewal.overdueExpiresInMs(),
+      secretMs: rotation?.overdueExpiresInMs(),
+    }),
     stop(outcome: TokenOutcome): void {
       controller.abort();
       if (outcome === 'spent') formerTokens.add(token, renewal.endsAt, isInUse());

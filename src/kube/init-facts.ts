@@ -11,7 +11,7 @@ export interface InitFacts {
    * as the first container has succeeded.
    */
   readonly initContainer: string | undefined;
-  readonly container: InitContainerFacts;
+  readonly initState: InitContainerState;
   /** The last failure of the init container, if it says why. */
   readonly failure?: InitFailure;
   /** The init container sets KEEP_RENEWING without `restartPolicy: Always`, so the app would never start. */
@@ -28,7 +28,7 @@ export interface InitFailure {
 }
 
 /** The state of the init container that the pod's annotation names. */
-export type InitContainerFacts =
+export type InitContainerState =
   /** The annotation is missing, or the pod has no init container of that name. */
   | { readonly kind: 'absent' }
   /** Not started yet, or between two restarts. */
@@ -88,22 +88,22 @@ export function sameStart(a: ContainerStart, b: ContainerStart): boolean {
  * The exit code of that start of the init container; undefined while it runs, or if it is unknown.
  * A native sidecar that has certainly started counts as 0.
  */
-export function exitCodeOf(start: ContainerStart, { container }: InitFacts): number | undefined {
-  if (container.kind === 'ended') {
-    return sameStart(container.start, start) ? container.exitCode : undefined;
+export function exitCodeOf(start: ContainerStart, { initState }: InitFacts): number | undefined {
+  if (initState.kind === 'ended') {
+    return sameStart(initState.start, start) ? initState.exitCode : undefined;
   }
-  if (container.kind !== 'running') return undefined;
-  if (sameStart(container.start, start)) return isStartedSidecar(container) ? 0 : undefined;
-  const { previous } = container;
+  if (initState.kind !== 'running') return undefined;
+  if (sameStart(initState.start, start)) return isStartedSidecar(initState) ? 0 : undefined;
+  const { previous } = initState;
   return previous?.containerId === start.containerId ? previous?.exitCode : undefined;
 }
 
 /** The latest start of the init container that is known to have succeeded. */
-export function successfulStart({ container }: InitFacts): ContainerStart | undefined {
-  if (container.kind === 'ended') return container.exitCode === 0 ? container.start : undefined;
-  if (container.kind !== 'running') return undefined;
-  if (isStartedSidecar(container)) return container.start;
-  const { previous, start } = container;
+export function successfulStart({ initState }: InitFacts): ContainerStart | undefined {
+  if (initState.kind === 'ended') return initState.exitCode === 0 ? initState.start : undefined;
+  if (initState.kind !== 'running') return undefined;
+  if (isStartedSidecar(initState)) return initState.start;
+  const { previous, start } = initState;
   if (previous?.exitCode !== 0) return undefined;
   const { containerId } = previous;
   return { containerId, restartCount: start.restartCount - 1, startedAt: '' };
@@ -115,13 +115,13 @@ export function decodeInit(named: string | undefined, spec: Fields, status: Fiel
     const found = findByName(name, spec['initContainers']);
     return found && factsOf(found, findByName(name, status['initContainerStatuses']) ?? {}, status);
   };
-  const first = find(named) ?? { initContainer: named, container: { kind: 'absent' } };
-  const { container } = first;
-  if (container.kind !== 'ended' || container.exitCode !== 0) return first;
+  const first = find(named) ?? { initContainer: named, initState: { kind: 'absent' } };
+  const { initState } = first;
+  if (initState.kind !== 'ended' || initState.exitCode !== 0) return first;
   const name = `${named}-sidecar`;
   const isNative = findByName(name, spec['initContainers'])?.['restartPolicy'] === 'Always';
   const sidecar = isNative ? find(name) : undefined;
-  return sidecar === undefined ? first : asRestartOf(container, sidecar);
+  return sidecar === undefined ? first : asRestartOf(initState, sidecar);
 }
 
 /**
@@ -129,24 +129,24 @@ export function decodeInit(named: string | undefined, spec: Fields, status: Fiel
  * that token, as it does after a restart. Here the sidecar's starts count as restarts of the first container.
  */
 function asRestartOf(first: EndedContainer, sidecar: InitFacts): InitFacts {
-  const { container } = sidecar;
-  if (!('start' in container)) {
-    return sidecar.failure === undefined ? { ...sidecar, container: first } : sidecar;
+  const { initState } = sidecar;
+  if (!('start' in initState)) {
+    return sidecar.failure === undefined ? { ...sidecar, initState: first } : sidecar;
   }
-  const restartCount = first.start.restartCount + 1 + container.start.restartCount;
-  const start = { ...container.start, restartCount };
-  if (container.kind === 'ended' || container.start.restartCount > 0) {
-    return { ...sidecar, container: { ...container, start } };
+  const restartCount = first.start.restartCount + 1 + initState.start.restartCount;
+  const start = { ...initState.start, restartCount };
+  if (initState.kind === 'ended' || initState.start.restartCount > 0) {
+    return { ...sidecar, initState: { ...initState, start } };
   }
   const previous = { containerId: first.start.containerId ?? '', exitCode: 0 };
-  return { ...sidecar, container: { ...container, start, previous, inheritsToken: true } };
+  return { ...sidecar, initState: { ...initState, start, previous, inheritsToken: true } };
 }
 
 function factsOf(spec: Fields, status: Fields, podStatus: Fields): InitFacts {
   const keepsRenewing = parseBoolean(variable(spec, 'KEEP_RENEWING')) === true;
   return {
     initContainer: text(spec['name']),
-    container: containerFacts(spec, status, podStatus),
+    initState: containerFacts(spec, status, podStatus),
     ...failureOf(status),
     ...(keepsRenewing && spec['restartPolicy'] !== 'Always' && { sidecarNotNative: true }),
     ...(variable(spec, 'VAULT_ROLE_ID_LOGIN') !== '' && { usesNamespaceRole: true }),
@@ -178,7 +178,7 @@ function failureOf(status: Fields): Pick<InitFacts, 'failure'> {
   return {};
 }
 
-function containerFacts(container: Fields, status: Fields, podStatus: Fields): InitContainerFacts {
+function containerFacts(container: Fields, status: Fields, podStatus: Fields): InitContainerState {
   const declaredPorts = tcpPorts(container);
   const { running, terminated } = fields(status['state']);
   const containerId = text(status['containerID']);

@@ -185,8 +185,8 @@ function ongoingRollout(
 function findChanges(pods: readonly RolloutPod[], lookUp: LookUp, now: number): Change[] {
   const changesByPath = new Map<string, Change>();
   let certificateDueAt = Infinity;
-  for (const { grantedVersions, reportSeenAt, initFinishedAt = Infinity, report } of pods) {
-    const replaceAfterMs = (report?.replaceAfterSeconds ?? Infinity) * 1_000;
+  for (const { grantedVersions, reportSeenAt, initFinishedAt = Infinity, versionReport } of pods) {
+    const replaceAfterMs = (versionReport?.replaceAfterSeconds ?? Infinity) * 1_000;
     certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
     for (const secret of grantedVersions) {
       const latest = lookUp(secret.metadataPath);
@@ -208,15 +208,15 @@ function findWarnings(pods: readonly RolloutPod[], lookUp: LookUp): SecretWarnin
   const warnings = new Map<SecretWarning['reason'], SecretWarning>();
   const warn = (reason: SecretWarning['reason'], detail = '') =>
     warnings.set(reason, { reason, detail });
-  for (const { initFinishedAt, report, grantedVersions, reportSeenAt } of pods) {
-    if (report === undefined) {
+  for (const { initFinishedAt, versionReport, grantedVersions, reportSeenAt } of pods) {
+    if (versionReport === undefined) {
       if (initFinishedAt !== undefined) warn('no-report');
       continue;
     }
-    if (!report.isComplete) warn('report-cut');
+    if (!versionReport.isComplete) warn('report-cut');
     // `grantedVersions` has only the reported secrets whose paths the leader may look up for this namespace.
-    if (grantedVersions.length < report.versions.length) warn('not-granted');
-    for (const { reason, paths } of report.unfollowed) warn(reason, paths.join(', '));
+    if (grantedVersions.length < versionReport.versions.length) warn('not-granted');
+    for (const { reason, paths } of versionReport.unfollowed) warn(reason, paths.join(', '));
     for (const secret of grantedVersions) {
       const latest = lookUp(secret.metadataPath);
       if (latest?.kind === 'too-many') warn('too-many');

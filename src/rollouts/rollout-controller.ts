@@ -41,7 +41,9 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     const isSameReport = previous !== undefined && previous.initFinishedAt === pod.initFinishedAt;
     this.pods.set(uid, {
       ...pod,
-      grantedVersions: pod.report ? grantedVersions(settings, namespace, pod.report) : [],
+      grantedVersions: pod.versionReport
+        ? grantedVersions(settings, namespace, pod.versionReport)
+        : [],
       reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
     });
     this.work?.markPodsChanged();

@@ -4,7 +4,7 @@ import { count, elements, type Fields, fields, text, time } from '../base/json.t
 import { sanitize } from '../base/sanitize.ts';
 import { findByName } from '../kube/init-facts.ts';
 import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
-import { parseVersions, type ReceivedReport } from '../wire/versions.ts';
+import { type ParsedVersionReport, parseVersions } from '../wire/versions.ts';
 import type { GrantedVersion } from './granted-paths.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
 
@@ -33,10 +33,10 @@ export interface RolloutPod {
   /** When the init container exited successfully. Undefined until then. */
   readonly initFinishedAt: number | undefined;
   /** The secret versions that the init container listed in its termination message. */
-  readonly report: ReceivedReport | undefined;
-  /** The versions in `report` whose Vault paths the leading controller is allowed to poll for the pod's namespace. */
+  readonly versionReport: ParsedVersionReport | undefined;
+  /** The versions in `versionReport` whose Vault paths the leading controller is allowed to poll for the pod's namespace. */
   readonly grantedVersions: readonly GrantedVersion[];
-  /** When this controller first saw `report`, in milliseconds on the monotonic clock. */
+  /** When this controller first saw `versionReport`, in milliseconds on the monotonic clock. */
   readonly reportSeenAt: number;
 }
 
@@ -64,9 +64,9 @@ export function decodeRolloutPod(
   const isReady = ready['status'] === 'True';
   const statuses = [status['initContainerStatuses'], status['containerStatuses']].flatMap(elements);
 
-  const initSucceeded = facts.container.kind === 'ended' && facts.container.exitCode === 0;
-  const initState = fields(findByName(facts.initContainer, statuses)?.['state']);
-  const { message, finishedAt } = initSucceeded ? fields(initState['terminated']) : {};
+  const initSucceeded = facts.initState.kind === 'ended' && facts.initState.exitCode === 0;
+  const stateJson = fields(findByName(facts.initContainer, statuses)?.['state']);
+  const { message, finishedAt } = initSucceeded ? fields(stateJson['terminated']) : {};
 
   return {
     uid: facts.uid,
@@ -81,7 +81,7 @@ export function decodeRolloutPod(
     // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
     // for replacement, so the pod's creation time is the lower limit.
     initFinishedAt: initSucceeded ? Math.max(time(finishedAt) ?? 0, createdAt) : undefined,
-    report: parseVersions(text(message) ?? ''),
+    versionReport: parseVersions(text(message) ?? ''),
   };
 }
 

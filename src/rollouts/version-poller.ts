@@ -18,7 +18,10 @@ export interface PollerDeps {
 export type PollResult =
   | (LatestVersion & {
       readonly kind: 'read';
-      /** When the request was sent (ms, monotonic). A pod that reported its versions later may have a newer one. */
+      /**
+       * When the request was sent, in milliseconds on the monotonic clock. A pod that read the secret after this time
+       * may have a newer version than this result shows.
+       */
       readonly polledAt: number;
       /** False while the secret was written so recently that more writes may follow. */
       readonly isSettled: boolean;
@@ -39,7 +42,10 @@ interface PolledSecret {
   hasFailed?: boolean;
 }
 
-/** The reconciler adds one health check before it starts rollouts, so Vault gets at most 10 requests a second. */
+/**
+ * Rollouts may send Vault 10 requests a second in total. One of those is reserved for the check of Vault's health that
+ * precedes a rollout, which leaves 9 for polling.
+ */
 const MAX_READS_PER_SECOND = 9;
 export const MAX_PATHS_PER_NAMESPACE = 1_000;
 /**
@@ -62,7 +68,10 @@ export class VersionPoller {
     this.#deps = deps;
   }
 
-  /** Returns undefined until the path has been polled. */
+  /**
+   * Returns undefined until the path has been polled. The path must have been passed to `setPaths`, so an unknown path
+   * is one that was dropped there for exceeding `MAX_PATHS_PER_NAMESPACE`, and its result is `too-many`.
+   */
   lastResult(path: string): PollResult | undefined {
     const secret = this.#secrets.get(path);
     return secret === undefined ? { kind: 'too-many' } : secret.result;

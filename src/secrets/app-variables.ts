@@ -63,14 +63,14 @@ export class AppVariables {
       const answers = answersIn([variable]).filter(
         (answer) => expiryTimes.get(answer) !== Infinity,
       );
-      const time = Math.min(...answers.map((answer) => expiryTimes.get(answer) ?? Infinity));
-      return time === Infinity
+      const expiresAt = Math.min(...answers.map((answer) => expiryTimes.get(answer) ?? Infinity));
+      return expiresAt === Infinity
         ? []
         : {
             reason: 'variable-expires',
             name: variable.name,
             reportFrom: clock.now(),
-            time,
+            time: expiresAt,
             answers,
           };
     });
@@ -82,8 +82,9 @@ export class AppVariables {
   recordReplaced(values: readonly ReplacedValue[]): void {
     const { clock, log } = this.#deps;
     const all = [...this.#replaced, ...values];
-    // Keep the list short. An entry is dropped if a later value of the same variable has expired, or if the entry never
-    // expires and the variable has changed again.
+    // The list would otherwise grow with every change, so drop each old value that a newer entry for the same variable
+    // makes redundant. That is so if the newer entry has expired, because its problem also covers the containers that
+    // started earlier. It is also so if the old value never expires, because any newer entry says that it is outdated.
     const isSuperseded = (value: ReplacedValue, index: number) => {
       const neverExpires = value.endsAt === Infinity && !value.isLeased;
       const later = all.slice(index + 1).filter(({ name }) => name === value.name);
@@ -101,10 +102,15 @@ export class AppVariables {
   problems(outputs: readonly Output[]): LocalProblem[] {
     const now = this.#deps.clock.now();
     const replaced = this.#replaced.map(
-      ({ name, replacedAt: time, endsAt }): LocalProblem =>
+      ({ name, replacedAt, endsAt }): LocalProblem =>
         endsAt <= now
-          ? { reason: 'variable-expired', name, reportFrom: Math.max(time, endsAt), time }
-          : { reason: 'variable-outdated', name, reportFrom: time, time },
+          ? {
+              reason: 'variable-expired',
+              name,
+              reportFrom: Math.max(replacedAt, endsAt),
+              time: replacedAt,
+            }
+          : { reason: 'variable-outdated', name, reportFrom: replacedAt, time: replacedAt },
     );
     // Drop a prediction once Vault has returned a newer version of the secret that it was based on. The variable may be
     // unchanged and still valid, like the user name of a static role after its password was rotated.
@@ -122,9 +128,11 @@ export class AppVariables {
 }
 
 /**
- * Lists the variables that the app will not get because their value is empty: the kubelet skips empty values in its env
- * file. The admission policy avoids that with an empty default for each variable that is not optional, but a manifest
- * from `inject` cannot have such defaults.
+ * Lists the variables that the app will not get, because the kubelet skips empty values in the env file.
+ *
+ * The admission policy avoids that for variables that are not optional. It lists each twice in the app's `env`, first as
+ * empty and then as a reference to the file, and tells the sidecar so with KEEPS_EMPTY_VALUES=true. The command
+ * `kubernetes-vault inject`, which edits manifests instead, cannot do that: server-side apply refuses duplicate names.
  */
 export function emptyVariables(outputs: readonly Output[], environment: Environment): string[] {
   const hasDefault = ({ sources }: Output) =>

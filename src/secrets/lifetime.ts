@@ -7,7 +7,7 @@ import type { SecretRequest } from './request.ts';
  * Describes when a secret stops being valid.
  * - `leased`: It expires after `ms`, or earlier with the token that fetched it.
  * - `expiring`: It expires after `ms` and has no lease, like a certificate.
- * - `rotated`: Vault replaces it after `ms`, so the next value cannot be fetched in advance.
+ * - `rotated`: It is the password of a static role. Vault replaces it after `ms`, so it cannot be fetched in advance.
  * - `lasting`: It never expires.
  */
 export interface Lifetime {

@@ -60,26 +60,26 @@ const ADD_ARGUMENT_HINT =
 
 /**
  * Converts Vault's error into an InitError with advice.
- * @param written the request as the user wrote it in a `FILE = PATH` line or a template, before `data/` was inserted
+ * @param request the request as the user wrote it in a `FILE = PATH` line or a template, before `data/` was inserted
  */
 export function explainReadError(
   error: VaultError,
-  written: SecretRequest,
+  request: SecretRequest,
   engine: Engine | undefined,
   loginInfo: LoginInfo,
 ): InitError {
   const { kind, detail } = error;
   const [sentPath] =
-    written.args === undefined ? pathsToRead(written.path, engine) : [written.path];
+    request.args === undefined ? pathsToRead(request.path, engine) : [request.path];
   const path = sanitize(sentPath);
-  const question = didYouMean(written.path, engine);
-  const isWriteOnly = engine?.kvVersion === undefined && needsArguments(written);
+  const question = didYouMean(request.path, engine);
+  const isWriteOnly = engine?.kvVersion === undefined && needsArguments(request);
   if (kind === 'denied') {
     const hint = isWriteOnly ? `${path} probably ${ADD_ARGUMENT_HINT}. ` : question;
     const otherwise = hint && `${hint}Otherwise, `;
     return new InitError(
       'secret-denied',
-      otherwise + explainDenial({ ...written, path: sentPath }, engine, loginInfo),
+      otherwise + explainDenial({ ...request, path: sentPath }, engine, loginInfo),
     );
   }
   if (kind === 'missing') {
@@ -89,7 +89,7 @@ export function explainReadError(
   }
   if (kind === 'rejected' && detail.startsWith('HTTP 405 ')) {
     const advice =
-      written.args === undefined ? ADD_ARGUMENT_HINT : 'takes only reads: remove the arguments';
+      request.args === undefined ? ADD_ARGUMENT_HINT : 'takes only reads: remove the arguments';
     return new InitError('secret-rejected', `${path} ${advice}`);
   }
   if (kind === 'rejected') {

@@ -22,7 +22,7 @@ const REJECTION_GRACE_MS = 5_000;
 export interface RefresherDeps extends PodSecretsDeps {
   readonly reader: SecretReader;
   /** The state of the Vault token that reads the secret. */
-  readonly renewal: TokenState;
+  readonly tokenState: TokenState;
   /** The answers whose leases were revoked before they expired. */
   readonly revoked: WeakSet<SecretAnswer>;
   /** The answers whose leases belong to an earlier token. They expire with that token and cannot be renewed. */
@@ -63,16 +63,16 @@ export class SecretRefresher {
 
   /**
    * Runs the refresh loop.
-   * @param isRestored whether the answer comes from saved state, in which case the secret may have changed or been
+   * @param fromSavedState whether the answer was saved earlier, in which case the secret may have changed or been
    *   revoked since, and is checked at once
    * @throws the abort reason if the signal is aborted
    */
-  async run(isRestored: boolean): Promise<never> {
+  async run(fromSavedState: boolean): Promise<never> {
     const { clock, reader, onAnswer } = this.#deps;
     const key = requestKey(this.requested.request);
     let changedAt = clock.now();
-    this.#hasSucceeded = !isRestored && reader.answers.has(key);
-    for (let checkNow = isRestored; ; checkNow = false) {
+    this.#hasSucceeded = !fromSavedState && reader.answers.has(key);
+    for (let checkNow = fromSavedState; ; checkNow = false) {
       const current = reader.answers.get(key);
       await this.#waitUntilDue(current, changedAt, checkNow);
       const next = await this.#retry(() => this.#refresh(current));
@@ -165,7 +165,7 @@ export class SecretRefresher {
 
   /** Repeats an attempt until it succeeds, and logs each new reason for its failure. */
   async #retry<T>(attempt: () => Promise<T>): Promise<T> {
-    const { clock, random, log, reader, renewal } = this.#deps;
+    const { clock, random, log, reader, tokenState } = this.#deps;
     const time = clock.now();
     let lastLoggedReason = '';
     for (let failures = 1; ; failures += 1) {
@@ -179,7 +179,7 @@ export class SecretRefresher {
       } catch (error) {
         this.#signal.throwIfAborted();
         if (isVaultError(error) && error.kind === 'denied') {
-          await renewal.onDenial(() => this.#hasLostMountAccess());
+          await tokenState.onDenial(() => this.#hasLostMountAccess());
           this.#signal.throwIfAborted();
         }
         const explained = isVaultError(error)

@@ -35,7 +35,7 @@ import type { SecretsState, SecretsStore } from './saved-secrets.ts';
 interface RotationDeps extends PodSecretsDeps, OutputDeps {
   readonly restarts: Restarts;
   /** The state of the Vault token that reads the secrets. */
-  readonly renewal: TokenState;
+  readonly tokenState: TokenState;
   readonly store: SecretsStore;
   /** Aborts when the sidecar stops or switches to a new token. */
   readonly signal: AbortSignal;
@@ -86,7 +86,7 @@ export class Rotation implements SecretRotation {
     setMaxListeners(0, signal);
     // After a new login, the sidecar creates a new Rotation. A pending timer would keep this one in memory.
     signal.addEventListener('abort', () => this.#cancelExpiryTimer?.());
-    this.#recordOutputs(rendered, outputs, restored.outputs.length > 0);
+    this.#recordOutputs(rendered, outputs, { fromSavedState: restored.outputs.length > 0 });
     this.#notify(changed ? outputs.map(({ name }) => name) : restored.pendingNotifications);
     if (rendered.some(({ error }) => error)) this.#runInBackground(this.#writeUntilDone());
     if (plan.restartableContainers.length === 0)
@@ -108,8 +108,10 @@ export class Rotation implements SecretRotation {
     return [...secretProblems, ...this.#outputProblems, ...appProblems.flat()];
   }
 
-  expiringInMs(): number | undefined {
+  overdueExpiresInMs(): number | undefined {
     const now = this.#deps.clock.now();
+    // A secret is overdue if it should have been renewed or replaced by now. The lifetime `rotated` is that of a static
+    // role's password. Vault replaces it only when its TTL ends, so it cannot be overdue before that.
     const overdue = answersIn(this.#outputs).filter(({ lifetime: { kind, ms }, endsAt }) =>
       kind === 'rotated' ? endsAt + ROTATION_GRACE_MS <= now : expiresSoon(endsAt - now, ms),
     );
@@ -147,7 +149,7 @@ export class Rotation implements SecretRotation {
 
   #notify(names: readonly string[]): void {
     if (this.#notifier === undefined || names.length === 0) return;
-    const save = () => this.save(this.#deps.renewal.endsAt);
+    const save = () => this.save(this.#deps.tokenState.endsAt);
     this.#runInBackground(this.#notifier.notify(names).then(save));
     save();
   }
@@ -158,8 +160,9 @@ export class Rotation implements SecretRotation {
     return { reason, name, reportFrom: this.#expiresAt(answer), isFatal: true };
   }
 
+  /** A lease ends with its token at the latest. Vault may rotate a static role's password (`rotated`) a little late. */
   #expiresAt({ lifetime: { kind }, endsAt }: SecretAnswer): number {
-    if (kind === 'leased') return Math.min(endsAt, this.#deps.renewal.endsAt);
+    if (kind === 'leased') return Math.min(endsAt, this.#deps.tokenState.endsAt);
     return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
   }
 
@@ -192,11 +195,10 @@ export class Rotation implements SecretRotation {
       this.#recordOutputs(
         rendered.map((output) => (isNew(output) ? { ...output, error } : output)),
         this.#outputs,
-        false,
       );
       return false;
     }
-    this.#recordOutputs(rendered, outputs, false);
+    this.#recordOutputs(rendered, outputs);
     if (replaced.length > 0) {
       const names = replaced.map(({ name }) => name);
       log.info({ names }, 'replaced the files: a secret has changed');
@@ -232,23 +234,25 @@ export class Rotation implements SecretRotation {
 
   /**
    * Records `outputs` as the volume's current content, and updates the problems, refreshers and saved state to match.
+   * `fromSavedState` means that the secrets were read before the sidecar restarted or logged in again. They may have
+   * changed or been revoked since, so their refreshers check them at once.
    */
   #recordOutputs(
     rendered: readonly Output[],
     outputs: readonly Output[],
-    isRestored: boolean,
+    { fromSavedState = false } = {},
   ): void {
-    const { plan, renewal } = this.#deps;
+    const { plan, tokenState } = this.#deps;
     const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
     if (plan.restartableContainers.length === 0) this.#variables.recordReplaced(variables);
     this.#outputs = outputs;
     this.#recordOutputProblems(rendered);
     this.#syncRefreshers(
       [...rendered, ...outputs].flatMap(({ sources }) => sources),
-      isRestored,
+      fromSavedState,
     );
     this.#logExpired();
-    this.save(renewal.endsAt);
+    this.save(tokenState.endsAt);
   }
 
   #recordOutputProblems(rendered: readonly Output[]): void {
@@ -276,7 +280,7 @@ export class Rotation implements SecretRotation {
   }
 
   /** Starts a refresher for each of these secrets that has none, and stops all other refreshers. */
-  #syncRefreshers(sources: readonly RequestedSecret[], isRestored: boolean): void {
+  #syncRefreshers(sources: readonly RequestedSecret[], fromSavedState: boolean): void {
     const { reader } = this.#deps;
     const byKey = mergeRequested(sources);
     for (const [key, { stop }] of this.#refreshers) {
@@ -287,17 +291,17 @@ export class Rotation implements SecretRotation {
     }
     for (const [key, requested] of byKey) {
       const running = this.#refreshers.get(key);
-      if (running === undefined) this.#startRefresher(key, requested, isRestored);
+      if (running === undefined) this.#startRefresher(key, requested, fromSavedState);
       else running.refresher.requested = requested;
     }
   }
 
-  #startRefresher(key: string, requested: RequestedSecret, isRestored: boolean): void {
+  #startRefresher(key: string, requested: RequestedSecret, fromSavedState: boolean): void {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#deps.signal]);
     const onAnswer = (hasChanged: boolean) => {
       if (hasChanged) this.#runInBackground(this.#writeUntilDone());
-      else this.save(this.#deps.renewal.endsAt);
+      else this.save(this.#deps.tokenState.endsAt);
     };
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
     const deps = {
@@ -309,7 +313,7 @@ export class Rotation implements SecretRotation {
     };
     const refresher = new SecretRefresher(deps, requested, signal);
     this.#refreshers.set(key, { refresher, stop });
-    this.#runInBackground(refresher.run(isRestored), signal);
+    this.#runInBackground(refresher.run(fromSavedState), signal);
   }
 
   /** Logs an error once for each secret in use that has expired, and sets a timer for the next expiry. */

@@ -92,8 +92,11 @@ async function writeSecrets(
       reportFrom,
     })),
     versions: settings.reportVersions ? reportVersions(outputs, reader, settings) : undefined,
-    keepFresh: (renewal, signal) =>
-      new Rotation({ ...deps, reader, renewal, signal }, { restored, rendered, outputs, changed }),
+    keepFresh: (tokenState, signal) =>
+      new Rotation(
+        { ...deps, reader, tokenState, signal },
+        { restored, rendered, outputs, changed },
+      ),
   };
 }
 

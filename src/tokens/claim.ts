@@ -21,7 +21,8 @@ export interface TokenClaim
   readonly isUnused?: true;
 }
 
-export interface ClaimingPod extends PodFacts {
+export interface PodWithTokenClaim extends PodFacts {
+  /** `opted-out` means that the pod has `vault-keep-alive: "false"`, so the controllers leave its token alone. */
   readonly claim?: TokenClaim | 'opted-out' | undefined;
 }
 
@@ -29,7 +30,7 @@ export interface ClaimingPod extends PodFacts {
  * Like `decodePod`. A pod has a claim once an ordinary init container has delivered its token. A pod that logs in by
  * itself has none: Vault does not record which pod such a token belongs to.
  */
-export function decodeClaimingPod(json: unknown): ClaimingPod | undefined {
+export function decodePodWithTokenClaim(json: unknown): PodWithTokenClaim | undefined {
   const pod = decodePod(json);
   if (pod === undefined) return undefined;
   const { metadata, spec, status } = fields(json);
@@ -53,9 +54,9 @@ function leavesNoToken({ initContainer }: PodFacts, containers: unknown): boolea
 }
 
 function claimOf(pod: PodFacts, status: Fields): TokenClaim | undefined {
-  const { uid, namespace, name, container, usesNamespaceRole } = pod;
+  const { uid, namespace, name, initState, usesNamespaceRole } = pod;
   const role = parseRoleName(pod.approle ?? '');
-  if (role === undefined || container.kind !== 'ended' || container.exitCode !== 0) return;
+  if (role === undefined || initState.kind !== 'ended' || initState.exitCode !== 0) return;
   const message = terminationMessageOf(pod, status);
   if (message === NO_TOKEN) return;
   const { accessor, ttlSeconds = 0, use } = parseToken(message) ?? {};

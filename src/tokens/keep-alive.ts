@@ -6,7 +6,7 @@ import type { Term } from '../base/term.ts';
 import { hasEnded, type PodEvent } from '../kube/pod-facts.ts';
 import type { Metrics } from '../telemetry/metrics/metrics.ts';
 import { type Accessors, RISKS, type TokenRisk } from './accessors.ts';
-import { type ClaimingPod, isWorthChecking, type TokenClaim } from './claim.ts';
+import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from './claim.ts';
 import {
   CheckRound,
   firstLookDelay,
@@ -102,7 +102,7 @@ export class KeepAlive implements Disposable {
     for (const uid of this.#tokens.keys()) this.#forget(uid);
   }
 
-  #see(pod: ClaimingPod): void {
+  #see(pod: PodWithTokenClaim): void {
     this.#unlisted.delete(pod.uid);
     if (pod.claim === 'opted-out') return this.#forget(pod.uid);
     const known = this.#tokens.get(pod.uid);

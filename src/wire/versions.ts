@@ -47,7 +47,7 @@ export interface VersionReport {
   readonly versions: readonly SecretVersion[];
 }
 
-export interface ReceivedReport extends VersionReport {
+export interface ParsedVersionReport extends VersionReport {
   /** False if part of the report did not fit into the termination message. */
   readonly isComplete: boolean;
 }
@@ -93,7 +93,7 @@ export function hasVersions(message: string): boolean {
 }
 
 /** Returns undefined if the message has no report. A pod can write anything there, so invalid lines are skipped. */
-export function parseVersions(message: string): ReceivedReport | undefined {
+export function parseVersions(message: string): ParsedVersionReport | undefined {
   if (!hasVersions(message)) return undefined;
   const report = shortened(message.slice(message.indexOf(FIRST_LINE) + 1), LONGEST_TEXT);
   const lines = report.split('\n', MOST_ELEMENTS);

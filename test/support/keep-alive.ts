@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Clock } from '../../src/base/clock.ts';
 import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
 import type { Accessors } from '../../src/tokens/accessors.ts';
-import { decodeClaimingPod } from '../../src/tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../src/tokens/claim.ts';
 import { KeepAlive } from '../../src/tokens/keep-alive.ts';
 import { RetryableVaultError } from '../../src/vault/client/vault-error.ts';
 import { encodeToken } from '../../src/wire/termination.ts';
@@ -51,7 +51,7 @@ export class TokenWorld implements Accessors {
     const isAlive = () => this.isAlive();
     const tokens = new KeepAlive({ clock, random, logger, metrics, isAlive, vault: this });
     const see = (pod: PodBuilder) => {
-      const facts = decodeClaimingPod(JSON.parse(JSON.stringify(pod.build())));
+      const facts = decodePodWithTokenClaim(JSON.parse(JSON.stringify(pod.build())));
       tokens.take({ kind: 'pod', facts: facts ?? assert.fail() });
     };
     const miss = (pod: PodBuilder) => tokens.take({ kind: 'gone', uid: pod.build().metadata.uid });

@@ -2,7 +2,7 @@ import { fields } from '../../base/json.ts';
 import type { EligibilityOptions } from '../../delivery/eligibility.ts';
 import { decodeRunningPod } from '../../freshness/running-pod.ts';
 import { decodeRolloutPod } from '../../rollouts/rollout-pod.ts';
-import { decodeClaimingPod } from '../../tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../tokens/claim.ts';
 
 /**
  * Reduces a `v1` Pod from the watch to what the controller needs, so that the large JSON can be dropped. All parts of
@@ -14,7 +14,7 @@ export function decodeWatchedPod(
   eligibility: EligibilityOptions,
   rolloutsEnabled = false,
 ) {
-  const facts = decodeClaimingPod(json);
+  const facts = decodePodWithTokenClaim(json);
   if (facts === undefined) return undefined;
   const running = decodeRunningPod(facts, fields(json), eligibility);
   const rollout = rolloutsEnabled ? decodeRolloutPod(facts, fields(json)) : undefined;

@@ -67,7 +67,7 @@ export class HistoryRules {
     const live = this.rig.open('push').filter((push) => !this.#fateOf(push.token).succeeded);
     this.#rule('S42 only the leader pushes', !this.rig.term.isOver);
     this.#rule('S6 the pod exists and has the address', facts?.ips[0] === ip);
-    this.#rule('S12 its init container runs', facts?.container.kind === 'running');
+    this.#rule('S12 its init container runs', facts?.initState.kind === 'running');
     this.#rule('S9 it still asks for the role', token.role.name === facts?.approle?.toLowerCase());
     this.#rule('S11 a token is sent once', !this.rig.sent.has(token));
     this.#rule('S11 no destroyed secret_id is pushed', !this.#fateOf(token).isDestroyed);
@@ -99,10 +99,10 @@ export class HistoryRules {
   }
 
   succeed(pod: PodBuilder | undefined): void {
-    const container = pod?.facts().container;
-    if (pod === undefined || container?.kind !== 'running') return;
+    const initState = pod?.facts().initState;
+    if (pod === undefined || initState?.kind !== 'running') return;
     for (const fate of this.#fatesOf(pod.uid).filter(({ sentTo }) => sentTo !== undefined)) {
-      fate.succeeded ??= fate.sentTo === container.start.restartCount ? 'same' : 'later';
+      fate.succeeded ??= fate.sentTo === initState.start.restartCount ? 'same' : 'later';
     }
     this.see(pod.ended(0));
   }
@@ -119,9 +119,9 @@ export class HistoryRules {
     push.connect();
     if (!this.rig.sent.has(push.token)) return;
     this.#rule('S40 S44 only the leader sends', !this.rig.term.isOver);
-    const container = this.ownerOf(push.token)?.facts().container;
-    assert.equal(container?.kind, 'running', 'S6 a token is sent only to a container that runs');
-    this.#fateOf(push.token).sentTo = container.start.restartCount;
+    const initState = this.ownerOf(push.token)?.facts().initState;
+    assert.equal(initState?.kind, 'running', 'S6 a token is sent only to a container that runs');
+    this.#fateOf(push.token).sentTo = initState.start.restartCount;
   }
 
   /** The push breaks if it gets no answer, or if it has not connected yet. */

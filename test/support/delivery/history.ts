@@ -109,7 +109,7 @@ class History extends HistoryRules {
     await this.endAllCalls(replied('exchanged'));
     return [...this.pods.values()]
       .map((pod) => pod.facts())
-      .filter(({ container, ips }) => container.kind === 'running' && ips.length > 0)
+      .filter(({ initState, ips }) => initState.kind === 'running' && ips.length > 0)
       .filter(({ namespace, approle = '' }) => isAllowed(namespace, approle.toLowerCase()))
       .map(({ uid }) => uid);
   }

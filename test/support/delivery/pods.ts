@@ -1,6 +1,6 @@
 import type {
   ContainerStart,
-  InitContainerFacts,
+  InitContainerState,
   RunningContainer,
 } from '../../../src/kube/init-facts.ts';
 import type { PodFacts } from '../../../src/kube/pod-facts.ts';
@@ -67,7 +67,7 @@ export class PodBuilder {
   facts(): PodFacts {
     const { generation: _g, ports: _p, starts: _s, exitCode: _e, ...described } = this.#pod;
     const { sidecarStarted: _d, isStartDoubtful: _i, ...rest } = described;
-    return { ...rest, uid: this.uid, container: container(this.#pod) };
+    return { ...rest, uid: this.uid, initState: container(this.#pod) };
   }
 
   #but(change: Partial<Description>): PodBuilder {
@@ -75,7 +75,7 @@ export class PodBuilder {
   }
 }
 
-interface Description extends Omit<PodFacts, 'uid' | 'container'> {
+interface Description extends Omit<PodFacts, 'uid' | 'initState'> {
   readonly generation: number;
   readonly ports: readonly number[];
   /** Which start of the init container this is, from 1. */
@@ -116,7 +116,7 @@ export function manyPods(count: number, make: (index: number) => PodBuilder) {
   );
 }
 
-function container(pod: Description): InitContainerFacts {
+function container(pod: Description): InitContainerState {
   const declaredPorts = pod.ports;
   switch (pod.container) {
     case 'absent':

@@ -118,7 +118,7 @@ test('the pods of this file reach every part of the decoder', async () => {
     {
       claim: { ttlMs: 3_600_000 },
       running: { kind: 'no-sidecar' },
-      rollout: { report: { versions: [HELD] } },
+      rollout: { versionReport: { versions: [HELD] } },
     },
     { running: { kind: 'sidecar', target: { port: 8_443 } } },
   ]);

@@ -134,7 +134,7 @@ test('S8 a sidecar that was restarted beside its app is asked, and gets another 
 });
 
 for (const started of [WEB.asSidecar(true), WEB.afterKubeletRestart(true)]) {
-  const { isStartDoubtful } = started.facts().container as RunningContainer;
+  const { isStartDoubtful } = started.facts().initState as RunningContainer;
   const status = `started${isStartDoubtful ? ', but not ready' : ''}`;
   test(`S12 a sidecar that waits is served, though a kubelet that was restarted calls it ${status}`, async () => {
     const rig = await leading([WEB.asSidecar(false)]);

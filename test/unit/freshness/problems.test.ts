@@ -110,8 +110,8 @@ test('only a secret that no longer works counts as broken, and a consequence of 
 
 test('an overdue renewal gets an Event only if the sidecar does not name the cause', () => {
   const loud = (answer: Expiry) =>
-    problemsFrom(answer).flatMap(({ reason, impact, isStatusOnly }) =>
-      isStatusOnly ? [] : `${reason} ${impact}`,
+    problemsFrom(answer).flatMap(({ reason, impact, skipsEventsAndMetrics }) =>
+      skipsEventsAndMetrics ? [] : `${reason} ${impact}`,
     );
   assert.deepEqual(loud({ secretMs: 5_000 }), ['secret-renewal-failing at-risk']);
   assert.deepEqual(loud({ secretMs: 5_000, tokenMs: -1 }), ['token-renewal-failing broken']);

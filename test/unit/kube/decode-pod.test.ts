@@ -19,8 +19,8 @@ test('all facts of a pod with a running init container are read', () => {
     .withIp('10.0.0.1', 'fd00::1')
     .withInitRunning('2026-01-01T00:00:02Z');
   const facts = factsOf(pod);
-  assert.equal(facts.container.kind, 'running');
-  const containerId = facts.container.kind === 'running' && facts.container.start.containerId;
+  assert.equal(facts.initState.kind, 'running');
+  const containerId = facts.initState.kind === 'running' && facts.initState.start.containerId;
   assert.match(String(containerId), /^containerd:/);
   assert.deepEqual(facts, {
     uid: 'u1',
@@ -35,7 +35,7 @@ test('all facts of a pod with a running init container are read', () => {
     deleting: false,
     hostNetwork: false,
     mirror: false,
-    container: {
+    initState: {
       kind: 'running',
       start: { containerId, restartCount: 0, startedAt: '2026-01-01T00:00:02Z' },
       startedAt: Date.parse('2026-01-01T00:00:02Z'),
@@ -50,16 +50,16 @@ test('all facts of a pod with a running init container are read', () => {
 const WITHOUT_PUSH: ReadonlyArray<[string, PodBuilder, Partial<PodFacts>]> = [
   ['S5 no IP yet', aPod().annotated('web').withoutIp(), { ips: [] }],
   ['S5 a pod that is being deleted', aPod().annotated('web').deleting(), { deleting: true }],
-  ['S5 no annotation', aPod(), { approle: undefined, container: { kind: 'absent' } }],
+  ['S5 no annotation', aPod(), { approle: undefined, initState: { kind: 'absent' } }],
   [
     'S5 an init container that does not run yet',
     aPod().annotated('web'),
-    { container: { kind: 'waiting', declaredPorts: [] } },
+    { initState: { kind: 'waiting', declaredPorts: [] } },
   ],
   [
     'S5 a named init container that the pod does not have',
     aPod().annotated('web').withoutInitContainer(),
-    { initContainer: 'vault-init', container: { kind: 'absent' } },
+    { initContainer: 'vault-init', initState: { kind: 'absent' } },
   ],
   ['a mirror pod', aPod().mirror(), { mirror: true }],
   ['a pod in its host’s network', aPod().hostNetwork(), { hostNetwork: true }],
@@ -76,11 +76,11 @@ test('S8 a second start of the init container differs from the first, whatever t
   const first = aPod().annotated('web').running().withInitRunning();
   const second = factsOf(first.withInitEnded(0).withNewSandbox());
   const before = factsOf(first);
-  assert.ok(before.container.kind === 'running' && second.container.kind === 'running');
+  assert.ok(before.initState.kind === 'running' && second.initState.kind === 'running');
   assert.equal(second.phase, 'Running');
-  assert.equal(sameStart(before.container.start, second.container.start), false);
-  assert.deepEqual(second.container.previous, {
-    containerId: before.container.start.containerId,
+  assert.equal(sameStart(before.initState.start, second.initState.start), false);
+  assert.deepEqual(second.initState.previous, {
+    containerId: before.initState.start.containerId,
     exitCode: 0,
   });
 });
@@ -88,9 +88,9 @@ test('S8 a second start of the init container differs from the first, whatever t
 test('S8 a native sidecar needs a push until its startup probe has succeeded', () => {
   const sidecar = aPod().annotated('web').nativeSidecar().withInitRunning();
   const [waits, has] = [factsOf(sidecar), factsOf(sidecar.sidecarStarted())];
-  assert.ok(waits.container.kind === 'running' && has.container.kind === 'running');
-  assert.equal(waits.container.sidecarStarted, false);
-  assert.equal(has.container.sidecarStarted, true);
+  assert.ok(waits.initState.kind === 'running' && has.initState.kind === 'running');
+  assert.equal(waits.initState.sidecarStarted, false);
+  assert.equal(has.initState.sidecarStarted, true);
 });
 
 test('S12 a doubtful status after a restart of the kubelet is recognised', () => {
@@ -104,17 +104,17 @@ test('S12 a doubtful status after a restart of the kubelet is recognised', () =>
     ['is not started, though its app is', sidecar.running().build(), true],
     ['is started, and not ready', { ...json, status: notReady }, true],
   ] as const) {
-    assert.partialDeepStrictEqual(decodePod(pod)?.container, { isStartDoubtful }, what);
+    assert.partialDeepStrictEqual(decodePod(pod)?.initState, { isStartDoubtful }, what);
   }
 });
 
 test('the result of an init container is read, with the start that ended', () => {
   const running = aPod().annotated('web').withInitRunning();
-  const before = factsOf(running).container;
-  const { container } = factsOf(running.withInitEnded(3));
-  assert.ok(before.kind === 'running' && container.kind === 'ended');
-  assert.equal(container.exitCode, 3);
-  assert.equal(container.start.containerId, before.start.containerId);
+  const before = factsOf(running).initState;
+  const { initState } = factsOf(running.withInitEnded(3));
+  assert.ok(before.kind === 'running' && initState.kind === 'ended');
+  assert.equal(initState.exitCode, 3);
+  assert.equal(initState.start.containerId, before.start.containerId);
 });
 
 test('the reason of a failed init container is read, also while it waits for its next start', () => {
@@ -138,9 +138,9 @@ test('an init container that ended without a valid exit code did not succeed', (
   const pod = aPod().annotated('web').withInitEnded(0).build();
   const status = ['status', 'initContainerStatuses', 0, 'state', 'terminated', 'exitCode'];
   for (const wrong of [undefined, null, '0', 0.5]) {
-    const container = decodePod(withAt(pod, status, wrong))?.container;
-    assert.ok(container?.kind === 'ended');
-    assert.notEqual(container.exitCode, 0);
+    const initState = decodePod(withAt(pod, status, wrong))?.initState;
+    assert.ok(initState?.kind === 'ended');
+    assert.notEqual(initState.exitCode, 0);
   }
 });
 
@@ -158,7 +158,7 @@ test('only TCP ports of the named init container are declared ports', () => {
       ],
     },
   ];
-  assert.deepEqual(decodePod(pod)?.container, { kind: 'waiting', declaredPorts: [2, 5] });
+  assert.deepEqual(decodePod(pod)?.initState, { kind: 'waiting', declaredPorts: [2, 5] });
 });
 
 test('an annotation longer than any valid one is cut', () => {
@@ -227,16 +227,16 @@ function assertOfRightTypes(facts: PodFacts): void {
   for (const annotation of [facts.approle, facts.initContainer, facts.initPort]) {
     assert.ok(annotation === undefined || typeof annotation === 'string');
   }
-  const { container } = facts;
-  if (container.kind === 'absent') return;
-  assert.ok(container.declaredPorts.every(Number.isSafeInteger));
-  if (container.kind === 'waiting') return;
-  assert.ok(Number.isSafeInteger(container.start.restartCount));
-  assert.equal(typeof container.start.startedAt, 'string');
+  const { initState } = facts;
+  if (initState.kind === 'absent') return;
+  assert.ok(initState.declaredPorts.every(Number.isSafeInteger));
+  if (initState.kind === 'waiting') return;
+  assert.ok(Number.isSafeInteger(initState.start.restartCount));
+  assert.equal(typeof initState.start.startedAt, 'string');
 }
 
 test('annotations with the line end of a YAML block, or with quotes, are corrected', () => {
-  const { approle, initContainer, initPort, container } = factsOf(
+  const { approle, initContainer, initPort, initState } = factsOf(
     aPod()
       .annotated('web', 'vault-init')
       .withAnnotation(ANNOTATION.approle, '"web"\n')
@@ -244,5 +244,5 @@ test('annotations with the line end of a YAML block, or with quotes, are correct
       .withInitRunning(),
   );
   assert.deepEqual([approle, initContainer, initPort], ['web', 'vault-init', undefined]);
-  assert.equal(container.kind, 'running');
+  assert.equal(initState.kind, 'running');
 });

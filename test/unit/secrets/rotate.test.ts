@@ -193,9 +193,9 @@ test('a lease that cannot be renewed counts as expiring in the last third of its
   using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => (isAway ? 'away' : lease(nth, 90)));
   isAway = true;
   await rig.passes(60);
-  assert.equal(rig.rotation.expiringInMs(), undefined);
+  assert.equal(rig.rotation.overdueExpiresInMs(), undefined);
   await rig.passes(1);
-  assert.equal(rig.rotation.expiringInMs(), 29_000);
+  assert.equal(rig.rotation.overdueExpiresInMs(), 29_000);
 });
 
 test('a lease ends with its token, and the log names it once', async () => {

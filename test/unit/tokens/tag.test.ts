@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { text } from '../../../src/base/json.ts';
 import { vaultCredentialSource } from '../../../src/delivery/credential-source.ts';
 import { podRef } from '../../../src/delivery/delivery.ts';
-import { decodeClaimingPod, KEEP_ALIVE } from '../../../src/tokens/claim.ts';
+import { decodePodWithTokenClaim, KEEP_ALIVE } from '../../../src/tokens/claim.ts';
 import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
 import { namedRole } from '../../support/delivery/roles.ts';
 import { aPod } from '../../support/kube/pods.ts';
@@ -30,7 +30,7 @@ async function tagsFor(json: unknown, metadata: readonly 'namespace'[] = []): Pr
   };
   const minting = { appRoleMount: 'approle', wrappingTtlSeconds: 60, bindToPodIp: 'off' } as const;
   const options = { ...minting, metadata, keepAlive: true };
-  const ref = podRef(decodeClaimingPod(json) ?? assert.fail());
+  const ref = podRef(decodePodWithTokenClaim(json) ?? assert.fail());
   await vaultCredentialSource(client, options, virtualClock()).mint(namedRole('web'), ref);
   return Object.keys(JSON.parse(sent));
 }

@@ -105,8 +105,8 @@ test('a push that could not connect does not count, unless its token expires: th
 });
 
 function webStartedAt(startedAt: number) {
-  const { container, ...facts } = web.facts();
-  return { kind: 'pod', facts: { ...facts, container: { ...container, startedAt } } } as const;
+  const { initState, ...facts } = web.facts();
+  return { kind: 'pod', facts: { ...facts, initState: { ...initState, startedAt } } } as const;
 }
 
 test('the time of a delivery and its parts are measured from the start of the container', async () => {

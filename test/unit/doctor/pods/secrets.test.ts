@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { examinePodSecrets } from '../../../../src/doctor/secrets.ts';
-import { decodeClaimingPod } from '../../../../src/tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../../../src/tokens/claim.ts';
 import { encodeToken } from '../../../../src/wire/termination.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
 import { aSidecarPod, saying } from '../../../support/freshness.ts';
@@ -17,7 +17,7 @@ async function examined(
   clock.advance(minutes * 60_000);
   const eligibility = { authorization: undefined, allowLoopback: true };
   const deps = { eligibility, inPod, clock, settings: { tokens: { keepAlive } } };
-  const pod = decodeClaimingPod(json) ?? assert.fail();
+  const pod = decodePodWithTokenClaim(json) ?? assert.fail();
   return (await examinePodSecrets(deps, { pod, json })).map(inShort).join('\n');
 }
 
