@@ -58,6 +58,7 @@ spec:
       expression: |-
         {
           # include pieces/env.cel
+          'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'TOKEN_FILE': 'agent-inject-token' in variables.agentFlags ? '/var/run/secrets/boostport.com/token' : '',
           'CREDENTIALS_MODE': '0640',
           'SECRETS_REFRESH': string(variables.agent[?'template-static-secret-render-interval'].orValue(''))

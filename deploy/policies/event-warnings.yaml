@@ -25,7 +25,8 @@ spec:
     - name: annotated
       expression: |-
         object.metadata.?annotations.orValue({}).exists(key, key.matches('(?i)vault|b[ost]{2,5}p')) ||
-        object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+        object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
+        object.spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.'))
   variables:
     # include pieces/settings.yaml
     # include pieces/ignored-annotations.yaml

@@ -1,4 +1,4 @@
-# Adds the init container to new pods that have the annotations pod.boostport.com/vault-*.
+# Adds the init container to new pods that have the annotations pod.boostport.com/vault-*, or name a Secret from-vault.NAME.
 # docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
 # The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect,
@@ -8,6 +8,7 @@
 #
 # THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
 # whose names begin with kubernetes-vault, and APP is a container of the pod. [NAME] selects from a list by name.
+# FROM_VAULT is a volume or variable of the pod that names a Secret from-vault.NAME, or one that vault-as-secret defines.
 #   metadata.annotations[pod.boostport.com/vault-init-container]: The name of our first container.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
@@ -16,6 +17,8 @@
 #   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
 #   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
 #   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes.
+#   spec.volumes[kubernetes-vault-env].emptyDir: A volume in memory for the variables that replace a secretKeyRef.
+#   spec.volumes[FROM_VAULT]: It keeps its name, and becomes an emptyDir in memory.
 #   OURS.image: The image of the settings. The pod can't choose the image, the command or the arguments.
 #   OURS.env: The variables of the settings, and what the pod asks for.
 #   OURS.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
@@ -28,11 +31,14 @@
 #   OURS.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
 #   OURS.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
-#   APP.env: The variables of vault-env, before the app's own, which stay as they are.
+#   APP.env: New entries: the variables of vault-env, and an empty default before each required variable from Vault.
+#   APP.env[FROM_VAULT]: Its secretKeyRef becomes a fileKeyRef, in the same place.
+#   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is.
 #   APP.livenessProbe: With vault-on-change: restart, it asks the sidecar, which forwards it to the app. Its timeout and threshold may rise, and an app without one gets one.
 #
-# HOW TO READ IT. Each variable uses only those above it. Parts 1 to 5 only read the pod. Part 6 builds our containers
-# and volumes, and part 7 is the JSON patch. No expression may fail, because the API server would then refuse the pod.
+# HOW TO READ IT. Each variable uses only those above it. Part 7 builds our containers and volumes. The JSON patch is
+# part 8 and the end of part 3. All other parts only read the pod.
+# No expression may fail, because the API server would then refuse the pod.
 # CEL has three quirks. The values of a list or map must have one type, so mixed values are wrapped in dyn(). There are
 # no local variables, so `[value].map(name, …)[0]` gives a value a name. And `findAll(regex, n)` takes at most n matches,
 # which keeps the cost of an expression within the API server's budget. Where n is 100, that is also the most lines,
@@ -59,8 +65,9 @@ spec:
       expression: 'true'
     - name: annotated
       expression: |-
-        has(object.metadata.annotations) && ['approle', 'role', 'env', 'secrets', 'templates']
-          .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)
+        (has(object.metadata.annotations) && ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret']
+          .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)) ||
+        # include pieces/names-from-vault.cel
   variables:
     # ---- 1. SETTINGS
     # include pieces/settings.yaml
@@ -68,20 +75,25 @@ spec:
     # ---- 2. THE POD
     # include pieces/pod.yaml
 
-    # ---- 3. WHAT THE POD ASKS FOR
+    # ---- 3. SECRETS THAT COME FROM VAULT
+    # include pieces/secret-references.yaml
+
+    # ---- 4. WHAT THE ANNOTATIONS ASK FOR
     # include pieces/own-request.yaml
 
-    # ---- 4. WHO OWNS THE FILES
+    # ---- 5. WHO OWNS THE FILES
     # include pieces/own-files.yaml
 
-    # ---- 5. MISTAKES
+    # ---- 6. MISTAKES
     # include pieces/own-problems.yaml
 
-    # ---- 6. OUR CONTAINERS AND VOLUMES
+    # ---- 7. OUR CONTAINERS AND VOLUMES
     # The annotations that the init container reads, each from a file of the same name.
     - name: projectedAnnotations
       expression: |-
-        ['env', 'secrets', 'templates'].filter(key, key == 'templates' ? key in variables.ourAnnotations : size(variables.lines[key]) > 0)
+        ['env', 'secrets', 'templates', 'as-secret']
+          .filter(key, key in ['env', 'secrets'] ? size(variables.lines[key]) > 0
+            : key in variables.ourAnnotations && (key == 'templates' || variables.hasReferences))
           .map(key, 'pod.boostport.com/vault-' + key)
     # The fields of the pod that a line of those annotations can use, as in $(POD_NAME).
     - name: podFields
@@ -92,10 +104,6 @@ spec:
     # that has given up is not running, the apps' liveness probes fail, and the apps would restart.
     - name: timeoutSeconds
       expression: 'variables.restartsOnChange ? 24 * 60 * 60 : 5 * 60'
-    # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `kubernetes-vault inject`,
-    # whose request has no operation, must not do that: server-side apply refuses a manifest that has a name twice.
-    - name: definesEmptyDefaults
-      expression: has(request.operation) && size(variables.envNames) > 0
     # The auth mount at which the init container logs in with the pod's service account, and the audience of that token.
     - name: account
       expression: |-
@@ -108,13 +116,15 @@ spec:
       expression: |-
         {
           # include pieces/env.cel
+          'ANNOTATIONS_PATH': variables.hasSecrets ? '/var/run/kubernetes-vault/annotations' : '',
+          'SECRET_REFERENCES': variables.hasReferences && size(variables.problems) == 0 ? variables.referencesJson : '',
           'TIMEOUT': variables.restartsOnChange ? string(variables.timeoutSeconds) + 's' : '',
           'TEMPLATES_PATH': 'templates' in variables.ourAnnotations ? '/var/run/kubernetes-vault/templates' : '',
           'SECRETS_REFRESH': variables.refresh,
           'REPORT_VERSIONS': variables.rollsOutOnChange ? 'true' : '',
           // This one is for the next run of `inject`, which has to find the apps' mounts.
           'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
-          'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults ? 'true' : '',
+          'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults && size(variables.envNames) + size(variables.envReferences) > 0 ? 'true' : '',
           'APP_START_SECONDS': variables.startSeconds > 0 ? string(variables.startSeconds) : '',
           'RESTART_PROBES': variables.probeTimes,
           'RESTART_CONTAINERS': variables.probeTargets
@@ -130,7 +140,7 @@ spec:
 
     # include pieces/init-container.yaml
 
-    # ---- 7. THE PATCH
+    # ---- 8. THE PATCH
     # include pieces/pod-patch.yaml
     # The kubelet reads the apps' variables from a file that the init container writes. Each reference is optional,
     # because the kubelet takes an empty value for a missing one. A variable that is [optional] in vault-env gets no
@@ -153,7 +163,7 @@ spec:
     # Each app gets the folder and the variables. They come before the app's own variables, which can refer to them.
     - name: appPatch
       expression: |-
-        variables.apps.map(c,
+        variables.appsWithFolder.map(c,
           (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
           [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder),
             'readOnly': dyn(!(c.name in variables.appsWithNestedMounts))})}] +
@@ -174,14 +184,22 @@ spec:
               'httpHeaders': dyn(app.headers)})
           }]
         ).flatten()
-    # podPatch comes last, because it shifts the positions of the pod's own init containers. In a pod with a mistake,
-    # the apps stay as they are.
+    # Our containers also mount the volumes of the references.
+    - name: referencePodPatch
+      expression: |-
+        (size(variables.envReferences) == 0 ? []
+          : [{'/spec/volumes/-': dyn({'name': dyn('kubernetes-vault-env'), 'emptyDir': dyn({'medium': 'Memory'})})}]) +
+        variables.ourContainers.transformList(i, container,
+          variables.referenceMounts.map(mount, {'/spec/initContainers/' + string(i) + '/volumeMounts/-': dyn(mount)})).flatten()
+    # The order matters, because an insertion shifts the positions in its list. In a pod with a mistake, the apps stay
+    # as they are.
     - name: patch
       expression: |-
         request.kind.kind == 'Event' ? [{'/message': dyn(variables.asksUs ? 'served' : 'not served')}]
         : !variables.asksUs ? []
-        : size(variables.problems) > 0 ? variables.podPatch
-        : variables.appPatch + variables.probePatch + variables.podPatch
+        : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
+        : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
+          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

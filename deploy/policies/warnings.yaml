@@ -21,7 +21,8 @@ spec:
     - name: applied-by-a-user
       expression: |-
         !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
-          object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue())
+          object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
+          dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')))
   variables:
     # include pieces/settings.yaml
     # include pieces/ignored-annotations.yaml
@@ -31,7 +32,7 @@ spec:
       expression: |-
         (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
           .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
-            key.matches(r'^pod\.boostport\.com/vault-(approle|role|env|secrets|templates|folder|renew|on-change|containers)$') ||
+            key.matches(r'^pod\.boostport\.com/vault-(approle|role|env|secrets|templates|folder|renew|on-change|containers|as-secret)$') ||
             (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
               dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
             ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +
@@ -63,6 +64,15 @@ spec:
           ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
         ).flatten()).flatten()
 
+    - name: malformedDefinitions
+      expression: |-
+        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
+          .map(line, (!line.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
+            ? ['write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = database/creds/shop']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
+              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
+          ).map(advice, 'vault-as-secret has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+
     # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
     - name: warnings
       expression: |-
@@ -70,7 +80,7 @@ spec:
         (variables.asksUs ? variables.problems
           : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
             .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
-        variables.malformedLines
+        variables.malformedLines + variables.malformedDefinitions
     - name: remarks
       expression: |-
         (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs

@@ -48,6 +48,7 @@ Secrets as files:
   REPORT_VERSIONS      true: name the secrets' versions in the termination message, for rollouts (false)
 Set by the admission policy:
   ANNOTATIONS_PATH     directory with a file for each annotation that asks for secrets
+  SECRET_REFERENCES    the variables and volumes that name a Secret which comes from Vault, as JSON
   RESTART_CONTAINERS   the containers to restart after a change, with their own liveness probes
   RESTART_PROBES       the period, timeout, grace period and headers of those probes
   APP_START_SECONDS    how long the app may take to start; restarts are spread over ten times that

@@ -52,7 +52,7 @@ interface InjectDeps {
 
 const EXIT = { done: 0, noCluster: 1, badInput: 2 } as const;
 
-const OWN_REQUEST_ANNOTATIONS = ['approle', 'role', 'env', 'secrets', 'templates'].map(
+const OWN_REQUEST_ANNOTATIONS = ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].map(
   (key) => `pod.boostport.com/vault-${key}`,
 );
 const AGENT_REQUEST_ANNOTATION = 'vault.hashicorp.com/agent-inject';

@@ -5,7 +5,9 @@
  */
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { parseReferences } from '../secrets/references.ts';
 import type { PossibleAdditions } from './policy.ts';
+import { restoreReferences } from './restore-references.ts';
 import { annotationsOf } from './workloads.ts';
 
 const OUR_NAME = 'kubernetes-vault';
@@ -44,6 +46,9 @@ export function uninject(pod: Fields, additions: PossibleAdditions): UninjectRes
     .flatMap((volume) => listOf(fields(volume['downwardAPI']), 'items'))
     .some(({ path }) => String(path).startsWith(AGENT_PREFIX));
   removeAnnotations(annotationsOf(pod), additions.annotations, usedAgentAnnotations);
+
+  const references = parseReferences(variableLines([injected], 'SECRET_REFERENCES').join('\n'));
+  if (references !== undefined) restoreReferences(spec, references);
 
   const diagnostics = { errors: [], warnings: lostVariableWarnings(injected, additions) };
   // With the injector's annotations, the folder is configurable and may have changed since, so a mount at any path

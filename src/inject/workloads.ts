@@ -3,6 +3,8 @@ import { elements, type Fields, fields, isObject, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
+import { namedSecrets } from '../kube/named-secrets.ts';
+import { FROM_VAULT_PREFIX } from '../wire/from-vault.ts';
 
 /** A pod or a pod template. */
 export interface Workload {
@@ -76,7 +78,7 @@ function findInObject(
   }
 
   const mappings = nestedMappings(object, '');
-  const templates = mappings.filter(({ value }) => isPodTemplate(value) && isAnnotated(value));
+  const templates = mappings.filter(({ value }) => isPodTemplate(value) && concernsUs(value));
   // The admission policies know only the built-in kinds, so each template is wrapped in a Deployment for them.
   const workloads = templates.map(({ path, value: pod }) => ({
     ...describe(templates.length > 1 ? ` (${path})` : ''),
@@ -125,12 +127,15 @@ function isPodTemplate(value: unknown): boolean {
 }
 
 /**
- * Whether the template has any of our annotations or the injector's. This keeps things that only look like a pod
+ * Whether the template has any of our annotations or the injector's, or names a Secret from Vault. This keeps things that only look like a pod
  * template, such as a policy engine's pattern, away from our admission policies.
  */
-function isAnnotated(pod: Fields): boolean {
+function concernsUs(pod: Fields): boolean {
   const keys = Object.keys(annotationsOf(pod));
-  return keys.some((key) => /^(pod\.boostport|vault\.hashicorp)\.com\//.test(key));
+  return (
+    keys.some((key) => /^(pod\.boostport|vault\.hashicorp)\.com\//.test(key)) ||
+    namedSecrets(fields(pod['spec'])).some((name) => name.startsWith(FROM_VAULT_PREFIX))
+  );
 }
 
 export function annotationsOf(pod: Fields): Fields {

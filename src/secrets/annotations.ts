@@ -26,17 +26,18 @@ export const RESERVED_FILES = ['vault-token', KUBELET_ENV_FILE];
 
 /**
  * Reads the files and variables that the pod's annotations request. A variable is represented as a file whose path is
- * the variable's name.
+ * the variable's name. The definitions are the lines of vault-as-secret, which define Secrets and write nothing themselves.
  * @param folder a downward API volume that has one file for each annotation, named after the annotation
  */
 export function readAnnotations(
   folder: string,
   environment: Environment,
   report: ReportProblem,
-): Record<'files' | 'variables', readonly SecretFile[]> {
+): Record<'files' | 'variables' | 'definitions', readonly SecretFile[]> {
   const ownAnnotations = readAnnotationFolder(join(folder, 'pod.boostport.com'));
   const agentAnnotations = readAnnotationFolder(join(folder, 'vault.hashicorp.com'));
-  if (ownAnnotations.size + agentAnnotations.size === 0 && !environment['TEMPLATES_PATH'])
+  const hasOtherSecrets = environment['TEMPLATES_PATH'] || environment['SECRET_REFERENCES'];
+  if (ownAnnotations.size + agentAnnotations.size === 0 && !hasOtherSecrets)
     report('ANNOTATIONS_PATH', 'names a folder without annotations');
   const parseOwnAnnotation = (name: string): readonly SecretFile[] => {
     const { files, problems } = parseAnnotation(
@@ -49,7 +50,8 @@ export function readAnnotations(
   };
   const variables = parseOwnAnnotation('vault-env');
   const injectorFiles = agentFiles(agentAnnotations, templateReader(agentRootOf(folder)), report);
-  return { files: [...parseOwnAnnotation('vault-secrets'), ...injectorFiles], variables };
+  const files = [...parseOwnAnnotation('vault-secrets'), ...injectorFiles];
+  return { files, variables, definitions: parseOwnAnnotation('vault-as-secret') };
 }
 
 function readAnnotationFolder(folder: string): Annotations {
@@ -76,7 +78,7 @@ function parseAnnotation(
   if (unknownReference === undefined) {
     return isEnv
       ? parseLines(expanded, 'variable', parseVariableLine)
-      : parseSecrets(expanded, '{{', RESERVED_FILES);
+      : parseSecrets(expanded, '{{', annotation === 'vault-secrets' ? RESERVED_FILES : []);
   }
   const known = '$(POD_NAME), $(POD_NAMESPACE), $(POD_SERVICE_ACCOUNT), $(POD_IP) or $(HOST_IP)';
   return {
@@ -89,11 +91,15 @@ function parseAnnotation(
  * Returns an error if the kubelet is older than 1.35. Such a kubelet would silently start the app with empty variables.
  * @param userAgent the User-Agent header of the kubelet's probe, such as `kube-probe/1.34`
  */
-export function checkKubeletVersion(userAgent: string | undefined): InitError | undefined {
+export function checkKubeletVersion(
+  userAgent: string | undefined,
+  origin: 'vault-env' | 'secretKeyRef',
+): InitError | undefined {
   const minor = Number(/^kube-probe\/1\.(\d{1,2})\b/.exec(userAgent ?? '')?.[1]);
   // `minor` is NaN if the header is missing or has another format, and the check then passes.
   if (!(minor < 35)) return undefined;
-  const problem = `vault-env needs kubelet 1.35, and this node has 1.${minor}`;
-  const advice = 'upgrade the node, or ask for files with vault-secrets';
+  const isAnnotation = origin === 'vault-env';
+  const problem = `${isAnnotation ? origin : 'a secretKeyRef to Vault'} needs kubelet 1.35, and this node has 1.${minor}`;
+  const advice = `upgrade the node, or ${isAnnotation ? 'ask for files with vault-secrets' : 'mount the Secret as a volume'}`;
   return new InitError('bad-settings', `${problem}: ${advice}`);
 }

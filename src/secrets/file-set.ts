@@ -1,12 +1,15 @@
 import {
   existsSync,
+  linkSync,
   lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   readlinkSync,
   renameSync,
+  rmdirSync,
   rmSync,
+  statSync,
   symlinkSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
@@ -38,13 +41,37 @@ export function writeFiles(
   const { credentialsPath: root, credentialsMode: mode } = settings;
   // `agentRoot` is set if the files must be written as Vault Agent writes them, without symlinks.
   if (plan.agentRoot !== undefined) return writePlainFiles(root, plan.agentRoot, files, mode);
-  const previous = replaceFiles(root, files, mode)?.previous;
-  if (previous === undefined) return false;
-  const remove = () => removeSet(root, previous, log);
-  // An app can be reading the previous files only if this process is a sidecar.
-  if (settings.keepRenewing) clock.callAt(clock.now() + KEEP_PREVIOUS_MS, remove);
-  else remove();
-  return true;
+  const inVolume = (name: string) =>
+    files
+      .filter(({ path }) => path.startsWith(`/${name}/`))
+      .map((file) => ({ ...file, path: file.path.slice(`/${name}/`.length) }));
+  const sets = [
+    { root, files: files.filter(({ path }) => !isAbsolute(path)), mountPoints: undefined },
+    ...plan.volumes.map((volume) => ({ ...volume, files: inVolume(volume.name) })),
+  ];
+  let hasReplaced = false;
+  for (const set of sets) {
+    const previous = replaceFiles(set.root, set.files, mode, {
+      mountPoints: set.mountPoints,
+    })?.previous;
+    if (previous === undefined) continue;
+    hasReplaced = true;
+    const remove = () => removeSet(set.root, previous, log);
+    // An app can be reading the previous files only if this process is a sidecar.
+    if (settings.keepRenewing) clock.callAt(clock.now() + KEEP_PREVIOUS_MS, remove);
+    else remove();
+  }
+  return hasReplaced;
+}
+
+interface Layout {
+  /**
+   * Set for a volume that replaces a Secret: the folders to create for the volumes that are mounted inside it. As in the
+   * kubelet's volume, a folder that exists then takes precedence over a file of the same name.
+   */
+  readonly mountPoints?: readonly string[] | undefined;
+  /** Whether the app gets hard links instead of symlinks. By default it does if it could not follow a symlink. */
+  readonly useHardLinks?: boolean;
 }
 
 /**
@@ -57,17 +84,24 @@ export function replaceFiles(
   root: string,
   files: readonly RenderedFile[],
   defaultMode: number,
+  { mountPoints, useHardLinks = blocksSymlinks(root) }: Layout = {},
 ): { readonly previous: string | undefined } | undefined {
   const previous = currentSet(root);
   if (previous !== undefined && isSameSet(join(root, previous), files)) return undefined;
   const folder = writeSet(root, files, defaultMode);
+  const isTaken = (path: string) =>
+    mountPoints !== undefined &&
+    lstatSync(join(root, path), { throwIfNoEntry: false })?.isDirectory() === true;
   try {
+    for (const path of mountPoints ?? []) makeFolder(join(root, path));
+    // The hard links come before `..data`, so that a run which is killed in between is repeated by the next one.
+    if (useHardLinks) updateHardLinks(root, folder, previous, isTaken);
     replaceLink(root, DATA_LINK, folder);
   } catch (error) {
     rmSync(join(root, folder), { recursive: true, force: true });
     throw error;
   }
-  updateRootLinks(root, folder);
+  if (!useHardLinks) updateRootLinks(root, folder, isTaken);
   return { previous };
 }
 
@@ -98,17 +132,79 @@ function writeSet(root: string, files: readonly RenderedFile[], defaultMode: num
 }
 
 /** Creates a symlink in the volume's root for each top-level entry of the set, and removes the obsolete symlinks. */
-function updateRootLinks(root: string, folder: string): void {
+function updateRootLinks(root: string, folder: string, isTaken: (name: string) => boolean): void {
   const names = readdirSync(join(root, folder));
   for (const name of names) {
     const target = join(DATA_LINK, name);
-    if (linkTarget(join(root, name)) !== target) replaceLink(root, name, target);
+    if (linkTarget(join(root, name)) !== target && !isTaken(name)) replaceLink(root, name, target);
   }
   for (const name of readdirSync(root)) {
     if (linkTarget(join(root, name)) === join(DATA_LINK, name) && !names.includes(name)) {
       modifyFile(join(root, name), rmSync);
     }
   }
+}
+
+/**
+ * Whether other users can't follow the symlinks that this process creates in the folder. With fs.protected_symlinks, which
+ * most distributions turn on, Linux forbids that in a sticky, world-writable folder of another user. The root of an
+ * emptyDir in memory is such a folder. The kubelet's own symlinks are exempt, because the folder is root's too.
+ */
+export function blocksSymlinks(
+  folder: string,
+  setting = '/proc/sys/fs/protected_symlinks',
+): boolean {
+  const { mode = 0, uid } = statSync(folder, { throwIfNoEntry: false }) ?? {};
+  // Older kernels let only root read the setting, and then it counts as on.
+  return (mode & 0o1002) === 0o1002 && uid !== process.geteuid?.() && !hasContent(setting, '0\n');
+}
+
+/**
+ * Gives each file of the set a hard link at its path in the volume, and removes those of the previous set that are gone.
+ * Each file is replaced atomically, but the files are replaced one after the other.
+ */
+function updateHardLinks(
+  root: string,
+  folder: string,
+  previous: string | undefined,
+  isTaken: (path: string) => boolean,
+): void {
+  const paths = new Set(filesIn(join(root, folder)));
+  const previousPaths =
+    previous && existsSync(join(root, previous)) ? filesIn(join(root, previous)) : [];
+  for (const path of previousPaths.filter((path) => !(paths.has(path) || isTaken(path)))) {
+    modifyFile(join(root, path), (file) => rmSync(file, { force: true }));
+    for (
+      let parent = dirname(path);
+      parent !== '.' && isEmpty(join(root, parent));
+      parent = dirname(parent)
+    ) {
+      modifyFile(join(root, parent), rmdirSync);
+    }
+  }
+  for (const path of paths) {
+    makeFolder(dirname(join(root, path)));
+    if (!isTaken(path)) replaceLink(root, path, join(root, folder, path), linkSync);
+  }
+}
+
+function isEmpty(folder: string): boolean {
+  return existsSync(folder) && readdirSync(folder).length === 0;
+}
+
+/** Creates a folder and its parents, which an app must be able to enter whatever umask this process has inherited. */
+function makeFolder(path: string): void {
+  const umask = process.umask(0o022);
+  try {
+    explainWriteError('CREDENTIALS_PATH', path, () => mkdirSync(path, { recursive: true }));
+  } finally {
+    process.umask(umask);
+  }
+}
+
+function filesIn(folder: string): string[] {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  return names.filter((name) => lstatSync(join(folder, name)).isFile());
 }
 
 /**
@@ -196,11 +292,16 @@ function currentSet(root: string): string | undefined {
   return folder !== undefined && /^\.\.[0-9a-f]{32}$/.test(folder) ? folder : undefined;
 }
 
-/** Creates a symlink, atomically replacing any file or symlink of the same name. */
-function replaceLink(root: string, name: string, target: string): void {
+/** Creates a link, atomically replacing any file or symlink of the same name. */
+function replaceLink(
+  root: string,
+  name: string,
+  target: string,
+  link: (target: string, path: string) => void = symlinkSync,
+): void {
   const temporary = join(root, randomHiddenName());
   modifyFile(join(root, name), (path) => {
-    symlinkSync(target, temporary);
+    link(target, temporary);
     try {
       renameSync(temporary, path);
     } catch (error) {
@@ -220,11 +321,9 @@ function linkTarget(path: string): string | undefined {
 
 function isSameSet(folder: string, files: readonly RenderedFile[]): boolean {
   try {
-    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-    const present = names.filter((name) => lstatSync(join(folder, name)).isFile());
     const isUnchanged = ({ path, content }: RenderedFile) =>
       hasContent(join(folder, path), content);
-    return present.length === files.length && files.every(isUnchanged);
+    return filesIn(folder).length === files.length && files.every(isUnchanged);
   } catch {
     return false;
   }

@@ -5,10 +5,9 @@
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
 import { InitError } from '../wire/termination.ts';
-import { KUBELET_ENV_FILE } from './annotations.ts';
 import { fieldsOf, type SecretAnswer } from './answer.ts';
 import type { SecretSource } from './grammar.ts';
-import type { PlannedFile, SecretPlan } from './plan.ts';
+import { type PlannedFile, type SecretPlan, secretsRequestedBy } from './plan.ts';
 import { didYouMean } from './read-errors.ts';
 import type { SecretReader } from './reader.ts';
 import {
@@ -48,7 +47,7 @@ export interface OutputDeps {
 function plannedOutputs(plan: SecretPlan): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
   const named = (file: PlannedFile, isVariable: boolean) => ({
     ...file,
-    name: file.path,
+    name: file.source.kind === 'volume' ? `volume ${file.source.name}` : file.path,
     isVariable,
   });
   return plan.files.flatMap((file) =>
@@ -78,19 +77,19 @@ export async function renderOutputs(deps: OutputDeps, deadlineAt?: number): Prom
   for (const planned of plannedOutputs(plan)) {
     const { name, isVariable } = planned;
     const sources = new Map<string, OutputSource>();
-    const read = async (request: SecretRequest, optional: boolean) => {
+    const read: ReadSecret = async ({ request, optional, inTemplate, neededBy }) => {
       const key = requestKey(request);
       // The secret may not have been read yet: a template can compute a path from another secret, and the annotations
       // can change between two runs of the sidecar.
       if (optional ? !reader.answers.has(key) : reader.answers.get(key) === undefined) {
-        await reader.readAll([{ request, optional }], deadlineAt);
+        await reader.readAll([{ request, optional, neededBy }], deadlineAt);
       }
       const answer = answers.get(key) ?? reader.answers.get(key);
       answers.set(key, answer);
       sources.set(key, {
         request,
-        optional,
-        inTemplate: planned.source.kind === 'template',
+        optional: optional && (sources.get(key)?.optional ?? true),
+        inTemplate: inTemplate || sources.get(key)?.inTemplate === true,
         answer,
       });
       return answer;
@@ -99,34 +98,72 @@ export async function renderOutputs(deps: OutputDeps, deadlineAt?: number): Prom
       const files = await renderOutput(planned, read, deps);
       // The result is discarded. `kubeletLine` is called only because it throws if the kubelet could not read the
       // value.
-      if (isVariable) files.map(kubeletLine);
+      if (isVariable) for (const file of files) kubeletLine(file, planned.reference !== undefined);
       outputs.push({ name, isVariable, files, sources: [...sources.values()] });
     } catch (cause) {
-      const error = toInitError(name, cause);
+      const error = toInitError(`cannot write ${name}`, cause);
       outputs.push({ name, isVariable, files: [], sources: [...sources.values()], error });
     }
   }
   return outputs;
 }
 
+/** Resolves with undefined for an optional secret that does not exist. */
+type ReadSecret = (requested: RequestedSecret) => Promise<SecretAnswer | undefined>;
+
 async function renderOutput(
-  { path, mode, source }: PlannedFile,
-  read: (request: SecretRequest, optional: boolean) => Promise<SecretAnswer | undefined>,
+  file: PlannedFile,
+  read: ReadSecret,
+  deps: OutputDeps,
+): Promise<RenderedFile[]> {
+  const { source, reference } = file;
+  if (source.kind === 'volume') {
+    // As in a projected volume, the last source wins if two have a file of the same name.
+    const byPath = new Map<string, RenderedFile>();
+    for (const part of source.files) {
+      for (const rendered of await renderOutput(part, read, deps))
+        byPath.set(rendered.path, rendered);
+    }
+    return [...byPath.values()];
+  }
+  if (reference === undefined) return renderFile(file, read, deps);
+
+  const requested = secretsRequestedBy(file);
+  for (const secret of requested) if ((await read(secret)) === undefined) return [];
+  try {
+    return await renderFile(file, read, deps);
+  } catch (error) {
+    const isMissingKey = error instanceof MissingFieldError;
+    if (isMissingKey && reference.optional) return [];
+    const paths = requested.map(({ request }) => `, from ${sanitize(request.path)}`).join('');
+    const { reason, message } = toInitError(reference.neededBy + paths, error);
+    throw new InitError(
+      reason,
+      isMissingKey ? `${message}: add the field, or correct the key` : message,
+    );
+  }
+}
+
+async function renderFile(
+  { path, mode, source, reference }: PlannedFile,
+  read: ReadSecret,
   { reader, environment }: OutputDeps,
 ): Promise<RenderedFile[]> {
   if (source.kind === 'template') {
-    const readJson = async (request: SecretRequest) => (await read(request, false))?.json ?? {};
+    const readJson = async (request: SecretRequest) =>
+      (await read({ request, optional: false, inTemplate: true, neededBy: reference?.neededBy }))
+        ?.json ?? {};
     const warn = (request: SecretRequest, message: string) =>
       reader.warnOnce(request.path, message);
     const content = await renderTemplate(source.template, readJson, environment, warn);
     return [{ path, mode, content }];
   }
-  const answer = source.kind === 'secret' && (await read(source.request, source.optional));
+  const answer = source.kind === 'secret' && (await read(source));
   if (!answer) return [];
   try {
     return renderSecret(path, mode, source, fieldsOf(answer));
   } catch (error) {
-    if (!(error instanceof UnusableSecretError)) throw error;
+    if (!(error instanceof UnusableSecretError) || reference !== undefined) throw error;
     // A path to a secret's metadata can be read too, but lacks the secret's fields, so suggest the right path first.
     const advice =
       didYouMean(answer.request.path, answer.engine).trim() || fieldAdvice(path, source, error);
@@ -141,10 +178,10 @@ function fieldAdvice(name: string, { field, request }: SecretSource, error: Erro
 }
 
 /** Converts a rendering error into an InitError. Any other error is a bug, and is rethrown. */
-function toInitError(name: string, error: unknown): InitError {
+function toInitError(context: string, error: unknown): InitError {
   if (error instanceof InitError) return error;
   if (!(error instanceof UnusableSecretError || error instanceof TemplateError)) throw error;
-  return new InitError('secret-unusable', `cannot write ${name}: ${error.message}`);
+  return new InitError('secret-unusable', `${context}: ${error.message}`);
 }
 
 /**
@@ -177,13 +214,16 @@ export function answersIn(outputs: readonly Output[]): SecretAnswer[] {
   return outputs.flatMap(({ sources }) => sources.flatMap(({ answer }) => answer ?? []));
 }
 
-/** Returns the files to write. All variables are combined into the kubelet's env file. */
-export function filesOf(outputs: readonly Output[]): RenderedFile[] {
-  const files = outputs.flatMap((output) => (output.isVariable ? [] : output.files));
-  const variables = outputs.filter(({ isVariable }) => isVariable);
-  if (variables.length === 0) return files;
-  const content = variables.flatMap((variable) => variable.files.map(kubeletLine)).join('');
-  return [...files, { path: KUBELET_ENV_FILE, mode: 0o400, content }];
+/** Returns the files to write. The variables are combined into the files from which the kubelet reads them. */
+export function filesOf(plan: SecretPlan, outputs: readonly Output[]): RenderedFile[] {
+  const envFiles = plan.files.flatMap(({ path, mode, source }) => {
+    if (source.kind !== 'variables') return [];
+    const lines = source.variables
+      .flatMap(({ path: name }) => findOutput(outputs, { name, isVariable: true })?.files ?? [])
+      .map((variable) => kubeletLine(variable));
+    return { path, mode, content: lines.join('') };
+  });
+  return [...outputs.flatMap((output) => (output.isVariable ? [] : output.files)), ...envFiles];
 }
 
 export function hasSameContent(first: Output, second: Output): boolean {

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { messageOf } from '../base/errors.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../base/user-text.ts';
@@ -20,6 +20,7 @@ import {
   type SecretFile,
   type SecretSource,
 } from './grammar.ts';
+import { NO_REFERENCES, type PlannedReferences, planReferences } from './plan-references.ts';
 import { mergeRequested, type RequestedSecret } from './request.ts';
 import type { Delimiters } from './template/scan.ts';
 import { parseTemplate, type Template } from './template/template.ts';
@@ -28,12 +29,23 @@ export interface PlannedFile extends Omit<SecretFile, 'source'> {
   readonly source:
     | SecretSource
     | { readonly kind: 'template'; readonly template: Template }
-    | { readonly kind: 'variables'; readonly variables: readonly PlannedFile[] };
+    | { readonly kind: 'variables'; readonly variables: readonly PlannedFile[] }
+    /** The files of a volume that replaces a Secret. They are updated together, or not at all. */
+    | { readonly kind: 'volume'; readonly name: string; readonly files: readonly PlannedFile[] };
+  /** Set if the file holds a key of a Secret that the pod names. */
+  readonly reference?: {
+    /** Begins each error, as in "the container web needs the key password of from-vault.db". */
+    readonly neededBy: string;
+    /** Whether the file is left out if the Secret lacks the key. */
+    readonly optional: boolean;
+  };
 }
 
 /** The validated secret settings of a pod: which files and variables to write, and what to do when they change. */
 export interface SecretPlan {
   readonly files: readonly PlannedFile[];
+  /** The volumes that replace Secrets, each with the folder at which it is mounted into our container. */
+  readonly volumes: readonly (PlannedReferences['volumes'][number] & { readonly root: string })[];
   /**
    * Set if the files are written as Vault Agent writes them. A file with an absolute path is then written below this
    * folder.
@@ -61,7 +73,11 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
   const report: ReportProblem = (variable, problem) => void problems.push({ variable, problem });
   const reader = new EnvironmentReader(environment);
   const annotationsPath = reader.text('ANNOTATIONS_PATH');
-  const files = planFiles(annotationsPath, environment, reader, report);
+  const annotated = annotationsPath
+    ? planAnnotated(annotationsPath, environment, report)
+    : undefined;
+  const files = planFiles(annotated?.files, environment, reader, report);
+  const references = annotated?.references ?? NO_REFERENCES;
   const isEmpty = !annotationsPath && files.length + problems.length === 0;
   if (isEmpty) report('VAULT_SECRETS', 'names no file');
   if (settings.mode !== 'token') {
@@ -89,8 +105,13 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
     const conflict = 'secrets are read only once: KEEP_RENEWING is not true';
     reportIfSet(['SECRETS_REFRESH', 'NOTIFY_URL'], conflict);
   }
+  const volumesPath = join(dirname(annotationsPath ?? ''), 'volumes');
   return {
-    files,
+    files: [...files, ...references.files],
+    volumes: references.volumes.map((volume) => ({
+      ...volume,
+      root: join(volumesPath, volume.name),
+    })),
     agentRoot: writesLikeVaultAgent ? agentRootOf(annotationsPath) : undefined,
     notifyUrl,
     restartableContainers,
@@ -111,7 +132,7 @@ function parseLoopbackUrl(text: string): URL {
 
 /** Plans the lines of the annotations or of VAULT_SECRETS, followed by the templates in TEMPLATES_PATH. */
 function planFiles(
-  annotationsPath: string | undefined,
+  annotated: PlannedFile[] | undefined,
   environment: Environment,
   reader: EnvironmentReader,
   report: ReportProblem,
@@ -122,17 +143,16 @@ function planFiles(
     report('TEMPLATE_DELIMITERS', 'is not two strings with a space between them, such as [[ ]]');
     return [];
   }
-  const planned = annotationsPath
-    ? planAnnotated(annotationsPath, environment, report)
-    : planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, report);
-  const linesSettingName = annotationsPath ? 'vault-secrets' : 'VAULT_SECRETS';
-  const templatesSettingName = annotationsPath
+  const planned =
+    annotated ?? planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, report);
+  const linesSettingName = annotated ? 'vault-secrets' : 'VAULT_SECRETS';
+  const templatesSettingName = annotated
     ? 'TEMPLATES_PATH (the ConfigMap of vault-templates)'
     : 'TEMPLATES_PATH';
-  const reserved = annotationsPath ? RESERVED_FILES : undefined;
+  const reserved = annotated ? RESERVED_FILES : undefined;
   const reportTemplates = (problem: string) => report(templatesSettingName, problem);
   const folder = reader.text('TEMPLATES_PATH');
-  const emptyMessage = annotationsPath
+  const emptyMessage = annotated
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
     : 'names an empty folder';
   if (folder === undefined) return planned;
@@ -163,14 +183,15 @@ function planAnnotated(
   folder: string,
   environment: Environment,
   report: ReportProblem,
-): PlannedFile[] {
+): { files: PlannedFile[]; references: PlannedReferences } {
   const onError = (message: string) => report('the template', `for ${message}`);
   const annotated = readAnnotations(folder, environment, report);
   const files = annotated.files.flatMap((file) => planFile(file, onError));
   const variables = annotated.variables.flatMap((file) => planFile(file, onError));
   const source = { kind: 'variables', variables } as const;
   if (variables.length > 0) files.push({ path: KUBELET_ENV_FILE, mode: 0o400, source });
-  return files;
+  const definitions = annotated.definitions.flatMap((file) => planFile(file, onError));
+  return { files, references: planReferences(environment, definitions, report) };
 }
 
 /** Parses the file's template, if it has one. An invalid template is reported, and gives an empty list. */
@@ -205,10 +226,12 @@ function readTemplates(folder: string, onError: OnError, emptyMessage: string): 
 }
 
 /** Lists the secrets that a file always needs. A template may request more, depending on what these contain. */
-export function secretsRequestedBy({ source }: PlannedFile): RequestedSecret[] {
-  if (source.kind === 'secret') return [source];
+export function secretsRequestedBy({ source, reference }: PlannedFile): RequestedSecret[] {
+  const { neededBy, optional = false } = reference ?? {};
+  if (source.kind === 'secret') return [{ ...source, neededBy }];
+  if (source.kind === 'volume') return source.files.flatMap(secretsRequestedBy);
   if (source.kind === 'variables') return source.variables.flatMap(secretsRequestedBy);
-  return source.template.requests.map((request) => ({ request, optional: false }));
+  return source.template.requests.map((request) => ({ request, optional, neededBy }));
 }
 
 /** Lists the secrets that the plan requests, without duplicates. */

@@ -54,6 +54,7 @@ export function didYouMean(path: string, engine?: Engine): string {
   return suggestion === undefined ? '' : `did you mean ${sanitize(suggestion)}? `;
 }
 
+const MISSING_ADVICE = 'create it, correct the path, or mark its file [optional]';
 const SEE_LOG_HINT = "the init container's log says why";
 const ADD_ARGUMENT_HINT =
   'takes only writes: add an argument to the line, such as ttl=1h, or an empty one in a template: secret "PATH" ""';
@@ -83,8 +84,7 @@ export function explainReadError(
     );
   }
   if (kind === 'missing') {
-    const advice =
-      engineMismatch(error)?.problem ?? 'create it, correct the path, or mark its file [optional]';
+    const advice = engineMismatch(error)?.problem ?? MISSING_ADVICE;
     return new InitError('secret-missing', `${question}Vault has no secret at ${path}: ${advice}`);
   }
   if (kind === 'rejected' && detail.startsWith('HTTP 405 ')) {
@@ -115,4 +115,11 @@ function outageAdvice({ detail }: VaultError): string {
   return detail.startsWith('HTTP 500 ')
     ? `check the engine and the system behind it, such as its database; ${SEE_LOG_HINT}`
     : 'check Vault, and the network between it and the pod';
+}
+
+/** Adapts an error to a Secret that the pod names. Such a pod may have no line in which to correct a path. */
+export function forReference(error: InitError, neededBy: string | undefined): InitError {
+  if (neededBy === undefined) return error;
+  const message = error.message.replace(MISSING_ADVICE, 'create it, or correct the name');
+  return new InitError(error.reason, `${neededBy}: ${message}`);
 }

@@ -10,7 +10,13 @@ import { InitError } from '../wire/termination.ts';
 import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
 import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
 import { Mounts } from './mounts.ts';
-import { didYouMean, EngineChangedError, engineMismatch, explainReadError } from './read-errors.ts';
+import {
+  didYouMean,
+  EngineChangedError,
+  engineMismatch,
+  explainReadError,
+  forReference,
+} from './read-errors.ts';
 import {
   looksLikeAction,
   type RequestedSecret,
@@ -58,7 +64,7 @@ export class SecretReader {
         this.answers.set(requestKey(requested.request), answer);
       } catch (error) {
         if (!(error instanceof InitError)) throw error;
-        errors.push(error);
+        errors.push(forReference(error, requested.neededBy));
       }
     };
     await Promise.all(secrets.filter((requested) => !mayCreateLease(requested)).map(readAndStore));

@@ -159,13 +159,14 @@ const MAX_VALUE_BYTES = 63 * 1024;
 
 /**
  * Renders a variable as a line of the env file from which the kubelet sets the app's variables (`fileKeyRef`).
+ * @param isReference whether the variable replaces a secretKeyRef, which changes the advice
  * @throws InitError if the kubelet would not read the value back unchanged
  */
-export function kubeletLine({ path: name, content }: RenderedFile): string {
+export function kubeletLine({ path: name, content }: RenderedFile, isReference = false): string {
   const bytes = Buffer.from(content);
   const problem = valueProblem(bytes);
   if (problem === undefined) return `${name}='${bytes.toString()}'\n`;
-  const advice = 'change the secret, or ask for a file with vault-secrets';
+  const advice = `change the secret, or ${isReference ? 'mount the Secret as a volume' : 'ask for a file with vault-secrets'}`;
   const message = `the value of ${name} has ${problem}, which the kubelet cannot put into a variable`;
   throw new InitError('secret-unusable', `${message}: ${advice}`);
 }

@@ -16,6 +16,8 @@ export interface RequestedSecret {
   readonly optional: boolean;
   /** Whether a template uses the answer, and so depends on its shape. */
   readonly inTemplate?: boolean | undefined;
+  /** For a Secret that the pod names: which container needs which key. An error about the request begins with this. */
+  readonly neededBy?: string | undefined;
 }
 
 export function requestKey({ path, query, args }: SecretRequest): string {
@@ -26,13 +28,15 @@ export function requestKey({ path, query, args }: SecretRequest): string {
 /** Removes duplicate requests, and keys the result by `requestKey`. A secret is optional only if all its uses are. */
 export function mergeRequested(secrets: readonly RequestedSecret[]): Map<string, RequestedSecret> {
   const merged = new Map<string, RequestedSecret>();
-  for (const { request, optional, inTemplate } of secrets) {
+  for (const { request, optional, inTemplate, neededBy } of secrets) {
     const key = requestKey(request);
     const existing = merged.get(key);
     merged.set(key, {
       request: existing?.request ?? request,
       optional: optional && (existing?.optional ?? true),
       inTemplate: inTemplate || existing?.inTemplate,
+      neededBy:
+        existing === undefined || (existing.optional && !optional) ? neededBy : existing.neededBy,
     });
   }
   return merged;

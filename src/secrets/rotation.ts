@@ -188,7 +188,7 @@ export class Rotation implements SecretRotation {
     const outputs = keepLastValues(rendered, this.#outputs);
     const replaced = this.#valuesReplacedBy(outputs);
     try {
-      writeFiles(this.#deps, filesOf(outputs));
+      writeFiles(this.#deps, filesOf(this.#deps.plan, outputs));
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       const isNew = (output: Output) => replaced.some(({ name }) => name === output.name);

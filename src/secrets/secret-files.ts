@@ -26,12 +26,13 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   const plan = planSecrets(deps.environment, deps.settings);
   if (plan.problems.length > 0) return plan.problems;
   const restarts = new Restarts(deps, plan.restartableContainers, deps.settings.credentialsPath);
-  const hasVariables = plan.files.some(({ path }) => path === KUBELET_ENV_FILE);
+  const envFile = plan.files.find(({ source }) => source.kind === 'variables');
+  const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
   const writeDeps = { ...deps, plan, restarts, store: secretsStore(deps) };
   return {
     write: (access, deadlineAt) => writeSecrets(writeDeps, access, deadlineAt),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
-    kubeletProblem: (userAgent) => (hasVariables ? checkKubeletVersion(userAgent) : undefined),
+    kubeletProblem: (userAgent) => envFile && checkKubeletVersion(userAgent, origin),
   };
 }
 
@@ -65,8 +66,10 @@ async function writeSecrets(
   const rendered = await renderOutputs({ ...deps, reader }, isFirstRun ? deadlineAt : undefined);
   const outputs = keepLastValues(rendered, restored.outputs);
 
-  const files = filesOf(outputs);
-  removeLeftovers(settings.credentialsPath, log);
+  const files = filesOf(plan, outputs);
+  for (const root of [settings.credentialsPath, ...plan.volumes.map(({ root }) => root)]) {
+    removeLeftovers(root, log);
+  }
   const changed = writeFiles(deps, files);
   log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
   restarts.resume(

@@ -29,7 +29,7 @@ export function setupValues({ cluster, vault, kv, folder, registry }: SetupPlan)
       loginMount: accounts,
       audience: AUDIENCES.pods,
     },
-    injection: { enabled: true },
+    injection: { enabled: true, fromVault: true },
     tokens: { keepAlive: true },
   };
 }

@@ -13,6 +13,7 @@ const ADDED_LATER: readonly string[] = [
   'controllers',
   'injection',
   'injection.agentAnnotations',
+  'injection.fromVault',
   'injection.login',
   'injection.login.audience',
   'injection.matchingLimits',

@@ -24,6 +24,7 @@ spec:
 
 /** The settings that the chart gives the policy after `kubernetes-vault setup --cluster prod`. */
 const SETTINGS = {
+  fromVault: "'secret/apps/{namespace}'",
   namespaceRoles: JSON.stringify({
     mount: 'prod-pods',
     loginMount: 'prod-accounts',

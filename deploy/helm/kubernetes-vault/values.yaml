@@ -159,6 +159,9 @@ tokens:
 injection:
   # Create the policies. Needs Kubernetes 1.36.
   enabled: false
+  # Serve each reference to a Secret named from-vault.NAME from the secret NAME in the namespace's folder
+  # (namespaceRoles.folder), without creating a Secret: docs/guide/from-vault.md.
+  fromVault: false
   # Also create the policy that serves the annotations of the Vault Agent Injector, in the namespaces that have the label
   # pod.boostport.com/vault-agent-annotations=enabled: docs/guide/agent-injector.md.
   agentAnnotations: true

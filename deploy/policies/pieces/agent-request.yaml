@@ -25,6 +25,8 @@
 # The containers that get the secrets. As with the injector, the init containers always do.
 - name: apps
   expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers || c.isInit)
+- name: appsWithFolder
+  expression: variables.apps
 # include pieces/port-and-role-id.yaml
 # How the pod logs in. An app that has moved to an AppRole stays there, and the others keep their role, if they can.
 - name: loginMethod

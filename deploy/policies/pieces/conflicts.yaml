@@ -18,7 +18,7 @@
     variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
     variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
       .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-    variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+    variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
       .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
     variables.containers
       .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))

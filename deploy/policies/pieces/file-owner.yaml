@@ -3,16 +3,14 @@
 - name: privateFiles
   expression: |-
     variables.files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
-# The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
+# The apps that a mode can lock out, with the init containers last.
 # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
 - name: readers
   expression: |-
     (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
       (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.listedContainers ||
         (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
-      !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
-        c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-        !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
+      !(c.user == 0 && c.rootReadsAll))
 # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
 - name: sharedGroups
   expression: |-
@@ -33,8 +31,10 @@
 - name: seesSidecar
   expression: |-
     variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
+- name: keepsUser
+  expression: "'runAsUser' in variables.fixedIds || variables.seesSidecar"
 # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
 - name: userForFiles
   expression: |-
-    'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.defaultUser in variables.lockedOutUsers ? -1
+    variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
     : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)

@@ -7,6 +7,8 @@
 
 # include pieces/pod.yaml
 
+# include pieces/secret-references.yaml
+
 # include pieces/own-request.yaml
 
 # include pieces/own-files.yaml
@@ -20,7 +22,7 @@
   expression: |-
     variables.annotations.map(key, string(key)).filter(key,
       !key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|keep-alive|role-id|containers|on-change)$') &&
-      !key.matches(r'^pod\.boostport\.com/vault-(role|folder|templates|refresh|versions)$') &&
+      !key.matches(r'^pod\.boostport\.com/vault-(role|folder|templates|refresh|versions|as-secret)$') &&
       !key.matches(r'^pod\.boostport\.com/vault-(requests|limits)-(cpu|memory|ephemeral-storage)$') &&
       !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|vault-agent-annotations|warnings)$') &&
       (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
@@ -31,7 +33,7 @@
     [['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
       ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
       ['templates', 'templ|config.?map'], ['refresh', 'refr|interval'], ['on-change', 'rollout'],
-      ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
+      ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
       ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
       ['containers', 'con|ainer'], ['init-port', 'port']]
 - name: unknownAnnotations
@@ -78,15 +80,36 @@
         ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
           !('vault.hashicorp.com/' + key in variables.projectedAnnotations)).sort()[?0].orValue('') : ''
     ].filter(key, key != '')
+# The Secrets from Vault that the kubelet will not find, and the names in vault-as-secret that nothing uses.
+- name: unservedReferences
+  expression: |-
+    variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
+      .filter(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
+      .map(name, 'the pull secret ' + name + ' must be a real Secret, because the kubelet needs it before any container runs: ' +
+        'create it with kubectl or External Secrets, under another name') +
+    [variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
+      .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))].filter(names, size(names) > 0)
+      .filter(names, !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env))
+      .map(names, 'the Secret ' + names[0] + ' is not served from Vault: ' + (
+        !(names[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
+        : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
+          ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
+        : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
+          'name it in the original manifest, or run `kubernetes-vault inject` again'
+        : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
+        : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle')) +
+    variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env) &&
+      !variables.injectedEnv.exists(entry, entry.name == 'SECRET_REFERENCES' && entry.?value.orValue('').contains('"secret":"' + name + '"')))
+      .map(name, 'vault-as-secret defines the Secret ' + name + ', which no variable or volume of the pod names: correct the name, or remove the line')
 - name: ignoredAnnotations
   expression: |-
-    variables.unknownAnnotations +
+    variables.unknownAnnotations + variables.unservedReferences +
     (variables.agentAnnotations && variables.injector_asksAgent
       ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
         .map(why, 'left to the Vault Agent Injector, because ' + why)
       : !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
         ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
-      : variables.asksUs || size(variables.ourAnnotations) == 0 || 'agent-annotations' in variables.ourAnnotations ? []
+      : variables.asksUs || size(variables.ourAnnotations) == 0 || size(variables.unservedReferences) > 0 || 'agent-annotations' in variables.ourAnnotations ? []
       // A pod with an init container of its own can log in without an AppRole.
       : !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
         ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
@@ -98,7 +121,7 @@
       : size(variables.changedAnnotations) > 0
         ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
           ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
-      : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
+      : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
         ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
       : [])
 # Annotations that give way to another one, or to the platform's settings.

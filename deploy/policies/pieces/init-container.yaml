@@ -37,7 +37,7 @@
       'image': dyn(variables.image),
       'env': dyn(
         variables.podFields
-          .filter(name, size(variables.projectedAnnotations) > 0 || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
+          .filter(name, variables.initEnv.ANNOTATIONS_PATH != '' || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
           .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
         variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
           .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +

@@ -24,8 +24,12 @@
 - name: defaultGroup
   expression: int(variables.securityContext[?'runAsGroup'].orValue(variables.podSecurityContext.?runAsGroup.orValue(-1)))
 # include pieces/file-owner.yaml
-# What the patch writes into the securityContext of our containers.
+# What the patch writes into the securityContext of our containers. The files of the annotations come first: their modes
+# are fixed, while the init container can widen those in the volumes of references.
 - name: runAsUser
-  expression: 'variables.userForFiles < 0 && variables.leavesRoot ? variables.imageUser : variables.userForFiles'
+  expression: |-
+    variables.userForFiles >= 0 ? variables.userForFiles
+    : variables.userForVolumes >= 0 && size(variables.lockedOutUsers) == 0 && !variables.keepsUser ? variables.userForVolumes
+    : variables.leavesRoot ? variables.imageUser : -1
 - name: runAsGroup
   expression: variables.groupForFiles

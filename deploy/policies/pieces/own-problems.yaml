@@ -50,4 +50,4 @@
     variables.conflicts +
     (size(variables.apps) * size(variables.envNames) <= 2000 ? []
       : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
-    variables.loginProblems + variables.formatProblems + variables.onChangeProblems
+    variables.referenceProblems + variables.loginProblems + variables.formatProblems + variables.onChangeProblems

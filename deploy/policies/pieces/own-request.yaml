@@ -2,7 +2,8 @@
 - name: asksUs
   expression: |-
     variables.canInject && ('approle' in variables.ourAnnotations || ('role' in variables.ourAnnotations && size(variables.login) > 0) ||
-      (size(variables.namespaceRoles) > 0 && ['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations)))
+      (size(variables.namespaceRoles) > 0 &&
+        (['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations) || variables.hasReferences)))
 # The role is empty if the pod uses the role of its namespace.
 - name: role
   expression: |-
@@ -29,8 +30,11 @@
   expression: |-
     variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
       .join(',').findAll(r'[\w.-]+', 100)
-- name: hasSecrets
+- name: hasAnnotatedSecrets
   expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
+# The warnings also see pods after their references have been rewritten.
+- name: hasSecrets
+  expression: variables.hasAnnotatedSecrets || variables.hasReferences || variables.containers.exists(c, 'SECRET_REFERENCES' in c.env)
 - name: restartsOnChange
   expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
 - name: rollsOutOnChange
@@ -52,6 +56,11 @@
 # The apps are the containers that get the secrets.
 - name: apps
   expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+# A pod that has nothing but references gets no folder, so that each container sees only what it names.
+- name: appsWithFolder
+  expression: |-
+    !variables.hasReferences || variables.hasAnnotatedSecrets || 'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations
+      ? variables.apps : []
 # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
 # every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
 # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.

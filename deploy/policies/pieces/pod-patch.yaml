@@ -3,6 +3,8 @@
 - name: podPatch
   expression: |-
     ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
+    (has(variables.pod.metadata) ? [] : [{'/metadata': dyn({})}]) +
+    (size(variables.annotations) > 0 ? [] : [{'/metadata/annotations': dyn({})}]) +
     [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
     variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
       .map(volume, {'/spec/volumes/-': dyn(volume)}) +

@@ -19,7 +19,7 @@
 - name: podSecurityContext
   expression: variables.pod.spec.?securityContext.orValue({})
 # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
-# that the manifest doesn't set.
+# that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
 - name: containers
   expression: |-
     ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
@@ -30,9 +30,16 @@
       'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
       'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
         variables.podSecurityContext.?supplementalGroups.orValue([])),
+      'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
+        c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+        !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
       'spec': dyn(c)
     })).flatten()
 # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
 # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
 - name: canInject
   expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
+# The kubelet skips an empty value in a file of variables, so the policy first defines such a variable as empty.
+# `kubernetes-vault inject`, whose request has no operation, must not: server-side apply refuses a name that appears twice.
+- name: definesEmptyDefaults
+  expression: has(request.operation)

@@ -68,7 +68,42 @@ function added(before: KubeObject[] = [], after: KubeObject[] = []): KubeObject[
   return entries;
 }
 
-/** Every difference between two pods, in the notation of the list. */
+const FROM_VAULT = /"(from-vault\.db|defined)"/;
+
+/**
+ * Rewrites the references of a pod as the list says, wherever the admitted pod has lost them.
+ * @returns the listed changes that this has made
+ */
+function rewriteReferences(before: KubeObject, after: KubeObject): string[] {
+  const made: string[] = [];
+  const isRewritten = (old: KubeObject, entries: KubeObject[]) =>
+    FROM_VAULT.test(JSON.stringify(old)) && !entries.some((one) => isDeepStrictEqual(one, old));
+  const volumes = before.spec.volumes.filter((one: KubeObject) =>
+    isRewritten(one, after.spec.volumes),
+  );
+  for (const volume of volumes) {
+    for (const kind of ['secret', 'projected']) Reflect.deleteProperty(volume, kind);
+    volume.emptyDir = { medium: 'Memory' };
+    made.push('spec.volumes[FROM_VAULT]');
+  }
+  for (const { name, env = [], volumeMounts = [] } of containersOf(before)) {
+    const admitted = containersOf(after).find((one) => one.name === name) ?? {};
+    for (const entry of env.filter((one: KubeObject) => isRewritten(one, admitted.env))) {
+      const { name: secret, key } = entry.valueFrom.secretKeyRef;
+      const file = { volumeName: 'kubernetes-vault-env', path: 'env', optional: true };
+      entry.valueFrom = { fileKeyRef: { ...file, key: `${secret}#${key}` } };
+      made.push('APP.env[FROM_VAULT]');
+    }
+    for (const [at, mount] of volumeMounts.entries()) {
+      if (mount.name !== volumes[0]?.name || !admitted.volumeMounts[at].readOnly) continue;
+      mount.readOnly = true;
+      made.push('APP.volumeMounts[FROM_VAULT]');
+    }
+  }
+  return made;
+}
+
+/** Every other difference between two pods, in the notation of the list. */
 function changes(before: KubeObject, after: KubeObject): string[] {
   const [oldApps, newApps] = [containersOf(before), containersOf(after).filter((c) => !isOurs(c))];
   assert.equal(newApps.length, oldApps.length);
@@ -120,7 +155,10 @@ test('on random pods, the policy makes each of the listed changes, and no other'
     const pod = randomPod(seededRandom(seed));
     const [before, after] = await Promise.all([admitted(pod, 'unwatched'), admitted(pod, 'shop')]);
     const about = `seed ${seed}: ${JSON.stringify(pod)}`;
-    for (const path of changes(before, after)) {
+    const fromVault = before.spec.volumes.filter((one: KubeObject) =>
+      FROM_VAULT.test(JSON.stringify(one)),
+    );
+    for (const path of [...rewriteReferences(before, after), ...changes(before, after)]) {
       assert.ok(LISTED.includes(path), `${path} is not listed; ${about}`);
       seen.add(path);
     }
@@ -129,7 +167,10 @@ test('on random pods, the policy makes each of the listed changes, and no other'
     )) {
       assert.match(image, /kubernetes-vault-init:/, about);
       assert.notEqual(securityContext.runAsUser ?? after.spec.securityContext.runAsUser, 0, about);
-      assert.ok(volumeMounts.every(isOurs), about);
+      assert.ok(
+        volumeMounts.every((one: KubeObject) => isOurs(one) || one.name === fromVault[0]?.name),
+        about,
+      );
     }
   }
   assert.deepEqual([...seen].toSorted(), LISTED.toSorted());

@@ -2,11 +2,18 @@ import type { Random } from '../../../src/base/clock.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { pick } from '../seeded-random.ts';
 import { APP, ENV, podAskingFor } from './pods.ts';
+import { keyRef } from './references.ts';
 
 const ANNOTATIONS = {
   approle: ['web', 'shop', 'shop.ledger', 'unknown'],
   role: ['web'],
-  secrets: ['db = secret/shop/db', 'key [0400] = a/b#c', 'key [0440] = a/b#c\nb [0640] = a/b#d'],
+  secrets: [
+    'db = secret/shop/db',
+    'key [0440] = a/b#c',
+    'key [0400] = a/b#c',
+    'key [0440] = a/b#c\nb [0640] = a/b#d',
+  ],
+  'as-secret': ['defined/ = secret/shop/db'],
   templates: ['shop-templates'],
   folder: ['/run/secrets', '/etc/shop/', '/data'],
   containers: ['app-0', 'app-0, init-0'],
@@ -29,14 +36,20 @@ export function randomPod(random: Random): KubeObject {
   const maybe = (chance: number, fields: object) => (random() < chance ? fields : {});
   const ids = () => ({
     ...maybe(0.5, { runAsUser: any(0, 1000, 2000, 65_532) }),
-    ...maybe(0.4, { runAsGroup: any(0, 3000, 4000) }),
+    ...maybe(0.5, { runAsGroup: any(0, 3000, 3000) }),
   });
+  const secretName = () => any('from-vault.db', 'from-vault.db', 'defined', 'real');
   const container = (name: string) => ({
     ...APP,
     name,
     securityContext: { ...ids(), ...maybe(0.3, { capabilities: { drop: ['ALL'] } }) },
-    ...maybe(0.5, { env: [{ name: any('DB_PASSWORD', 'LEVEL'), value: '$(OTHER)' }] }),
-    ...maybe(0.4, { volumeMounts: [{ name: 'data', mountPath: any('/data', '/etc/shop/data') }] }),
+    env: [
+      ...any([], [{ name: any('DB_PASSWORD', 'LEVEL'), value: '$(OTHER)' }]),
+      ...any([], [], [keyRef('KEY', 'key', { name: secretName(), optional: any(true, false) })]),
+    ],
+    ...maybe(0.4, {
+      volumeMounts: [{ name: any('data', 'files'), mountPath: any('/data', '/etc/shop/data') }],
+    }),
     ...maybe(0.4, { resources: { limits: { cpu: '1', memory: '1Gi' } } }),
     ...(name.startsWith('init')
       ? maybe(0.3, { restartPolicy: 'Always' })
@@ -58,7 +71,14 @@ export function randomPod(random: Random): KubeObject {
       ...maybe(0.2, { fsGroup: 5000 }),
       ...maybe(0.2, { supplementalGroups: [6000] }),
     },
-    volumes: [{ name: 'data', hostPath: { path: '/data' } }],
+    volumes: [
+      { name: 'data', hostPath: { path: '/data' } },
+      any<object>(
+        { name: 'files', emptyDir: {} },
+        { name: 'files', secret: { secretName: secretName(), defaultMode: any(0o644, 0o400) } },
+        { name: 'files', projected: { sources: [{ secret: { name: secretName() } }] } },
+      ),
+    ],
     ...maybe(0.1, { hostNetwork: true }),
     ...maybe(0.1, { shareProcessNamespace: true }),
   });

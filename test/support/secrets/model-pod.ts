@@ -13,6 +13,10 @@ export interface ModelPodSpec {
   /** The annotations vault-env and vault-secrets. */
   readonly env?: string;
   readonly secrets?: string;
+  /** The annotation vault-as-secret. */
+  readonly asSecret?: string;
+  /** Volumes that replace Secrets, besides that of the variables. SECRET_REFERENCES in `environment` describes them. */
+  readonly volumes?: readonly string[];
   /** Whether the pod has the annotation vault-on-change: restart. */
   readonly restarts?: boolean;
   /** Whether the pod has the annotation vault-role. Its service account token is in the file `jwt`. */
@@ -55,6 +59,9 @@ export class ModelPod implements Disposable {
       mkdirSync(folder, { recursive: true });
     if (spec.env) writeFileSync(join(annotations, 'vault-env'), spec.env);
     if (spec.secrets) writeFileSync(join(annotations, 'vault-secrets'), spec.secrets);
+    if (spec.asSecret) writeFileSync(join(annotations, 'vault-as-secret'), spec.asSecret);
+    for (const name of spec.volumes ? ['kubernetes-vault-env', ...spec.volumes] : [])
+      mkdirSync(this.path(`volumes/${name}`), { recursive: true });
     writeFileSync(this.path('jwt'), vault.acceptedJwt);
     this.#startSidecar(spec.isJob);
     this.#kubelet = every(clock, PROBE_MS, () => void this.#probe());

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import {
   chmodSync,
+  chownSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -12,7 +14,12 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
-import { removeLeftovers, replaceFiles, writePlainFiles } from '../../../src/secrets/file-set.ts';
+import {
+  blocksSymlinks,
+  removeLeftovers,
+  replaceFiles,
+  writePlainFiles,
+} from '../../../src/secrets/file-set.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -149,4 +156,40 @@ test('no plain file is replaced unless all can be written', () => {
   assert.throws(() => writePlainFiles(volume.root, '', files, 0o444), /cannot write .*b\/c/);
   assert.equal(volume.read('a'), 'old');
   assert.deepEqual(readdirSync(volume.root), ['a', 'b']);
+});
+
+test('with hard links, no name that an app opens is a symlink, and files still come and go', () => {
+  const volume = aVolume();
+  const write = (...paths: string[]) => {
+    const files = paths.map((path) => ({ path, content: paths.join(), mode: 0o440 }));
+    replaceFiles(volume.root, files, 0o444, { useHardLinks: true });
+    removeLeftovers(volume.root, SILENT);
+  };
+  write('a', 'db/user', 'old/deep/b');
+  write('a', 'db/password');
+  assert.deepEqual(
+    [volume.names(), readdirSync(join(volume.root, 'db'))],
+    [['a', 'db'], ['password']],
+  );
+  assert.deepEqual([volume.read('a'), volume.read('..data/a')], ['a,db/password', 'a,db/password']);
+  const modes = ['a', 'db', 'db/password'].map((name) => lstatSync(join(volume.root, name)).mode);
+  assert.deepEqual(modes, [0o100440, 0o040755, 0o100440]);
+});
+
+test("symlinks are avoided in another user's sticky folder, unless the kernel follows them there", {
+  skip: process.geteuid?.() !== 0 && 'only root can give a folder away',
+}, () => {
+  const folder = new ScratchFolder('sticky');
+  const [on, off] = [folder.write('on', '1\n'), folder.write('off', '0\n')];
+  const { root } = aVolume();
+  chmodSync(root, 0o1777);
+  assert.equal(blocksSymlinks(root, on), false);
+  chownSync(root, 1234, 1234);
+  const settings = [on, folder.file('unreadable'), off];
+  assert.deepEqual(
+    settings.map((setting) => blocksSymlinks(root, setting)),
+    [true, true, false],
+  );
+  chmodSync(root, 0o777);
+  assert.equal(blocksSymlinks(root, on), false);
 });

@@ -41,6 +41,7 @@
   "minRefresh" (and $injection.minRefresh (toRawJson $injection.minRefresh))
   "login" (and $login.mount (dict "mount" $login.mount "audience" (default "" $login.audience) | toRawJson))
   "namespaceRoles" (and $roles.enabled (pick $roles "mount" "loginMount" "audience" "folder" | toRawJson))
+  "fromVault" (and $injection.fromVault (printf "%s/{namespace}" (default "secret/apps" $roles.folder | trimAll "/") | toRawJson) | default "")
   "rollouts" ((.Values.rollouts).enabled | default false | toRawJson)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}

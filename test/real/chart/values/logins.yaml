@@ -16,6 +16,7 @@ namespaceRoles:
 rollouts: { enabled: true, interval: 30s, paths: [{ namespaces: [shop], prefixes: [secret/shop] }] }
 injection:
   enabled: true
+  fromVault: true
   login: { mount: kubernetes }
   minRefresh: 10s
   matchingLimits: { cpu: 0.2 }

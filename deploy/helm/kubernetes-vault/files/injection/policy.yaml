@@ -1,6 +1,6 @@
 # Written by `make generate` from deploy/policies/own-annotations.yaml and its pieces. Change those.
 #
-# Adds the init container to new pods that have the annotations pod.boostport.com/vault-*.
+# Adds the init container to new pods that have the annotations pod.boostport.com/vault-*, or name a Secret from-vault.NAME.
 # docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
 # The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect,
@@ -10,6 +10,7 @@
 #
 # THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
 # whose names begin with kubernetes-vault, and APP is a container of the pod. [NAME] selects from a list by name.
+# FROM_VAULT is a volume or variable of the pod that names a Secret from-vault.NAME, or one that vault-as-secret defines.
 #   metadata.annotations[pod.boostport.com/vault-init-container]: The name of our first container.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
@@ -18,6 +19,8 @@
 #   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
 #   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
 #   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes.
+#   spec.volumes[kubernetes-vault-env].emptyDir: A volume in memory for the variables that replace a secretKeyRef.
+#   spec.volumes[FROM_VAULT]: It keeps its name, and becomes an emptyDir in memory.
 #   OURS.image: The image of the settings. The pod can't choose the image, the command or the arguments.
 #   OURS.env: The variables of the settings, and what the pod asks for.
 #   OURS.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
@@ -30,11 +33,14 @@
 #   OURS.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
 #   OURS.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
-#   APP.env: The variables of vault-env, before the app's own, which stay as they are.
+#   APP.env: New entries: the variables of vault-env, and an empty default before each required variable from Vault.
+#   APP.env[FROM_VAULT]: Its secretKeyRef becomes a fileKeyRef, in the same place.
+#   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is.
 #   APP.livenessProbe: With vault-on-change: restart, it asks the sidecar, which forwards it to the app. Its timeout and threshold may rise, and an app without one gets one.
 #
-# HOW TO READ IT. Each variable uses only those above it. Parts 1 to 5 only read the pod. Part 6 builds our containers
-# and volumes, and part 7 is the JSON patch. No expression may fail, because the API server would then refuse the pod.
+# HOW TO READ IT. Each variable uses only those above it. Part 7 builds our containers and volumes. The JSON patch is
+# part 8 and the end of part 3. All other parts only read the pod.
+# No expression may fail, because the API server would then refuse the pod.
 # CEL has three quirks. The values of a list or map must have one type, so mixed values are wrapped in dyn(). There are
 # no local variables, so `[value].map(name, …)[0]` gives a value a name. And `findAll(regex, n)` takes at most n matches,
 # which keeps the cost of an expression within the API server's budget. Where n is 100, that is also the most lines,
@@ -63,8 +69,19 @@ spec:
       expression: 'true'
     - name: annotated
       expression: |-
-        has(object.metadata.annotations) && ['approle', 'role', 'env', 'secrets', 'templates']
-          .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)
+        (has(object.metadata.annotations) && ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret']
+          .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)) ||
+        // The pod names a Secret from-vault.NAME. This runs for every new pod, so it must never exceed the cost limit of a
+        // condition. That is why a pod with more than 1000 containers or volumes, or 20000 entries in them, is not searched.
+        (request.kind.kind == 'Pod' && [object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])].exists(containers,
+          [object.spec.?volumes.orValue([])].exists(volumes, size(containers) <= 1000 && size(volumes) <= 1000 &&
+            (containers.map(c, (has(c.env) ? size(c.env) : 0) + (has(c.envFrom) ? size(c.envFrom) : 0)) +
+              volumes.map(v, has(v.projected) && has(v.projected.sources) ? size(v.projected.sources) : 0)).sum() <= 20000 &&
+            (containers.exists(c,
+              (has(c.env) && c.env.exists(e, has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('').startsWith('from-vault.'))) ||
+              (has(c.envFrom) && c.envFrom.exists(e, e.?secretRef.?name.orValue('').startsWith('from-vault.')))) ||
+            volumes.exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
+              (has(v.projected) && v.projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))))
   variables:
     # ---- 1. SETTINGS
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
@@ -125,7 +142,7 @@ spec:
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
     # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
-    # that the manifest doesn't set.
+    # that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
@@ -136,19 +153,162 @@ spec:
           'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
           'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
             variables.podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
+            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
     # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # The kubelet skips an empty value in a file of variables, so the policy first defines such a variable as empty.
+    # `kubernetes-vault inject`, whose request has no operation, must not: server-side apply refuses a name that appears twice.
+    - name: definesEmptyDefaults
+      expression: has(request.operation)
 
-    # ---- 3. WHAT THE POD ASKS FOR
+    # ---- 3. SECRETS THAT COME FROM VAULT
+    # A reference is a place where the pod names a Secret that we serve from Vault: docs/guide/from-vault.md. Each reference
+    # is pointed at a volume in memory, and the init container gets a description of what to write there.
+    #
+    # A setting: the folder in Vault that holds the secrets for the names from-vault.NAME, such as 'secret/apps/{namespace}'.
+    # If it is empty, those names are left alone.
+    - name: fromVault
+      expression: "''"
+    # The other names that we serve. Each line of vault-as-secret begins with one: `NAME/ = PATH` or `NAME/KEY = PATH#FIELD`.
+    - name: definedSecrets
+      expression: |-
+        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+          .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
+    # The pod's `secret` and `projected` volumes, both in the form of a projected one. A source of another kind has no name.
+    # Kubernetes' default mode is 0644, which is 420 in decimal.
+    - name: secretVolumes
+      expression: |-
+        variables.pod.spec.?volumes.orValue([]).transformList(i, v, !has(v.secret) && !has(v.projected) ? [] : [{
+          'name': dyn(v.?name.orValue('')),
+          'path': dyn('/spec/volumes/' + string(i)),
+          'kind': dyn(has(v.secret) ? 'secret' : 'projected'),
+          'defaultMode': dyn((has(v.secret) ? v.secret : v.projected).?defaultMode.orValue(420)),
+          'sources': dyn((has(v.secret) ? [dyn(v.secret)] : v.projected.?sources.orValue([]).map(s, dyn(s.?secret.orValue({})))).map(s, {
+            'name': dyn(has(v.secret) ? s.?secretName.orValue('') : s.?name.orValue('')),
+            'optional': dyn(s.?optional.orValue(false)),
+            'items': dyn(s.?items.orValue([]))}))
+        }]).flatten()
+    # The Secrets that the pod's variables and volumes name, and those of them that we serve.
+    - name: namedSecrets
+      expression: |-
+        variables.containers.map(c,
+          c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+          c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
+        variables.secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+    - name: vaultSecrets
+      expression: |-
+        variables.namedSecrets.filter(name, name in variables.definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+    # No pod gets two init containers, so an app that has moved here with the Vault Agent Injector's annotations keeps those.
+    # The Event with which the controllers probe this policy has no spec, and uses an annotation to stand for a reference.
+    - name: hasReferences
+      expression: |-
+        request.kind.kind == 'Event'
+          ? 'as-secret' in variables.ourAnnotations && (variables.ourAnnotations['as-secret'] == '' || variables.fromVault != '')
+        : size(variables.vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations &&
+          variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
+          dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
+
+    # The references in `env`, with their positions, and the volumes that have a reference.
+    - name: envReferences
+      expression: |-
+        variables.containers.filter(c, variables.hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+          !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.vaultSecrets) ? [] : [{
+            'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
+            'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
+            'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
+          }]).flatten()).flatten()
+    - name: volumeReferences
+      expression: variables.secretVolumes.filter(v, variables.hasReferences && v.sources.exists(s, s.name in variables.vaultSecrets))
+    # The containers that mount one of those volumes, with the init containers last.
+    - name: volumeReaders
+      expression: |-
+        (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
+          variables.volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+    # PostgreSQL and ssh refuse a key that belongs to another user. So if a volume has a file that others may not read (the
+    # mode's last octal digit is below 4), our container should run as its first reader that isn't root. -1 if there is none.
+    - name: userForVolumes
+      expression: |-
+        variables.volumeReaders.filter(c, c.user > 0 && variables.volumeReferences.exists(v,
+          c.spec.volumeMounts.exists(mount, mount.?name.orValue('') == v.name) &&
+          v.sources.exists(s, (size(s.items) == 0 ? [v.defaultMode] : s.items.map(item, item.?mode.orValue(v.defaultMode)))
+            .exists(mode, mode % 8 < 4)))).map(c, int(c.user))[?0].orValue(-1)
+
+    # The description, as JSON: the init container's variable SECRET_REFERENCES. Nothing has validated the pod yet, so every
+    # text is quoted, and src/secrets/references.ts checks it.
+    - name: referencesJson
+      expression: |-
+        '{"folder":' + strings.quote(variables.fromVault) +
+        ',"fsGroup":' + string(variables.podSecurityContext.?fsGroup.orValue(-1)) +
+        ',"env":[' + variables.envReferences.map(r,
+          '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
+          ',"optional":' + string(r.optional) + '}').join(',') +
+        '],"volumes":[' + variables.volumeReferences.map(v,
+          '{"name":' + strings.quote(v.name) + ',"kind":"' + string(v.kind) + '","defaultMode":' + string(v.defaultMode) +
+          ',"sources":[' + v.sources.map(s,
+            '{"secret":' + strings.quote(s.name) + ',"optional":' + string(s.optional) + ',"items":[' + s.items.map(item,
+              '{"key":' + strings.quote(item.?key.orValue('')) + ',"path":' + strings.quote(item.?path.orValue('')) +
+              (has(item.mode) ? ',"mode":' + string(item.mode) : '') + '}').join(',') + ']}').join(',') + ']}').join(',') +
+        '],"readers":[' + variables.volumeReaders.map(c,
+          '{"container":' + strings.quote(c.name) + ',"user":' + string(c.user) + ',"groups":[' + c.groups.map(id, string(id)).join(',') +
+          '],"runAsNonRoot":' + string(c.spec.?securityContext.?runAsNonRoot.orValue(variables.podSecurityContext.?runAsNonRoot.orValue(false))) +
+          ',"rootReadsAll":' + string(c.rootReadsAll) +
+          ',"mounts":[' + c.spec.volumeMounts.map(mount,
+            '[' + strings.quote(mount.?name.orValue('')) + ',' + strings.quote(mount.?mountPath.orValue('')) + ']').join(',') + ']}').join(',') +
+        ']}'
+
+    # What can't be served. A variable of a process holds at most 128 KiB, which limits the description.
+    - name: referenceProblems
+      expression: |-
+        !variables.hasReferences ? []
+        : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
+            .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
+              ', but variables from Vault must be named: replace it with a secretKeyRef for each key, or list them in vault-env')).flatten() +
+          variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
+            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: give the Secrets from Vault a volume of their own') +
+          variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
+            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
+          (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
+            : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
+
+    # The patch. A volume keeps its name, and becomes an emptyDir. That also happens in a pod with a mistake, because the
+    # kubelet would otherwise wait for the Secret, and never start the container that explains the mistake.
+    - name: referenceVolumePatch
+      expression: |-
+        variables.volumeReferences.map(v, {v.path + '/' + v.kind: dyn(null), v.path + '/emptyDir': dyn({'medium': 'Memory'})})
+    # Its mounts become read-only, as the kubelet makes those of a Secret.
+    - name: referenceMountPatch
+      expression: |-
+        variables.volumeReaders.map(c, c.spec.volumeMounts.transformList(i, mount,
+          variables.volumeReferences.filter(v, v.name == mount.?name.orValue(''))
+            .map(v, {c.path + '/volumeMounts/' + string(i) + '/readOnly': dyn(true)})).flatten()).flatten()
+    # A variable stays in its place, and comes from a file in a volume that no app mounts. The kubelet skips an empty value
+    # there, so a required variable is first defined as empty. Each such entry moves the later ones down by one.
+    - name: referenceEnvPatch
+      expression: |-
+        variables.envReferences.map(r, {r.path + string(r.index) + '/valueFrom': dyn({'fileKeyRef': {
+          'volumeName': dyn('kubernetes-vault-env'), 'path': dyn('env'), 'key': dyn(r.secret + '#' + r.key), 'optional': dyn(true)}})}) +
+        variables.containers.filter(c, variables.definesEmptyDefaults).map(c,
+          variables.envReferences.filter(r, r.path == c.path + '/env/' && !r.optional)
+            .transformList(moved, r, {r.path + string(r.index + moved): dyn({'name': r.variable})})).flatten()
+    # Our containers write to the volumes at /var/run/kubernetes-vault/volumes/NAME.
+    - name: referenceMounts
+      expression: |-
+        (variables.volumeReferences.map(v, string(v.name)) + (size(variables.envReferences) == 0 ? [] : ['kubernetes-vault-env']))
+          .map(name, {'name': name, 'mountPath': '/var/run/kubernetes-vault/volumes/' + name})
+
+    # ---- 4. WHAT THE ANNOTATIONS ASK FOR
     # Whether the pod asks for something that this installation offers.
     - name: asksUs
       expression: |-
         variables.canInject && ('approle' in variables.ourAnnotations || ('role' in variables.ourAnnotations && size(variables.login) > 0) ||
-          (size(variables.namespaceRoles) > 0 && ['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations)))
+          (size(variables.namespaceRoles) > 0 &&
+            (['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations) || variables.hasReferences)))
     # The role is empty if the pod uses the role of its namespace.
     - name: role
       expression: |-
@@ -186,8 +346,11 @@ spec:
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
           .join(',').findAll(r'[\w.-]+', 100)
-    - name: hasSecrets
+    - name: hasAnnotatedSecrets
       expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
+    # The warnings also see pods after their references have been rewritten.
+    - name: hasSecrets
+      expression: variables.hasAnnotatedSecrets || variables.hasReferences || variables.containers.exists(c, 'SECRET_REFERENCES' in c.env)
     - name: restartsOnChange
       expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
     - name: rollsOutOnChange
@@ -209,6 +372,11 @@ spec:
     # The apps are the containers that get the secrets.
     - name: apps
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+    # A pod that has nothing but references gets no folder, so that each container sees only what it names.
+    - name: appsWithFolder
+      expression: |-
+        !variables.hasReferences || variables.hasAnnotatedSecrets || 'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations
+          ? variables.apps : []
     # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
     # every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
     # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
@@ -227,7 +395,7 @@ spec:
               [3, int(probe.?failureThreshold.orValue(3)), (15 + period - 1) / period + 1].max())[0])
           })[0])
 
-    # ---- 4. WHO OWNS THE FILES
+    # ---- 5. WHO OWNS THE FILES
     # The mode of a file that has none of its own. Helm reads an unquoted 0440 as a number, and writes it in decimal: 288.
     - name: defaultMode
       expression: |-
@@ -258,16 +426,14 @@ spec:
     - name: privateFiles
       expression: |-
         variables.files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
-    # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
+    # The apps that a mode can lock out, with the init containers last.
     # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: readers
       expression: |-
         (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
           (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
-          !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
-            c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
+          !(c.user == 0 && c.rootReadsAll))
     # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: sharedGroups
       expression: |-
@@ -288,18 +454,24 @@ spec:
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
+    - name: keepsUser
+      expression: "'runAsUser' in variables.fixedIds || variables.seesSidecar"
     # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
     - name: userForFiles
       expression: |-
-        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.defaultUser in variables.lockedOutUsers ? -1
+        variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
         : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
-    # What the patch writes into the securityContext of our containers.
+    # What the patch writes into the securityContext of our containers. The files of the annotations come first: their modes
+    # are fixed, while the init container can widen those in the volumes of references.
     - name: runAsUser
-      expression: 'variables.userForFiles < 0 && variables.leavesRoot ? variables.imageUser : variables.userForFiles'
+      expression: |-
+        variables.userForFiles >= 0 ? variables.userForFiles
+        : variables.userForVolumes >= 0 && size(variables.lockedOutUsers) == 0 && !variables.keepsUser ? variables.userForVolumes
+        : variables.leavesRoot ? variables.imageUser : -1
     - name: runAsGroup
       expression: variables.groupForFiles
 
-    # ---- 5. MISTAKES
+    # ---- 6. MISTAKES
     # This part only produces text. The init container fails with that text, and `kubectl apply` prints it as a warning,
     # which is why these checks are not left to the init container. First, the format that each annotation must have.
     - name: formats
@@ -342,7 +514,7 @@ spec:
         variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+        variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
         variables.containers
           .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
@@ -377,13 +549,15 @@ spec:
         variables.conflicts +
         (size(variables.apps) * size(variables.envNames) <= 2000 ? []
           : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
-        variables.loginProblems + variables.formatProblems + variables.onChangeProblems
+        variables.referenceProblems + variables.loginProblems + variables.formatProblems + variables.onChangeProblems
 
-    # ---- 6. OUR CONTAINERS AND VOLUMES
+    # ---- 7. OUR CONTAINERS AND VOLUMES
     # The annotations that the init container reads, each from a file of the same name.
     - name: projectedAnnotations
       expression: |-
-        ['env', 'secrets', 'templates'].filter(key, key == 'templates' ? key in variables.ourAnnotations : size(variables.lines[key]) > 0)
+        ['env', 'secrets', 'templates', 'as-secret']
+          .filter(key, key in ['env', 'secrets'] ? size(variables.lines[key]) > 0
+            : key in variables.ourAnnotations && (key == 'templates' || variables.hasReferences))
           .map(key, 'pod.boostport.com/vault-' + key)
     # The fields of the pod that a line of those annotations can use, as in $(POD_NAME).
     - name: podFields
@@ -394,10 +568,6 @@ spec:
     # that has given up is not running, the apps' liveness probes fail, and the apps would restart.
     - name: timeoutSeconds
       expression: 'variables.restartsOnChange ? 24 * 60 * 60 : 5 * 60'
-    # The kubelet skips an empty value from Vault, so each variable is first defined as empty. `kubernetes-vault inject`,
-    # whose request has no operation, must not do that: server-side apply refuses a manifest that has a name twice.
-    - name: definesEmptyDefaults
-      expression: has(request.operation) && size(variables.envNames) > 0
     # The auth mount at which the init container logs in with the pod's service account, and the audience of that token.
     - name: account
       expression: |-
@@ -448,19 +618,20 @@ spec:
           'VAULT_CACERT': variables.caConfigMap == '' ? '' : '/var/run/kubernetes-vault/ca/' + variables.caKey,
           'VAULT_CLIENT_CERT': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.crt',
           'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
-          'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
           // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
           'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
           'INJECTION_PROBLEMS': variables.problems.join('; '),
+          'ANNOTATIONS_PATH': variables.hasSecrets ? '/var/run/kubernetes-vault/annotations' : '',
+          'SECRET_REFERENCES': variables.hasReferences && size(variables.problems) == 0 ? variables.referencesJson : '',
           'TIMEOUT': variables.restartsOnChange ? string(variables.timeoutSeconds) + 's' : '',
           'TEMPLATES_PATH': 'templates' in variables.ourAnnotations ? '/var/run/kubernetes-vault/templates' : '',
           'SECRETS_REFRESH': variables.refresh,
           'REPORT_VERSIONS': variables.rollsOutOnChange ? 'true' : '',
           // This one is for the next run of `inject`, which has to find the apps' mounts.
           'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
-          'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults ? 'true' : '',
+          'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults && size(variables.envNames) + size(variables.envReferences) > 0 ? 'true' : '',
           'APP_START_SECONDS': variables.startSeconds > 0 ? string(variables.startSeconds) : '',
           'RESTART_PROBES': variables.probeTimes,
           'RESTART_CONTAINERS': variables.probeTargets
@@ -567,7 +738,7 @@ spec:
           'image': dyn(variables.image),
           'env': dyn(
             variables.podFields
-              .filter(name, size(variables.projectedAnnotations) > 0 || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
+              .filter(name, variables.initEnv.ANNOTATIONS_PATH != '' || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
               .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
             variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
@@ -588,12 +759,14 @@ spec:
     - name: readyz
       expression: "{'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}"
 
-    # ---- 7. THE PATCH
+    # ---- 8. THE PATCH
     # A patch is a list of maps, and each entry of a map adds its value at a JSON path. Adding null clears a field.
     # The pod gets the annotation, our volumes, and our containers, which go before its own init containers.
     - name: podPatch
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
+        (has(variables.pod.metadata) ? [] : [{'/metadata': dyn({})}]) +
+        (size(variables.annotations) > 0 ? [] : [{'/metadata/annotations': dyn({})}]) +
         [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
@@ -629,7 +802,7 @@ spec:
     # Each app gets the folder and the variables. They come before the app's own variables, which can refer to them.
     - name: appPatch
       expression: |-
-        variables.apps.map(c,
+        variables.appsWithFolder.map(c,
           (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
           [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder),
             'readOnly': dyn(!(c.name in variables.appsWithNestedMounts))})}] +
@@ -650,14 +823,22 @@ spec:
               'httpHeaders': dyn(app.headers)})
           }]
         ).flatten()
-    # podPatch comes last, because it shifts the positions of the pod's own init containers. In a pod with a mistake,
-    # the apps stay as they are.
+    # Our containers also mount the volumes of the references.
+    - name: referencePodPatch
+      expression: |-
+        (size(variables.envReferences) == 0 ? []
+          : [{'/spec/volumes/-': dyn({'name': dyn('kubernetes-vault-env'), 'emptyDir': dyn({'medium': 'Memory'})})}]) +
+        variables.ourContainers.transformList(i, container,
+          variables.referenceMounts.map(mount, {'/spec/initContainers/' + string(i) + '/volumeMounts/-': dyn(mount)})).flatten()
+    # The order matters, because an insertion shifts the positions in its list. In a pod with a mistake, the apps stay
+    # as they are.
     - name: patch
       expression: |-
         request.kind.kind == 'Event' ? [{'/message': dyn(variables.asksUs ? 'served' : 'not served')}]
         : !variables.asksUs ? []
-        : size(variables.problems) > 0 ? variables.podPatch
-        : variables.appPatch + variables.probePatch + variables.podPatch
+        : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
+        : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
+          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

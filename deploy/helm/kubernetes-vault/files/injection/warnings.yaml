@@ -25,7 +25,8 @@ spec:
     - name: applied-by-a-user
       expression: |-
         !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
-          object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue())
+          object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
+          dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')))
   variables:
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
@@ -90,7 +91,7 @@ spec:
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
     # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
-    # that the manifest doesn't set.
+    # that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
@@ -101,18 +102,160 @@ spec:
           'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
           'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
             variables.podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
+            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
     # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # The kubelet skips an empty value in a file of variables, so the policy first defines such a variable as empty.
+    # `kubernetes-vault inject`, whose request has no operation, must not: server-side apply refuses a name that appears twice.
+    - name: definesEmptyDefaults
+      expression: has(request.operation)
+
+    # A reference is a place where the pod names a Secret that we serve from Vault: docs/guide/from-vault.md. Each reference
+    # is pointed at a volume in memory, and the init container gets a description of what to write there.
+    #
+    # A setting: the folder in Vault that holds the secrets for the names from-vault.NAME, such as 'secret/apps/{namespace}'.
+    # If it is empty, those names are left alone.
+    - name: fromVault
+      expression: "''"
+    # The other names that we serve. Each line of vault-as-secret begins with one: `NAME/ = PATH` or `NAME/KEY = PATH#FIELD`.
+    - name: definedSecrets
+      expression: |-
+        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+          .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
+    # The pod's `secret` and `projected` volumes, both in the form of a projected one. A source of another kind has no name.
+    # Kubernetes' default mode is 0644, which is 420 in decimal.
+    - name: secretVolumes
+      expression: |-
+        variables.pod.spec.?volumes.orValue([]).transformList(i, v, !has(v.secret) && !has(v.projected) ? [] : [{
+          'name': dyn(v.?name.orValue('')),
+          'path': dyn('/spec/volumes/' + string(i)),
+          'kind': dyn(has(v.secret) ? 'secret' : 'projected'),
+          'defaultMode': dyn((has(v.secret) ? v.secret : v.projected).?defaultMode.orValue(420)),
+          'sources': dyn((has(v.secret) ? [dyn(v.secret)] : v.projected.?sources.orValue([]).map(s, dyn(s.?secret.orValue({})))).map(s, {
+            'name': dyn(has(v.secret) ? s.?secretName.orValue('') : s.?name.orValue('')),
+            'optional': dyn(s.?optional.orValue(false)),
+            'items': dyn(s.?items.orValue([]))}))
+        }]).flatten()
+    # The Secrets that the pod's variables and volumes name, and those of them that we serve.
+    - name: namedSecrets
+      expression: |-
+        variables.containers.map(c,
+          c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+          c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
+        variables.secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+    - name: vaultSecrets
+      expression: |-
+        variables.namedSecrets.filter(name, name in variables.definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+    # No pod gets two init containers, so an app that has moved here with the Vault Agent Injector's annotations keeps those.
+    # The Event with which the controllers probe this policy has no spec, and uses an annotation to stand for a reference.
+    - name: hasReferences
+      expression: |-
+        request.kind.kind == 'Event'
+          ? 'as-secret' in variables.ourAnnotations && (variables.ourAnnotations['as-secret'] == '' || variables.fromVault != '')
+        : size(variables.vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations &&
+          variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
+          dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
+
+    # The references in `env`, with their positions, and the volumes that have a reference.
+    - name: envReferences
+      expression: |-
+        variables.containers.filter(c, variables.hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+          !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.vaultSecrets) ? [] : [{
+            'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
+            'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
+            'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
+          }]).flatten()).flatten()
+    - name: volumeReferences
+      expression: variables.secretVolumes.filter(v, variables.hasReferences && v.sources.exists(s, s.name in variables.vaultSecrets))
+    # The containers that mount one of those volumes, with the init containers last.
+    - name: volumeReaders
+      expression: |-
+        (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
+          variables.volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+    # PostgreSQL and ssh refuse a key that belongs to another user. So if a volume has a file that others may not read (the
+    # mode's last octal digit is below 4), our container should run as its first reader that isn't root. -1 if there is none.
+    - name: userForVolumes
+      expression: |-
+        variables.volumeReaders.filter(c, c.user > 0 && variables.volumeReferences.exists(v,
+          c.spec.volumeMounts.exists(mount, mount.?name.orValue('') == v.name) &&
+          v.sources.exists(s, (size(s.items) == 0 ? [v.defaultMode] : s.items.map(item, item.?mode.orValue(v.defaultMode)))
+            .exists(mode, mode % 8 < 4)))).map(c, int(c.user))[?0].orValue(-1)
+
+    # The description, as JSON: the init container's variable SECRET_REFERENCES. Nothing has validated the pod yet, so every
+    # text is quoted, and src/secrets/references.ts checks it.
+    - name: referencesJson
+      expression: |-
+        '{"folder":' + strings.quote(variables.fromVault) +
+        ',"fsGroup":' + string(variables.podSecurityContext.?fsGroup.orValue(-1)) +
+        ',"env":[' + variables.envReferences.map(r,
+          '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
+          ',"optional":' + string(r.optional) + '}').join(',') +
+        '],"volumes":[' + variables.volumeReferences.map(v,
+          '{"name":' + strings.quote(v.name) + ',"kind":"' + string(v.kind) + '","defaultMode":' + string(v.defaultMode) +
+          ',"sources":[' + v.sources.map(s,
+            '{"secret":' + strings.quote(s.name) + ',"optional":' + string(s.optional) + ',"items":[' + s.items.map(item,
+              '{"key":' + strings.quote(item.?key.orValue('')) + ',"path":' + strings.quote(item.?path.orValue('')) +
+              (has(item.mode) ? ',"mode":' + string(item.mode) : '') + '}').join(',') + ']}').join(',') + ']}').join(',') +
+        '],"readers":[' + variables.volumeReaders.map(c,
+          '{"container":' + strings.quote(c.name) + ',"user":' + string(c.user) + ',"groups":[' + c.groups.map(id, string(id)).join(',') +
+          '],"runAsNonRoot":' + string(c.spec.?securityContext.?runAsNonRoot.orValue(variables.podSecurityContext.?runAsNonRoot.orValue(false))) +
+          ',"rootReadsAll":' + string(c.rootReadsAll) +
+          ',"mounts":[' + c.spec.volumeMounts.map(mount,
+            '[' + strings.quote(mount.?name.orValue('')) + ',' + strings.quote(mount.?mountPath.orValue('')) + ']').join(',') + ']}').join(',') +
+        ']}'
+
+    # What can't be served. A variable of a process holds at most 128 KiB, which limits the description.
+    - name: referenceProblems
+      expression: |-
+        !variables.hasReferences ? []
+        : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
+            .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
+              ', but variables from Vault must be named: replace it with a secretKeyRef for each key, or list them in vault-env')).flatten() +
+          variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
+            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: give the Secrets from Vault a volume of their own') +
+          variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
+            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
+          (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
+            : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
+
+    # The patch. A volume keeps its name, and becomes an emptyDir. That also happens in a pod with a mistake, because the
+    # kubelet would otherwise wait for the Secret, and never start the container that explains the mistake.
+    - name: referenceVolumePatch
+      expression: |-
+        variables.volumeReferences.map(v, {v.path + '/' + v.kind: dyn(null), v.path + '/emptyDir': dyn({'medium': 'Memory'})})
+    # Its mounts become read-only, as the kubelet makes those of a Secret.
+    - name: referenceMountPatch
+      expression: |-
+        variables.volumeReaders.map(c, c.spec.volumeMounts.transformList(i, mount,
+          variables.volumeReferences.filter(v, v.name == mount.?name.orValue(''))
+            .map(v, {c.path + '/volumeMounts/' + string(i) + '/readOnly': dyn(true)})).flatten()).flatten()
+    # A variable stays in its place, and comes from a file in a volume that no app mounts. The kubelet skips an empty value
+    # there, so a required variable is first defined as empty. Each such entry moves the later ones down by one.
+    - name: referenceEnvPatch
+      expression: |-
+        variables.envReferences.map(r, {r.path + string(r.index) + '/valueFrom': dyn({'fileKeyRef': {
+          'volumeName': dyn('kubernetes-vault-env'), 'path': dyn('env'), 'key': dyn(r.secret + '#' + r.key), 'optional': dyn(true)}})}) +
+        variables.containers.filter(c, variables.definesEmptyDefaults).map(c,
+          variables.envReferences.filter(r, r.path == c.path + '/env/' && !r.optional)
+            .transformList(moved, r, {r.path + string(r.index + moved): dyn({'name': r.variable})})).flatten()
+    # Our containers write to the volumes at /var/run/kubernetes-vault/volumes/NAME.
+    - name: referenceMounts
+      expression: |-
+        (variables.volumeReferences.map(v, string(v.name)) + (size(variables.envReferences) == 0 ? [] : ['kubernetes-vault-env']))
+          .map(name, {'name': name, 'mountPath': '/var/run/kubernetes-vault/volumes/' + name})
 
     # Whether the pod asks for something that this installation offers.
     - name: asksUs
       expression: |-
         variables.canInject && ('approle' in variables.ourAnnotations || ('role' in variables.ourAnnotations && size(variables.login) > 0) ||
-          (size(variables.namespaceRoles) > 0 && ['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations)))
+          (size(variables.namespaceRoles) > 0 &&
+            (['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations) || variables.hasReferences)))
     # The role is empty if the pod uses the role of its namespace.
     - name: role
       expression: |-
@@ -150,8 +293,11 @@ spec:
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
           .join(',').findAll(r'[\w.-]+', 100)
-    - name: hasSecrets
+    - name: hasAnnotatedSecrets
       expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
+    # The warnings also see pods after their references have been rewritten.
+    - name: hasSecrets
+      expression: variables.hasAnnotatedSecrets || variables.hasReferences || variables.containers.exists(c, 'SECRET_REFERENCES' in c.env)
     - name: restartsOnChange
       expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
     - name: rollsOutOnChange
@@ -173,6 +319,11 @@ spec:
     # The apps are the containers that get the secrets.
     - name: apps
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+    # A pod that has nothing but references gets no folder, so that each container sees only what it names.
+    - name: appsWithFolder
+      expression: |-
+        !variables.hasReferences || variables.hasAnnotatedSecrets || 'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations
+          ? variables.apps : []
     # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
     # every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
     # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
@@ -221,16 +372,14 @@ spec:
     - name: privateFiles
       expression: |-
         variables.files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
-    # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
+    # The apps that a mode can lock out, with the init containers last.
     # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: readers
       expression: |-
         (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
           (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
-          !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
-            c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
+          !(c.user == 0 && c.rootReadsAll))
     # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: sharedGroups
       expression: |-
@@ -251,14 +400,20 @@ spec:
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
+    - name: keepsUser
+      expression: "'runAsUser' in variables.fixedIds || variables.seesSidecar"
     # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
     - name: userForFiles
       expression: |-
-        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.defaultUser in variables.lockedOutUsers ? -1
+        variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
         : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
-    # What the patch writes into the securityContext of our containers.
+    # What the patch writes into the securityContext of our containers. The files of the annotations come first: their modes
+    # are fixed, while the init container can widen those in the volumes of references.
     - name: runAsUser
-      expression: 'variables.userForFiles < 0 && variables.leavesRoot ? variables.imageUser : variables.userForFiles'
+      expression: |-
+        variables.userForFiles >= 0 ? variables.userForFiles
+        : variables.userForVolumes >= 0 && size(variables.lockedOutUsers) == 0 && !variables.keepsUser ? variables.userForVolumes
+        : variables.leavesRoot ? variables.imageUser : -1
     - name: runAsGroup
       expression: variables.groupForFiles
 
@@ -304,7 +459,7 @@ spec:
         variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+        variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
         variables.containers
           .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
@@ -339,7 +494,7 @@ spec:
         variables.conflicts +
         (size(variables.apps) * size(variables.envNames) <= 2000 ? []
           : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
-        variables.loginProblems + variables.formatProblems + variables.onChangeProblems
+        variables.referenceProblems + variables.loginProblems + variables.formatProblems + variables.onChangeProblems
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: injector_agent
@@ -368,6 +523,8 @@ spec:
     # The containers that get the secrets. As with the injector, the init containers always do.
     - name: injector_apps
       expression: variables.containers.filter(c, size(variables.injector_listedContainers) == 0 || c.name in variables.injector_listedContainers || c.isInit)
+    - name: injector_appsWithFolder
+      expression: variables.injector_apps
     # The port on which the init container waits for the controller, and a sidecar answers probes.
     # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: injector_port
@@ -540,16 +697,14 @@ spec:
     - name: injector_privateFiles
       expression: |-
         variables.injector_files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
-    # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
+    # The apps that a mode can lock out, with the init containers last.
     # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: injector_readers
       expression: |-
         (variables.injector_apps.filter(c, !c.isInit) + variables.injector_apps.filter(c, c.isInit)).filter(c, size(variables.injector_privateFiles) > 0 &&
           (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.injector_listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
-          !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
-            c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
+          !(c.user == 0 && c.rootReadsAll))
     # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: injector_sharedGroups
       expression: |-
@@ -570,10 +725,12 @@ spec:
     - name: injector_seesSidecar
       expression: |-
         variables.injector_isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
+    - name: injector_keepsUser
+      expression: "'runAsUser' in variables.injector_fixedIds || variables.injector_seesSidecar"
     # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
     - name: injector_userForFiles
       expression: |-
-        'runAsUser' in variables.injector_fixedIds || variables.injector_seesSidecar || variables.injector_defaultUser in variables.injector_lockedOutUsers ? -1
+        variables.injector_keepsUser || variables.injector_defaultUser in variables.injector_lockedOutUsers ? -1
         : variables.injector_lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
     # What the patch writes into the securityContext of our containers.
     - name: injector_runAsUser
@@ -604,7 +761,7 @@ spec:
         variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
         variables.injector_listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.injector_apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.injector_folder, variables.injector_folder + '/']))
+        variables.injector_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.injector_folder, variables.injector_folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount, or choose another folder') +
         variables.containers
           .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.injector_port))
@@ -660,7 +817,7 @@ spec:
       expression: |-
         variables.annotations.map(key, string(key)).filter(key,
           !key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|keep-alive|role-id|containers|on-change)$') &&
-          !key.matches(r'^pod\.boostport\.com/vault-(role|folder|templates|refresh|versions)$') &&
+          !key.matches(r'^pod\.boostport\.com/vault-(role|folder|templates|refresh|versions|as-secret)$') &&
           !key.matches(r'^pod\.boostport\.com/vault-(requests|limits)-(cpu|memory|ephemeral-storage)$') &&
           !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|vault-agent-annotations|warnings)$') &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
@@ -671,7 +828,7 @@ spec:
         [['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
           ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
           ['templates', 'templ|config.?map'], ['refresh', 'refr|interval'], ['on-change', 'rollout'],
-          ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
+          ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
           ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
           ['containers', 'con|ainer'], ['init-port', 'port']]
     - name: unknownAnnotations
@@ -718,15 +875,36 @@ spec:
             ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
               !('vault.hashicorp.com/' + key in variables.projectedAnnotations)).sort()[?0].orValue('') : ''
         ].filter(key, key != '')
+    # The Secrets from Vault that the kubelet will not find, and the names in vault-as-secret that nothing uses.
+    - name: unservedReferences
+      expression: |-
+        variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
+          .filter(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
+          .map(name, 'the pull secret ' + name + ' must be a real Secret, because the kubelet needs it before any container runs: ' +
+            'create it with kubectl or External Secrets, under another name') +
+        [variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
+          .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))].filter(names, size(names) > 0)
+          .filter(names, !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env))
+          .map(names, 'the Secret ' + names[0] + ' is not served from Vault: ' + (
+            !(names[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
+            : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
+              ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
+            : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
+              'name it in the original manifest, or run `kubernetes-vault inject` again'
+            : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
+            : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle')) +
+        variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env) &&
+          !variables.injectedEnv.exists(entry, entry.name == 'SECRET_REFERENCES' && entry.?value.orValue('').contains('"secret":"' + name + '"')))
+          .map(name, 'vault-as-secret defines the Secret ' + name + ', which no variable or volume of the pod names: correct the name, or remove the line')
     - name: ignoredAnnotations
       expression: |-
-        variables.unknownAnnotations +
+        variables.unknownAnnotations + variables.unservedReferences +
         (variables.agentAnnotations && variables.injector_asksAgent
           ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
             .map(why, 'left to the Vault Agent Injector, because ' + why)
           : !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
             ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
-          : variables.asksUs || size(variables.ourAnnotations) == 0 || 'agent-annotations' in variables.ourAnnotations ? []
+          : variables.asksUs || size(variables.ourAnnotations) == 0 || size(variables.unservedReferences) > 0 || 'agent-annotations' in variables.ourAnnotations ? []
           // A pod with an init container of its own can log in without an AppRole.
           : !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
             ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
@@ -738,7 +916,7 @@ spec:
           : size(variables.changedAnnotations) > 0
             ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
               ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
-          : variables.hasSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
+          : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
             ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
           : [])
     # Annotations that give way to another one, or to the platform's settings.
@@ -824,7 +1002,7 @@ spec:
       expression: |-
         (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
           .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
-            key.matches(r'^pod\.boostport\.com/vault-(approle|role|env|secrets|templates|folder|renew|on-change|containers)$') ||
+            key.matches(r'^pod\.boostport\.com/vault-(approle|role|env|secrets|templates|folder|renew|on-change|containers|as-secret)$') ||
             (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
               dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
             ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +
@@ -856,6 +1034,15 @@ spec:
           ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
         ).flatten()).flatten()
 
+    - name: malformedDefinitions
+      expression: |-
+        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
+          .map(line, (!line.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
+            ? ['write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = database/creds/shop']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
+              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
+          ).map(advice, 'vault-as-secret has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+
     # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
     - name: warnings
       expression: |-
@@ -863,7 +1050,7 @@ spec:
         (variables.asksUs ? variables.problems
           : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
             .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
-        variables.malformedLines
+        variables.malformedLines + variables.malformedDefinitions
     - name: remarks
       expression: |-
         (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs

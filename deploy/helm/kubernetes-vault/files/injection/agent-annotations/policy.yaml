@@ -88,7 +88,7 @@ spec:
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
     # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
-    # that the manifest doesn't set.
+    # that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
@@ -99,12 +99,19 @@ spec:
           'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
           'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
             variables.podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
+            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
     # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # The kubelet skips an empty value in a file of variables, so the policy first defines such a variable as empty.
+    # `kubernetes-vault inject`, whose request has no operation, must not: server-side apply refuses a name that appears twice.
+    - name: definesEmptyDefaults
+      expression: has(request.operation)
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: agent
@@ -133,6 +140,8 @@ spec:
     # The containers that get the secrets. As with the injector, the init containers always do.
     - name: apps
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers || c.isInit)
+    - name: appsWithFolder
+      expression: variables.apps
     # The port on which the init container waits for the controller, and a sidecar answers probes.
     # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: port
@@ -305,16 +314,14 @@ spec:
     - name: privateFiles
       expression: |-
         variables.files.filter(file, !file.mode.matches(has(variables.podSecurityContext.fsGroup) ? '[4-7].$' : '[4-7]{2}$'))
-    # The apps that a mode can lock out, with the init containers last. Root reads any file, unless it drops that capability.
+    # The apps that a mode can lock out, with the init containers last.
     # A mesh's containers must keep their own users, so they count only if the pod lists them, or has no other container.
     - name: readers
       expression: |-
         (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
           (!c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') || c.name in variables.listedContainers ||
             (!c.isInit && size(variables.pod.spec.containers) == 1)) &&
-          !(c.user == 0 && (c.spec.?securityContext.?privileged.orValue(false) ||
-            c.spec.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.spec.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))))
+          !(c.user == 0 && c.rootReadsAll))
     # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: sharedGroups
       expression: |-
@@ -335,10 +342,12 @@ spec:
     - name: seesSidecar
       expression: |-
         variables.isSidecar && (variables.pod.spec.?shareProcessNamespace.orValue(false) || variables.pod.spec.?hostPID.orValue(false))
+    - name: keepsUser
+      expression: "'runAsUser' in variables.fixedIds || variables.seesSidecar"
     # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
     - name: userForFiles
       expression: |-
-        'runAsUser' in variables.fixedIds || variables.seesSidecar || variables.defaultUser in variables.lockedOutUsers ? -1
+        variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
         : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
     # What the patch writes into the securityContext of our containers.
     - name: runAsUser
@@ -369,7 +378,7 @@ spec:
         variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.apps.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+        variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
         variables.containers
           .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
@@ -455,12 +464,12 @@ spec:
           'VAULT_CACERT': variables.caConfigMap == '' ? '' : '/var/run/kubernetes-vault/ca/' + variables.caKey,
           'VAULT_CLIENT_CERT': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.crt',
           'VAULT_CLIENT_KEY': variables.clientCertificateSecret == '' ? '' : '/var/run/kubernetes-vault/client/tls.key',
-          'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
           // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
           'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
           'INJECTION_PROBLEMS': variables.problems.join('; '),
+          'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'TOKEN_FILE': 'agent-inject-token' in variables.agentFlags ? '/var/run/secrets/boostport.com/token' : '',
           'CREDENTIALS_MODE': '0640',
           'SECRETS_REFRESH': string(variables.agent[?'template-static-secret-render-interval'].orValue(''))
@@ -585,7 +594,7 @@ spec:
           'image': dyn(variables.image),
           'env': dyn(
             variables.podFields
-              .filter(name, size(variables.projectedAnnotations) > 0 || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
+              .filter(name, variables.initEnv.ANNOTATIONS_PATH != '' || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
               .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
             variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
@@ -612,6 +621,8 @@ spec:
     - name: podPatch
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
+        (has(variables.pod.metadata) ? [] : [{'/metadata': dyn({})}]) +
+        (size(variables.annotations) > 0 ? [] : [{'/metadata/annotations': dyn({})}]) +
         [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
