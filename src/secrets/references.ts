@@ -123,7 +123,10 @@ export function isSecretKey(key: string): boolean {
 export function validateReferences({ env, volumes }: References): string[] {
   const sources = volumes.flatMap(({ sources }) => sources);
   const items = sources.flatMap(({ items }) => items);
-  const invalid = <T extends string | number>(values: readonly T[], isValid: (value: T) => boolean) =>
+  const invalid = <T extends string | number>(
+    values: readonly T[],
+    isValid: (value: T) => boolean,
+  ) =>
     [...new Set(values)].filter((value) => !isValid(value)).map((value) => sanitize(`"${value}"`));
   const names = [...env, ...sources].map(({ secret }) => secret);
   const keys = [...env, ...items].map(({ key }) => key);
