@@ -54,7 +54,9 @@ test('the API server and `inject` make the same pod, without a warning', async (
 test('a required variable gets an empty default just before it, and an optional one gets none', async () => {
   const { spec } = await admitted(REFERENCING.variables);
   assert.equal(
-    spec.containers[0].env.map(({ name, valueFrom }) => (valueFrom ? `<${name}>` : name)).join(' '),
+    spec.containers[0].env
+      .map(({ name, valueFrom }: KubeObject) => (valueFrom ? `<${name}>` : name))
+      .join(' '),
     'USER <USER> <REAL> <LEVEL> PASSWORD <PASSWORD> URL',
   );
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { envOf, inject, injected, policyWith } from '../../support/inject/inject.ts';
 import { LOGINS, withApp, workload } from '../../support/inject/pods.ts';
 import {
@@ -19,7 +20,7 @@ test('a secretKeyRef becomes a fileKeyRef in the same place, and the app mounts 
   const { spec } = await injected(policy, REFERENCING.variables);
   const [{ env, volumeMounts }] = spec.containers;
   assert.deepEqual(
-    env.map(({ name, valueFrom }) => [name, valueFrom?.fileKeyRef?.key]),
+    env.map(({ name, valueFrom }: KubeObject) => [name, valueFrom?.fileKeyRef?.key]),
     [
       ['USER', `${DB}#user`],
       ['REAL', undefined],
@@ -78,7 +79,11 @@ test('vault-as-secret works without the setting', async () => {
 
 test('what cannot be served is explained', async () => {
   const malformed = podWith(withApp({ env: [keyRef('A', 'a')] }), { 'as-secret': 'db = a/b' });
-  for (const [pod, text] of [...UNSERVABLE, ...UNSERVED, [malformed, 'write SECRET/ = PATH']]) {
+  for (const [pod, text] of [
+    ...UNSERVABLE,
+    ...UNSERVED,
+    [malformed, 'write SECRET/ = PATH'] as const,
+  ]) {
     const { stderr } = await inject(policy, pod, { agentAnnotations: true });
     assert.ok(stderr.includes(text), `${text} is not in: ${stderr}`);
   }

@@ -8,34 +8,42 @@ import { ModelVault } from '../../support/secrets/model-vault.ts';
 import { aPod, CREDS } from '../../support/secrets/started-pod.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
+interface Spec {
+  env?: readonly object[];
+  sources?: readonly object[];
+  asSecret?: string;
+  readers?: readonly object[];
+}
+
 const APP = 'from-vault.app';
 const READER = { container: 'web', user: 0, rootReadsAll: true, mounts: [['files', '/files']] };
 
-const variable = (key, more = {}) => ({ container: 'web', secret: APP, key, ...more });
+const variable = (key: string, more = {}) => ({ container: 'web', secret: APP, key, ...more });
 
 /** The spec of a model pod whose container `web` has these variables, and mounts a volume with these sources. */
-function referencing({ env = [], sources, asSecret = '', readers = [READER] }) {
+function referencing({ env = [], sources, asSecret = '', readers = [READER] }: Spec) {
   const volumes = sources ? [{ name: 'files', defaultMode: 0o644, sources }] : [];
   const description = { folder: 'secret/{namespace}', env, volumes, readers };
   const environment = { POD_NAMESPACE: 'data', SECRET_REFERENCES: JSON.stringify(description) };
   return { volumes: ['files'], asSecret, environment };
 }
 
-function filesOf(pod) {
+function filesOf(pod: ModelPod) {
   const root = pod.path('volumes/files');
   const names = readdirSync(root).filter((name) => !name.startsWith('..'));
   return Object.fromEntries(names.map((name) => [name, readFileSync(`${root}/${name}`, 'utf8')]));
 }
 
-const variablesOf = (pod) => readFileSync(pod.path('volumes/kubernetes-vault-env/env'), 'utf8');
+const variablesOf = (pod: ModelPod) =>
+  readFileSync(pod.path('volumes/kubernetes-vault-env/env'), 'utf8');
 
-async function failureOf(spec) {
+async function failureOf(spec: Spec) {
   const clock = virtualClock();
   const vault = new ModelVault(clock);
   vault.kv.set('app', { password: "it's" });
   using pod = new ModelPod(clock, vault, referencing(spec));
   await clock.advanceAsync(5_000);
-  return pod.runs[0].termination();
+  return pod.runs[0]?.termination() ?? '';
 }
 
 test('files and variables follow the secret, and the folder of the annotations has neither', async () => {
@@ -91,7 +99,9 @@ test('a volume that no container mounts needs no secret', async () => {
 });
 
 test('a failure names the container, the key and the path in Vault', async () => {
-  const volume = (item) => ({ sources: [{ secret: APP, items: [{ key: 'password', ...item }] }] });
+  const volume = (item: object) => ({
+    sources: [{ secret: APP, items: [{ key: 'password', ...item }] }],
+  });
   for (const [spec, expected] of [
     [
       { env: [variable('password', { secret: 'from-vault.db' })] },
@@ -115,7 +125,7 @@ test('a failure names the container, the key and the path in Vault', async () =>
     [volume({ path: '../state/a' }), /^bad-settings: .*has the path/],
     [volume({ path: '..data' }), /^bad-settings: .*has the path/],
     [volume({ path: 'a', mode: 0o4755 }), /^bad-settings: .*has the mode/],
-  ]) {
+  ] as const) {
     assert.match(await failureOf(spec), expected);
   }
 });
@@ -137,6 +147,7 @@ test("a file's mode is as narrow as its readers allow", () => {
   ] as const) {
     const all = readers.map((reader) => ({ ...reader, mounts: READER.mounts }));
     const references = parseReferences(JSON.stringify({ fsGroup, readers: all }));
+    assert.ok(references);
     const about = JSON.stringify([requested.toString(8), fsGroup, readers]);
     assert.equal(
       modeFor(requested, 'files', references, owner).toString(8),
@@ -151,6 +162,7 @@ test('the volume gets a folder for each mount directly inside it', async () => {
   const mounts = [['files', '/var/run/secrets/'], ...paths.map((path) => ['other', path])];
   const spec = referencing({ sources: [{ secret: APP }], readers: [{ ...READER, mounts }] });
   const references = parseReferences(spec.environment.SECRET_REFERENCES);
+  assert.ok(references);
   const expected = ['a/b', 'kubernetes.io/serviceaccount', 'boostport.com'];
   assert.deepEqual(mountPointsIn('files', references), expected);
   // The folder `a` takes the place of the key `a`, as in the kubelet's volume.
