@@ -17,6 +17,9 @@ const TEAMS = [
   { namespace: 'search', pods: ['api-0', 'api-1', 'crawler-0', 'crawler-1'] },
 ];
 
+/** The pods of this team have no annotation. They name a Secret, as the pods of a third-party chart do. */
+export const TEAM_WITHOUT_ANNOTATIONS = 'search';
+
 const BETWEEN_ENTRANCES_MS = 200;
 
 export const NAMESPACES = TEAMS.map(({ namespace }) => namespace);

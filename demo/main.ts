@@ -1,6 +1,6 @@
 import { pageOf, statusCommand } from '../test/support/installation/status.ts';
 import { ScratchFolder } from '../test/support/real/scratch-folder.ts';
-import { CAST, NAMESPACES } from './cast.ts';
+import { CAST, NAMESPACES, TEAM_WITHOUT_ANNOTATIONS } from './cast.ts';
 import type { Cluster } from './cluster.ts';
 import { startControllers } from './controllers.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
@@ -8,7 +8,7 @@ import { hold } from './hold.ts';
 import { perform } from './play.ts';
 import { admitTeams, type PodOnStage } from './pod-on-stage.ts';
 import { createScreen, type Screen } from './screen.ts';
-import { annotationsOf, prepareVault, tryKeys } from './secrets.ts';
+import { annotationsOf, passwordOf, prepareVault, REFERENCE, tryKeys } from './secrets.ts';
 import { createStage, type Scene, type Stage } from './stage.ts';
 import {
   attemptSummary,
@@ -37,7 +37,7 @@ if (isMac && engine === 'raft') {
 async function demo(): Promise<boolean> {
   const { paint, line } = screen;
   line('');
-  line(`  ${paint('bold', 'kubernetes-vault')} · every annotated pod its own Vault credential`);
+  line(`  ${paint('bold', 'kubernetes-vault')} · every pod gets its own credential from Vault`);
   if (real) line(paint('dim', '  starting kube-apiserver, etcd and OpenBao (about 10 s)'));
   const cluster = await startCluster();
   try {
@@ -62,8 +62,13 @@ async function showDelivery(cluster: Cluster): Promise<boolean> {
     line('');
     const stage = createStage(cluster, controllers, folder.file('volumes'));
     const scene = await perform(stage, screen);
-    const pod = stage.podOf(scene.pods.find(({ state }) => state === 'served')?.part);
-    const isIsolated = pod !== undefined && (await showOnePod(pod, cluster, screen));
+    const served = scene.pods.flatMap(({ state, part }) =>
+      state === 'served' ? (stage.podOf(part) ?? []) : [],
+    );
+    const annotated = served.find(({ part }) => part.namespace !== TEAM_WITHOUT_ANNOTATIONS);
+    const isIsolated = annotated !== undefined && (await showOnePod(annotated, cluster, screen));
+    const plain = served.find(({ part }) => part.namespace === TEAM_WITHOUT_ANNOTATIONS);
+    const hasPassword = plain !== undefined && (await showReference(plain, cluster, screen));
     tellEnd(stage, scene, screen);
     if (holds) {
       line(`  More pods are starting, and one is stuck. Find out why at ${paint('bold', page)}`);
@@ -73,7 +78,7 @@ async function showDelivery(cluster: Cluster): Promise<boolean> {
     const isTakenOver = scene.controllers.some(
       ({ tookOverAfterMs }) => tookOverAfterMs !== undefined,
     );
-    return isIsolated && isTakenOver && scene.pods.every(({ state }) => state === 'served');
+    return isIsolated && hasPassword && isTakenOver && served.length === CAST.length;
   } finally {
     web.signal('SIGTERM');
     await controllers.stop();
@@ -104,7 +109,7 @@ async function showOnePod(
   line(`  ${paint('bold', `${namespace}/${name}`)} has one annotation:`);
   for (const annotation of Object.entries(annotationsOf(namespace))) dim(annotation.join(': '));
   line('  Its app gets this variable, and a token of its own (both shortened here):');
-  dim(withoutValues(pod.secretFile()));
+  dim(withoutValues(pod.variables()));
   for (const text of shortened(pod.tokenFile()).split('\n')) dim(text);
   line(
     `  The controller has created the role ${namespace}, and the pod has logged in with two keys:`,
@@ -115,6 +120,28 @@ async function showOnePod(
   line('');
   for (const text of attemptSummary(attempts, paint)) line(`  ${text}`);
   return attempts.every(({ shouldWork, hasWorked }) => shouldWork === hasWorked);
+}
+
+/** Shows a pod that names a Secret from-vault.NAME; whether its app gets the password that Vault has. */
+async function showReference(
+  pod: PodOnStage,
+  cluster: Cluster,
+  { line, paint }: Screen,
+): Promise<boolean> {
+  const { namespace, name } = pod.part;
+  const { name: secret, key } = REFERENCE.valueFrom.secretKeyRef;
+  const isEqual = pod.variables()[REFERENCE.name] === (await passwordOf(cluster, namespace));
+  line('');
+  line(
+    `  ${paint('bold', `${namespace}/${name}`)} has no annotation. It names a Secret, as most charts do:`,
+  );
+  line(paint('dim', `    ${REFERENCE.name}: secretKeyRef { name: ${secret}, key: ${key} }`));
+  line(
+    isEqual
+      ? `  ${paint('green', '✔')} its app gets the password of ${namespace} from Vault, and no Secret was created`
+      : `  ${paint('red', '✘')} its app does not get the password that Vault has`,
+  );
+  return isEqual;
 }
 
 function tellEnd(stage: Stage, { controllers, pods }: Scene, { line, paint }: Screen): void {

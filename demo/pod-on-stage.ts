@@ -1,18 +1,19 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ANNOTATION } from '../src/kube/pod-facts.ts';
-import { KUBELET_ENV_FILE } from '../src/secrets/annotations.ts';
+import { ENV_VOLUME } from '../src/secrets/references.ts';
 import { encodeToken } from '../src/wire/termination.ts';
 import { injected, policyWith, prepareInitContainer } from '../test/support/inject/inject.ts';
 import { builtProgram } from '../test/support/installation/programs.ts';
 import { aPod } from '../test/support/kube/pods.ts';
+import { variablesFromFiles } from '../test/support/kubelet/app-variables.ts';
 import { PodOnNode } from '../test/support/kubelet/pod-on-node.ts';
 import { podWriter } from '../test/support/kubelet/pod-writer.ts';
 import { Program } from '../test/support/program.ts';
 import { freePort } from '../test/support/real/process/free-port.ts';
 import { NAMESPACES, type Part } from './cast.ts';
 import type { Cluster, Servers } from './cluster.ts';
-import { annotationsOf, NAMESPACE_ROLES } from './secrets.ts';
+import { manifestOf, NAMESPACE_ROLES } from './secrets.ts';
 
 const INIT_CONTAINER = 'kubernetes-vault';
 /** All pods share it, on different ports: macOS has no other loopback address. */
@@ -31,8 +32,8 @@ export interface PodOnStage {
   tokenWrittenAt(): number | undefined;
   /** The text of `vault-token`. */
   tokenFile(): string;
-  /** The text of the file from which a kubelet takes the app's variables. */
-  secretFile(): string;
+  /** The variables that a kubelet would give the app, from the files that the init container has written. */
+  variables(): Record<string, string>;
   /** What a person does who finds that the annotation names the wrong role. */
   askForOwnRole(): Promise<void>;
   /** Deletes the pod once its init container has ended. */
@@ -56,16 +57,17 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
   const node = new PodOnNode(pod, writer);
   await node.report((reported) => reported.pending());
 
-  const volume = join(volumes, namespace, name);
-  mkdirSync(volume, { recursive: true });
-  const environment = prepareInitContainer(
-    cluster.admitted.get(namespace),
-    `${volume}.annotations`,
-  );
+  // The init container finds the volumes of references in the folder `volumes`, beside that of the annotations.
+  const root = join(volumes, namespace, name);
+  const folderOf = (volumeName: string) => join(root, 'volumes', volumeName);
+  const volume = folderOf('kubernetes-vault');
+  for (const folder of [volume, folderOf(ENV_VOLUME)]) mkdirSync(folder, { recursive: true });
+  const admitted = cluster.admitted.get(namespace);
+  const environment = prepareInitContainer(admitted, join(root, 'annotations'));
   const own = {
     POD_NAME: name,
     CREDENTIALS_PATH: volume,
-    VAULT_LOGIN_TOKEN_FILE: `${volume}.token`,
+    VAULT_LOGIN_TOKEN_FILE: join(root, 'token'),
     LISTEN_ADDRESS: POD_IP,
     LISTEN_PORT: String(port),
   };
@@ -90,7 +92,7 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
     exitCode: () => exitCode,
     tokenWrittenAt: () => statSync(file, { throwIfNoEntry: false })?.mtimeMs,
     tokenFile: () => readFileSync(file, 'utf8'),
-    secretFile: () => readFileSync(join(volume, KUBELET_ENV_FILE), 'utf8'),
+    variables: () => variablesFromFiles(admitted.spec.containers[0], folderOf),
     remove: () => node.ended.then(() => writer.remove(pod, 0)),
     askForOwnRole: () => writer.change(pod, { annotations: { [ANNOTATION.approle]: namespace } }),
   };
@@ -108,13 +110,11 @@ export async function admitTeams({
     // The demo shows the token, too.
     env: { VAULT_ADDR: vaultAddr, VAULT_CACERT: vaultCaFile, WRITE_TOKEN: 'true' },
     namespaceRoles: NAMESPACE_ROLES,
+    fromVault: `${NAMESPACE_ROLES.folder}/{namespace}`,
     renew: false,
   });
-  const admit = async (namespace: string) => {
-    const metadata = { namespace, name: 'any', annotations: annotationsOf(namespace) };
-    const pod = { kind: 'Pod', metadata, spec: { containers: [{ name: 'app' }] } };
-    return [namespace, await injected(policy, pod)] as const;
-  };
+  const admit = async (namespace: string) =>
+    [namespace, await injected(policy, manifestOf(namespace))] as const;
   return new Map(await Promise.all(NAMESPACES.map(admit)));
 }
 

@@ -3,7 +3,7 @@ import { AUDIENCES, namesInVault } from '../src/setup/plan.ts';
 import { RequestFailed } from '../test/support/real/admin-client.ts';
 import { until } from '../test/support/until.ts';
 import { type PreparedVault, prepareLikeSetup } from '../test/support/vault/like-setup.ts';
-import { NAMESPACES } from './cast.ts';
+import { NAMESPACES, TEAM_WITHOUT_ANNOTATIONS } from './cast.ts';
 import type { Cluster } from './cluster.ts';
 
 const CLUSTER = 'demo';
@@ -18,9 +18,24 @@ export const NAMESPACE_ROLES = {
   audience: AUDIENCES.pods,
 };
 
-/** All that a pod of the namespace says about Vault. */
+/** The annotations of a pod that asks for its password with one. */
 export function annotationsOf(namespace: string): Record<string, string> {
   return { 'pod.boostport.com/vault-env': `DB_PASSWORD = secret/apps/${namespace}/db#password` };
+}
+
+/** The variable of a pod that names a Secret instead. No such Secret exists in the cluster. */
+export const REFERENCE = {
+  name: 'DB_PASSWORD',
+  valueFrom: { secretKeyRef: { name: 'from-vault.db', key: 'password' } },
+};
+
+/** A pod of the namespace, as its team has written it. */
+export function manifestOf(namespace: string): object {
+  const hasReference = namespace === TEAM_WITHOUT_ANNOTATIONS;
+  const app = { name: 'app', ...(hasReference && { env: [REFERENCE] }) };
+  const annotations = hasReference ? undefined : annotationsOf(namespace);
+  const metadata = { namespace, name: 'any', annotations };
+  return { kind: 'Pod', metadata, spec: { containers: [app] } };
 }
 
 const apiPath = (namespace: string) => `secret/data/apps/${namespace}/db`;
@@ -34,6 +49,12 @@ export async function prepareVault(vault: Cluster['vault']): Promise<PreparedVau
     await until(`Vault has ${path}`, () => vault.request('POST', path, { data }));
   }
   return prepareLikeSetup(vault, CLUSTER);
+}
+
+/** Reads the password of a namespace, as Vault's administrator. */
+export async function passwordOf({ vault }: Cluster, namespace: string): Promise<string> {
+  type Answer = { data: { data: { password: string } } };
+  return (await vault.request<Answer>('GET', apiPath(namespace))).data.data.password;
 }
 
 /** A request for the secret of a namespace. */

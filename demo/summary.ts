@@ -41,10 +41,11 @@ export function attemptSummary(attempts: readonly Attempt[], paint: Paint): stri
   });
 }
 
-/** An `.env` file as it may be shown: the names in it, on one line. */
-export function withoutValues(envFile: string): string {
-  const names = envFile.trimEnd().split('\n');
-  return names.map((line) => line.replace(/=.*/, '=…')).join(' ');
+/** Variables as they may be shown: their names, on one line. */
+export function withoutValues(variables: Readonly<Record<string, string>>): string {
+  return Object.keys(variables)
+    .map((name) => `${name}=…`)
+    .join(' ');
 }
 
 /** A token file as it may be shown: its secrets cut short. */

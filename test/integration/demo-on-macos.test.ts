@@ -45,6 +45,7 @@ test('on macOS, the demo serves every pod, and a standby takes over', () => {
   assert.match(stdout, /✔ 12 of 12 pods have their token/);
   assert.match(stdout, /"clientToken": ?"\S{6}…"/);
   assert.match(stdout, /vault-env: DB_PASSWORD = secret.*\n.*\n +DB_PASSWORD=…\n/);
+  assert.match(stdout, /name: from-vault\.db, .*\n +✔ its app gets the password of search /);
   assert.deepEqual(
     stdout.match(/✔ .* secret\/apps\/.*/g)?.map((line) => line.split(/ {2,}/)),
     [
