@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { checkSecrets } from '../../../src/secrets/check.ts';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
+import { envOf, injected, policyWith, prepareInitContainer } from '../../support/inject/inject.ts';
+import { LOGINS } from '../../support/inject/pods.ts';
+import { variablesFromFiles } from '../../support/kubelet/app-variables.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { aPod } from '../../support/secrets/started-pod.ts';
+
+const read = (name: string) =>
+  readFileSync(new URL(`../../../docs/guide/${name}.md`, import.meta.url), 'utf8');
+const page = read('from-vault');
+const operators = read('external-secrets');
+
+const AS_SECRET = 'pod.boostport.com/vault-as-secret';
+const policy = policyWith({ ...LOGINS, fromVault: 'secret/apps/{namespace}' });
+const folder = new ScratchFolder('from-vault-guide');
+
+/** Parses the YAML blocks of a section, including those that are indented in a list. */
+function examplesIn(text: string, heading: string): KubeObject[] {
+  const unindented = sectionOf(text, heading).replace(/^ {3}```yaml\n.*?^ {3}```$/gms, (block) =>
+    block.replace(/^ {3}/gm, ''),
+  );
+  return blocksIn(unindented, 'yaml').map((block) => parse(block));
+}
+
+/** Applies the admission policy to a pod template in the namespace `shop`. Fails if the policy warns of anything. */
+function admit({ metadata, spec }: KubeObject): Promise<KubeObject> {
+  const named = { ...metadata, name: 'web', namespace: 'shop' };
+  return injected(policy, { kind: 'Pod', metadata: named, spec });
+}
+
+/** Runs our container for a pod template, and returns what its first container gets. */
+async function serve(template: KubeObject) {
+  const { metadata, spec } = await admit(template);
+  const { SECRET_REFERENCES = '' } = envOf(spec.initContainers[0]);
+  const volumes: string[] = (template.spec.volumes ?? []).map(({ name }: KubeObject) => name);
+  const environment = { POD_NAMESPACE: 'shop', SECRET_REFERENCES };
+  const asSecret = metadata.annotations[AS_SECRET];
+  using it = await aPod({ asSecret, volumes, environment }, {}, ({ kv }) => {
+    kv.set('apps/shop/db', { 'postgres-password': 'for-admin', password: 'for-app' });
+    kv.set('apps/shop/mail', { password: 'for-mail' });
+  });
+  assert.ok(it.pod.isReady, it.log());
+  return variablesFromFiles(spec.containers[0], (name) => it.pod.path(`volumes/${name}`));
+}
+
+/** Returns what `kubernetes-vault-init check` says about a pod template, after the policy has changed it. */
+async function check(template: KubeObject): Promise<string> {
+  const pod = await admit(template);
+  const { text, isGood } = checkSecrets(prepareInitContainer(pod, folder.file('annotations')));
+  assert.ok(isGood, text);
+  return text;
+}
+
+const [values, web] = examplesIn(page, 'PostgreSQL, from Vault to a running app');
+
+test('S47 the app of the guide gets its own password, and not that of the administrator', async () => {
+  assert.match(page, /^vault kv put secret\/apps\/shop\/db postgres-password=.* password=/m);
+  assert.deepEqual(await serve(web.spec.template), { DB_PASSWORD: 'for-app' });
+});
+
+test('the values of the chart name the same Secret, and open the port of our container', async () => {
+  const { secretKeyRef } = web.spec.template.spec.containers[0].env[0].valueFrom;
+  assert.equal(values.auth.existingSecret, secretKeyRef.name);
+  const [{ containerPort }] = (await admit(web.spec.template)).spec.initContainers[0].ports;
+  assert.deepEqual(values.primary.networkPolicy.extraIngress[0].ports, [{ port: containerPort }]);
+});
+
+test('S47 the examples with vault-as-secret get their variables', async () => {
+  assert.deepEqual(await serve(examplesIn(page, 'Database credentials')[0]), {
+    DB_USER: 'user-1',
+    DB_PASSWORD: 'password-of-user-1',
+  });
+  assert.deepEqual(await serve(examplesIn(page, 'Templates')[0]), {
+    DATABASE_URL: 'postgresql://user-1:password-of-user-1@db-postgresql/shop',
+  });
+  assert.deepEqual(await serve(examplesIn(operators, 'Move one workload')[1]), {
+    SMTP_PASSWORD: 'for-mail',
+  });
+});
+
+test('the certificate of the guide needs the right that the guide names, and no other', async () => {
+  const text = await check(examplesIn(page, 'Certificates')[0]);
+  assert.deepEqual(text.match(/path ".*/g), [
+    'path "pki/issue/shop.web" { capabilities = ["update"] }',
+  ]);
+});
+
+test('every line in the tables of both guides defines a Secret that a volume can mount', async () => {
+  const lines = [...`${page}${operators}`.matchAll(/^\|.*`([a-z]+\/\S* (?:\[.*\] )?= .*?)` \|/gm)];
+  assert.ok(lines.length > 15);
+  for (const [, line = ''] of lines) {
+    const secret = { secretName: line.split('/', 1)[0] };
+    const containers = [{ name: 'web', volumeMounts: [{ name: 'files', mountPath: '/files' }] }];
+    const text = await check({
+      metadata: { annotations: { [AS_SECRET]: line.replaceAll('\\|', '|') } },
+      spec: { containers, volumes: [{ name: 'files', secret }] },
+    });
+    assert.match(text, /path "/, line);
+  }
+});
