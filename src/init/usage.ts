@@ -53,7 +53,7 @@ Set by the admission policy:
   RESTART_PROBES       the period, timeout, grace period and headers of those probes
   APP_START_SECONDS    how long the app may take to start; restarts are spread over ten times that
   KEEPS_EMPTY_VALUES   true: the app's variables have an empty default, so an empty secret needs no warning
-  APP_FOLDER           where the app has its files; only kubernetes-vault inject reads it
+  APP_FOLDER           where the app has its files, which may be inside the volume of a Secret from Vault
   INJECTION_PROBLEMS   mistakes in the annotations, to report with exit code 2
 Pinned Vault settings, which override those that the controller pushes (recommended):
   VAULT_ADDR           Vault's address; the variables below require it

@@ -69,7 +69,10 @@ export function planReferences(
       ...(hasVariables ? [planVariables(references, resolve)] : []),
     ],
     volumes: [
-      ...mounted.map(({ name }) => ({ name, mountPoints: mountPointsIn(name, references) })),
+      ...mounted.map(({ name }) => ({
+        name,
+        mountPoints: mountPointsIn(name, references, environment['APP_FOLDER']),
+      })),
       ...(hasVariables ? [{ name: ENV_VOLUME, mountPoints: [] }] : []),
     ],
   };

@@ -32,14 +32,14 @@ export function modeFor(
   const { fsGroup } = references;
   // With an fsGroup, the kubelet lets the owner and the group read every file.
   const kubeletMode = fsGroup === undefined ? requested : requested | 0o440;
-  const readers = readersOf(volume, references).filter(
-    ({ user, rootReadsAll }) => !(user === 0 && rootReadsAll),
-  );
+  // Root needs no permission. But it may change to any user, as nginx does, and must then still read a public file.
+  const isPublic = (kubeletMode & 0o004) !== 0;
+  const readers = readersOf(volume, references).filter((one) => isPublic || !isFullRoot(one));
   // PostgreSQL and ssh refuse a key of their own user if anyone else may read it, but accept such a key from root.
   const isOnlyForOwner = readers.length > 0 && readers.every(({ user }) => user === owner.user);
   // This process must be able to read the file, to see whether a new value differs.
   let mode = (isOnlyForOwner ? kubeletMode & 0o700 : kubeletMode) | 0o400;
-  for (const reader of readers) {
+  for (const reader of readers.filter((one) => !isFullRoot(one))) {
     const access = kubeletAccess(kubeletMode, reader, fsGroup);
     mode |= access << OWNER;
     if (reader.user === owner.user) continue;
@@ -47,6 +47,10 @@ export function modeFor(
     if (fsGroup === undefined && !reader.groups.includes(owner.group)) mode |= access;
   }
   return mode;
+}
+
+function isFullRoot({ user, rootReadsAll }: VolumeReader): boolean {
+  return user === 0 && rootReadsAll;
 }
 
 /** The permissions that the container may have on the kubelet's file, as far as its manifest tells. */
@@ -60,20 +64,24 @@ function kubeletAccess(mode: number, reader: VolumeReader, fsGroup: number | und
   return (asOwner | (mode >> GROUP) | asOthers) & READ_AND_EXECUTE;
 }
 
-/** These are mounted after the policy has described the pod, or after `inject` has. */
-const LATER_MOUNTS = [
-  '/var/run/secrets/kubernetes.io/serviceaccount',
-  '/var/run/secrets/boostport.com',
-];
+const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
+const DEFAULT_APP_FOLDER = '/var/run/secrets/boostport.com';
 
 /**
  * Lists the folders of the volume at which a container mounts another volume. The container runtime can't create them in
  * a read-only mount, so the kubelet creates them in the volume of a Secret.
+ * @param appFolder where the apps get the files of the annotations, if vault-folder names a place
  */
-export function mountPointsIn(volume: string, references: References): string[] {
+export function mountPointsIn(
+  volume: string,
+  references: References,
+  appFolder?: string,
+): string[] {
+  // These are mounted after the policy has described the pod, or after `inject` has.
+  const laterMounts = [SERVICE_ACCOUNT_FOLDER, appFolder || DEFAULT_APP_FOLDER];
   const asFolder = (path: string) => normalize(join('/', path, '/'));
   const folders = readersOf(volume, references).flatMap(({ mounts }) => {
-    const all = [...mounts.map(({ path }) => path), ...LATER_MOUNTS].map(asFolder);
+    const all = [...mounts.map(({ path }) => path), ...laterMounts].map(asFolder);
     return mounts
       .filter((mount) => mount.volume === volume)
       .flatMap(({ path }) => {

@@ -135,7 +135,9 @@ test("a file's mode is as narrow as its readers allow", () => {
   const nonRoot = { runAsNonRoot: true };
   for (const [requested, fsGroup, readers, expected] of [
     [0o640, 5, [{ user: 999 }], 0o600],
-    [0o644, -1, [{ user: 999 }, { user: 0, rootReadsAll: true }], 0o600],
+    [0o644, -1, [{ user: 999 }], 0o600],
+    [0o640, 5, [{ user: 999 }, { user: 0, rootReadsAll: true }], 0o600],
+    [0o644, -1, [{ user: 999 }, { user: 0, rootReadsAll: true }], 0o644],
     [0o400, 5, [{ user: 999 }, { user: 1000 }], 0o440],
     [0o400, -1, [{ user: 0, rootReadsAll: true }], 0o400],
     [0o400, -1, [{ rootReadsAll: true }], 0o400],
@@ -168,4 +170,11 @@ test('the volume gets a folder for each mount directly inside it', async () => {
   // The folder `a` takes the place of the key `a`, as in the kubelet's volume.
   using it = await aPod(spec);
   assert.ok(it.pod.isReady && statSync(it.pod.path('volumes/files/a/b')).isDirectory());
+});
+
+test('the volume gets a folder for a vault-folder inside it', async () => {
+  const spec = referencing({ sources: [{ secret: APP }] });
+  const environment = { ...spec.environment, APP_FOLDER: '/files/vault' };
+  using it = await aPod({ ...spec, environment });
+  assert.ok(statSync(it.pod.path('volumes/files/vault')).isDirectory());
 });
