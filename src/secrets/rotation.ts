@@ -14,7 +14,6 @@ import type { SecretAnswer } from './answer.ts';
 import { AppVariables, emptyVariables, type ReplacedValue } from './app-variables.ts';
 import { ROTATION_GRACE_MS } from './due-time.ts';
 import { pathsToRead } from './engine.ts';
-import { writeFiles } from './file-set.ts';
 import { isRevocable } from './leases.ts';
 import { Notifier } from './notifier.ts';
 import {
@@ -31,6 +30,7 @@ import { problemReasonOf, SecretRefresher } from './refresher.ts';
 import { mergeRequested, type RequestedSecret, requestKey } from './request.ts';
 import type { Restarts } from './restarts.ts';
 import type { SecretsState, SecretsStore } from './saved-secrets.ts';
+import { writeFiles } from './write-files.ts';
 
 interface RotationDeps extends PodSecretsDeps, OutputDeps {
   readonly restarts: Restarts;

@@ -9,7 +9,7 @@ import { hasSidecar } from '../init/settings.ts';
 import type { Problem } from '../init/variables.ts';
 import { checkKubeletVersion, KUBELET_ENV_FILE } from './annotations.ts';
 import { emptyVariables } from './app-variables.ts';
-import { removeLeftovers, writeFiles } from './file-set.ts';
+import { removeLeftovers } from './file-set.ts';
 import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './outputs.ts';
 import { planSecrets, requestedSecrets, type SecretPlan } from './plan.ts';
 import { SecretReader } from './reader.ts';
@@ -17,6 +17,7 @@ import { reportVersions } from './report-versions.ts';
 import { Restarts } from './restarts.ts';
 import { Rotation } from './rotation.ts';
 import { type SecretsStore, secretsStore } from './saved-secrets.ts';
+import { writeFiles } from './write-files.ts';
 
 /**
  * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and

@@ -14,12 +14,9 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createLog } from '../../../src/base/logger.ts';
-import {
-  blocksSymlinks,
-  removeLeftovers,
-  replaceFiles,
-  writePlainFiles,
-} from '../../../src/secrets/file-set.ts';
+import { blocksSymlinks } from '../../../src/secrets/file-links.ts';
+import { removeLeftovers, replaceFiles } from '../../../src/secrets/file-set.ts';
+import { writePlainFiles } from '../../../src/secrets/plain-files.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
@@ -174,6 +171,18 @@ test('with hard links, no name that an app opens is a symlink, and files still c
   assert.deepEqual([volume.read('a'), volume.read('..data/a')], ['a,db/password', 'a,db/password']);
   const modes = ['a', 'db', 'db/password'].map((name) => lstatSync(join(volume.root, name)).mode);
   assert.deepEqual(modes, [0o100440, 0o040755, 0o100440]);
+});
+
+test('in both layouts, a mount point hides the files below its name, and outlasts them', () => {
+  for (const useHardLinks of [false, true]) {
+    const volume = aVolume();
+    for (const paths of [['conf/a', 'var/b', 'c'], ['c']]) {
+      const files = paths.map((path) => ({ path, content: '', mode: undefined }));
+      replaceFiles(volume.root, files, 0o444, { useHardLinks, mountPoints: ['conf', 'var/cache'] });
+      const inside = ['conf', 'var'].map((name) => readdirSync(join(volume.root, name)));
+      assert.deepEqual([volume.names(), ...inside], [['c', 'conf', 'var'], [], ['cache']]);
+    }
+  }
 });
 
 test("symlinks are avoided in another user's sticky folder, unless the kernel follows them there", {
