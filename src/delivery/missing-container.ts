@@ -3,6 +3,8 @@
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { ANNOTATION, type PodFacts } from '../kube/pod-facts.ts';
 import type { PolicyProbe, PolicyState } from '../kube/policy-probe.ts';
+import { SEARCH_LIMITS, type UnservedReference } from '../kube/unserved-reference.ts';
+import type { UnservedRequest } from '../kube/unserved-request.ts';
 import type { Ineligible } from './eligibility.ts';
 
 /**
@@ -13,6 +15,8 @@ export type MissingCause =
   | Exclude<PolicyState, 'login-off'>
   | 'vault-role-off'
   | 'no-role'
+  | 'from-vault-off'
+  | NonNullable<UnservedReference['obstacle']>
   | 'unknown';
 
 export type PolicyStates = Pick<PolicyProbe, 'stateFor'>;
@@ -27,21 +31,35 @@ export async function withCause(
   policy: PolicyStates,
 ): Promise<Ineligible> {
   if (ineligible.cause === undefined || unserved === undefined) return ineligible;
-  const state = await policy.stateFor(namespace, unserved.annotations);
-  if (isKubeError(state)) return { ...ineligible, cause: 'unknown' };
-  if (state !== 'login-off') return { ...ineligible, cause: state };
-  // `login-off` means that the admission policy is in effect, but the kind of login that the pod needs is disabled.
-  const hasRole = unserved.annotations.includes(ANNOTATION.role);
-  return { ...ineligible, cause: hasRole ? 'vault-role-off' : 'no-role' };
+  return { ...ineligible, cause: await findCause(namespace, unserved, policy) };
+}
+
+async function findCause(
+  namespace: string,
+  { annotations, reference }: UnservedRequest,
+  policy: PolicyStates,
+): Promise<MissingCause> {
+  const state = await policy.stateFor(namespace, annotations, reference?.kind);
+  if (isKubeError(state)) return 'unknown';
+  if (state === 'serves') return reference?.obstacle ?? state;
+  if (state !== 'login-off') return state;
+  // The admission policy is in effect, but something that the pod needs is disabled. If the policy would serve a Secret
+  // that vault-as-secret defines, then that is not the login.
+  if (reference?.kind === 'from-vault') {
+    const ifDefined = await policy.stateFor(namespace, annotations, 'defined');
+    if (isKubeError(ifDefined)) return 'unknown';
+    if (ifDefined === 'serves') return 'from-vault-off';
+  }
+  return annotations.includes(ANNOTATION.role) ? 'vault-role-off' : 'no-role';
 }
 
 const REPLACE_POD_REMEDY = 'replace the pod';
 const RUN_INJECT_REMEDY = 'pass its manifest through kubernetes-vault inject';
 
-/** For each cause, `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
-export const MISSING_CAUSES: Readonly<
-  Record<MissingCause, readonly [why: string, remedy: string]>
-> = {
+/** `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
+type Wording = readonly [why: string, remedy: string];
+
+export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   serves: [
     'because it was created before the admission policy took effect, or annotated afterwards',
     `the policy is in effect now, so ${REPLACE_POD_REMEDY}, for example with kubectl rollout restart. The annotations must be in the pod template`,
@@ -70,8 +88,45 @@ export const MISSING_CAUSES: Readonly<
     'because it names no role, and this cluster has no namespace roles',
     `add ${ANNOTATION.approle} to the pod template`,
   ],
+  'from-vault-off': [
+    'because the names from-vault.NAME are not switched on in this cluster',
+    `set injection.fromVault in the chart, or add the component from-vault to the overlay; then ${REPLACE_POD_REMEDY}. If it is meant to be a real Secret, give it another name`,
+  ],
+  'too-large': [
+    'because it is too large for the admission policy to search',
+    `give it at most ${SEARCH_LIMITS.containers} containers, ${SEARCH_LIMITS.volumes} volumes, and ${SEARCH_LIMITS.entries} entries in env, envFrom and projected volumes together`,
+  ],
+  'agent-annotations': [
+    'because it has the annotations of the Vault Agent Injector, or was created before the admission policy took effect',
+    `${REPLACE_POD_REMEDY}. If the new one is reported too, replace the injector's annotations with vault-secrets`,
+  ],
   unknown: [
     'for a reason that the API server did not tell',
     `unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+  ],
+};
+
+/** What differs for a pod that names a Secret from Vault. */
+export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>> = {
+  ...MISSING_CAUSES,
+  serves: [
+    'because it was created before the admission policy served that name, or a webhook added the name afterwards',
+    `the policy serves it now, so ${REPLACE_POD_REMEDY}: delete it, because a StatefulSet does not roll out over a pod that is not ready. The name must be in the pod template`,
+  ],
+  'not-installed': [
+    MISSING_CAUSES['not-installed'][0],
+    `set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+  ],
+  unsupported: [
+    MISSING_CAUSES.unsupported[0],
+    `${RUN_INJECT_REMEDY} with injection.fromVault set (docs/guide/annotations.md#older-clusters), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
+  ],
+  'namespace-excluded': [
+    MISSING_CAUSES['namespace-excluded'][0],
+    'run the pod in another namespace, or use a real Secret with another name',
+  ],
+  'no-role': [
+    MISSING_CAUSES['no-role'][0],
+    `${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with kubernetes-vault setup. A name from-vault.NAME also needs injection.fromVault in the chart`,
   ],
 };

@@ -93,8 +93,9 @@ function checkVersion(origin: string, status: number, body: string): Finding {
 }
 
 /**
- * Names the nodes that would leave the variables of `vault-env` empty. There is no finding without the right to list
- * nodes, which comes with the admission policy, or if the API server is old enough to refuse such pods itself.
+ * Names the nodes that would leave variables from Vault empty: those of `vault-env`, and those with a `secretKeyRef`.
+ * There is no finding without the right to list nodes, which comes with the admission policy, or if the API server is
+ * old enough to refuse such pods itself.
  */
 export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
   if (client === undefined) return [];
@@ -108,10 +109,15 @@ export async function examineKubelets(client: KubeClient | undefined): Promise<F
   if (isKubeError(nodes) || nodes.length === 0) return [];
   const it = about('kubernetes.kubelets');
   const old = nodes.filter(({ version }) => isTooOld(version));
-  if (old.length === 0) return [it.ok('all of them support vault-env')];
+  if (old.length === 0) return [it.ok('all of them support variables from Vault')];
   const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));
-  const reason = `${old.length} of ${nodes.length} do not support vault-env: ${names}`;
-  return [it.warning(reason, 'upgrade these nodes to 1.35, or ask for files with vault-secrets')];
+  const reason = `${old.length} of ${nodes.length} do not support variables from Vault (vault-env, or a secretKeyRef that we serve): ${names}`;
+  return [
+    it.warning(
+      reason,
+      'upgrade these nodes to 1.35, or ask for files, with vault-secrets or a secret volume',
+    ),
+  ];
 }
 
 function isTooOld(version: unknown): boolean {

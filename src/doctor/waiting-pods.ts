@@ -82,7 +82,7 @@ export async function checkPods({ total, pods }: PodsFacts, deps: PodDeps): Prom
   const all = [...failed, ...warning];
   const unserved = pods.filter((pod) => pod.unserved && !pod.deleting).length;
   const summary = [
-    `${total} in the watched namespaces, ${pods.length} with our annotations`,
+    `${total} in the watched namespaces, ${pods.length} asking for credentials`,
     `${all.length - unserved || 'none'} waiting`,
     ...(unserved === 0 ? [] : [`${unserved} without our init container`]),
   ];

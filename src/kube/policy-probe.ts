@@ -4,17 +4,18 @@
  */
 
 import { type Clock, pause } from '../base/clock.ts';
-import { elements, fields } from '../base/json.ts';
+import { elements, type Fields, fields } from '../base/json.ts';
 import { type Environment, parseBoolean } from '../base/user-text.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, type KubeError } from './api/kube-error.ts';
 import { RecentMap } from './events/event-queue.ts';
+import { AS_SECRET, type UnservedReference } from './unserved-reference.ts';
 import type { RequestAnnotation } from './unserved-request.ts';
 
 /** What the policy would do now for a new pod of a namespace. */
 export type PolicyState =
   | 'serves'
-  /** It is in effect, but the login that the pod would need is not switched on. */
+  /** It is in effect, but the login that the pod would need is not switched on, or the names from-vault.NAME are not. */
   | 'login-off'
   /** The namespace is kube-system or the controllers' own. */
   | 'namespace-excluded'
@@ -57,13 +58,23 @@ export class PolicyProbe {
     this.#loadedBy = deps.clock.now() + (this.isInstalled ? LOADING_MS : 0);
   }
 
-  /** @returns the error if the API server does not say */
+  /**
+   * @param reference the kind of Secret from Vault that the pod names, if any
+   * @returns the error if the API server does not say
+   */
   stateFor(
     namespace: string,
-    annotations: readonly RequestAnnotation[],
+    requests: readonly RequestAnnotation[],
+    reference?: UnservedReference['kind'],
   ): Promise<PolicyState | KubeError> {
     const { clock } = this.#deps;
-    const key = [namespace, ...annotations].join(' ');
+    const key = [namespace, ...requests, reference].join(' ');
+    const annotations = {
+      ...Object.fromEntries(requests.map((name) => [name, ''])),
+      // An Event has no spec, so the policy takes this annotation for a reference: an empty value for a Secret that
+      // the annotation defines, and any other for a Secret from-vault.NAME.
+      ...(reference && { [AS_SECRET]: reference === 'defined' ? '' : reference }),
+    };
     const answer = this.#last.then(async () => {
       const known = this.#answers.get(key);
       if (known !== undefined && clock.now() < known.at + REMEMBER_MS) return known.state;
@@ -75,7 +86,7 @@ export class PolicyProbe {
     return answer;
   }
 
-  async #find(namespace: string, annotations: readonly string[]): Promise<PolicyState> {
+  async #find(namespace: string, annotations: Fields): Promise<PolicyState> {
     const { client, clock, settings } = this.#deps;
     if (namespace === 'kube-system' || namespace === settings.kubernetes.serviceNamespace) {
       return 'namespace-excluded';
@@ -96,13 +107,10 @@ export class PolicyProbe {
 async function dryRun(
   client: KubeClient,
   namespace: string,
-  annotations: readonly string[],
+  annotations: Fields,
 ): Promise<unknown> {
   const value = {
-    metadata: {
-      name: PROBE_NAME,
-      annotations: Object.fromEntries(annotations.map((key) => [key, ''])),
-    },
+    metadata: { name: PROBE_NAME, annotations },
     involvedObject: { namespace },
   };
   const event = await client.json({

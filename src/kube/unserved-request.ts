@@ -1,7 +1,13 @@
-/** Recognizes a pod whose annotations ask for secrets, and which has no container that would fetch them. */
+/** Recognizes a pod that asks for secrets, with annotations or by a Secret's name, and which has no container that would fetch them. */
 
 import { elements, type Fields, fields, text } from '../base/json.ts';
 import { findByName } from './init-facts.ts';
+import {
+  AS_SECRET,
+  isTooLargeToSearch,
+  type UnservedReference,
+  unservedReference,
+} from './unserved-reference.ts';
 
 /** Any of these makes the admission policy add our init container. */
 const REQUESTS = [
@@ -17,23 +23,39 @@ export const AGENT_INJECT = 'vault.hashicorp.com/agent-inject';
 export type RequestAnnotation = (typeof REQUESTS)[number] | typeof AGENT_INJECT;
 
 export interface UnservedRequest {
-  /** The names of the annotations that ask: either some of ours, or that of the Vault Agent Injector. */
+  /** The names of the annotations that ask: some of ours, that of the Vault Agent Injector, or none beside a `reference`. */
   readonly annotations: readonly RequestAnnotation[];
   /** A webhook or another policy added them during admission, after our policy had run. */
   readonly isAnnotatedLate: boolean;
+  readonly reference?: UnservedReference;
 }
 
 /** For a pod whose annotation names none of its init containers. Undefined if the pod lacks nothing. */
 export function unservedRequest(metadata: Fields, spec: Fields): UnservedRequest | undefined {
   const all = fields(metadata['annotations']);
   const ours = REQUESTS.filter((key) => key in all && !isBlankList(key, all[key]));
-  const annotations: RequestAnnotation[] =
-    ours.length === 0 && waitsForAgent(all, spec) ? [AGENT_INJECT] : ours;
-  if (annotations.length === 0) return undefined;
+  const reference = unservedReference(all, spec);
+  const asksUs = ours.length > 0 || reference !== undefined;
+  if (!asksUs && !waitsForAgent(all, spec)) return undefined;
+  const annotations: RequestAnnotation[] = asksUs ? ours : [AGENT_INJECT];
   // Any init container of ours serves a role, but only one that mounts the annotations serves the others.
   const isRoleOnly = annotations.every((key) => key.endsWith('role'));
   if (hasOurContainer(spec, isRoleOnly ? LOGIN_VARIABLES : ['ANNOTATIONS_PATH'])) return undefined;
-  return { annotations, isAnnotatedLate: isAddedInAdmission(annotations, metadata) };
+  const keys = reference?.kind === 'defined' ? [...annotations, AS_SECRET] : annotations;
+  const isAnnotatedLate = keys.length > 0 && isAddedInAdmission(keys, metadata);
+  if (reference === undefined) return { annotations, isAnnotatedLate };
+  const obstacle = ours.length > 0 || AS_SECRET in all ? undefined : obstacleIn(all, spec);
+  return {
+    annotations,
+    isAnnotatedLate,
+    reference: { ...reference, ...(obstacle && { obstacle }) },
+  };
+}
+
+/** For a pod that asks only by a Secret's name. */
+function obstacleIn(annotations: Fields, spec: Fields): UnservedReference['obstacle'] {
+  if (isTooLargeToSearch(spec)) return 'too-large';
+  return AGENT_INJECT in annotations ? 'agent-annotations' : undefined;
 }
 
 /** A chart may render an empty list of secrets, which asks for nothing. An empty role is a mistake to report. */

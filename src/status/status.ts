@@ -80,7 +80,7 @@ export interface PodGroup {
   readonly severity: Severity;
   readonly message: string;
   readonly remedy: string;
-  /** Only in `waiting`: the pods have no init container of ours, so they run without their secrets. */
+  /** Only in `waiting`: the pods have no init container of ours, so they get no secrets from Vault. */
   readonly lacksContainer?: boolean;
   readonly count: number;
   /** Those with the earliest times. */

@@ -115,7 +115,9 @@ function causeOf(pod: WaitingPod, role: string): Cause {
   const app = `${pod.facts.namespace} ${role}`;
   if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason)) {
     const { reason, detail, lacksContainer = false } = pod;
-    const explanation = explainIneligible(reason, detail, pod);
+    // Pods with the same cause form one group, whichever Secrets they name.
+    const unnamed = pod.secret === undefined ? pod : { ...pod, secret: '' };
+    const explanation = explainIneligible(reason, detail, unnamed);
     const about = `${detail} ${explanation.remedy}`;
     return { reason, severity, about, lacksContainer, ...explanation };
   }

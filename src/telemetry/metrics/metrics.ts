@@ -118,7 +118,7 @@ function waitMetrics({ histogram, gauge, unknownGauge }: MetricKit) {
     ]),
     withoutContainer: unknownGauge(
       'pods_without_init_container',
-      'Pods that ask for secrets, and run without them because they have no init container of ours',
+      'Pods that ask for secrets, and get none because they have no init container of ours',
     ),
   };
 }

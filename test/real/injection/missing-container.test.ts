@@ -10,7 +10,8 @@ import {
   renderedObjects,
   theOnly,
 } from '../../support/chart/rendered-chart.ts';
-import { podAskingFor } from '../../support/inject/pods.ts';
+import { podAskingFor, withApp } from '../../support/inject/pods.ts';
+import { DB, keyRef, mounting } from '../../support/inject/references.ts';
 import { assertFinds, examined } from '../../support/installation/doctor.ts';
 import { sharedInstallation } from '../../support/installation/installation.ts';
 import { statusCommand } from '../../support/installation/status.ts';
@@ -19,6 +20,7 @@ import { freePort } from '../../support/real/process/free-port.ts';
 import { provisionVault } from '../../support/real/provision-vault.ts';
 import { until } from '../../support/until.ts';
 import { kubectl } from '../manifests/kubectl.ts';
+import { admissionOn } from './admission.ts';
 
 const RULES = [{ approles: ['web'], namespaces: ['shop'], roleIds: { web: 'role-id' } }];
 const OFF = [
@@ -28,6 +30,7 @@ const OFF = [
 const ON = [...OFF, '--set=injection.enabled=true'];
 const ENV = 'KEY = secret/shop/api#key';
 const ASKING = { approle: 'web', env: ENV };
+const NAMES_DB = withApp({ env: [keyRef('PASSWORD', 'password')] });
 
 const home = await sharedInstallation({
   plane: startControlPlane(),
@@ -73,6 +76,15 @@ async function run(name: string, annotations: Record<string, string>, namespace 
   return pod;
 }
 
+/** Creates a pod that stays pending, as one does whose Secret the kubelet cannot find. */
+function create(name: string, spec: object, annotations = {}, namespace = 'shop') {
+  const pod = podAskingFor(annotations, spec);
+  return plane.request<KubeObject>('POST', `/api/v1/namespaces/${namespace}/pods`, {
+    ...pod,
+    metadata: { ...pod.metadata, name, namespace },
+  });
+}
+
 async function eventOf(name: string, text: RegExp): Promise<void> {
   const path = `/api/v1/events?fieldSelector=involvedObject.name=${name},reason=VaultSecretFailed`;
   await until(`${name} has an Event that says ${text.source}`, async () =>
@@ -108,13 +120,19 @@ test('without the policy, a pod that ran before any controller is reported every
   assert.equal(code, 1);
   assertFinds(
     findings,
-    /^ok pods: .* 1 with our annotations; none waiting; 1 without our init container/,
+    /^ok pods: .* 1 asking for credentials; none waiting; 1 without our init container/,
   );
   assertFinds(findings, new RegExp(`^failed pods.waiting shop/early: .*${cause.source}`));
   assert.doesNotMatch(findings.join('\n'), /^\w+ injection:/m);
   const one = await doctor(OFF, 'pod', 'shop/early');
   assertFinds(one.findings, /^failed /);
   assertFinds(one.findings, new RegExp(`^failed pod.annotations: .*${cause.source}`));
+  await create('early-db', NAMES_DB);
+  await eventOf(
+    'early-db',
+    /the Secret from-vault\.db .*not installed: set injection\.enabled and injection\.fromVault/,
+  );
+  await remove('early-db');
   await controller.kill();
 });
 
@@ -150,13 +168,85 @@ test('with the policy, each pod gets the remedy for its own cause, and the remed
   await controller.kill();
 });
 
+test('a reference that no policy has rewritten gets the remedy for its cause, and the remedy works', async () => {
+  const { admitted } = admissionOn(plane);
+  const upgrade = async (value: string, spec: object, annotations = {}) => {
+    await helm.run('upgrade', CHART, '--reuse-values', value);
+    await until(
+      `${value} is in effect`,
+      async () => (await admitted(podAskingFor(annotations, spec))).spec.initContainers,
+    );
+    return await startController(ON);
+  };
+  const defined = { 'as-secret': 'mail/ = secret/shop/mail' };
+  const namesMail = mounting({ secret: { secretName: 'mail' } });
+  const volumes = (length: number) => ({
+    ...NAMES_DB,
+    volumes: Array.from({ length }, (_, at) => ({ name: `v${at}`, emptyDir: {} })),
+  });
+  const { metadata } = await create('defined', namesMail, defined);
+  assert.match(metadata.annotations['pod.boostport.com/warnings'], /the Secret mail/);
+  await create('db', NAMES_DB);
+  await create('system-db', NAMES_DB, {}, 'kube-system');
+  let controller = await startController(ON);
+  await eventOf('db', /the Secret from-vault\.db .*no namespace roles: add pod\.boostport/);
+  await eventOf('defined', /the Secret mail .*no namespace roles: add pod\.boostport/);
+  await eventOf('system-db', /the Secret from-vault\.db .*kube-system.*use a real Secret/);
+  assert.ok(
+    (await admitted(podAskingFor({ ...defined, approle: 'web' }, namesMail))).spec.initContainers,
+  );
+  const events = '/api/v1/events?fieldSelector=involvedObject.name=defined';
+  assert.equal((await plane.request<KubeObject>('GET', events)).items.length, 1);
+  await plane.request('DELETE', '/api/v1/namespaces/kube-system/pods/system-db');
+  await controller.kill();
+
+  controller = await upgrade(
+    '--set=namespaceRoles.enabled=true,namespaceRoles.namespaces={shop}',
+    namesMail,
+    defined,
+  );
+  await create('cache', mounting({ secret: { secretName: 'from-vault.cache' } }));
+  const isOff = /not switched on in this cluster.*set injection\.fromVault/s;
+  await eventOf('db', isOff);
+  await eventOf('cache', isOff);
+  await eventOf('defined', /the Secret mail .*created before the admission policy served/);
+  const shown = statusCommand(['--url', `http://127.0.0.1:${status.port}`]);
+  await shown.ended;
+  assert.match(shown.printed, /^✗ 3 pods have no init container to fetch secrets\n/);
+  assert.match(shown.printed, isOff);
+  const finding = `.* the Secret ${DB} .*${isOff.source}`;
+  assertFinds((await doctor(ON)).findings, new RegExp(`^failed pods.waiting shop/db:${finding}`));
+  assertFinds(
+    (await doctor(ON, 'pod', 'shop/db')).findings,
+    new RegExp(`^failed pod.annotations:${finding}`),
+  );
+  await controller.kill();
+
+  controller = await upgrade('--set=injection.fromVault=true', NAMES_DB);
+  await eventOf('db', /created before the admission policy served that name.*replace the pod/);
+  await create('large', volumes(1_001));
+  await eventOf('large', /the Secret from-vault\.db .*too large.* 1000 volumes/);
+  assert.ok((await admitted(podAskingFor({}, volumes(1_000)))).spec.initContainers);
+  await remove('db', 'defined', 'cache', 'large');
+  await create('db', NAMES_DB);
+  const { findings } = await doctor(ON, 'pod', 'shop/db');
+  assertFinds(findings, /^ok pod.annotations: it requests the namespace role shop /);
+  await until('the metric is back at 0', async () =>
+    /pods_without_init_container 0$/m.test(await metrics()),
+  );
+  await remove('db');
+  await controller.kill();
+});
+
 test('the doctor finds such a pod in a namespace that the controllers do not watch', async () => {
   await run('elsewhere', ASKING, 'billing');
+  await create('elsewhere-db', NAMES_DB, {}, 'billing');
   const { code, findings } = await doctor(ON);
   assertFinds(
     findings,
     /^warning pods\.unwatched billing\/elsewhere: .* → include it in kubernetes\.watchNamespace/,
   );
+  assertFinds(findings, /^warning pods\.unwatched billing\/elsewhere-db: /);
   assertFinds(findings, /^ok injection: the admission policy is in effect in shop/);
   assert.equal(code, 0);
 });

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkEligibility } from '../../../src/delivery/eligibility.ts';
+import { checkEligibility, ineligibleWithoutContainer } from '../../../src/delivery/eligibility.ts';
+import { withCause } from '../../../src/delivery/missing-container.ts';
+import { explainIneligible } from '../../../src/delivery/reporters/explain.ts';
 import type { KubeClient, KubeRequest } from '../../../src/kube/api/kube-client.ts';
 import { decodePod } from '../../../src/kube/pod-facts.ts';
-import { PolicyProbe } from '../../../src/kube/policy-probe.ts';
+import { PolicyProbe, type PolicyState } from '../../../src/kube/policy-probe.ts';
+import { groupPods, listWaiting } from '../../../src/status/collect/causes.ts';
+import { DB, keyRef, mounting } from '../../support/inject/references.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 
 const OURS = 'pod.boostport.com/vault-';
@@ -66,6 +70,100 @@ test("the injector's status in a manifest does not hide a pod that has no agent"
     const annotations = { [AGENT]: 'true', [`${AGENT}-status`]: status };
     assert.equal(lackOf(annotations, { spec }), 'agent-not-injected');
   }
+});
+
+const withEnv = (...env: object[]) => ({ containers: [{ name: 'app', env }] });
+const NAMES_DB = withEnv(keyRef('A', 'a'));
+
+function podOf(spec: object, annotations = {}, metadata = {}) {
+  const facts = decodePod({
+    metadata: { uid: 'u', namespace: 'shop', name: 'web', annotations, ...metadata },
+    spec,
+  });
+  assert.ok(facts);
+  return facts;
+}
+
+async function explained(state: PolicyState, ...pod: Parameters<typeof podOf>): Promise<string> {
+  const facts = podOf(...pod);
+  assert.ok(facts.unserved);
+  const policy = { stateFor: async () => state };
+  const lack = await withCause(ineligibleWithoutContainer(facts, facts.unserved), facts, policy);
+  const { message, remedy } = explainIneligible(lack.reason, lack.detail, lack);
+  return `${message}: ${remedy}`;
+}
+
+test('a Secret from Vault is found wherever the kubelet would read it, also in a pod that runs', () => {
+  for (const spec of [
+    NAMES_DB,
+    withEnv(keyRef('A', 'a', { optional: true })),
+    { initContainers: [{ name: 'migrate', envFrom: [{ secretRef: { name: DB } }] }] },
+    mounting({ secret: { secretName: DB } }),
+    mounting({ projected: { sources: [{ configMap: {} }, { secret: { name: DB } }] } }),
+  ]) {
+    assert.equal(lackOf({}, { spec }), 'no-init-container-annotation');
+    assert.deepEqual(podOf(spec).unserved?.reference, { secret: DB, kind: 'from-vault' });
+  }
+});
+
+test('any other Secret counts only if a line of vault-as-secret defines it', () => {
+  const spec = withEnv(keyRef('A', 'a', { name: 'db' }));
+  const referenceOf = (lines: string) =>
+    podOf(spec, { [`${OURS}as-secret`]: lines }).unserved?.reference;
+  for (const lines of ['db/ = kv/db', 'mail/ = kv/mail\n  db/a = kv/db#a']) {
+    assert.deepEqual(referenceOf(lines), { secret: 'db', kind: 'defined' });
+  }
+  for (const lines of ['', '# db/ = kv/db', 'mail/ = db/mail', 'db2/ = kv/db']) {
+    assert.equal(referenceOf(lines), undefined);
+  }
+  assert.equal(
+    podOf({ volumes: [{ name: 'unmounted', secret: { secretName: DB } }] }).unserved,
+    undefined,
+  );
+});
+
+test('a pod that has our container is served, whichever reference is left in it', () => {
+  const annotations = { [`${OURS}init-container`]: 'login' };
+  assert.equal(podOf({ ...NAMES_DB, ...OWN_LOGIN }, annotations).unserved, undefined);
+});
+
+test('what is kept about the references does not grow with their number or length', () => {
+  const name = `${DB}${'a'.repeat(10_000)}`;
+  const env = Array.from({ length: 1_000 }, (_, at) => keyRef('A', 'a', { name: name + at }));
+  assert.ok(JSON.stringify(podOf(withEnv(...env)).unserved).length < 400);
+});
+
+test('the advice for a reference names the Secret, and fits the pod', async () => {
+  const managedFields = [{ fieldsV1: { 'f:spec': {} } }];
+  const many = (length: number) => withEnv(...Array.from({ length }, () => keyRef('A', 'a')));
+  const cases: [Promise<string>, RegExp][] = [
+    [explained('serves', NAMES_DB, {}, { managedFields }), /created before/],
+    [
+      explained('serves', NAMES_DB, { [`${OURS}as-secret`]: `${DB}/ = kv/db` }, { managedFields }),
+      /added its annotations/,
+    ],
+    [explained('serves', NAMES_DB, { [AGENT]: 'true' }), /replace the injector's annotations/],
+    [explained('serves', NAMES_DB, { [`${OURS}init-container`]: 'gone' }), /"gone"/],
+    [explained('serves', many(20_000)), /created before/],
+    [explained('serves', many(20_001)), /too large/],
+    [explained('serves', many(20_001), ENV), /created before/],
+    [explained('unsupported', NAMES_DB), /Before Kubernetes 1.35, mount the Secret as a volume/],
+  ];
+  for (const [text, advice] of cases) {
+    assert.match(await text, /the Secret from-vault\.db /);
+    assert.match(await text, advice);
+  }
+});
+
+test('the status has one group for a cause, however many Secrets the pods name', () => {
+  const pods = ['db', 'mail'].map((name) => {
+    const facts = podOf(withEnv(keyRef('A', 'a', { name: `from-vault.${name}` })));
+    assert.ok(facts.unserved);
+    return { ...ineligibleWithoutContainer(facts, facts.unserved), facts, sinceMs: 0 };
+  });
+  const [group] = groupPods(listWaiting(pods, virtualClock())).groups;
+  assert.equal(group?.count, 2);
+  assert.match(group.message, /^the pod asks for a Secret from Vault,/);
 });
 
 /** A cluster whose policy answers from `effectiveAt` on. */

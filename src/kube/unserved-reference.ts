@@ -1,0 +1,57 @@
+/**
+ * Finds a reference to a Secret from Vault that is still in a pod's spec. The admission policy rewrites each one that it
+ * serves: docs/guide/from-vault.md.
+ */
+
+import { shortened } from '../base/bounded.ts';
+import { elements, type Fields, fields, text } from '../base/json.ts';
+import { FROM_VAULT_PREFIX } from '../wire/from-vault.ts';
+import { namedSecrets } from './named-secrets.ts';
+
+export const AS_SECRET = 'pod.boostport.com/vault-as-secret';
+
+export interface UnservedReference {
+  /** The Secret's name, not sanitised. If the pod names several, this is the first. */
+  readonly secret: string;
+  /** `defined` if the annotation vault-as-secret defines the Secret, and otherwise `from-vault`, for its name. */
+  readonly kind: 'defined' | 'from-vault';
+  /** What in the pod can keep a policy that is in effect from serving the reference. */
+  readonly obstacle?: 'too-large' | 'agent-annotations';
+}
+
+/** The longest name that Kubernetes allows for a Secret. */
+const LONGEST_NAME = 253;
+
+export function unservedReference(
+  annotations: Fields,
+  spec: Fields,
+): UnservedReference | undefined {
+  const lines = `\n${text(annotations[AS_SECRET]) ?? ''}`;
+  const starts = lines.match(/\n[ \t]*[a-z0-9][a-z0-9.-]*(?=\/)/g) ?? [];
+  const defined = new Set(starts.map((start) => start.trim()));
+  const name = namedSecrets(spec).find(
+    (one) => defined.has(one) || one.startsWith(FROM_VAULT_PREFIX),
+  );
+  if (name === undefined) return undefined;
+  return {
+    secret: shortened(name, LONGEST_NAME),
+    kind: defined.has(name) ? 'defined' : 'from-vault',
+  };
+}
+
+/** The limits in deploy/policies/pieces/names-from-vault.cel. They apply only to a pod without our annotations. */
+export const SEARCH_LIMITS = { containers: 1_000, volumes: 1_000, entries: 20_000 } as const;
+
+export function isTooLargeToSearch(spec: Fields): boolean {
+  const containers = [...elements(spec['initContainers']), ...elements(spec['containers'])];
+  const volumes = elements(spec['volumes']);
+  const entries = [
+    ...containers.map(fields).flatMap(({ env, envFrom }) => [env, envFrom]),
+    ...volumes.map((volume) => fields(fields(volume)['projected'])['sources']),
+  ].reduce((sum: number, list) => sum + elements(list).length, 0);
+  return (
+    containers.length > SEARCH_LIMITS.containers ||
+    volumes.length > SEARCH_LIMITS.volumes ||
+    entries > SEARCH_LIMITS.entries
+  );
+}
