@@ -28,7 +28,7 @@ A complete run on a clean commit also replaces ${FULL_REPORT} and ${SUMMARY}.
 With --only, --runs, --quick, --subject or --beside, a run is not complete.
   --only NAME,...   only these scenarios (init, init-cpu, trickle, burst1000, burst5000, namespace-roles,
                     idle, idle50000, sidecars, rollouts, status-page, token-life, keep-alive, failover,
-                    failover-raft, node, peers)
+                    failover-raft, admission, node, peers)
   --runs N          runs of each scenario and program (default 3, 10 of failover and failover-raft)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours

@@ -1,4 +1,5 @@
 import { type Options, UsageError } from '../options.ts';
+import { admission } from './admission.ts';
 import { burst } from './burst.ts';
 import { failover } from './failover.ts';
 import { followedSecrets } from './followed-secrets.ts';
@@ -56,6 +57,7 @@ function wholeScenarios(): Scenario[] {
     }),
     sidecars({ count: 10_000, seconds: 60 }),
     followedSecrets({ pods: 5_000, paths: 500, intervalSeconds: 60 }),
+    admission,
     statusPage,
     keepAlive,
     failover('lease'),
@@ -76,6 +78,7 @@ function quickScenarios(): Scenario[] {
     idle({ ...IDLE, runningPods: 500, idleSeconds: 5 }),
     sidecars({ count: 500, seconds: 10 }),
     followedSecrets({ pods: 200, paths: 30, intervalSeconds: 5 }),
+    admission,
     statusPage,
     keepAlive,
     failover('lease'),

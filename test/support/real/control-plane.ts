@@ -78,6 +78,11 @@ export class ControlPlane extends Plane {
     return this.folder.file(AUDIT_FILE);
   }
 
+  get apiServerPid(): number {
+    if (this.#apiServer === undefined) throw new Error('kube-apiserver has not started');
+    return this.#apiServer.pid;
+  }
+
   async startApiServer(): Promise<void> {
     await requireFree(this.port, this.address);
     const probe = async () => {

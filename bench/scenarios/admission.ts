@@ -1,0 +1,141 @@
+import { type KubeObject, renderedObjects } from '../../test/support/chart/rendered-chart.ts';
+import { type ControlPlane, startControlPlane } from '../../test/support/real/control-plane.ts';
+import type { Plane } from '../../test/support/real/plane.ts';
+import { until } from '../../test/support/until.ts';
+import { median } from '../report/statistics.ts';
+import { monotonicMs } from '../rig/monotonic.ts';
+import { usageOf } from '../rig/process-usage.ts';
+import type { Scenario, Values } from './scenario.ts';
+
+const TURNS = 300;
+const WITHOUT = 'without-policies';
+const WITH = 'with-policies';
+
+function container(name: string): object {
+  const plain = Array.from({ length: 12 }, (_, at) => ({ name: `PLAIN_${at}`, value: 'text' }));
+  const secret = Array.from({ length: 3 }, (_, at) => ({
+    name: `SECRET_${at}`,
+    valueFrom: { secretKeyRef: { name: 'db', key: `key-${at}` } },
+  }));
+  const volumeMounts = VOLUMES.map((volume) => ({
+    name: volume.name,
+    mountPath: `/${volume.name}`,
+  }));
+  return { name, image: 'app', env: [...plain, ...secret], volumeMounts };
+}
+
+const VOLUMES = [
+  { name: 'tls', secret: { secretName: 'tls' } },
+  { name: 'config', configMap: { name: 'config' } },
+  { name: 'cache', emptyDir: {} },
+  { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
+  {
+    name: 'token',
+    projected: {
+      sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'ca' } }],
+    },
+  },
+];
+const SPEC = {
+  serviceAccountName: 'app',
+  containers: [container('app'), container('proxy')],
+  volumes: VOLUMES,
+};
+const METADATA = { name: 'app', annotations: { 'prometheus.io/scrape': 'true' } };
+const OWNER = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'app', uid: 'uid' };
+/** The policy that makes kubectl print warnings skips a pod that has an owner. */
+const PODS = {
+  owned: { metadata: { ...METADATA, ownerReferences: [OWNER] }, spec: SPEC },
+  bare: { metadata: METADATA, spec: SPEC },
+};
+
+/** What the admission policies cost a pod that asks for nothing. */
+export const admission: Scenario = {
+  name: 'admission',
+  title: 'Admission of a pod that asks for nothing',
+  method:
+    'The pod has two containers, 30 variables of which 6 are `secretKeyRef`s, five volumes and ' +
+    'one annotation. It is created in a dry run, in two namespaces of one API server in turn. ' +
+    "All of the chart's admission policies select the one namespace, and none the other. Each " +
+    `run takes the median of the differences in ${TURNS} such pairs. CPU is the API server's, and depends ` +
+    'less on the load of the machine. A pod without an owner is also checked for warnings.',
+  figures: [
+    { id: 'without-time', label: 'without the policies: request → answer', unit: 'ms' },
+    { id: 'without-cpu', label: 'without the policies: CPU', unit: 'ms' },
+    {
+      id: 'owned-time',
+      label: "a workload's pod: added time",
+      unit: 'ms',
+      target: { kind: 'absolute', atMost: 1 },
+    },
+    { id: 'owned-cpu', label: "a workload's pod: added CPU", unit: 'ms' },
+    { id: 'bare-time', label: 'a pod without an owner: added time', unit: 'ms' },
+    { id: 'bare-cpu', label: 'a pod without an owner: added CPU', unit: 'ms' },
+  ],
+  withoutFloor: true,
+  runSeconds: 10,
+  async prepare() {
+    const plane = await startControlPlane();
+    await plane.request('POST', '/api/v1/namespaces', { metadata: { name: WITHOUT } });
+    await installPolicies(plane, WITH, await renderedObjects('logins', ...CHART_ARGUMENTS));
+    return {
+      measure: () => measure(plane),
+      [Symbol.asyncDispose]: () => plane[Symbol.asyncDispose](),
+    };
+  },
+};
+
+const CHART_ARGUMENTS = ['--show-only=templates/injection.yaml', '--set=watchNamespace=*'];
+
+/** Creates a namespace, and policies that select only it. Resolves when the API server has loaded them. */
+async function installPolicies(
+  plane: Plane,
+  namespace: string,
+  objects: readonly KubeObject[],
+): Promise<void> {
+  await plane.request('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
+  const namespaceSelector = { matchLabels: { 'kubernetes.io/metadata.name': namespace } };
+  for (const { kind, metadata, spec } of objects.flatMap((object) => object.items ?? object)) {
+    const scope = spec.policyName
+      ? { policyName: `${namespace}.${spec.policyName}` }
+      : { matchConstraints: { ...spec.matchConstraints, namespaceSelector } };
+    const resource = `${kind.toLowerCase().replace(/y$/, 'ie')}s`;
+    await plane.request('POST', `/apis/admissionregistration.k8s.io/v1/${resource}`, {
+      metadata: { name: `${namespace}.${metadata.name}` },
+      spec: { ...spec, ...scope },
+    });
+  }
+  const annotations = { 'pod.boostport.com/vault-env': 'KEY = secret/app#key' };
+  const asking = { metadata: { name: 'app', annotations }, spec: SPEC };
+  await until(
+    'the policies are in effect',
+    async () => (await admit(plane, namespace, asking)).spec.initContainers,
+  );
+}
+
+function admit(plane: Plane, namespace: string, pod: object): Promise<KubeObject> {
+  return plane.request('POST', `/api/v1/namespaces/${namespace}/pods?dryRun=All`, pod);
+}
+
+async function measure(plane: ControlPlane): Promise<Values> {
+  const costOf = async (namespace: string, pod: object) => {
+    const { cpuMs } = usageOf(plane.apiServerPid);
+    const startedAt = monotonicMs();
+    await admit(plane, namespace, pod);
+    return { time: monotonicMs() - startedAt, cpu: usageOf(plane.apiServerPid).cpuMs - cpuMs };
+  };
+  const values: Record<string, number> = {};
+  for (const [kind, pod] of Object.entries(PODS)) {
+    const pairs = [];
+    for (let turn = 0; turn < TURNS; turn += 1) {
+      pairs.push([await costOf(WITHOUT, pod), await costOf(WITH, pod)] as const);
+    }
+    for (const unit of ['time', 'cpu'] as const) {
+      values[`${kind}-${unit}`] = median(
+        pairs.map(([first, second]) => second[unit] - first[unit]),
+      );
+      values[`without-${unit}`] ??= median(pairs.map(([first]) => first[unit]));
+    }
+  }
+  return values;
+}
