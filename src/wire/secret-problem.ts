@@ -105,7 +105,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [strin
   ],
   'variable-expires': (time) => [
     `the value stops working at ${time} at the latest, and a running container cannot get a new one`,
-    `${ADD_RESTART_ANNOTATION}, or let the app read a file from vault-secrets`,
+    `${ADD_RESTART_ANNOTATION}, or let the app read the secret from a file instead`,
   ],
   'variable-empty': () => [
     'the value in Vault is empty, and the kubelet does not set an empty variable from a file',
