@@ -22,6 +22,7 @@ spec:
       expression: |-
         !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
           object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
+          dyn(object).spec.?initContainers[?0].?name.orValue('') == 'kubernetes-vault' ||
           dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')))
   variables:
     # include pieces/settings.yaml
@@ -86,6 +87,11 @@ spec:
         (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
           ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
             'policies had run: write them into the manifest'] : []) +
+        // The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
+        (request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
+          ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
+          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
+            'add --keep-annotations'] : []) +
         // Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
         (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) &&
           ((variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||

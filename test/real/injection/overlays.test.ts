@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { envOf, inject, injected } from '../../support/inject/inject.ts';
 import { SERVED, SERVED_WITH_LOGINS } from '../../support/inject/pods.ts';
+import { REFERENCING } from '../../support/inject/references.ts';
 import { named, objectsIn } from '../../support/real/kube-objects.ts';
 import { DEPLOY, kubectl } from '../manifests/kubectl.ts';
 import { inNamespace, overlay } from './admission.ts';
@@ -44,6 +45,23 @@ test('the component logins lets pods use the other two logins', async () => {
     return envOf(spec.initContainers[0]).VAULT_LOGIN_MOUNT;
   });
   assert.deepEqual(await Promise.all(mounts), ['accounts', 'kubernetes', 'kubernetes']);
+});
+
+test('the component from-vault serves references, and only its absence is warned of', async () => {
+  const pod = inNamespace('default', REFERENCING.appRole);
+  const folder = overlay({ resources: ['settings.yaml', 'from-vault.yaml'] }, ['from-vault']);
+  copyFileSync(
+    join(DEPLOY, 'components/from-vault/settings.yaml'),
+    join(folder, 'from-vault.yaml'),
+  );
+  const policies = { kind: 'List', items: await rendered(folder) };
+  const { spec } = await injected(policies, pod);
+  const references = JSON.parse(envOf(spec.initContainers[0])['SECRET_REFERENCES'] ?? '{}');
+  assert.equal(references.folder, 'secret/apps/{namespace}');
+  assert.equal((await inject(policies, pod)).stderr, '');
+
+  const without = await inject({ kind: 'List', items: await rendered(overlay()) }, pod);
+  assert.match(without.stderr, /from-vault\.db is not served from Vault/);
 });
 
 test('a patch of a setting by its position reaches both kinds of pods', async () => {

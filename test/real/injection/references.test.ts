@@ -6,7 +6,7 @@ import { helmOn } from '../../support/chart/chart-cluster.ts';
 import { CHART } from '../../support/chart/helm.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { envOf, injected } from '../../support/inject/inject.ts';
-import { APP, workload } from '../../support/inject/pods.ts';
+import { APP, ENV, workload } from '../../support/inject/pods.ts';
 import {
   keyRef,
   podWith,
@@ -78,6 +78,17 @@ test('a reference that stays as it is gets a warning, which the pod carries for 
     const { annotations } = await admitted(pod);
     assert.ok(annotations['pod.boostport.com/warnings'].includes(text), text);
   }
+});
+
+test('a copy without annotations, as `kubectl debug` makes it, is told to keep them if it needs them', async () => {
+  const warningsOfCopy = async (pod: KubeObject) =>
+    warningsOf({ ...podWith({}), spec: (await admitted(pod)).spec });
+  const { volume, defined, appRole, role } = REFERENCING;
+  const roleWithLines = podWith({}, { role: 'web', env: ENV });
+  for (const pod of [volume, defined, appRole, roleWithLines]) {
+    assert.match(await warningsOfCopy(pod), /add --keep-annotations/);
+  }
+  assert.doesNotMatch(await warningsOfCopy(role), /--keep-annotations/);
 });
 
 test('no ordinary pod is too large for the condition that looks for references', async () => {

@@ -26,6 +26,7 @@ spec:
       expression: |-
         !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
           object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
+          dyn(object).spec.?initContainers[?0].?name.orValue('') == 'kubernetes-vault' ||
           dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')))
   variables:
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
@@ -216,9 +217,9 @@ spec:
         !variables.hasReferences ? []
         : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-              ', but variables from Vault must be named: replace it with a secretKeyRef for each key, or list them in vault-env')).flatten() +
+              ', but variables from Vault must be named: replace it with a secretKeyRef for each key, or with lines in vault-env')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: give the Secrets from Vault a volume of their own') +
+            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: give the Secrets from Vault a volume and a folder of their own') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
             .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
@@ -1056,6 +1057,11 @@ spec:
         (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
           ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
             'policies had run: write them into the manifest'] : []) +
+        // The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
+        (request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
+          ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
+          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
+            'add --keep-annotations'] : []) +
         // Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
         (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) &&
           ((variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
