@@ -121,5 +121,8 @@ test('without the setting, from-vault.NAME is an ordinary Secret', async () => {
     'the pod is left alone',
     async () => !(await admitted(REFERENCING.volume)).spec.initContainers,
   );
+  await until('a pod without annotations is warned', async () =>
+    /set injection\.fromVault/.test(await warningsOf(REFERENCING.volume)),
+  );
   assert.ok((await admitted(REFERENCING.defined)).spec.initContainers);
 });

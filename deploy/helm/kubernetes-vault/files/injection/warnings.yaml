@@ -21,13 +21,27 @@ spec:
   matchConditions:
     - name: watched
       expression: 'true'
-    # Warnings about an object that has an owner would only reach its controller.
+    # Warnings about an object that has an owner would only reach its controller. A pod that has nothing to do with
+    # Vault is left out too, because the checks below take several milliseconds.
     - name: applied-by-a-user
       expression: |-
-        !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' || has(object.metadata.annotations) ||
+        !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' ||
+          object.metadata.?annotations.orValue({}).exists(key, key.matches('(?i)vault|b[ost]{2,5}p')) ||
           object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
           dyn(object).spec.?initContainers[?0].?name.orValue('') == 'kubernetes-vault' ||
-          dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')))
+          dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')) ||
+          // The pod names a Secret from-vault.NAME. This runs for every new pod, so it must never exceed the cost limit of a
+          // condition. That is why a pod with more than 1000 containers or volumes, or 20000 entries in them, is not searched.
+          (request.kind.kind == 'Pod' && [object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])].exists(containers,
+            [object.spec.?volumes.orValue([])].exists(volumes, size(containers) <= 1000 && size(volumes) <= 1000 &&
+              (containers.map(c, (has(c.env) ? size(c.env) : 0) + (has(c.envFrom) ? size(c.envFrom) : 0)) +
+                volumes.map(v, has(v.projected) && has(v.projected.sources) ? size(v.projected.sources) : 0)).sum() <= 20000 &&
+              (containers.exists(c,
+                (has(c.env) && c.env.exists(e, has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('').startsWith('from-vault.'))) ||
+                (has(c.envFrom) && c.envFrom.exists(e, e.?secretRef.?name.orValue('').startsWith('from-vault.')))) ||
+              volumes.exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
+                (has(v.projected) && v.projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))))
+        )
   variables:
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
