@@ -58,7 +58,7 @@ export const admission: Scenario = {
     'one annotation. It is created in a dry run, in two namespaces of one API server in turn. ' +
     "All of the chart's admission policies select the one namespace, and none the other. Each " +
     `run takes the median of the differences in ${TURNS} such pairs. CPU is the API server's, and depends ` +
-    'less on the load of the machine. A pod without an owner is also checked for warnings.',
+    'less on the load of the machine. A pod without an owner passes one more condition.',
   figures: [
     { id: 'without-time', label: 'without the policies: request → answer', unit: 'ms' },
     { id: 'without-cpu', label: 'without the policies: CPU', unit: 'ms' },
