@@ -16,7 +16,7 @@ export type MissingCause =
   | 'vault-role-off'
   | 'no-role'
   | 'from-vault-off'
-  | NonNullable<UnservedReference['obstacle']>
+  | NonNullable<UnservedReference['blocker']>
   | 'unknown';
 
 export type PolicyStates = Pick<PolicyProbe, 'stateFor'>;
@@ -41,7 +41,7 @@ async function findCause(
 ): Promise<MissingCause> {
   const state = await policy.stateFor(namespace, annotations, reference?.kind);
   if (isKubeError(state)) return 'unknown';
-  if (state === 'serves') return reference?.obstacle ?? state;
+  if (state === 'serves') return reference?.blocker ?? state;
   if (state !== 'login-off') return state;
   // The admission policy is in effect, but something that the pod needs is disabled. If the policy would serve a Secret
   // that vault-as-secret defines, then that is not the login.

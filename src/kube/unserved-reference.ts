@@ -16,7 +16,7 @@ export interface UnservedReference {
   /** `defined` if the annotation vault-as-secret defines the Secret, and otherwise `from-vault`, for its name. */
   readonly kind: 'defined' | 'from-vault';
   /** What in the pod can keep a policy that is in effect from serving the reference. */
-  readonly obstacle?: 'too-large' | 'agent-annotations';
+  readonly blocker?: 'too-large' | 'agent-annotations';
 }
 
 /** The longest name that Kubernetes allows for a Secret. */

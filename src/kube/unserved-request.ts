@@ -44,16 +44,16 @@ export function unservedRequest(metadata: Fields, spec: Fields): UnservedRequest
   const keys = reference?.kind === 'defined' ? [...annotations, AS_SECRET] : annotations;
   const isAnnotatedLate = keys.length > 0 && isAddedInAdmission(keys, metadata);
   if (reference === undefined) return { annotations, isAnnotatedLate };
-  const obstacle = ours.length > 0 || AS_SECRET in all ? undefined : obstacleIn(all, spec);
+  const blocker = ours.length > 0 || AS_SECRET in all ? undefined : blockerIn(all, spec);
   return {
     annotations,
     isAnnotatedLate,
-    reference: { ...reference, ...(obstacle && { obstacle }) },
+    reference: { ...reference, ...(blocker && { blocker }) },
   };
 }
 
 /** For a pod that asks only by a Secret's name. */
-function obstacleIn(annotations: Fields, spec: Fields): UnservedReference['obstacle'] {
+function blockerIn(annotations: Fields, spec: Fields): UnservedReference['blocker'] {
   if (isTooLargeToSearch(spec)) return 'too-large';
   return AGENT_INJECT in annotations ? 'agent-annotations' : undefined;
 }

@@ -187,7 +187,7 @@ tests:
             exp_annotations:
               summary: Pods ask for secrets, but have no init container to fetch them
               description: >-
-                Such a pod runs and is ready, but without its files and variables. `kubernetes-vault status`
+                Such a pod runs without its files and variables, or waits for a Secret. `kubernetes-vault status`
                 and the Events VaultSecretFailed name the pods, the cause and the remedy.
 
   - name: a Job ran without its secrets between two scrapes
@@ -203,7 +203,7 @@ tests:
             exp_annotations:
               summary: Pods ask for secrets, but have no init container to fetch them
               description: >-
-                Such a pod runs and is ready, but without its files and variables. `kubernetes-vault status`
+                Such a pod runs without its files and variables, or waits for a Secret. `kubernetes-vault status`
                 and the Events VaultSecretFailed name the pods, the cause and the remedy.
       - { eval_time: 12m, alertname: KubernetesVaultPodsWithoutSecrets }
 
