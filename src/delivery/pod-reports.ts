@@ -52,7 +52,7 @@ export class PodReports {
     this.#leadership = leadership;
   }
 
-  /** Reports what the previous leader may have missed. The timer lets the waiting deliveries start first. */
+  /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
   takeOver(pods: ReadonlyMap<string, KnownPod>): void {
     this.#leadingSince = this.#clock.now();
     this.#clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
@@ -108,7 +108,8 @@ export class PodReports {
 
   /**
    * Reports each failure for which the init container has left a termination message, once.
-   * @param isReported whether the init container's answer to a push has already given the same reason
+   * @param isReported whether the init container's answer to a push has already given the same reason. If so, the
+   *   failure gets no second Event.
    */
   initFailed(pod: KnownPod, isReported: boolean): void {
     const { failure } = pod.facts;
@@ -122,7 +123,7 @@ export class PodReports {
 
   /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */
   notFinished({ pod, target, step, podAndRole }: Delivery, exitCode?: number): void {
-    // A standby reports only the containers that it pushed to itself. The leader reports the others.
+    // A standby reports only the containers to which it has pushed. The leader reports the others.
     const hasPushed = step.kind === 'sent' || step.kind === 'connecting';
     this.#leadership.stepDownIfExpired();
     if (!this.#leadership.isLeading() && !hasPushed) return;
@@ -158,7 +159,8 @@ export class PodReports {
     const hasWarned = reportedReasons.size > 0;
     if (!hadNoCredential && !hasWarned) return;
     this.#leadership.stepDownIfExpired();
-    // This controller has led all along, so no other one can have pushed. The container succeeded without a credential.
+    // The init container had no credential when the delivery began. If this controller has led ever since, no other one
+    // can have pushed, so the container has succeeded without any push.
     if (
       hadNoCredential &&
       this.#leadership.isLeading() &&

@@ -6,8 +6,8 @@ import { LARGEST_ANSWER_BYTES } from '../wire/push-answer.ts';
 import type { SidecarAnswer } from './problems.ts';
 
 /**
- * Asks a pod's sidecar for its problems, and returns undefined if it does not answer. The sidecar's self-signed
- * certificate is not verified, which is safe because neither the request nor the answer contains a secret.
+ * Asks a pod's sidecar for its expiry report, which includes its problems. Returns undefined if it does not answer. The
+ * sidecar's self-signed certificate is not verified, which is safe because neither the request nor the answer contains a secret.
  */
 export async function askSidecar(
   { ip, port }: PushTarget,

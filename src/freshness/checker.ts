@@ -38,7 +38,7 @@ interface PodWithProblems {
 export interface Findings {
   readonly podsWithProblems: readonly PodWithProblems[];
   /**
-   * The number of pods that could not be checked: the sidecar does not answer, the leader may not connect to it, or
+   * The number of pods that could not be checked: the sidecar does not answer, the leader is not allowed to connect, or
    * the init container did not report what it delivered.
    */
   readonly unchecked: number;

@@ -93,7 +93,7 @@ export function serveProbes(pod: ProbedPod, server: Server): Probes {
       sidecar = { health, since: clock.now() };
       started.resolve();
     },
-    kubeletTooOld: started.promise.then(() => kubelet.waitUntilTooOld()),
+    kubeletTooOld: started.promise.then(() => kubelet.waitForUnsupportedVersion()),
   };
 }
 
@@ -124,7 +124,7 @@ function watchKubelet({ clock, log, secrets, settings }: ProbedPod) {
       else oldKubeletSeen.resolve(problem);
       return problem;
     },
-    async waitUntilTooOld(): Promise<InitError> {
+    async waitForUnsupportedVersion(): Promise<InitError> {
       const problem = await oldKubeletSeen.promise;
       await pause(clock, SUPPORTED_KUBELET_WAIT_MS);
       // With a supported kubelet there is nothing to report, so the promise never resolves.

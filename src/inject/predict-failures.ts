@@ -28,6 +28,8 @@ export interface ConfigMaps {
 
 /** Whether the report needs the ConfigMaps of the app's namespace. */
 export function usesConfigMaps({ variables }: EvaluatedApp): boolean {
+  // Only an app that keeps its role at Vault's Kubernetes auth method, instead of moving to an AppRole, can take its
+  // templates from a volume.
   const { asksAgent: usesInjectorAnnotations, keepsRole: keepsKubernetesAuthRole } = variables;
   if (!(usesInjectorAnnotations && keepsKubernetesAuthRole)) return false;
   // `borrowed` lists the app's volumes that our container also mounts, for example to read templates.

@@ -16,7 +16,10 @@ export interface RequestedSecret {
   readonly optional: boolean;
   /** Whether a template uses the answer, and so depends on its shape. */
   readonly inTemplate?: boolean | undefined;
-  /** For a Secret that the pod names: which container needs which key. An error about the request begins with this. */
+  /**
+   * Set if this request replaces a Kubernetes Secret in the pod's spec, such as `from-vault.db`. It says which
+   * container needs which key, and an error about the request begins with it.
+   */
   readonly neededBy?: string | undefined;
 }
 

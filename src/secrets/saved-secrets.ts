@@ -56,6 +56,7 @@ export function secretsStore(deps: PodSecretsDeps): SecretsStore {
   const file = stateFile(deps, 'secrets.json');
   const hashOf = (token: Secret) => createHash('sha256').update(token.reveal()).digest('hex');
   // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
+  // `keepDigits` is a reviver for JSON.parse, which keeps the numbers in a secret exactly as Vault sent them.
   let load = () =>
     settings.keepRenewing ? (file.read(keepDigits) as SavedState | undefined) : undefined;
   return {

@@ -28,6 +28,7 @@ const FLUSH_TIMEOUT_MS = 2_000;
 const STILL_READING: Answer = {
   result: 'vault-unreachable',
   reason: 'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT',
+  // This tells the controller that the wrapping token in its push has been used up.
   tokenUsed: true,
 };
 
@@ -46,6 +47,7 @@ export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
       : fetchRoleId.bind(null, pod, serviceAccountLogin);
   const selector = new PushSelector({
     ...pod,
+    // The target is the Vault server for a push. There, the push's wrapping token is looked up without being used.
     resolveTarget: targetResolver(pod),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
   });
