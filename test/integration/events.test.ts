@@ -117,7 +117,7 @@ test('an Event says within 5 s why an init container failed before any push', as
   assert.ok(performance.now() - endedAt < 5_000);
   assert.equal(
     message,
-    'The init container ended with bad-settings: the pod says "VAULT_SECRETS line 1: write FILE = PATH, such as db.json = database/creds/shop": correct the init container\'s variables',
+    'The init container ended with bad-settings: the pod says "VAULT_SECRETS line 1: write FILE = PATH, such as db.json = database/creds/shop": correct the annotation, reference or variable that it names',
   );
 });
 
