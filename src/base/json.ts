@@ -54,3 +54,8 @@ export function time(value: unknown): number | undefined {
 export function isPresent(value: unknown): boolean {
   return value !== undefined && value !== null;
 }
+
+/** The objects in the list at `key`, such as a container's `env`. Empty if there is no such list. */
+export function listOf(owner: Fields, key: string): Fields[] {
+  return elements(owner[key]).map(fields);
+}

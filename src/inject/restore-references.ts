@@ -2,7 +2,7 @@
  * Gives a pod its references to Secrets back, after an earlier run of `inject` has pointed them at our volumes. The
  * mounts of those volumes stay read-only, which a Secret's mounts are in any case.
  */
-import { elements, type Fields, fields } from '../base/json.ts';
+import { type Fields, fields, listOf } from '../base/json.ts';
 import {
   ENV_VOLUME,
   type EnvReference,
@@ -15,10 +15,10 @@ const DEFAULT_MODE = 0o644;
 
 /** Changes the pod's spec in place. What its author has removed or rewritten since that run stays as it is. */
 export function restoreReferences(spec: Fields, { env, volumes }: References): void {
-  for (const container of [...elements(spec['initContainers']), ...elements(spec['containers'])]) {
-    restoreVariables(fields(container), env);
+  for (const container of [...listOf(spec, 'initContainers'), ...listOf(spec, 'containers')]) {
+    restoreVariables(container, env);
   }
-  for (const volume of elements(spec['volumes']).map(fields)) {
+  for (const volume of listOf(spec, 'volumes')) {
     const original = volumes.find(({ name }) => name === volume['name']);
     if (original === undefined || !('emptyDir' in volume)) continue;
     Reflect.deleteProperty(volume, 'emptyDir');
@@ -29,7 +29,7 @@ export function restoreReferences(spec: Fields, { env, volumes }: References): v
 
 function restoreVariables(container: Fields, references: readonly EnvReference[]): void {
   const unmatched = references.filter((reference) => reference.container === container['name']);
-  const entries = elements(container['env']).map(fields);
+  const entries = listOf(container, 'env');
   const emptyDefaults = entries.flatMap((entry, index) => {
     const { volumeName, key } = fields(fields(entry['valueFrom'])['fileKeyRef']);
     if (volumeName !== ENV_VOLUME) return [];

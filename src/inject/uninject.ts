@@ -3,7 +3,7 @@
  * policy can be applied again to the pod as its author wrote it. That run may have used another release, so the
  * additions are recognized by their connection to our init container instead of by a fixed list.
  */
-import { elements, type Fields, fields, text } from '../base/json.ts';
+import { elements, type Fields, fields, listOf, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { parseReferences } from '../secrets/references.ts';
 import type { PossibleAdditions } from './policy.ts';
@@ -304,10 +304,6 @@ function containersOf(pod: Fields): Fields[] {
 
 function portsOf(container: Fields): unknown[] {
   return listOf(container, 'ports').map(({ containerPort }) => containerPort);
-}
-
-function listOf(owner: Fields, key: string): Fields[] {
-  return elements(owner[key]).map(fields);
 }
 
 function nameOf({ name }: Fields): string {

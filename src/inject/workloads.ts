@@ -127,8 +127,8 @@ function isPodTemplate(value: unknown): boolean {
 }
 
 /**
- * Whether the template has any of our annotations or the injector's, or names a Secret from Vault. This keeps things that only look like a pod
- * template, such as a policy engine's pattern, away from our admission policies.
+ * Whether the template has any of our annotations or the injector's, or names a Secret from Vault. This keeps
+ * things that only look like a pod template, such as a policy engine's pattern, away from our admission policies.
  */
 function concernsUs(pod: Fields): boolean {
   const keys = Object.keys(annotationsOf(pod));

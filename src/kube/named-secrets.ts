@@ -1,11 +1,10 @@
-import { elements, type Fields, fields, text } from '../base/json.ts';
+import { type Fields, fields, listOf, text } from '../base/json.ts';
 
 /**
  * Lists the Secrets that the kubelet reads for a pod's containers, with duplicates: those in `env` and `envFrom`, and
  * those of the volumes that a container mounts. Pull secrets are not among them.
  */
 export function namedSecrets(spec: Fields): string[] {
-  const listOf = (owner: Fields, key: string) => elements(owner[key]).map(fields);
   const containers = [...listOf(spec, 'initContainers'), ...listOf(spec, 'containers')];
   const inContainers = (key: string) => containers.flatMap((container) => listOf(container, key));
   const mounted = new Set(inContainers('volumeMounts').map(({ name }) => name));

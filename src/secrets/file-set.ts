@@ -26,7 +26,8 @@ interface Layout {
 
 /**
  * Replaces all files atomically, by writing them to a new folder and then pointing one symlink at that folder. Nothing
- * changes if the new set is identical to the current one or cannot be written.
+ * changes if the new set is identical to the current one or cannot be written. With hard links, each file is replaced
+ * atomically, but not all at once.
  * @returns undefined if the sets are identical; otherwise the previous set's folder, if any, which apps may still use
  * @throws InitError
  */
