@@ -46,7 +46,10 @@ const KEEPERS: Readonly<Record<string, (huge: string) => unknown>> = {
 
 for (const [what, keep] of Object.entries(KEEPERS)) {
   test(`${what} does not keep its source in memory`, async () => {
-    const bytes = await bytesHeldBy(async () => keep(Buffer.alloc(1_000_000, 'x').toString()));
+    const measure = () => bytesHeldBy(async () => keep(Buffer.alloc(1_000_000, 'x').toString()));
+    // A source that is kept shows in every measurement. Other memory that V8 happens to free shows in only one.
+    const all = [await measure(), await measure(), await measure()];
+    const [, bytes = Infinity] = all.toSorted((a, b) => a - b);
     assert.ok(bytes < 100_000, `${bytes} bytes`);
   });
 }
