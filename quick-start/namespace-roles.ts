@@ -1,5 +1,6 @@
 import { pemsOf } from '../src/kube/signing-keys.ts';
-import { namesInVault, roleIdLogin } from '../src/setup/plan.ts';
+import { namesInVault } from '../src/setup/plan.ts';
+import { roleIdLogin } from '../src/setup/roles.ts';
 import { command, type Kubectl, output } from './kubectl.ts';
 import type { Step } from './steps.ts';
 import type { Vault } from './vault.ts';

@@ -55,9 +55,12 @@ export class Vault {
     };
   }
 
-  write(path: string, fields: Readonly<Record<string, string | number | boolean>>): Work {
+  write(
+    path: string,
+    fields: Readonly<Record<string, string | number | boolean | string[]>>,
+  ): Work {
     const wanted = Object.entries(fields);
-    const words = wanted.map(([key, value]) => `${key}=${value}`.replace(/.*\*.*/, "'$&'"));
+    const words = wanted.map(([key, value]) => `${key}=${String(value)}`.replace(/.*\*.*/, "'$&'"));
     return {
       isDone: this.answers(`read -format=json ${path}`, (answer) => {
         const { data } = JSON.parse(answer);

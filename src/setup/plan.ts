@@ -1,7 +1,17 @@
-/** Everything that the script is made from. Names and paths hold no character that is special to a shell or a policy. */
+/** Gives namespaces access to paths outside of their folders. */
+export interface Grant {
+  /** Exact names. */
+  readonly namespaces: readonly string[];
+  /** Paths as for `vault kv get` or `vault read`, so without the `data/` of KV version 2. A final `/*` means a folder. */
+  readonly read: readonly string[];
+  /** Paths that take arguments, such as `pki/issue/shop`. They can be read too. */
+  readonly write: readonly string[];
+}
+
+/** Everything that the script and the Terraform file are made from. Names and paths hold no character that is special to a shell or a policy. */
 export interface SetupPlan {
   readonly cluster: {
-    /** Begins the name of every mount and policy. */
+    /** The prefix of the mounts' and policies' names. */
     readonly name: string;
     /** The UID of kube-system, which tells two clusters of the same name apart. */
     readonly id: string;
@@ -21,8 +31,13 @@ export interface SetupPlan {
   };
   /** The mount of the KV engine. */
   readonly kv: string;
-  /** Below `kv`; it has a folder for each namespace. */
+  /** The layout of the namespaces' folders below `kv`: their parent, or a path with `{namespace}`. */
   readonly folder: string;
+  /** The namespaces that get a role, as names or with a `*` at the end. Without the list, all do. */
+  readonly namespaces?: readonly string[] | undefined;
+  /** The versions of the KV engines that the grants name, by their mounts. It may have the version of `kv` too. */
+  readonly engines?: Readonly<Record<string, 1 | 2>> | undefined;
+  readonly grants?: readonly Grant[] | undefined;
   /** The controllers' namespace. */
   readonly namespace: string;
   readonly registry?: string | undefined;
@@ -37,7 +52,7 @@ export const CONTROLLERS_ROLE = 'controllers';
 /** Each token is good for one of the two roles only, and not for the API server. */
 export const AUDIENCES = { pods: 'kubernetes-vault', controllers: 'kubernetes-vault-controllers' };
 
-/** The two mounts and the three policies of a cluster. */
+/** The mounts and policies of a cluster. */
 export function namesInVault(cluster: string) {
   return {
     accounts: `${cluster}-accounts`,
@@ -45,19 +60,7 @@ export function namesInVault(cluster: string) {
     ownRoleId: `${cluster}-own-role-id`,
     ownFolder: `${cluster}-own-folder`,
     controllers: `${cluster}-controllers`,
-  };
-}
-
-/** The role `role-id` at the JWT mount, with which a pod fetches the role_id of its namespace. */
-export function roleIdLogin(cluster: string) {
-  return {
-    role_type: 'jwt',
-    bound_audiences: AUDIENCES.pods,
-    user_claim: '/kubernetes.io/namespace',
-    user_claim_json_pointer: true,
-    token_policies: namesInVault(cluster).ownRoleId,
-    token_no_default_policy: true,
-    token_type: 'batch',
-    token_ttl: '30s',
+    /** Followed by a namespace's name, this is the policy with that namespace's grants. */
+    grantsPrefix: `${cluster}-grants.`,
   };
 }

@@ -1,14 +1,8 @@
 /** The script that `setup` prints: POSIX sh, for a Vault administrator to read before running it. */
 import { stringify } from 'yaml';
-import {
-  AUDIENCES,
-  CONTROLLERS_ACCOUNT,
-  CONTROLLERS_ROLE,
-  namesInVault,
-  roleIdLogin,
-  type SetupPlan,
-} from './plan.ts';
+import { namesInVault, type SetupPlan } from './plan.ts';
 import { setupPolicies } from './policies.ts';
+import { setupRoles } from './roles.ts';
 import { setupValues } from './values.ts';
 
 export function setupScript(plan: SetupPlan): string {
@@ -74,9 +68,9 @@ done
   stop "Found no KV engine at ${kv}/. Name yours with --kv, or create one: vault secrets enable -path=${kv} kv-v2"
 found=$(vault read sys/mounts/${kv})
 if has "$found" '^options .*version:2'; then
-  data=${kv}/data/${folder} on_metadata=read rollouts=true
+  data=${kv}/data on_metadata=read rollouts=true
 else
-  data=${kv}/${folder} on_metadata=deny rollouts=false
+  data=${kv} on_metadata=deny rollouts=false
   echo '${kv}/ is a KV engine of version 1. Rollouts need version 2, and stay off.'
 fi`;
 }
@@ -96,7 +90,7 @@ function policies(plan: SetupPlan): string {
   const texts = setupPolicies(plan, {
     accountsAccessor: '$accounts',
     podsAccessor: '$pods',
-    dataPath: '$data',
+    dataPrefix: '$data',
     onMetadata: '$on_metadata',
   });
   const writes = Object.entries(texts).map(
@@ -111,16 +105,11 @@ write_policy() {
 ${writes.join('\n')}`;
 }
 
-function roles({ cluster, namespace }: SetupPlan): string {
-  const { accounts, controllers } = namesInVault(cluster.name);
-  const login = Object.entries(roleIdLogin(cluster.name)).map((field) => field.join('='));
-  return `# 4. The logins with a service account token: that of all pods, and that of the controllers.
-vault write auth/${accounts}/role/role-id ${login.slice(0, 2).join(' ')} \\
-  ${login.slice(2, 4).join(' ')} \\
-  ${login.slice(4).join(' ')}
-vault write auth/${accounts}/role/${CONTROLLERS_ROLE} role_type=jwt bound_audiences=${AUDIENCES.controllers} \\
-  user_claim=sub bound_subject=system:serviceaccount:${namespace}:${CONTROLLERS_ACCOUNT} \\
-  token_policies=${controllers} token_period=1h`;
+function roles(plan: SetupPlan): string {
+  const writes = setupRoles(plan).map(
+    ({ path, settings }) => `echo ${quoted(JSON.stringify(settings))} | vault write ${path} -`,
+  );
+  return `# 4. The logins with a service account token, and the roles of the namespaces with grants.\n${writes.join('\n')}`;
 }
 
 /** In another cluster, where Vault may run, such a name means that other cluster. */

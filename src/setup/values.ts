@@ -7,7 +7,7 @@ import {
 } from './plan.ts';
 
 /** The chart's values, except for `rollouts`: only the script learns whether the KV engine has versions. */
-export function setupValues({ cluster, vault, kv, folder, registry }: SetupPlan) {
+export function setupValues({ cluster, vault, kv, folder, namespaces, registry }: SetupPlan) {
   const { accounts, pods, ownFolder } = namesInVault(cluster.name);
   const login = { mount: accounts, role: CONTROLLERS_ROLE, audience: AUDIENCES.controllers };
   return {
@@ -22,7 +22,7 @@ export function setupValues({ cluster, vault, kv, folder, registry }: SetupPlan)
     watchNamespace: '*',
     namespaceRoles: {
       enabled: true,
-      namespaces: ['*'],
+      namespaces: namespaces ?? ['*'],
       folder: `${kv}/${folder}`,
       mount: pods,
       policy: ownFolder,

@@ -8,7 +8,7 @@ const policies = setupPolicies(
   {
     accountsAccessor: ACCESSOR,
     podsAccessor: ACCESSOR,
-    dataPath: 'secret/data/apps',
+    dataPrefix: 'secret/data',
     onMetadata: 'read',
   },
 );

@@ -28,6 +28,7 @@ path "auth/quick-start-accounts/role/role-id" { capabilities = ["read"] }
 path "sys/policies/acl/quick-start-own-role-id" { capabilities = ["read"] }
 path "sys/policies/acl/quick-start-own-folder" { capabilities = ["read"] }
 path "sys/policies/acl/quick-start-controllers" { capabilities = ["read"] }
+path "sys/policies/acl/quick-start-grants.*" { capabilities = ["read"] }
 # Let the doctor check the shape of each role. None of these paths shows a role_id.
 path "auth/quick-start-pods/role" { capabilities = ["list"] }
 path "auth/quick-start-pods/role/+/policies" { capabilities = ["read"] }

@@ -81,12 +81,13 @@ test('the controllers’ token, with all that they see in the cluster, reads no 
   const { data } = await read(controller, 'sys/policies/acl/prod-controllers');
   const readable = [...String(data['policy']).matchAll(/^path "(.+)" .*"read"/gm)];
   assert.ok(readable.length > 5);
+  await vault.request('PUT', 'sys/policies/acl/prod-grants.shop', { policy: '# no rules' });
   const seen = JSON.stringify([
     await write(controller, 'auth/token/lookup-accessor', { accessor: pod.accessor }),
     await write(controller, 'auth/token/renew-accessor', { accessor: pod.accessor }),
     await Promise.all(
       readable.map(([, path = '']) =>
-        read(controller, path.replace('*', 'shop/db').replace('+', 'shop')),
+        read(controller, path.replace('.*', '.shop').replace('*', 'shop/db').replace('+', 'shop')),
       ),
     ),
     await read(controller, `${ROLES}?list=true`),

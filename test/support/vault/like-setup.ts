@@ -1,5 +1,6 @@
-import { namesInVault, roleIdLogin } from '../../../src/setup/plan.ts';
+import { namesInVault } from '../../../src/setup/plan.ts';
 import { setupPolicies } from '../../../src/setup/policies.ts';
+import { roleIdLogin } from '../../../src/setup/roles.ts';
 import type { OpenBao } from '../real/openbao.ts';
 import { jwtMountOn, type TokenIssuer } from './service-accounts.ts';
 
@@ -29,7 +30,7 @@ export async function prepareLikeSetup(
     {
       accountsAccessor: await accessorOf(accounts),
       podsAccessor: await accessorOf(pods),
-      dataPath: 'secret/data/apps',
+      dataPrefix: 'secret/data',
       onMetadata: 'read',
     },
   );
