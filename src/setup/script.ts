@@ -1,5 +1,6 @@
 /** The script that `setup` prints: POSIX sh, for a Vault administrator to read before running it. */
 import { stringify } from 'yaml';
+import { mountMark, POLICY_MARKER } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { setupPolicies } from './policies.ts';
 import { setupRoles } from './roles.ts';
@@ -37,16 +38,12 @@ vault() (
 )`;
 }
 
-/**
- * The mark names the folder and the namespace too. Otherwise, a second run that forgets a flag would lock every pod
- * out of its secrets.
- */
-function checks({ cluster, kv, folder, namespace }: SetupPlan): string {
+function checks(plan: SetupPlan): string {
+  const { cluster, kv } = plan;
   const { accounts, pods, ownRoleId, ownFolder, controllers } = namesInVault(cluster.name);
-  const mark = `kubernetes-vault setup: cluster ${cluster.id}, folder ${kv}/${folder}, controllers in ${namespace}`;
   return `# 1. Change nothing if a name is taken. What this script creates carries these marks.
-mark=${quoted(mark)}
-last_line='# kubernetes-vault setup rewrites the rules above this line, and keeps those below it.'
+mark=${quoted(mountMark(plan))}
+last_line='${POLICY_MARKER}'
 taken() { stop "$1 exists, and setup has not created it. Nothing was changed: choose another name with --cluster."; }
 mounts=$(vault auth list)
 policies=$(vault policy list)
