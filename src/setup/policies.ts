@@ -6,7 +6,7 @@ import {
   NAMESPACE_PLACEHOLDER,
   namespaceFolder,
 } from '../wire/namespace-folder.ts';
-import { namesInVault, type SetupPlan } from './plan.ts';
+import { type Grant, namesInVault, type SetupPlan } from './plan.ts';
 
 /** What only Vault knows. The script passes references to its own variables, and Terraform to its resources. */
 export interface KnownToVault {
@@ -29,11 +29,8 @@ export type PolicyPlan = Pick<
 export function setupPolicies(plan: PolicyPlan, known: KnownToVault): Record<string, string> {
   const { pods, ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(plan.cluster.name);
   const namespace = namespacePlaceholder(known.accountsAccessor);
-  const folder = `${known.dataPrefix}/${namespaceFolder(plan.folder, rolePlaceholder(known.podsAccessor))}`;
-  // Only a layout with the placeholder grants the secret that is named like the folder. It requires a list of namespaces,
-  // so no one gets the secret apps/grafana merely by creating a namespace of that name.
-  const folderRules = [`${folder}/*`, ...(hasPlaceholder(plan.folder) ? [folder] : [])].map(
-    (path) => rule(path, 'read'),
+  const folderRules = ownFolderPaths(plan.folder, rolePlaceholder(known.podsAccessor)).map((path) =>
+    rule(`${known.dataPrefix}/${path}`, 'read'),
   );
   const grantPolicies = grantedNamespaces(plan).map((name) => [
     grantsPrefix + name,
@@ -58,6 +55,30 @@ export function grantedNamespaces({ grants = [] }: Pick<SetupPlan, 'grants'>): s
   return [...new Set(grants.flatMap(({ namespaces }) => namespaces))].toSorted();
 }
 
+/**
+ * What a role may read in a layout. Only a layout with the placeholder grants the secret that is named like the folder.
+ * It requires a list of namespaces, so no one gets the secret apps/grafana merely by creating a namespace of that name.
+ */
+export function ownFolderPaths(layout: string, role: string): string[] {
+  const folder = namespaceFolder(layout, role);
+  return hasPlaceholder(layout) ? [`${folder}/*`, folder] : [`${folder}/*`];
+}
+
+/** What the grants give a namespace. The paths are written as in a grant, so without the `data/` of KV version 2. */
+export function grantedPaths(grants: readonly Grant[], namespace: string) {
+  const own = grants.filter(({ namespaces }) => namespaces.includes(namespace));
+  const writable = own.flatMap(({ write }) => write);
+  const paths = new Set([...own.flatMap(({ read }) => read), ...writable]);
+  return [...paths].toSorted().map((path) => {
+    // Only the most specific rule counts in Vault. So a rule for writing repeats "read", and a rule inside a writable
+    // folder repeats "update".
+    const isWritable = writable.some(
+      (one) => one === path || (one.endsWith('*') && path.startsWith(one.slice(0, -1))),
+    );
+    return { path, capabilities: isWritable ? ['read', 'update'] : ['read'] };
+  });
+}
+
 function rule(path: string, ...capabilities: string[]): string {
   return `path "${path}" { capabilities = [${capabilities.map((name) => `"${name}"`).join(', ')}] }`;
 }
@@ -69,21 +90,12 @@ export function splitKvPath({ kv, engines = {} }: Pick<SetupPlan, 'kv' | 'engine
 }
 
 function grantsPolicy(plan: PolicyPlan, known: KnownToVault, namespace: string): string {
-  const grants = (plan.grants ?? []).filter(({ namespaces }) => namespaces.includes(namespace));
-  const writable = new Set(grants.flatMap(({ write }) => write));
-  const paths = [...new Set([...grants.flatMap(({ read }) => read), ...writable])].toSorted();
-  const rules = paths.map((path) => {
-    // The most specific rule wins in Vault, so a rule with "update" alone would take away a wider rule's "read".
-    const isWritable = [...writable].some(
-      (one) => one === path || (one.endsWith('*') && path.startsWith(one.slice(0, -1))),
-    );
-    if (isWritable) return rule(path, 'read', 'update');
-    const { mount, name } = splitKvPath(plan, path) ?? {};
+  const rules = grantedPaths(plan.grants ?? [], namespace).map(({ path, capabilities }) => {
+    const inKv = splitKvPath(plan, path);
+    if (inKv === undefined) return rule(path, ...capabilities);
+    const { mount, name } = inKv;
     if (mount === plan.kv) return rule(`${known.dataPrefix}/${name}`, 'read');
-    return rule(
-      mount !== undefined && plan.engines?.[mount] === 2 ? `${mount}/data/${name}` : path,
-      'read',
-    );
+    return rule(plan.engines?.[mount] === 2 ? `${mount}/data/${name}` : path, 'read');
   });
   return `# What the namespace ${namespace} may use besides its own folder.\n${rules.join('\n')}`;
 }
@@ -145,7 +157,8 @@ path "auth/token/renew-accessor" { capabilities = ["update"] }
 path "auth/token/revoke-accessor" { capabilities = ["update"] }
 # See that a secret has a new version, for rollouts. Metadata holds no values.
 ${metadataRules(plan, known).join('\n')}
-# Let the doctor check what setup has created.
+# Let the doctor check what setup has created. The list of engines tells it which rules can match.
+path "sys/mounts" { capabilities = ["read"] }
 path "sys/mounts/auth/${accounts}" { capabilities = ["read"] }
 path "sys/mounts/auth/${pods}" { capabilities = ["read"] }
 path "auth/${accounts}/config" { capabilities = ["read"] }
