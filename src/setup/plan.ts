@@ -26,8 +26,10 @@ export interface SetupPlan {
     /** Where pods reach Vault. */
     readonly addressForPods: string;
     readonly namespace?: string | undefined;
-    /** PEM. Without it, the roots in the images verify Vault. */
+    /** The CA that the controllers and pods trust, as PEM. Without it, the roots in the images verify Vault. */
     readonly ca?: string | undefined;
+    /** The name that the controllers and pods expect in Vault's certificate, if that is not the host of `addressForPods`. */
+    readonly serverName?: string | undefined;
   };
   /** The mount of the KV engine. */
   readonly kv: string;

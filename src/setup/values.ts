@@ -6,14 +6,19 @@ import {
   type SetupPlan,
 } from './plan.ts';
 
-/** The chart's values, except for `rollouts`: only the script learns whether the KV engine has versions. */
-export function setupValues({ cluster, vault, kv, folder, namespaces, registry }: SetupPlan) {
+/**
+ * The chart's values, except for `rollouts`, which depends on the version of the KV engine.
+ * @param managedBy what prepares Vault. The remedies in Events and in the doctor's report depend on it.
+ */
+export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' = 'script') {
+  const { cluster, vault, kv, folder, namespaces, grants = [], registry } = plan;
   const { accounts, pods, ownFolder } = namesInVault(cluster.name);
   const login = { mount: accounts, role: CONTROLLERS_ROLE, audience: AUDIENCES.controllers };
   return {
     ...(registry && { global: { imageRegistry: registry } }),
     vault: {
       addr: vault.addressForPods,
+      ...(vault.serverName && { tlsServerName: vault.serverName }),
       auth: { kubernetes: login },
       ...(vault.ca && { ca: { pem: vault.ca } }),
     },
@@ -28,6 +33,9 @@ export function setupValues({ cluster, vault, kv, folder, namespaces, registry }
       policy: ownFolder,
       loginMount: accounts,
       audience: AUDIENCES.pods,
+      // Defaults are left out, so that the values.yaml of an earlier version still matches.
+      ...(grants.length > 0 && { grants }),
+      ...(managedBy !== 'script' && { managedBy }),
     },
     injection: { enabled: true, fromVault: true },
     tokens: { keepAlive: true },
