@@ -94,6 +94,8 @@ function vaultSettings(vault: ValidConfiguration['vault'], files: ConfiguredFile
     secretIdMetadata: vault.secretIdMetadata,
     bindToPodIp: vault.bindToPodIP,
     ca: vaultCa(vault.tls, files),
+    /** The name in Vault's certificate. Undefined: the host of the address. */
+    serverName: vault.tls.serverName,
     clientCertificate: files.vaultClient,
   };
 }

@@ -65,6 +65,11 @@ function vaultChecks(vault: ControllerSettings['vault']): readonly Check[] {
       'has no effect with an http:// address: there is no certificate to verify',
     ],
     [
+      isHttp && vault.serverName !== undefined,
+      SERVER_NAME,
+      'has no effect with an http:// address: there is no certificate to verify',
+    ],
+    [
       isHttp && vault.clientCertificate !== undefined,
       'vault.tls.clientCert',
       'has no effect with an http:// address: Vault asks for no certificate',
@@ -78,6 +83,7 @@ function vaultChecks(vault: ControllerSettings['vault']): readonly Check[] {
 }
 
 const CA = 'vault.tls.caCert';
+const SERVER_NAME = 'vault.tls.serverName';
 
 /** Variables of Vault's own client: what to use instead, and the key that shows that this was done. */
 const INSTEAD: readonly (readonly [variable: string, advice: string, key?: string])[] = [
@@ -85,7 +91,7 @@ const INSTEAD: readonly (readonly [variable: string, advice: string, key?: strin
   ['VAULT_CACERT_BYTES', `mount the certificates as a file, and name it in ${CA}`, CA],
   ['VAULT_CAPATH', `put the certificates into one file, and name it in ${CA}`, CA],
   ['VAULT_SKIP_VERIFY', `Vault is always verified; name its CA in ${CA}`, CA],
-  ['VAULT_TLS_SERVER_NAME', "use a host in vault.addr that Vault's certificate names"],
+  ['VAULT_TLS_SERVER_NAME', `set ${SERVER_NAME} to $VAULT_TLS_SERVER_NAME`, SERVER_NAME],
   ['VAULT_CLIENT_CERT', 'set vault.tls.clientCert to $VAULT_CLIENT_CERT', 'vault.tls.clientCert'],
   ['VAULT_CLIENT_KEY', 'set vault.tls.clientKey to $VAULT_CLIENT_KEY', 'vault.tls.clientKey'],
   ['VAULT_NAMESPACE', 'set vault.namespace to $VAULT_NAMESPACE', 'vault.namespace'],

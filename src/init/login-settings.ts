@@ -4,8 +4,9 @@
  */
 
 import { credentialProblem, type ReadFile } from '../base/user-text.ts';
+import { namespaceFolder, parseLayout } from '../wire/namespace-folder.ts';
 import { parseRoleName } from '../wire/role-name.ts';
-import { parseAuthMount, parseMountPath } from '../wire/vault-address.ts';
+import { parseAuthMount } from '../wire/vault-address.ts';
 import { type PinnedSettings, readPinnedSettings } from './pins.ts';
 import { type EnvironmentReader, parser } from './variables.ts';
 
@@ -103,9 +104,10 @@ function withNamespaceRole(
       "is not set: set it, or POD_NAMESPACE, to the pod's namespace",
     );
   }
-  const parent = reader.parsed('VAULT_KV_FOLDER', parseKvFolder);
+  const layout = reader.parsed('VAULT_KV_FOLDER', parseKvFolder);
   // A role for a single app, such as shop.ledger, has its own policies and no standard folder.
-  const folder = parent && !role?.includes('.') ? `${parent}/${role}/` : undefined;
+  const folder =
+    layout && role && !role.includes('.') ? `${namespaceFolder(layout, role)}/` : undefined;
   return {
     roleId: '',
     serviceAccountLogin: { ...serviceAccountLogin, folder },
@@ -119,7 +121,10 @@ const parseLoginMount = parser(
   'is not the path of an auth method, such as kubernetes',
 );
 
-const parseKvFolder = parser(parseMountPath, 'is not a folder of a KV engine, such as secret/apps');
+const parseKvFolder = parser(
+  parseLayout,
+  'is not a folder of a KV engine, such as secret/apps or secret/{namespace}',
+);
 
 /** Rejects a JWT that was given instead of a path, because the error about the missing file would print the JWT. */
 const parseTokenPath = parser(

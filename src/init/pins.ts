@@ -1,4 +1,3 @@
-import { isIP } from 'node:net';
 import { messageOf } from '../base/errors.ts';
 import { type ClientCertificateFiles, certificateBundle, checkPrivateKey } from '../base/pem.ts';
 import { Secret } from '../base/secret.ts';
@@ -8,6 +7,7 @@ import {
   endsInApiPath,
   isHeaderText,
   parseAuthMount,
+  parseServerName,
   readVaultAddress,
 } from '../wire/vault-address.ts';
 import { type EnvironmentReader, parser } from './variables.ts';
@@ -35,6 +35,10 @@ export interface PinnedSettings {
 export const DEFAULT_MOUNT = 'approle';
 
 const parseMount = parser(parseAuthMount, 'is not the path of an auth method, such as approle');
+const parseHostName = parser(
+  parseServerName,
+  'is not a host name without scheme and port, such as vault.example',
+);
 const parseRole = parser(parseRoleName, 'is not the name of a role, such as web');
 
 /** Returns undefined if VAULT_ADDR is not set, because all other pinned settings require it. */
@@ -145,11 +149,6 @@ export function readPemFile<T>(path: string, readFile: ReadFile, parse: (pem: st
     const unreadable = pem === undefined ? 'cannot be read: ' : '';
     throw new Error(`names a file that ${unreadable}${messageOf(error)}`);
   }
-}
-
-function parseHostName(text: string): string {
-  if (/^[\w.-]+$/.test(text) || isIP(text) !== 0) return text.replace(/\.$/, '');
-  throw new Error('is not a host name without scheme and port, such as vault.example');
 }
 
 function parseNamespace(text: string): string {

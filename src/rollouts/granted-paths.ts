@@ -1,5 +1,7 @@
+import type { Pattern } from '../base/pattern.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { ControllerSettings } from '../config/settings.ts';
+import { namespaceFolder } from '../wire/namespace-folder.ts';
 import { namespacePath } from '../wire/vault-address.ts';
 import type { SecretVersion, VersionReport } from '../wire/versions.ts';
 
@@ -27,25 +29,32 @@ export function grantedVersions(
 ): GrantedVersion[] {
   const namespacePrefix = relativeVaultNamespace(settings.vault.namespace ?? '', vaultNamespace);
   if (namespacePrefix === undefined) return [];
-  const prefixes = grantedPrefixes(settings, namespace);
+  const granted = grantedPaths(settings, namespace);
   return versions.flatMap((secret) => {
     const mount = namespacePrefix + secret.mount;
     const path = mount + secret.name;
     const isSafe = mount.endsWith('/') && !UNSAFE_SEGMENT.test(path) && sanitize(path) === path;
-    const isGranted = prefixes.some((prefix) => `${path}/`.startsWith(`${prefix}/`));
+    const isGranted = granted.some((one) =>
+      one.endsWith('/*') ? path.startsWith(one.slice(0, -1)) : path === one,
+    );
     const metadataPath = `${mount}metadata/${secret.name}`;
     return isSafe && isGranted ? { ...secret, mount, metadataPath } : [];
   });
 }
 
-function grantedPrefixes({ namespaceRoles, rollouts }: GrantSettings, namespace: string): string[] {
-  const ownFolder = namespaceRoles && {
-    namespaces: namespaceRoles.namespaces,
-    prefixes: [`${namespaceRoles.folder}/${namespace}`],
-  };
-  return [...rollouts.paths, ...(ownFolder ? [ownFolder] : [])]
-    .filter(({ namespaces }) => namespaces.some(({ matches }) => matches.test(namespace)))
-    .flatMap(({ prefixes }) => prefixes);
+/** Returns the secrets that a namespace may follow, and its folders with `/*` at their ends. */
+function grantedPaths({ namespaceRoles, rollouts }: GrantSettings, namespace: string): string[] {
+  const applies = ({ namespaces }: { readonly namespaces: readonly Pattern[] }) =>
+    namespaces.some(({ matches }) => matches.test(namespace));
+  const configured = rollouts.paths
+    .filter(applies)
+    .flatMap(({ prefixes }) => prefixes.flatMap((prefix) => [prefix, `${prefix}/*`]));
+  if (namespaceRoles === undefined || !applies(namespaceRoles)) return configured;
+  const folder = namespaceFolder(namespaceRoles.folder, namespace);
+  const granted = namespaceRoles.grants
+    .filter(({ namespaces }) => namespaces.includes(namespace))
+    .flatMap(({ read }) => read);
+  return [...configured, folder, `${folder}/*`, ...granted];
 }
 
 /**

@@ -1,10 +1,25 @@
 /** The layout of the namespaces' folders in Vault, as `setup`, the controllers and the init container all write it. */
 
+import { parseMountPath } from './vault-address.ts';
+
 /** Stands for a namespace's name. It must be a whole part of the path, as in `teams/{namespace}/prod`. */
 export const NAMESPACE_PLACEHOLDER = '{namespace}';
 
 export function hasPlaceholder(layout: string): boolean {
   return layout.split('/').includes(NAMESPACE_PLACEHOLDER);
+}
+
+/**
+ * Reads a layout that begins with the mount of its engine, such as `secret/apps` or `secret/{namespace}`. Returns it
+ * without slashes at its ends, or undefined if the placeholder is used twice, as the mount, or inside of a name.
+ */
+export function parseLayout(text: string): string | undefined {
+  if (!hasPlaceholder(text)) return parseMountPath(text);
+  const [before = '', after = '', ...more] = text.split(NAMESPACE_PLACEHOLDER);
+  const parent = parseMountPath(before);
+  const below = /^\/*$/.test(after) ? '' : after.replace(/\/+$/, '');
+  const isValid = more.length === 0 && parseMountPath(`${parent}${below}`) !== undefined;
+  return parent !== undefined && isValid ? `${parent}/${NAMESPACE_PLACEHOLDER}${below}` : undefined;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { isIPv6 } from 'node:net';
+import { isIP, isIPv6 } from 'node:net';
 import { cleanText } from '../base/user-text.ts';
 
 /** Vault's address. */
@@ -56,6 +56,11 @@ export function endsInApiPath({ pathname }: URL): boolean {
 /** The URL of a path below `v1/`. */
 export function apiUrl(address: string, path: string): URL {
   return new URL(`${new URL(address).href.replace(/\/+$/, '')}/v1/${path}`);
+}
+
+/** Reads the name in Vault's certificate. Undefined if it is neither a DNS name nor an IP address. */
+export function parseServerName(text: string): string | undefined {
+  return /^[\w.-]+$/.test(text) || isIP(text) !== 0 ? text.replace(/\.$/, '') : undefined;
 }
 
 /** Whether an HTTP header may contain the text, as it may all tokens and namespaces of Vault. */

@@ -58,6 +58,10 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   },
   'authorization.rules': rulesWithRoleIds(),
   'namespaceRoles.namespaces': configSchema(['namespaceRoles', 'namespaces']),
+  // The placeholder is one whole part of the path, and not the mount.
+  'namespaceRoles.folder': { pattern: '^[^{}]*$|^/*[^{}/][^{}]*/[{]namespace[}](/[^{}]*)?$|\\$' },
+  'namespaceRoles.grants': configSchema(['namespaceRoles', 'grants']),
+  'namespaceRoles.managedBy': { enum: ['script', 'terraform'] },
   'rollouts.interval': configSchema(['rollouts', 'interval']),
   'rollouts.paths': configSchema(['rollouts', 'paths']),
   'injection.minRefresh': { pattern: '^([0-9]{1,5}[hms]){1,3}$' },

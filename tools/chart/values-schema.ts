@@ -19,12 +19,15 @@ const ADDED_LATER: readonly string[] = [
   'injection.matchingLimits',
   'injection.minRefresh',
   'namespaceRoles',
+  'namespaceRoles.grants',
+  'namespaceRoles.managedBy',
   'rollouts',
   'rollouts.interval',
   'rollouts.paths',
   'status',
   'tokens',
   'vault.ca.pem',
+  'vault.tlsServerName',
 ];
 
 /**

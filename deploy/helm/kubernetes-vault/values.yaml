@@ -93,6 +93,8 @@ vault:
     key: ca.crt
     # Or the certificates themselves: --set-file vault.ca.pem=ca.crt. The policy then writes them into new pods, too.
     pem: ''
+  # The name in Vault's certificate, if that is not the host of addr. The policy gives it to the pods, too.
+  tlsServerName: ''
   # For a Vault that requires client certificates. The pods need one of their own: docs/guide/vault-access.md.
   clientCertificate:
     # A Secret of type kubernetes.io/tls in the namespace of the release. A changed one is used without a restart.
@@ -113,8 +115,14 @@ namespaceRoles:
   mount: pods
   # The policy that each new role gets.
   policy: own-folder
-  # That policy lets a namespace read below FOLDER/NAMESPACE/. Written as for `vault kv get`.
+  # That policy lets a namespace read below FOLDER/NAMESPACE/, or below a path such as secret/teams/{namespace}/prod.
+  # Written as for `vault kv get`.
   folder: secret/apps
+  # The grants that `setup` has made in Vault: [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts follow their
+  # secrets, and the doctor checks them. This value itself gives no access: docs/guide/your-vault.md.
+  grants: []
+  # How the output of `setup` is applied to Vault: script or terraform. Remedies name that way.
+  managedBy: script
   # The JWT mount at which a pod logs in with its service account, to read its namespace's role_id.
   loginMount: accounts
   # Audience of the service account token for that login.
@@ -126,7 +134,7 @@ rollouts:
   enabled: false
   # How often the leader asks Vault for the version of each secret. At least 5s.
   interval: 1m
-  # What a namespace may follow besides its own folder: [{namespaces: [shop], prefixes: [secret/shop]}].
+  # What a namespace may follow besides its folder and grants: [{namespaces: [shop], prefixes: [secret/shop]}].
   paths: []
 
 # Which pods can get which named AppRoles: docs/guide/configuration.md#authorization.

@@ -20,7 +20,8 @@ path "auth/token/renew-accessor" { capabilities = ["update"] }
 path "auth/token/revoke-accessor" { capabilities = ["update"] }
 # See that a secret has a new version, for rollouts. Metadata holds no values.
 path "secret/metadata/apps/*" { capabilities = ["read"] }
-# Let the doctor check what setup has created.
+# Let the doctor check what setup has created. The list of engines tells it which rules can match.
+path "sys/mounts" { capabilities = ["read"] }
 path "sys/mounts/auth/quick-start-accounts" { capabilities = ["read"] }
 path "sys/mounts/auth/quick-start-pods" { capabilities = ["read"] }
 path "auth/quick-start-accounts/config" { capabilities = ["read"] }

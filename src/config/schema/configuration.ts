@@ -6,7 +6,10 @@ import {
   durationOfAtLeast,
   file,
   fingerprint,
+  folderLayout,
+  grantedPath,
   group,
+  hostName,
   ipAddress,
   key,
   kubernetesName,
@@ -77,6 +80,10 @@ const VAULT_TLS = section("Defaults to the system's CAs.", {
     title: 'list of fingerprints',
     description: 'Pins the certificates those mounts may return.',
     example: `["${FINGERPRINT}"]`,
+  }),
+  serverName: key(z.optional(hostName), {
+    description: "The name in Vault's certificate, if that is not the host of `addr`.",
+    example: 'vault.example.com',
   }),
   clientCert: key(z.optional(file), {
     description: 'Client certificate with its intermediates. Needs `clientKey`.',
@@ -186,6 +193,24 @@ const AUTHORIZATION = group(
   },
 );
 
+const GRANT = section('', {
+  namespaces: key(list(kubernetesName, 'shop', { atLeast: 1 }), {
+    title: 'list of names',
+    description: 'The namespaces that have this grant.',
+    example: '[shop, billing]',
+  }),
+  read: key(z._default(list(grantedPath, 'secret/shared/mail'), []), {
+    title: 'list of paths',
+    description: 'What they may read, without `data/`. A final `/*` means a folder.',
+    example: '[secret/shared/mail]',
+  }),
+  write: key(z._default(list(grantedPath, 'pki/issue/shop'), []), {
+    title: 'list of paths',
+    description: 'What they may request with arguments.',
+    example: '[pki/issue/shop]',
+  }),
+});
+
 const NAMESPACE_ROLES = group(
   'With this section, every namespace has its own AppRole, which the controllers create for its first pod. `authorization` does not apply to these roles.',
   {
@@ -196,9 +221,9 @@ const NAMESPACE_ROLES = group(
     policy: withDefault(policyName, 'own-folder', {
       description: 'The policy that each new role gets.',
     }),
-    folder: withDefault(vaultPath, 'secret/apps', {
-      title: 'path',
-      description: 'A namespace reads below `FOLDER/NAMESPACE/`. Written as for `vault kv get`.',
+    folder: withDefault(folderLayout, 'secret/apps', {
+      description:
+        'A namespace reads below `FOLDER/NAMESPACE/`, or below a path with `{namespace}` in it. Written as for `vault kv get`.',
     }),
     loginMount: withDefault(authMount, 'accounts', {
       description: 'The JWT mount at which pods log in to read their role_id. For `doctor`.',
@@ -211,6 +236,16 @@ const NAMESPACE_ROLES = group(
       description: "The namespaces that get a role. The controllers' own never does.",
       example: '[shop, "team-*"]',
       otherwise: 'all',
+    }),
+    grants: key(z._default(z.array(GRANT), []), {
+      title: 'list of grants',
+      description:
+        'The grants that `setup` has made in Vault. Rollouts follow their secrets, and `doctor` checks them. This key itself gives no access.',
+      example: '[{namespaces: [shop], read: [secret/shared/mail]}]',
+    }),
+    managedBy: withDefault(word(['script', 'terraform']), 'script', {
+      description: 'How the output of `setup` is applied to Vault. Remedies name that way.',
+      example: 'terraform',
     }),
   },
 );
@@ -235,7 +270,7 @@ const ROLLOUTS = section('Rolls out workloads with `vault-on-change: rollout`.',
   }),
   paths: key(z._default(z.array(ROLLOUT_PATHS), []), {
     title: 'list of entries',
-    description: 'What a namespace may follow besides its own folder of `namespaceRoles`.',
+    description: 'What a namespace may follow besides its folder and grants in `namespaceRoles`.',
     example: '[{namespaces: [shop], prefixes: [secret/shop]}]',
   }),
 });

@@ -4,7 +4,13 @@ import { parseGoDuration } from '../../base/duration.ts';
 import { compileGlob, type Pattern, type WatchedNamespaces } from '../../base/pattern.ts';
 import { Secret } from '../../base/secret.ts';
 import { credentialProblem, isPem, parseBoolean } from '../../base/user-text.ts';
-import { parseAuthMount, parseMountPath, readVaultAddress } from '../../wire/vault-address.ts';
+import { parseLayout } from '../../wire/namespace-folder.ts';
+import {
+  parseAuthMount,
+  parseMountPath,
+  parseServerName,
+  readVaultAddress,
+} from '../../wire/vault-address.ts';
 import { compileGoRegex, compileWholeGoRegex } from '../go-regex.ts';
 
 interface Details {
@@ -129,6 +135,30 @@ export const vaultPath = reading(
   'mount',
   parseMountPath,
   'is not a path in Vault such as pki or team/pki',
+);
+
+/** Where the namespaces' folders are. */
+export const folderLayout = reading(
+  'path',
+  parseLayout,
+  'is not a folder such as secret/apps, or a path with {namespace} as one whole part after the mount',
+);
+
+/** A secret, or with `/*` at its end a folder. */
+export const grantedPath = reading(
+  'path',
+  (text) => {
+    const path = parseMountPath(text.replace(/\/\*$/, ''));
+    return path !== undefined && text.endsWith('/*') ? `${path}/*` : path;
+  },
+  'is not a path in Vault such as secret/shared/mail or secret/shared/*',
+);
+
+/** A name that a certificate can have. */
+export const hostName = reading(
+  'name',
+  parseServerName,
+  'is not a host name without a scheme and a port',
 );
 
 /** The mount of an auth method. It may begin with `auth/`. */

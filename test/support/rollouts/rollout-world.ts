@@ -31,7 +31,13 @@ export function grants(vaultNamespace?: string): GrantSettings {
   const paths = [{ namespaces: ALL, prefixes: ['secret/shared', 'team/secret/shared'] }];
   return {
     vault: { namespace: vaultNamespace },
-    namespaceRoles: { ...names, folder: 'secret/apps', namespaces: ALL },
+    namespaceRoles: {
+      ...names,
+      folder: 'secret/apps',
+      namespaces: ALL,
+      grants: [],
+      managedBy: 'script',
+    },
     rollouts: { enabled: true, intervalMs: 60_000, paths },
   };
 }

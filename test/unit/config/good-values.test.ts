@@ -28,6 +28,7 @@ test('the smallest configuration gets the defaults of everything else', () => {
     secretIdMetadata: [],
     bindToPodIp: 'off',
     ca: { kind: 'system' },
+    serverName: undefined,
     clientCertificate: undefined,
   });
   assert.deepEqual(kubernetes, {
@@ -246,7 +247,7 @@ test('a variable of Vault’s own client gets a warning that says what to use', 
   const variables = { VAULT_CACERT_BYTES: 'x', VAULT_TLS_SERVER_NAME: 'vault', VAULT_CAPATH: '' };
   assert.deepEqual(warnings(inVault('# $VAULT_CACERT_BYTES'), variables), [
     'VAULT_CACERT_BYTES has no effect on the controller: mount the certificates as a file, and name it in vault.tls.caCert',
-    "VAULT_TLS_SERVER_NAME has no effect on the controller: use a host in vault.addr that Vault's certificate names",
+    'VAULT_TLS_SERVER_NAME has no effect on the controller: set vault.tls.serverName to $VAULT_TLS_SERVER_NAME',
   ]);
 });
 

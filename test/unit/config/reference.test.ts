@@ -56,6 +56,8 @@ const COMPANIONS: Readonly<Record<string, string>> = {
   'vault.auth.approle.mount': 'vault.auth.approle.roleId',
   'vault.auth.approle.secretIdFile': 'vault.auth.approle.roleId',
   'vault.auth.approle.roleId': 'vault.auth.approle.secretIdFile',
+  'namespaceRoles.grants[0].read': 'namespaceRoles.grants[0].namespaces',
+  'namespaceRoles.grants[0].write': 'namespaceRoles.grants[0].namespaces',
   'rollouts.paths[0].namespaces': 'rollouts.paths[0].prefixes',
   'rollouts.paths[0].prefixes': 'rollouts.paths[0].namespaces',
   'authorization.rules[0].approles': 'authorization.rules[0].namespaces',
@@ -75,7 +77,7 @@ function configWith(name: string, value: string): string {
     }
   }
   for (const [key, { doc }] of keys) {
-    const isInOptionalPart = /^(authorization|vault\.auth|rollouts\.paths)\b/.test(key);
+    const isInOptionalPart = /^(authorization|vault\.auth|rollouts\.paths|namespaceRoles\.grants)\b/.test(key);
     if (doc.default === undefined && !isInOptionalPart) needed.add(key);
   }
   if (!/^vault\.(tokenFile|auth)\b/.test(name)) needed.add('vault.token');

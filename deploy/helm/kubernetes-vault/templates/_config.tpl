@@ -25,7 +25,11 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- $_ := set $config "tokens" (dict "keepAlive" true) -}}
 {{- end -}}
 {{- if (.Values.namespaceRoles).enabled -}}
-{{- $_ := set $config "namespaceRoles" (omit .Values.namespaceRoles "enabled") -}}
+{{- $roles := omit .Values.namespaceRoles "enabled" -}}
+{{- /* Newer keys are left out unless they are used, because an older controller refuses a key that it does not know. */ -}}
+{{- if not $roles.grants }}{{ $_ := unset $roles "grants" }}{{ end -}}
+{{- if eq (default "script" $roles.managedBy) "script" }}{{ $_ := unset $roles "managedBy" }}{{ end -}}
+{{- $_ := set $config "namespaceRoles" $roles -}}
 {{- end -}}
 {{- if (.Values.rollouts).enabled -}}
 {{- $_ := set $config "rollouts" .Values.rollouts -}}
@@ -70,8 +74,11 @@ auth:
     secretIdFile: /var/run/secrets/kubernetes-vault/secret-id
     mount: {{ .auth.approle.mount | quote }}
 {{- end }}
-{{- if or .ca.existingConfigMap .ca.existingSecret .ca.pem .clientCertificate.existingSecret }}
+{{- if or .ca.existingConfigMap .ca.existingSecret .ca.pem .clientCertificate.existingSecret .tlsServerName }}
 tls:
+  {{- with .tlsServerName }}
+  serverName: {{ quote . }}
+  {{- end }}
   {{- if or .ca.existingConfigMap .ca.existingSecret }}
   caCert: /var/run/secrets/vault-ca/ca.crt
   {{- else if .ca.pem }}

@@ -8,6 +8,7 @@
   "VAULT_ADDR" .Values.vault.addr
   "VAULT_NAMESPACE" $vault.namespace
   "VAULT_APPROLE_MOUNT" $vault.appRoleMount
+  "VAULT_TLS_SERVER_NAME" .Values.vault.tlsServerName
   "VAULT_CACERT_BYTES" $pem) -}}
 {{- if $value }}{{ $_ := set $env $name (toString $value) }}{{ end -}}
 {{- end -}}
@@ -25,6 +26,8 @@
 {{- end -}}
 {{- $login := $injection.login | default dict -}}
 {{- $roles := .Values.namespaceRoles | default dict -}}
+{{- $layout := default "secret/apps" $roles.folder | trimAll "/" -}}
+{{- if not (contains "{namespace}" $layout) }}{{ $layout = printf "%s/{namespace}" $layout }}{{ end -}}
 {{- /* Newer values are missing after `helm upgrade --reuse-values`. An empty setting leaves the default in the policy. */ -}}
 {{- dict
   "watched" (printf "request.namespace.matches(%s)" (toRawJson $watched))
@@ -41,7 +44,7 @@
   "minRefresh" (and $injection.minRefresh (toRawJson $injection.minRefresh))
   "login" (and $login.mount (dict "mount" $login.mount "audience" (default "" $login.audience) | toRawJson))
   "namespaceRoles" (and $roles.enabled (pick $roles "mount" "loginMount" "audience" "folder" | toRawJson))
-  "fromVault" (and $injection.fromVault (printf "%s/{namespace}" (default "secret/apps" $roles.folder | trimAll "/") | toRawJson) | default "")
+  "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
   "rollouts" ((.Values.rollouts).enabled | default false | toRawJson)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}
@@ -128,7 +131,7 @@
 {{- if and $injection.ca.pem $injection.ca.configMap -}}
 {{- $problems = append $problems "injection.ca: set either pem or configMap" -}}
 {{- end -}}
-{{- range $name, $value := dict "VAULT_ADDR" .Values.vault.addr "VAULT_NAMESPACE" $vault.namespace "VAULT_APPROLE_MOUNT" $vault.appRoleMount -}}
+{{- range $name, $value := dict "VAULT_ADDR" .Values.vault.addr "VAULT_NAMESPACE" $vault.namespace "VAULT_APPROLE_MOUNT" $vault.appRoleMount "VAULT_TLS_SERVER_NAME" .Values.vault.tlsServerName -}}
 {{- if and (contains "$" (toString $value)) (not (get $injection.env $name)) -}}
 {{- $problems = append $problems (printf "injection.env.%s: is required, because the pods do not have the variable in %s" $name $value) -}}
 {{- end -}}

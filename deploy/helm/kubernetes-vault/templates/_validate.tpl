@@ -38,6 +38,7 @@
 {{- $problems := list -}}
 {{- range $key, $instead := dict
   "vault.addr" "set vault.addr"
+  "vault.tls.serverName" "set vault.tlsServerName"
   "kubernetes.watchNamespace" "set watchNamespace"
   "kubernetes.serviceNamespace" "it is the namespace of the release"
   "kubernetes.service" "it is the Service of the release, whose name fullnameOverride sets"

@@ -1,6 +1,7 @@
 vault:
   addr: https://vault.vault:8200
   auth: { kubernetes: { role: kubernetes-vault, mount: accounts, audience: controllers } }
+  tlsServerName: vault.example.com
   ca: { pem: "first line\nsecond line\n" }
 watchNamespace: [shop, 'shape-*']
 authorization:
@@ -10,7 +11,9 @@ namespaceRoles:
   namespaces: [shop, 'shape-*']
   mount: prod-pods
   policy: prod-own-folder
-  folder: kv/prod
+  folder: kv/{namespace}/prod
+  grants: [{ namespaces: [shop], read: [kv/shared/mail, 'kv/payments/*'], write: [pki/issue/shop] }]
+  managedBy: terraform
   loginMount: prod-accounts
   audience: pods
 rollouts: { enabled: true, interval: 30s, paths: [{ namespaces: [shop], prefixes: [secret/shop] }] }
