@@ -3,6 +3,7 @@ import { readConfiguredFiles } from './files.ts';
 import { type ConfigProblem, type Flaw, inFileOrder, MISSING } from './problem.ts';
 import { contradictions, TOKEN_SOURCE_KEYS } from './rules.ts';
 import { checkValues } from './schema/check-values.ts';
+import { CONFIGURATION } from './schema/configuration.ts';
 import { type ControllerSettings, toSettings } from './settings.ts';
 import { type ConfigWarning, ignoredVariables, settingsWarnings } from './warnings.ts';
 import { expandTree } from './yaml/expand.ts';
@@ -39,7 +40,7 @@ function load(text: string, environment: Environment, readFile: ReadFile): Loade
   if (flaw !== undefined) return { ok: false, problems: [{ at: written.at, key: '', ...flaw }] };
   const tree = expandTree(written, environment, unread);
   const invalid: ConfigProblem[] = [];
-  const config = checkValues(tree, invalid);
+  const config = checkValues(CONFIGURATION, tree, invalid);
   invalid.push(...contradictions(tree));
   const files = readConfiguredFiles(tree, readFile, invalid);
   // If a value could not be read, further problems with the same key do not help.
@@ -61,7 +62,7 @@ function noConfiguration(tree: YamlTree): Flaw | undefined {
   if (tree.kind === 'mapping') return undefined;
   const nothing: YamlTree = { kind: 'mapping', at: tree.at, children: new Map() };
   const missing: ConfigProblem[] = [];
-  checkValues(nothing, missing);
+  checkValues(CONFIGURATION, nothing, missing);
   missing.push(...contradictions(nothing));
   return {
     wrong: isEmpty(tree) ? 'there are no settings' : 'the settings are not `key: value` lines',
@@ -70,7 +71,7 @@ function noConfiguration(tree: YamlTree): Flaw | undefined {
 }
 
 /** A key that is misspelt, misplaced or in a section that cannot be read is not missing as well. */
-function withoutConsequences(problems: readonly ConfigProblem[]): ConfigProblem[] {
+export function withoutConsequences(problems: readonly ConfigProblem[]): ConfigProblem[] {
   const explained = problems.flatMap(({ key, wrong, meant = [key] }) =>
     wrong === MISSING ? [] : meant,
   );

@@ -34,13 +34,17 @@ export function keyPath(path: ConfigPath): string {
 }
 
 /** Formats problems for a terminal: one line each, and the total. */
-export function formatProblems(fileName: string, problems: readonly ConfigProblem[]): string {
+export function formatProblems(
+  fileName: string,
+  problems: readonly ConfigProblem[],
+  outcome = 'nothing was started',
+): string {
   const lines = inFileOrder(problems).map(({ at, key, wrong, write }) => {
     const subject = key === '' ? '' : `${key}: `;
     return `${fileName}:${at.line}:${at.column}: ${subject}${wrong}; ${write}`;
   });
   const count = problems.length === 1 ? '1 problem' : `${problems.length} problems`;
-  return `${lines.join('\n')}\n${fileName}: ${count}; nothing was started\n`;
+  return `${lines.join('\n')}\n${fileName}: ${count}; ${outcome}\n`;
 }
 
 export function inFileOrder(problems: readonly ConfigProblem[]): ConfigProblem[] {

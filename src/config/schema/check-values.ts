@@ -9,35 +9,38 @@ import {
   valueAt,
   type YamlTree,
 } from '../yaml/tree.ts';
-import { keysAt, knownKeys, SCHEMA, schemaAt, type ValidConfiguration } from './configuration.ts';
+import type { FileFormat } from './file-format.ts';
 import { InvalidValue, splitList } from './value-types.ts';
 
 /** Checks each value by itself. Adds what is wrong to `problems`, with its line and how to fix it. */
-export function checkValues(
+export function checkValues<T>(
+  format: FileFormat<T>,
   tree: YamlTree,
   problems: ConfigProblem[],
-): ValidConfiguration | undefined {
-  const { data, error } = SCHEMA.safeParse(plain(tree, []), { reportInput: true });
-  for (const issue of error?.issues ?? []) problems.push(...explain(tree, issue));
+): T | undefined {
+  const { data, error } = format.schema.safeParse(plain(format, tree, []), { reportInput: true });
+  for (const issue of error?.issues ?? []) problems.push(...explain(format, tree, issue));
   return data;
 }
 
-function plain(tree: YamlTree, path: ConfigPath): unknown {
+function plain(format: FileFormat, tree: YamlTree, path: ConfigPath): unknown {
   // Templates often leave empty keys. They count as missing, unless that would allow more.
-  const isLimit = path[0] === 'authorization' || keyPath(path) === 'namespaceRoles.namespaces';
-  if (isEmpty(tree) && !isLimit) return undefined;
+  if (isEmpty(tree) && !format.isLimit(path)) return undefined;
   if (tree.kind === 'scalar') return tree.text || null;
-  const entries = [...tree.children].map(([step, child]) => [step, plain(child, [...path, step])]);
+  const entries = [...tree.children].map(([step, child]) => [
+    step,
+    plain(format, child, [...path, step]),
+  ]);
   return tree.kind === 'list' ? entries.map(([, item]) => item) : Object.fromEntries(entries);
 }
 
-function explain(tree: YamlTree, issue: z.core.$ZodIssue): ConfigProblem[] {
+function explain(format: FileFormat, tree: YamlTree, issue: z.core.$ZodIssue): ConfigProblem[] {
   const path = issue.path.filter((step) => typeof step !== 'symbol');
   if (issue.code === 'unrecognized_keys') {
-    return issue.keys.map((name) => unknownKey(tree, path, name));
+    return issue.keys.map((name) => unknownKey(format, tree, path, name));
   }
-  if (issue.input instanceof InvalidValue) return [refused(tree, path, issue.input)];
-  return [problem(tree, path, wrongShape(valueAt(tree, path), issue))];
+  if (issue.input instanceof InvalidValue) return [refused(format, tree, path, issue.input)];
+  return [problem(format, tree, path, wrongShape(valueAt(tree, path), issue))];
 }
 
 function wrongShape(written: YamlTree | undefined, issue: z.core.$ZodIssue): string {
@@ -49,6 +52,7 @@ function wrongShape(written: YamlTree | undefined, issue: z.core.$ZodIssue): str
 }
 
 function refused(
+  format: FileFormat,
   tree: YamlTree,
   path: ConfigPath,
   { wrong, details }: InvalidValue,
@@ -60,7 +64,7 @@ function refused(
   const mayRepeat = details.meant !== undefined && expandedFrom === undefined;
   const example = mayRepeat ? safeToQuote(details.meant) : details.example;
   const sentence = `${subject(details, expandedFrom)} ${wrong}`.trimStart();
-  return problem(tree, isOnlyItem ? path.slice(0, -1) : path, sentence, example);
+  return problem(format, tree, isOnlyItem ? path.slice(0, -1) : path, sentence, example);
 }
 
 /** Values from environment variables are not shown: the wrong variable may hold a secret. */
@@ -73,36 +77,51 @@ function subject(
   return isPart ? 'a part of it' : `the value of ${safeToQuote(expandedFrom)}`;
 }
 
-function problem(tree: YamlTree, path: ConfigPath, wrong: string, example?: string): ConfigProblem {
-  const write = whatToWrite(path, example);
+function problem(
+  format: FileFormat,
+  tree: YamlTree,
+  path: ConfigPath,
+  wrong: string,
+  example?: string,
+): ConfigProblem {
+  const write = whatToWrite(format, path, example);
   return { at: positionOf(tree, path), key: keyPath(path), wrong, write };
 }
 
-function whatToWrite(path: ConfigPath, example: string | undefined): string {
-  const keys = keysAt(path);
+function whatToWrite(format: FileFormat, path: ConfigPath, example: string | undefined): string {
+  const keys = format.keysAt(path);
   if (keys.length > 0) return `write its keys below it, indented: ${keys.join(', ')}`;
   const name = path.at(-1);
-  const value = example ?? String(schemaAt(path)?.['example']);
+  const value = example ?? String(format.schemaAt(path)?.['example']);
   return typeof name === 'number' ? `write \`- ${value}\`` : `write \`${name}: ${value}\``;
 }
 
-function unknownKey(tree: YamlTree, section: ConfigPath, name: string): ConfigProblem {
+function unknownKey(
+  format: FileFormat,
+  tree: YamlTree,
+  section: ConfigPath,
+  name: string,
+): ConfigProblem {
   const at = positionOfKey(tree, [...section, name]);
   const key = keyPath([...section, name]);
-  return { at, key, wrong: 'is not a known key', ...suggestion(section, name) };
+  return { at, key, wrong: 'is not a known key', ...suggestion(format, section, name) };
 }
 
-function suggestion(path: ConfigPath, written: string): Pick<ConfigProblem, 'write' | 'meant'> {
+function suggestion(
+  format: FileFormat,
+  path: ConfigPath,
+  written: string,
+): Pick<ConfigProblem, 'write' | 'meant'> {
   // In braces, YAML needs a space after the colon, unless the key is in quotes.
   const [name = '', value] = written.split(':', 2);
-  const known = keysAt(path);
+  const known = format.keysAt(path);
   const near = nearestName(name, known);
   if (near !== undefined) {
     const write =
       value === undefined ? `did you mean \`${near}\`?` : 'write a space after the colon';
     return { write, meant: [keyPath([...path, near])] };
   }
-  const elsewhere = sectionsWithKey(name, path);
+  const elsewhere = sectionsWithKey(format, name, path);
   if (elsewhere.length === 0) return { write: `valid keys here are ${known.join(', ')}` };
   const meant = elsewhere.map((section) => (section === '' ? name : `${section}.${name}`));
   return { write: `it belongs to ${elsewhere.map(inSection).join(' or ')}`, meant };
@@ -113,8 +132,9 @@ function inSection(section: string): string {
 }
 
 /** The sections with a key or a section of this name. Prefers the top level, and sections inside `path`. */
-function sectionsWithKey(name: string, path: ConfigPath): string[] {
-  const places = knownKeys()
+function sectionsWithKey(format: FileFormat, name: string, path: ConfigPath): string[] {
+  const places = format
+    .knownKeys()
     .map((key) => key.slice(0, key.indexOf(name) + 1))
     .filter((place) => place.length > 0)
     .map((place) => keyPath(place.slice(0, -1)).replace('[0]', ''));

@@ -1,5 +1,6 @@
 import * as z from 'zod/mini';
-import type { ConfigPath } from '../problem.ts';
+import { keyPath } from '../problem.ts';
+import { fileFormat } from './file-format.ts';
 import {
   approlePattern,
   authMount,
@@ -383,28 +384,9 @@ export const SCHEMA = section('', {
 /** A configuration in which each value is valid by itself. */
 export type ValidConfiguration = z.output<typeof SCHEMA>;
 
-type JsonSchema = z.core.JSONSchema.JSONSchema;
+export const CONFIGURATION = fileFormat(
+  SCHEMA,
+  (path) => path[0] === 'authorization' || keyPath(path) === 'namespaceRoles.namespaces',
+);
 
-/** Made on first use: a valid configuration does not need it. */
-let whole: JsonSchema | undefined;
-
-/** The JSON Schema at `path`, with its documentation. Undefined for unknown keys. */
-export function schemaAt(path: ConfigPath): JsonSchema | undefined {
-  whole ??= z.toJSONSchema(SCHEMA, { io: 'input' });
-  const step = path.at(-1);
-  if (step === undefined) return whole;
-  const outer = schemaAt(path.slice(0, -1));
-  const inner = typeof step === 'number' ? outer?.items : outer?.properties?.[step];
-  return typeof inner === 'object' && !Array.isArray(inner) ? inner : undefined;
-}
-
-/** The keys of the section at `path`. */
-export function keysAt(path: ConfigPath): string[] {
-  return Object.keys(schemaAt(path)?.properties ?? {});
-}
-
-/** The paths of all keys, in the order of the reference. 0 stands for any item of a list. */
-export function knownKeys(path: ConfigPath = []): ConfigPath[] {
-  const below = (at: ConfigPath) => keysAt(at).flatMap((key) => knownKeys([...at, key]));
-  return keysAt(path).length > 0 ? below(path) : [path, ...below([...path, 0])];
-}
+export const { schemaAt, keysAt, knownKeys } = CONFIGURATION;

@@ -36,7 +36,7 @@ export class InvalidValue {
 }
 
 /** The schema of a single value. `title` names its type in the reference, such as `port`. */
-function value<T>(title: string, read: (text: string) => T | InvalidValue) {
+export function value<T>(title: string, read: (text: string) => T | InvalidValue) {
   const result = z.transform((text: string): unknown =>
     text === '' ? new InvalidValue('is empty') : read(text),
   );
@@ -62,7 +62,7 @@ export const file = value('file', (text) =>
   isPem(text) ? new InvalidValue('holds the content of a file, not its path') : readLine(text),
 );
 
-const flag = reading('boolean', parseBoolean, 'is neither true nor false');
+export const flag = reading('boolean', parseBoolean, 'is neither true nor false');
 
 /** One of a few words, whatever its case. */
 export function word<const T extends string>(words: readonly T[]) {
