@@ -1,12 +1,17 @@
 /** How `setup` recognizes its own mounts and policies in Vault. */
 import type { SetupPlan } from './plan.ts';
 
+/** How the description of a cluster's auth mounts begins. */
+export function clusterMark({ cluster }: SetupPlan): string {
+  return `kubernetes-vault setup: cluster ${cluster.id}, `;
+}
+
 /**
  * The description of both auth mounts. It names the folder and the namespace too. Otherwise, a second run that forgets
  * a flag would lock every pod out of its secrets.
  */
-export function mountMark({ cluster, kv, folder, namespace }: SetupPlan): string {
-  return `kubernetes-vault setup: cluster ${cluster.id}, folder ${kv}/${folder}, controllers in ${namespace}`;
+export function mountMark(plan: SetupPlan): string {
+  return `${clusterMark(plan)}folder ${plan.kv}/${plan.folder}, controllers in ${plan.namespace}`;
 }
 
 /** Follows the mark if Terraform manages the mounts. The scripts then leave them alone. */
