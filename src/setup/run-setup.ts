@@ -1,27 +1,20 @@
-/** Looks at the cluster and at Vault's address, and prints the script. Changes nothing. */
-import { rootCertificates } from 'node:tls';
+/** Looks at the cluster and at Vault's address, and prints a script or a Terraform file. Changes nothing. */
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { fields, text } from '../base/json.ts';
-import { certificateBundle } from '../base/pem.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { contextCluster } from '../kube/api/kubeconfig.ts';
 import { readSigningKeys } from '../kube/signing-keys.ts';
-import { routesOf } from '../vault/client/http-agents.ts';
-import { createVaultClient } from '../vault/client/vault-client.ts';
-import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
-import { parseMountPath, readVaultAddress, type VaultAddress } from '../wire/vault-address.ts';
+import { AccessFileError, loadOptions } from './options/load-options.ts';
+import { type SetupCommand, SetupError, type SetupOptions } from './options/options.ts';
+import { optionWarnings } from './options/rules.ts';
 import type { SetupPlan } from './plan.ts';
+import { removalScript } from './remove-script.ts';
 import { setupScript } from './script.ts';
-
-/** The options of `kubernetes-vault setup`. */
-export interface SetupCommand extends Omit<SetupPlan, 'cluster' | 'vault'> {
-  readonly cluster?: string;
-  readonly podVaultAddr?: string;
-}
+import { checkPodConnection, findVault } from './vault-connection.ts';
 
 interface SetupDeps {
   readonly variables: Environment;
@@ -32,94 +25,32 @@ interface SetupDeps {
   readonly complain: (text: string) => void;
 }
 
-/** A mistake in what `setup` was given. The message says what to do. */
-class SetupError extends Error {}
-
 /** Returns the exit code. */
 export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<number> {
-  const { variables, print, complain } = deps;
+  const { variables, readFile, clock, print, complain } = deps;
+  const say = (line: string) => complain(`kubernetes-vault: ${line}\n`);
   try {
-    const vault = findVault(command, deps);
+    const options = loadOptions(command, readFile);
+    const vault = findVault(options, variables, readFile);
     const cluster = await readCluster(deps.connect());
-    const name = command.cluster ?? shortClusterName(contextCluster(variables) ?? '', cluster.id);
-    const warning = await checkTrust(vault, deps);
-    if (warning !== undefined) complain(`kubernetes-vault: warning: ${warning}\n`);
-    print(setupScript({ ...command, cluster: { ...cluster, name }, vault }));
+    const name = options.cluster ?? shortClusterName(contextCluster(variables) ?? '', cluster.id);
+    if (!options.remove) {
+      for (const warning of optionWarnings(options)) say(`warning: ${warning}`);
+      const finding = await checkPodConnection(vault, variables, clock);
+      if (finding !== undefined) say(finding);
+    }
+    print(render({ ...options, cluster: { ...cluster, name }, vault }, options));
     return 0;
   } catch (error) {
-    complain(`kubernetes-vault: ${messageOf(error)}\n`);
+    // Editors and CI systems find FILE:LINE only at the start of a line.
+    if (error instanceof AccessFileError) complain(`${error.message}\n`);
+    else say(messageOf(error));
     return error instanceof SetupError ? 2 : 1;
   }
 }
 
-const THIS_MACHINE = /^(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/;
-
-function findVault(command: SetupCommand, { variables, readFile }: SetupDeps): SetupPlan['vault'] {
-  const variable = (name: string) => variables[`VAULT_${name}`] || variables[`BAO_${name}`];
-  const written = variable('ADDR');
-  if (!written) throw new SetupError("set VAULT_ADDR to Vault's address");
-  const address = addressIn('VAULT_ADDR', written);
-  const { podVaultAddr } = command;
-  const forPods =
-    podVaultAddr === undefined ? address : addressIn('--pod-vault-addr', podVaultAddr);
-  if (THIS_MACHINE.test(forPods.url.hostname)) {
-    throw new SetupError(
-      `pods cannot reach Vault at ${forPods.text}: name the address that they use, as in --pod-vault-addr https://vault.vault:8200`,
-    );
-  }
-  const namespace = variable('NAMESPACE');
-  const caFile = variable('CACERT');
-  const isSecure = forPods.url.protocol === 'https:';
-  return {
-    address: address.text,
-    addressForPods: forPods.text,
-    namespace: namespace ? namespaceIn(namespace) : undefined,
-    ca: caFile && isSecure ? certificatesIn(caFile, readFile) : undefined,
-  };
-}
-
-function addressIn(source: string, written: string): VaultAddress {
-  const address = readVaultAddress(written);
-  if ('wrong' in address) throw new SetupError(`${source} ${address.wrong}`);
-  return address;
-}
-
-function namespaceIn(written: string): string {
-  const namespace = parseMountPath(written);
-  if (namespace === undefined)
-    throw new SetupError('VAULT_NAMESPACE is not a path like admin/team');
-  return namespace;
-}
-
-/** Only the certificates: the file may hold a private key too. */
-function certificatesIn(file: string, readFile: ReadFile): string {
-  try {
-    return certificateBundle(readFile(file));
-  } catch (error) {
-    throw new SetupError(`cannot use VAULT_CACERT (${sanitize(file)}): ${messageOf(error)}`);
-  }
-}
-
-/**
- * Connects as a pod will: a pod has neither this machine's CAs nor its VAULT_SKIP_VERIFY. A failure is only a
- * warning, since pods may take another way to Vault.
- */
-async function checkTrust(
-  { address, addressForPods, ca }: SetupPlan['vault'],
-  { variables, clock }: SetupDeps,
-): Promise<string | undefined> {
-  const { protocol, hostname } = new URL(addressForPods);
-  if (protocol === 'http:') return `pods will reach Vault without TLS, at ${addressForPods}`;
-  // A port-forward ends at the listener that pods use, whatever its name on this machine.
-  const serverName = THIS_MACHINE.test(new URL(address).hostname) ? hostname : undefined;
-  const trust = { ca: ca ?? rootCertificates.join('\n'), serverName };
-  const client = createVaultClient({ address, ...trust, routes: routesOf(variables) }, clock);
-  const request = { name: 'ask Vault', method: 'GET', path: 'sys/seal-status' } as const;
-  const answer = await client.send(request).catch(vaultFailure);
-  client.close();
-  if (!isVaultError(answer) || answer.kind !== 'unreachable') return undefined;
-  const trusted = ca ? 'VAULT_CACERT' : 'public CAs, unless you set VAULT_CACERT';
-  return `pods will connect to ${hostname} and trust only ${trusted}. From this machine, that fails: ${answer.detail}`;
+function render(plan: SetupPlan, options: SetupOptions): string {
+  return options.remove ? removalScript(plan) : setupScript(plan);
 }
 
 async function readCluster(client: KubeClient): Promise<Omit<SetupPlan['cluster'], 'name'>> {

@@ -5,6 +5,7 @@ import { parseCommandLine } from '../../src/bin/command-line/parse.ts';
 import { keyPath } from '../../src/config/problem.ts';
 import { knownKeys } from '../../src/config/schema/configuration.ts';
 import { USAGE } from '../../src/init/usage.ts';
+import { ACCESS_FILE } from '../../src/setup/options/access-file.ts';
 import { describedValues } from '../chart/values-file.ts';
 import { listedMetrics } from './metrics.ts';
 
@@ -21,6 +22,8 @@ export function publicNames(): Set<string> {
   const source = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
   const kinds: Readonly<Record<string, readonly string[]>> = {
     key: knownKeys().map(keyPath),
+    'access-key': ACCESS_FILE.knownKeys().map(keyPath),
+    schema: globSync('docs/*.schema.json', { cwd: ROOT }),
     flag: flags(),
     variable: found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm),
     metric: listedMetrics().map(({ name, type, labels }) => [name, type, ...labels].join(' ')),

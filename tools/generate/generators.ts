@@ -10,6 +10,7 @@ import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
 import { withSteps } from '../docs/quick-start-steps.ts';
 import { withTests } from '../docs/scenario-table.ts';
 import { policyFrom } from '../policies/assemble.ts';
+import { ACCESS_SCHEMA_FILE, accessSchema } from './access-schema.ts';
 import { QUICK_START_POLICIES } from './quick-start-policies.ts';
 import { withChartVersion, withImageTags, withLockVersion } from './version.ts';
 
@@ -47,6 +48,7 @@ export const GENERATORS: readonly Generator[] = [
     files: `${CHART}/values.schema.json`,
     rewrite: () => writeValuesSchema(read(`${CHART}/values.yaml`)),
   },
+  { files: ACCESS_SCHEMA_FILE, rewrite: accessSchema },
   { files: 'docs/guide/configuration.md', rewrite: withGeneratedParts },
   { files: 'docs/guide/metrics.md', rewrite: withMetricsTable },
   ...QUICK_START_POLICIES,

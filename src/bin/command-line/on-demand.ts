@@ -2,11 +2,12 @@
  * The commands that the controller does not load. They are one file of the build: each further one
  * splits the controller's own code, and slows its start.
  */
+import { closeSync, openSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { systemClock } from '../../base/clock.ts';
 import { patience } from '../../base/patience.ts';
-import { decodeUnicode, readTextSync } from '../../base/user-text.ts';
+import { decodeText, decodeUnicode } from '../../base/user-text.ts';
 import { type InjectCommand, runInject } from '../../inject/run-inject.ts';
 import {
   currentNamespace,
@@ -18,7 +19,8 @@ import {
   type KubeClient,
   patientKubeClient,
 } from '../../kube/api/kube-client.ts';
-import { runSetup, type SetupCommand } from '../../setup/run-setup.ts';
+import type { SetupCommand } from '../../setup/options/options.ts';
+import { runSetup } from '../../setup/run-setup.ts';
 
 export { runDoctor } from '../../doctor/run-doctor.ts';
 export { runStatus } from './status.ts';
@@ -44,12 +46,27 @@ export async function setup(command: SetupCommand): Promise<number> {
   using clients = new DisposableStack();
   return await runSetup(command, {
     variables: process.env,
-    readFile: readTextSync,
+    readFile: readSmallFile,
     connect: () => connect(clients),
     clock: systemClock,
     print: (text) => process.stdout.write(text),
     complain: (text) => process.stderr.write(text),
   });
+}
+
+const LARGEST_FILE = 1024 * 1024;
+
+/** Stops at the limit, because a pipe has no size that could be checked first. */
+function readSmallFile(path: string): string {
+  using open = new DisposableStack();
+  const file = open.adopt(openSync(path, 'r'), closeSync);
+  const bytes = Buffer.alloc(LARGEST_FILE + 1);
+  for (let length = 0; length <= LARGEST_FILE; ) {
+    const more = readSync(file, bytes, { offset: length });
+    if (more === 0) return decodeText(bytes.subarray(0, length));
+    length += more;
+  }
+  throw new RangeError('is larger than 1 MiB');
 }
 
 function connect(clients: DisposableStack): KubeClient {

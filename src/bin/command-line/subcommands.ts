@@ -3,9 +3,10 @@ import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import { parsePort } from '../../config/schema/value-types.ts';
 import type { DoctorCommand } from '../../doctor/deps.ts';
 import type { InjectCommand } from '../../inject/run-inject.ts';
-import type { SetupCommand } from '../../setup/run-setup.ts';
+import type { SetupCommand } from '../../setup/options/options.ts';
 import { parseRoleName } from '../../wire/role-name.ts';
 import { parseAuthMount } from '../../wire/vault-address.ts';
+import { addSetup } from './setup-flags.ts';
 import type { StatusCommand } from './status.ts';
 
 type OutputFormat = 'table' | 'json';
@@ -20,43 +21,12 @@ export type Subcommand =
 type Choose = (command: Subcommand) => void;
 
 export function addSubcommands(program: Command, choose: Choose): void {
-  for (const add of [addSetup, addStatus, addDoctor, addMembers, addInject]) add(program, choose);
+  addSetup(program, (options) => choose({ kind: 'setup', options }));
+  for (const add of [addStatus, addDoctor, addMembers, addInject]) add(program, choose);
 }
 
 const CONFIG = ['--config <file>', "the controller's configuration file"] as const;
 const OUTPUT = ['-o, --output <format>', 'table or json (default: table)', parseOutput] as const;
-
-function addSetup(program: Command, choose: Choose): void {
-  program
-    .command('setup')
-    .description(
-      "print a script that prepares Vault for this cluster and writes the chart's values",
-    )
-    .option('--registry <prefix>', 'where you have pushed the images')
-    .option('--kv <mount>', 'the KV engine', parsePlainPath, 'secret')
-    .option(
-      '--folder <path>',
-      'namespaces get their folders below this one',
-      parsePlainPath,
-      'apps',
-    )
-    .option(
-      '--cluster <name>',
-      'begins the name of every mount and policy (default: from the kubeconfig)',
-      parseLabel,
-    )
-    .option('--pod-vault-addr <url>', 'the address at which pods reach Vault (default: VAULT_ADDR)')
-    .option('-n, --namespace <name>', "the controllers' namespace", parseLabel, 'kubernetes-vault')
-    .option('--copy-keys', "give Vault a copy of the cluster's keys, and don't try OIDC discovery")
-    .addHelpText('after', SETUP_NOTES)
-    .action((options: SetupCommand) => choose({ kind: 'setup', options }));
-}
-
-const SETUP_NOTES = `
-It reads the kubeconfig's cluster, VAULT_ADDR, VAULT_CACERT and VAULT_NAMESPACE, and changes nothing:
-  kubernetes-vault setup > setup.sh && sh setup.sh
-
-Exit codes: 0 printed; 1 the cluster cannot be read; 2 a flag or variable is wrong, or the cluster is too old`;
 
 function addStatus(program: Command, choose: Choose): void {
   const web = new Option('--web', 'open the status page (BROWSER=none: only print its address)');
@@ -206,18 +176,6 @@ function parsePod(text: string): NonNullable<DoctorCommand['pod']> {
 function parseNamespace(text: string): string {
   if (KUBERNETES_NAME.test(text)) return text;
   throw new InvalidArgumentError('Not a valid namespace name.');
-}
-
-function parseLabel(text: string): string {
-  if (/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(text)) return text;
-  throw new InvalidArgumentError('Use up to 63 lower-case letters, digits and inner hyphens.');
-}
-
-/** Has nothing that is special to a shell or a Vault policy. */
-function parsePlainPath(text: string): string {
-  const path = text.replace(/^\/|\/$/g, '');
-  if (path.split('/').every((part) => /^\w[\w.-]*$/.test(part))) return path;
-  throw new InvalidArgumentError('Use letters, digits and _ . - between the slashes.');
 }
 
 function parseAuthPath(text: string): string {

@@ -51,16 +51,17 @@ const BAD_NODE_WARNING_SECONDS = 600;
 export function openVault(context: ControllerContext): ControllerVault {
   const { settings, variables, clock, logger, metrics } = context;
   const open = new DisposableStack();
-  const { address, namespace, url, ownToken, skipTokenRoleNameValidation } = settings.vault;
+  const { address, namespace, url, serverName, ownToken, skipTokenRoleNameValidation } =
+    settings.vault;
 
   const routes = routesOf(variables);
   const notice = routes(url)?.notice;
   if (notice !== undefined) logger.info({}, notice);
   const certificate = followClientCertificate(context, open);
-  const trust = trustFor(context, () => ({ routes, clientCertificate: certificate() }));
+  const trust = trustFor(context, () => ({ routes, serverName, clientCertificate: certificate() }));
   open.defer(() => trust.stop());
   const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
-  const agents = vaultAgents({ routes }, tls);
+  const agents = vaultAgents({ routes, serverName }, tls);
   open.defer(() => agents.destroy());
 
   const reportIfUntrusted = untrustedCertificateHandler(trust, clock, logger);

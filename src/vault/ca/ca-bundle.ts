@@ -43,7 +43,9 @@ export interface CaMounts {
   readonly address: string;
   readonly namespace: string | undefined;
   readonly mounts: readonly string[];
-  readonly connection?: Pick<AgentOptions, 'clientCertificate' | 'routes'> | undefined;
+  readonly connection?:
+    | Pick<AgentOptions, 'clientCertificate' | 'routes' | 'serverName'>
+    | undefined;
   /** Retries each request by itself: a bad node or a rate limit may never let all of them pass in a row. */
   readonly patiently?: Patience;
 }

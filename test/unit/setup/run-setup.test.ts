@@ -70,7 +70,7 @@ test('the variables of OpenBao count too', async () => {
 });
 
 const WARNINGS: readonly [what: string, flag: string, more: Environment, says: RegExp][] = [
-  ['a CA that they lack', FOR_PODS, { VAULT_SKIP_VERIFY: 'true' }, /unless you set VAULT_CACERT/],
+  ['a CA that they lack', FOR_PODS, { VAULT_SKIP_VERIFY: 'true' }, /warning: .* a public CA/],
   [
     'a certificate for another name',
     '--pod-vault-addr=https://bao.bao:8200',
