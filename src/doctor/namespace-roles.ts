@@ -6,40 +6,66 @@ import type { ControllerSettings } from '../config/settings.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { readSigningKeys } from '../kube/signing-keys.ts';
+import { NAMESPACE_CLAIM } from '../setup/roles.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError } from '../vault/client/vault-error.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../vault/policy-templates.ts';
 import { examineRights } from './controllers-rights.ts';
+import { type Engines, readEngines } from './engines.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
+import { examineGrants } from './grants.ts';
+import { checkBoundClaims, checkRolesAreListed } from './listed-namespaces.ts';
+import { examineMetadataRights } from './metadata-rights.ts';
+import { parsePolicy } from './policy-parser.ts';
 import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
-import {
-  dataPathsOf,
-  type NamespaceRoleSettings,
-  readInVault,
-  SET_UP_AGAIN,
-} from './vault-settings.ts';
+import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
+import { type NamespaceRoleSettings, readInVault, setUpAgain } from './vault-settings.ts';
+
+interface Deps {
+  readonly vault: VaultClient;
+  readonly roles: NamespaceRoleSettings;
+  readonly engines: Engines;
+}
 
 /** Has no findings if namespace roles are off. */
 export async function examineNamespaceRoles(
   vault: VaultClient | undefined,
   kube: KubeClient | undefined,
-  { namespaceRoles: roles }: Pick<ControllerSettings, 'namespaceRoles'>,
+  { namespaceRoles: roles, rollouts }: Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'>,
   which: RolesToExamine = { clock: systemClock },
 ): Promise<Finding[]> {
   if (roles === undefined) return [];
   if (vault === undefined) return [about('namespace-roles').skipped('cannot query Vault')];
-  const findings = await Promise.all([
-    examineLoginMount(vault, kube, roles),
-    examineRoleMount(vault, roles),
-    examineRights(vault, roles),
-    examineRoleShapes(vault, roles.mount, which),
+  const [engines, { finding: ofShapes, policiesByRole }] = await Promise.all([
+    readEngines(vault),
+    examineRoleShapes(vault, roles, which),
   ]);
-  return findings.flat();
+  const deps = { vault, roles, engines };
+  const findings = await Promise.all([
+    examineLoginMount(deps, kube),
+    examineRoleMount(deps, (placeholder) =>
+      examineGrants({ ...deps, placeholder }, policiesByRole, which.only),
+    ),
+    examineRights(vault, roles, engines),
+    examineMetadataRights(vault, roles, rollouts, engines),
+  ]);
+  return [
+    ...findings.flat(),
+    ...checkRolesAreListed([...policiesByRole.keys()], roles),
+    ofShapes,
+    ...checkEnginesAreKnown(deps),
+  ];
+}
+
+function checkEnginesAreKnown({ roles, engines }: Deps): Finding[] {
+  if (engines.isComplete) return [];
+  const reason = `the token cannot read sys/mounts, so rules for a missing or changed engine may go unnoticed. To allow that, ${setUpAgain(roles)}`;
+  return [about('namespace-roles.rules').skipped(reason)];
 }
 
 /** Passes what is stored at a path to `check`, or reports why it cannot be read. */
 async function inspect(
-  vault: VaultClient,
+  { vault, roles }: Deps,
   it: FindingBuilder,
   { path, what }: { readonly path: string; readonly what: string },
   check: (found: Fields) => Finding[] | Promise<Finding[]>,
@@ -50,111 +76,129 @@ async function inspect(
   if (found.retryable) {
     return [it.failed(`cannot read ${path}: ${found.detail}`, 'check that Vault is healthy')];
   }
-  return [it.failed(`Vault has no ${what}`, SET_UP_AGAIN)];
+  return [it.failed(`Vault has no ${what}`, setUpAgain(roles))];
 }
 
 /** The way from a service account token to a role_id. */
-function examineLoginMount(
-  vault: VaultClient,
-  kube: KubeClient | undefined,
-  roles: NamespaceRoleSettings,
-): Promise<Finding[]> {
-  const name = `auth/${roles.loginMount}`;
+function examineLoginMount(deps: Deps, kube: KubeClient | undefined): Promise<Finding[]> {
+  const name = `auth/${deps.roles.loginMount}`;
   const it = about('namespace-roles.mount', name);
   const place = { path: `sys/mounts/${name}`, what: 'auth method at this path' };
-  return inspect(vault, it, place, async ({ type, accessor }) => [
+  return inspect(deps, it, place, async ({ type, accessor }) => [
     it.ok(`it is enabled, with the type ${sanitize(String(type))}`),
-    ...(await examineKeys(vault, kube, name)),
-    ...(await examineLoginRole(vault, roles, String(accessor))),
+    ...(await examineKeys(deps, kube, name)),
+    ...(await examineLoginRole(deps, String(accessor))),
   ]);
 }
 
-function examineKeys(vault: VaultClient, kube: KubeClient | undefined, mount: string) {
+function examineKeys(deps: Deps, kube: KubeClient | undefined, mount: string) {
   const it = about('namespace-roles.keys');
   const place = { path: `${mount}/config`, what: `keys for ${mount}` };
-  return inspect(vault, it, place, async (config) => {
+  return inspect(deps, it, place, async (config) => {
     const copied = elements(config['jwt_validation_pubkeys']).map(String);
     if (copied.length === 0) return [it.ok('Vault holds no copy that could become outdated')];
     const current = await (kube && readSigningKeys(kube).catch(asKubeError));
     if (current === undefined) return [it.skipped('cannot query the API server')];
     if (isKubeError(current)) return [it.skipped(current.message)];
-    return [compareKeys(it, copied, current)];
+    return [compareKeys(it, copied, current, setUpAgain(deps.roles))];
   });
 }
 
-function compareKeys(it: FindingBuilder, copied: string[], current: string[]): Finding {
+function compareKeys(
+  it: FindingBuilder,
+  copied: string[],
+  current: string[],
+  remedy: string,
+): Finding {
   const bare = (pem: string) => pem.replace(/\s/g, '');
   const inVault = copied.map(bare);
   const inCluster = current.map(bare);
   if (inCluster.some((key) => !inVault.includes(key))) {
     const reason =
       "the cluster has rotated its keys, and Vault's copy lacks the new one: no pod logs in with a token that this key has signed";
-    return it.failed(reason, SET_UP_AGAIN);
+    return it.failed(reason, remedy);
   }
   if (inVault.every((key) => inCluster.includes(key)))
     return it.ok("Vault's copy of the cluster's keys is current");
-  return it.warning('Vault still trusts a key that the cluster has retired', SET_UP_AGAIN);
+  return it.warning('Vault still trusts a key that the cluster has retired', remedy);
 }
 
-function examineLoginRole(vault: VaultClient, roles: NamespaceRoleSettings, accessor: string) {
+function examineLoginRole(deps: Deps, accessor: string) {
+  const { roles } = deps;
   const it = about('namespace-roles.login');
   const path = `auth/${roles.loginMount}/role/role-id`;
-  return inspect(vault, it, { path, what: `role ${path}, at which pods log in` }, async (role) => {
+  return inspect(deps, it, { path, what: `role ${path}, at which pods log in` }, async (role) => {
     const audiences = elements(role['bound_audiences']).map(String);
     if (!audiences.includes(roles.audience)) {
       const reason = `the pods' tokens have the audience ${roles.audience}, but ${path} accepts ${sanitize(audiences.join(', ')) || 'none'}`;
-      return [it.failed(reason, `correct namespaceRoles.audience, or ${SET_UP_AGAIN}`)];
+      return [it.failed(reason, `correct namespaceRoles.audience, or ${setUpAgain(roles)}`)];
     }
     const policies = elements(role['token_policies']).map(String);
-    if (role['user_claim'] !== '/kubernetes.io/namespace' || policies.length === 0) {
+    if (role['user_claim'] !== NAMESPACE_CLAIM || policies.length === 0) {
       const reason = `${path} needs a policy, and the user_claim /kubernetes.io/namespace`;
-      return [it.failed(reason, SET_UP_AGAIN)];
+      return [it.failed(reason, setUpAgain(roles))];
     }
-    const rule = `auth/${roles.mount}/role/${namespacePlaceholder(accessor)}/role-id`;
+    const placeholder = namespacePlaceholder(accessor);
     const purpose = `each namespace its role_id at auth/${roles.mount}`;
-    const each = policies.map((name) => examinePolicy(vault, name, [rule], purpose));
+    const each = policies.map((name) =>
+      examinePolicy(deps, { name, placeholder, purpose }, checkRoleIdPolicy),
+    );
     const ofPolicies = (await Promise.all(each)).flat();
     // One policy with the rule is enough.
-    const good = ofPolicies.find(({ result }) => result === 'ok');
-    return [it.ok(`${path} accepts the pods' audience`), ...(good ? [good] : ofPolicies)];
-  });
-}
-
-/** The way from a role to its folder. */
-function examineRoleMount(vault: VaultClient, roles: NamespaceRoleSettings): Promise<Finding[]> {
-  const name = `auth/${roles.mount}`;
-  const it = about('namespace-roles.mount', name);
-  const place = { path: `sys/mounts/${name}`, what: 'auth method at this path' };
-  return inspect(vault, it, place, async ({ type, accessor, config }) => {
-    if (type !== 'approle') {
-      return [it.failed('it is not an AppRole method', 'correct namespaceRoles.mount')];
-    }
-    const role = rolePlaceholder(String(accessor));
-    const rules = dataPathsOf(roles.folder).map((folder) => `${folder}/${role}/`);
-    const purpose = `each role of ${name} its folder in ${roles.folder}`;
+    const isGiven = ofPolicies.some(({ result }) => result === 'ok');
     return [
-      it.ok('it is enabled, with the type approle'),
-      checkLockout(name, fields(config)),
-      ...(await examinePolicy(vault, roles.policy, rules, purpose)),
+      it.ok(`${path} accepts the pods' audience`),
+      checkBoundClaims(role, roles),
+      ...ofPolicies.filter(({ result }) => !isGiven || result === 'ok' || result === 'warning'),
     ];
   });
 }
 
-function checkLockout(mount: string, config: Fields): Finding {
+/** The way from a role to its folder and its grants. */
+function examineRoleMount(
+  deps: Deps,
+  examineItsGrants: (placeholder: string) => Promise<Finding[]>,
+): Promise<Finding[]> {
+  const { roles } = deps;
+  const name = `auth/${roles.mount}`;
+  const it = about('namespace-roles.mount', name);
+  const place = { path: `sys/mounts/${name}`, what: 'auth method at this path' };
+  return inspect(deps, it, place, async ({ type, accessor, config }) => {
+    if (type !== 'approle') {
+      return [it.failed('it is not an AppRole method', 'correct namespaceRoles.mount')];
+    }
+    const placeholder = rolePlaceholder(String(accessor));
+    const purpose = `each role of ${name} its folder in ${roles.folder}`;
+    return [
+      it.ok('it is enabled, with the type approle'),
+      checkLockout(roles, fields(config)),
+      ...(await examinePolicy(
+        deps,
+        { name: roles.policy, placeholder, purpose },
+        checkFolderPolicy,
+      )),
+      ...(await examineItsGrants(placeholder)),
+    ];
+  });
+}
+
+function checkLockout(roles: NamespaceRoleSettings, config: Fields): Finding {
   const it = about('namespace-roles.lockout');
   const lockout = fields(config['user_lockout_config']);
   if (lockout['user_lockout_disable'] === true) return it.ok('it is off');
-  const reason = `it is on at ${mount}, so five failed logins of one pod lock its whole namespace for 15 minutes`;
-  return it.warning(reason, SET_UP_AGAIN);
+  const reason = `it is on at auth/${roles.mount}, so five failed logins of one pod lock its whole namespace for 15 minutes`;
+  return it.warning(reason, setUpAgain(roles));
 }
 
-/** A template names its mount by the accessor, so it matches nothing after that mount was created again. */
-function examinePolicy(vault: VaultClient, name: string, rules: string[], purpose: string) {
+function examinePolicy(
+  deps: Deps,
+  { name, placeholder, purpose }: Omit<SharedPolicy, 'rules'>,
+  check: (policy: SharedPolicy, roles: NamespaceRoleSettings, engines: Engines) => Finding[],
+): Promise<Finding[]> {
   const it = about('namespace-roles.policy', sanitize(name));
   const place = { path: `sys/policies/acl/${name}`, what: `such policy, which gives ${purpose}` };
-  return inspect(vault, it, place, ({ policy }) => [
-    rules.some((rule) => text(policy)?.includes(`"${rule}`))
-      ? it.ok(`it gives ${purpose}`)
-      : it.failed(`it has no rule that gives ${purpose}`, SET_UP_AGAIN),
-  ]);
+  return inspect(deps, it, place, ({ policy }) => {
+    const rules = parsePolicy(text(policy) ?? '');
+    return check({ name: sanitize(name), rules, placeholder, purpose }, deps.roles, deps.engines);
+  });
 }

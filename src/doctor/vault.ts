@@ -36,7 +36,7 @@ import {
   isUsable,
   type TrustSource,
 } from './probe.ts';
-import { SET_UP_AGAIN } from './vault-settings.ts';
+import { setUpAgain } from './vault-settings.ts';
 
 const reachable = about('vault.reachable');
 const ofToken = about('vault.token');
@@ -255,7 +255,9 @@ function explainNoToken(error: unknown, { vault, namespaceRoles }: ControllerSet
     error instanceof RefusedLoginError &&
     ownToken.kind === 'kubernetes' &&
     ownToken.mount === namespaceRoles?.loginMount;
-  const remedy = isFromSetup ? `${SET_UP_AGAIN}, or correct ${from}` : `correct ${from}`;
+  const remedy = isFromSetup
+    ? `${setUpAgain(namespaceRoles)}, or correct ${from}`
+    : `correct ${from}`;
   return ofToken.failed(`${from} did not provide a token: ${why}`, remedy);
 }
 

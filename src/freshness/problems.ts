@@ -88,7 +88,7 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
   const overdue = overdueRenewal(at + remainingMs, at, {
     reason: isToken ? 'token-renewal-failing' : 'secret-renewal-failing',
     message: `the sidecar cannot renew ${isToken ? "the pod's token" : 'a secret of the pod'}`,
-    remedy: "the sidecar's log says why; check Vault, and the policy of the role",
+    remedy: "the sidecar's log says why; check Vault, and the role's access",
   });
   // If the sidecar has also reported the cause, a second Event would only repeat it.
   return [

@@ -129,7 +129,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   // unless the path is allowed for the pod's namespace.
   'not-granted': () => [
     'some secrets start no rollout, because the controllers do not follow their paths for this namespace',
-    `move them to the namespace's folder, add a prefix to rollouts.paths, or ${USE_RESTART_REMEDY}`,
+    `with a namespace role, list them under grants in access.yaml, and upgrade the chart with the values that kubernetes-vault setup gives; with another role, add a prefix to rollouts.paths; or ${USE_RESTART_REMEDY}`,
   ],
   'too-many': () => [
     `some secrets start no rollout, because the namespace has more than ${MAX_PATHS_PER_NAMESPACE} paths`,
@@ -137,7 +137,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   unreadable: (pathAndError) => [
     `a secret starts no rollout, because the controllers cannot read ${pathAndError}`,
-    "allow read on that path in the controllers' policy",
+    "for a namespace's folder or a grant, run kubernetes-vault setup again and apply its output to Vault; for rollouts.paths, allow read on that path in the controllers' policy",
   ],
 };
 

@@ -1,11 +1,13 @@
 import type { Environment } from '../base/user-text.ts';
+import { formatGrant, isGrantable } from '../wire/grant.ts';
+import { withoutDataSegment } from './denial.ts';
 import { planSecrets, requestedSecrets, secretsRequestedBy } from './plan.ts';
 import { didYouMean } from './read-errors.ts';
 import { mayNeedDataSegment, needsArguments, policyLine, type RequestedSecret } from './request.ts';
 
 /**
- * Implements `kubernetes-vault-init check`, which lists the files that the pod will get and the Vault policy that they
- * need. It does not contact Vault.
+ * Implements `kubernetes-vault-init check`, which lists the files that the pod will get and the Vault policy or the
+ * grant that they need. It does not contact Vault.
  */
 export function checkSecrets(environment: Environment): { text: string; isGood: boolean } {
   const plan = planSecrets(expandVariables(environment), {
@@ -26,13 +28,37 @@ export function checkSecrets(environment: Environment): { text: string; isGood: 
   });
   const requests = requestedSecrets(plan);
   const policy = new Set(requests.map(({ request }) => `  ${policyLine(request)}`));
-  const text = ['Files:', ...files, '', "The policy of the pod's AppRole needs:", ...policy];
+  const text = [
+    'Files:',
+    ...files,
+    '',
+    "With a role of the app's own, its policy needs:",
+    ...policy,
+  ];
   if (requests.some(({ request }) => mayNeedDataSegment(request))) {
     text.push('', 'In a policy, KV version 2 paths have data/ after the mount: secret/data/shop.');
   }
+  text.push(...grantLines(requests, environment['POD_NAMESPACE'] || 'NAMESPACE'));
   const hints = requests.flatMap(pathHints);
   if (hints.length > 0) text.push('', ...hints);
   return { text: `${text.join('\n')}\n`, isGood: true };
+}
+
+/** A rule in the policy that the namespaces' roles share would reach all of them, so such a role needs a grant. */
+function grantLines(requests: readonly RequestedSecret[], namespace: string): string[] {
+  const paths = (isWrite: boolean) => {
+    const chosen = requests.filter(({ request }) => isWrite === (request.args !== undefined));
+    return [...new Set(chosen.map(({ request }) => withoutDataSegment(request.path)))].filter(
+      isGrantable,
+    );
+  };
+  const [read, write] = [paths(false), paths(true)];
+  if (read.length + write.length === 0) return [];
+  return [
+    '',
+    "With the namespace's role, change no policy. Paths outside its folder need a grant in access.yaml:",
+    `  ${formatGrant({ namespace, read, write })}`,
+  ];
 }
 
 /** Expands `$(NAME)` in VAULT_SECRETS as Kubernetes would. A variable that is not set here becomes `<NAME>`. */

@@ -6,6 +6,7 @@ import type { VaultAccess } from '../init/pod-secrets.ts';
 import { tokenRestriction } from '../init/renewal.ts';
 import type { RetryDeps } from '../init/retry.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
+import { splitGrant, withGrant } from '../wire/grant.ts';
 import { InitError } from '../wire/termination.ts';
 import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
 import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
@@ -71,7 +72,9 @@ export class SecretReader {
     if (errors.length === 0) await Promise.all(secrets.filter(mayCreateLease).map(readAndStore));
     const [first] = errors;
     if (first === undefined) return;
-    throw new InitError(first.reason, [...new Set(errors.map(messageOf))].join('; '));
+    // One grant at the end covers all denied paths.
+    const { text, grant } = splitGrant([...new Set(errors.map(messageOf))].join('; '));
+    throw new InitError(first.reason, withGrant(text, grant));
   }
 
   /**

@@ -11,7 +11,8 @@ export interface SetupRole {
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
-const NAMESPACE_CLAIM = '/kubernetes.io/namespace';
+/** The claim of a service account token that names its namespace, as a JSON pointer. */
+export const NAMESPACE_CLAIM = '/kubernetes.io/namespace';
 
 /** The settings of the role `role-id`, with which a pod fetches the role_id of its namespace. */
 export function roleIdLogin(cluster: string) {

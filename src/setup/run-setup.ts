@@ -14,6 +14,7 @@ import { optionWarnings } from './options/rules.ts';
 import type { SetupPlan } from './plan.ts';
 import { removalScript } from './remove-script.ts';
 import { setupScript } from './script.ts';
+import { setupTerraform } from './terraform.ts';
 import { checkPodConnection, findVault } from './vault-connection.ts';
 
 interface SetupDeps {
@@ -50,6 +51,8 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
 }
 
 function render(plan: SetupPlan, options: SetupOptions): string {
+  if (options.output === 'terraform')
+    return setupTerraform(plan, { imports: options.import ?? false });
   return options.remove ? removalScript(plan) : setupScript(plan);
 }
 

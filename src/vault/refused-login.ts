@@ -75,6 +75,11 @@ const CAUSES: readonly [words: RegExp, advice: (it: LoginFacts) => string][] = [
   ],
   [/invalid subject/, (it) => `${it.role} does not allow ${it.sub}: check its bound_subject`],
   [
+    /error validating claims.*"\/kubernetes\.io\/namespace"/,
+    (it) =>
+      `${it.role} does not allow the namespace ${it.namespace}: add it to its bound_claims, or to namespaces in access.yaml if setup made the role`,
+  ],
+  [
     /error validating claims/,
     (it) => `${it.role} does not allow ${it.sub}: check its bound_claims`,
   ],

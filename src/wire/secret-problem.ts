@@ -49,11 +49,11 @@ const ADD_RESTART_ANNOTATION = 'add the annotation pod.boostport.com/vault-on-ch
 const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [string, string]>> = {
   expired: () => [
     'the secret has expired, and could not be replaced',
-    `check Vault and the policy of the role; ${SIDECAR_LOG} says what fails`,
+    `check Vault and the role's access; ${SIDECAR_LOG} says what fails`,
   ],
   revoked: () => [
     'the lease was revoked, and the secret could not be replaced',
-    `check the policy of the role and the secrets engine; ${SIDECAR_LOG} says what fails`,
+    `check the role's access and the secrets engine; ${SIDECAR_LOG} says what fails`,
   ],
   'variable-expired': (time) => [
     `containers that started before ${time} hold a value that no longer works`,
@@ -61,7 +61,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [strin
   ],
   denied: () => [
     'Vault denies access to the secret, so the app keeps the last value',
-    `correct the policy of the role; ${SIDECAR_LOG} has the missing rule; after a change of the AppRole's list of policies, recreate the pod`,
+    `${SIDECAR_LOG} has the missing grant or rule; after a namespace's first grant, or another change of the AppRole's list of policies, recreate the pod`,
   ],
   missing: () => [
     'the secret is no longer in Vault, so the app keeps the last value',

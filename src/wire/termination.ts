@@ -3,7 +3,7 @@
  * where the controllers read whether the container has failed, or what it has delivered.
  */
 import { fieldsIn } from '../base/json.ts';
-import { sanitize } from '../base/sanitize.ts';
+import { sanitizeKeepingGrant } from './grant.ts';
 import { fitNames, parseNames, parseProblems, type SecretProblem } from './secret-problem.ts';
 import { encodeVersions, type VersionReport } from './versions.ts';
 
@@ -51,7 +51,7 @@ export function parseFailure(text: string): Pick<InitError, 'reason' | 'message'
   const reason = FAILURE_REASONS.find((known) => known === text.slice(0, separator));
   return reason === undefined
     ? undefined
-    : { reason, message: sanitize(text.slice(separator + 2)) };
+    : { reason, message: sanitizeKeepingGrant(text.slice(separator + 2)) };
 }
 
 export interface DeliveredToken {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Controller } from '../support/installation/controller.ts';
 import { initProcess } from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import { shared } from '../support/installation/shared.ts';
@@ -15,11 +16,12 @@ const home = await sharedInstallation({ tls: true });
 const proxy = await shared(webProxyTo(home.servers.vault.strict.addr));
 // Node itself uses these variables only on request.
 const variables = { HTTPS_PROXY: `http://me:password@${proxy.host}`, NODE_USE_ENV_PROXY: '1' };
+let controller: Controller;
 
 test('behind a proxy, and with client certificates for Vault, the controller and the init container work', async () => {
   const { caFile, strict } = home.servers.vault;
   const { clientCert, clientKey } = strict;
-  const controller = await home.controller(
+  controller = await home.controller(
     { vault: { addr: ADDRESS, tls: { caCert: caFile, clientCert, clientKey } } },
     { environment: variables },
   );
@@ -70,4 +72,18 @@ test('an init container that cannot verify Vault reports that when it gives up, 
       (line) => /"level":"error".*no credential after 8s/.test(line) && why.test(line),
     );
   });
+});
+
+test('the controller accepts a certificate for vault.tls.serverName at an address with another name', async () => {
+  const { caFile, strict } = home.servers.vault;
+  const { clientCert, clientKey } = strict;
+  const tls = { caCert: caFile, clientCert, clientKey, serverName: 'vault.vault' };
+  // The two controllers would use the same ports.
+  await controller.stop();
+  // This resolves only when the controller is ready, for which it must have reached Vault.
+  await home.controller(
+    { vault: { addr: 'https://service.example:8200', tls } },
+    { environment: variables },
+  );
+  assert.ok(proxy.asked.includes('CONNECT service.example:8200'));
 });

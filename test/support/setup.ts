@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { parse } from 'yaml';
 import type { SetupPlan } from '../../src/setup/plan.ts';
+import { removalScript } from '../../src/setup/remove-script.ts';
 import { setupScript } from '../../src/setup/script.ts';
 import { execute } from './execute.ts';
 import type { OpenBao } from './real/openbao.ts';
@@ -39,9 +40,15 @@ export class Administrator {
   }
 
   /** Runs the script of a plan. Returns and throws as `types` does. */
-  setsUp(plan: SetupPlan): Promise<string> {
+  setsUp(plan: SetupPlan, flags = ''): Promise<string> {
     this.folder.write('setup.sh', setupScript(plan));
-    return this.types('sh setup.sh');
+    return this.types(`sh setup.sh ${flags}`);
+  }
+
+  /** Runs the removal script of a plan. Returns and throws as `types` does. */
+  removes(plan: SetupPlan, flags = ''): Promise<string> {
+    this.folder.write('remove.sh', removalScript(plan));
+    return this.types(`sh remove.sh ${flags}`);
   }
 
   /**
@@ -53,9 +60,9 @@ export class Administrator {
     return (await execute('sh', ['-ec', commands], options)).stdout;
   }
 
-  /** The parsed values.yaml. */
-  values() {
-    return parse(readFileSync(this.folder.file('values.yaml'), 'utf8'));
+  /** A parsed file of values. */
+  values(file = 'values.yaml') {
+    return parse(readFileSync(this.folder.file(file), 'utf8'));
   }
 }
 

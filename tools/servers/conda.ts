@@ -46,7 +46,7 @@ export async function obtainConda(
         ...which,
       ]);
       if (!ok) throw new Failure(`micromamba could not download ${name} ${version}: ${tail}`);
-      const executable = join(prefix, 'bin', source.package);
+      const executable = join(prefix, source.member);
       const actual = await sha256Of(executable);
       if (actual !== sha256) {
         throw new Failure(`${name} has the wrong SHA-256: expected ${sha256}, actual ${actual}`);

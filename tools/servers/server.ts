@@ -9,10 +9,12 @@ export interface WheelSource {
   readonly member: string;
 }
 
-/** The executable of a package of conda-forge that needs no other package. Both have the same name. */
+/** The executable of a package of conda-forge that needs no other package. */
 export interface CondaSource {
   readonly kind: 'conda';
   readonly package: keyof typeof supply.conda;
+  /** The executable's path in the package. */
+  readonly member: string;
 }
 
 /** A main package that a Go tools module requires. */

@@ -8,6 +8,7 @@ const etcd = goModuleVersion('etcd', 'go.etcd.io/etcd/server/v3');
 const containerdModule = 'github.com/containerd/containerd/v2';
 const actionlint = goModuleVersion('actionlint', 'github.com/rhysd/actionlint');
 const vault = 'github.com/hashicorp/vault';
+const provider = supply.conda['terraform-provider-vault'].version;
 const HALF_A_MINUTE = 'about half a minute the first time';
 
 /** Without these, a server built from its module reports version 0.0.0. */
@@ -99,7 +100,30 @@ export const servers = {
     file: 'vault',
     takes: 'about half a minute',
     needsMegabytes: 1_200,
-    source: { kind: 'conda', package: 'vault' },
+    source: { kind: 'conda', package: 'vault', member: 'bin/vault' },
+  },
+  /** For `make test-claims`, which applies the Terraform file that `setup` prints. */
+  opentofu: {
+    name: 'opentofu',
+    version: supply.conda.opentofu.version,
+    env: 'TOFU',
+    file: 'tofu',
+    takes: 'about half a minute',
+    needsMegabytes: 600,
+    source: { kind: 'conda', package: 'opentofu', member: 'bin/tofu' },
+  },
+  'terraform-provider-vault': {
+    name: 'terraform-provider-vault',
+    version: provider,
+    env: 'TERRAFORM_PROVIDER_VAULT',
+    file: 'terraform-provider-vault',
+    takes: 'about half a minute',
+    needsMegabytes: 600,
+    source: {
+      kind: 'conda',
+      package: 'terraform-provider-vault',
+      member: `plugins/registry.terraform.io/hashicorp/vault/${provider}/linux_amd64/terraform-provider-vault_v${provider}`,
+    },
   },
   /** To run the tests on an older Vault instead of OpenBao. BAO names the executable. */
   vault: {

@@ -121,7 +121,7 @@ const SCHEMA = group('What `kubernetes-vault setup -f` prepares in Vault.', {
   output: optional(word(OUTPUTS), 'terraform', 'What `setup` prints. Default: script.'),
 });
 
-/** If one of these keys were left empty, its default would open other secrets, or open them to more namespaces. */
-const LIMITS: readonly unknown[] = ['kv', 'folder', 'namespaces'];
+/** If one of these keys were left empty, its default would silently open other secrets, or open them to others. */
+const LIMITS: readonly unknown[] = ['kv', 'folder', 'namespaces', 'cluster', 'namespace'];
 
 export const ACCESS_FILE = fileFormat(SCHEMA, ([first]) => LIMITS.includes(first));

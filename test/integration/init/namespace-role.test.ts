@@ -108,14 +108,21 @@ test('a role that an administrator made for one app has its own policy, and no f
   const push = await pushFor('shop.ledger', { token_policies: 'shop' });
   assert.match(
     await answer({ VAULT_APPROLE: 'shop.ledger' }, undefined, push),
-    /: the policy of the AppRole shop.ledger needs: path "secret\/data\/apps\/shop\/db"/,
+    /: the AppRole shop.ledger needs, in a policy of its own: path "secret\/data\/apps\/shop\/db"/,
+  );
+});
+
+test('several denied paths get one grant, at the end', async () => {
+  assert.match(
+    await answer({ VAULT_SECRETS: 'a = secret/shared/mail\nb = secret/data/shared/api' }),
+    /^[^{]*: - \{namespaces: \[shop\], read: \[secret\/shared\/api, secret\/shared\/mail\]\}$/,
   );
 });
 
 test('a denied path is explained by the folder', async () => {
   assert.equal(
     await answer({ VAULT_SECRETS: 'a = secret/shop/db' }),
-    "write-failed, used: secret/shop/db is outside the pod's folder, secret/apps/shop/: did you mean secret/apps/shop/db?",
+    "write-failed, used: secret/shop/db is outside the pod's folder, secret/apps/shop/ (did you mean secret/apps/shop/db?); to allow it, add this line under grants in access.yaml: - {namespaces: [shop], read: [secret/shop/db]}",
   );
   const withoutPolicy = await pushFor('shop', { token_policies: 'deleted' });
   assert.match(

@@ -1,28 +1,17 @@
 /** The doctor with the controllers' own login, in a Vault that the real script has set up. */
 import assert from 'node:assert/strict';
-import { createPublicKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { systemClock as clock } from '../../../src/base/clock.ts';
-import { examineNamespaceRoles } from '../../../src/doctor/namespace-roles.ts';
-import type { RolesToExamine } from '../../../src/doctor/role-shapes.ts';
-import { examineVault } from '../../../src/doctor/vault.ts';
-import { setupValues } from '../../../src/setup/values.ts';
 import { parseRoleName } from '../../../src/wire/role-name.ts';
-import { settingsOf } from '../../support/config/load.ts';
 import { commandsIn, sectionOf } from '../../support/docs/markdown.ts';
-import { answering } from '../../support/doctor/answering-client.ts';
-import { inShort } from '../../support/doctor/findings.ts';
+import { changesIn, doctorComplaints, type World } from '../../support/doctor/after-setup.ts';
 import { assertFinds } from '../../support/installation/doctor.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { AdminClient } from '../../support/real/admin-client.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../support/setup.ts';
-import {
-  NAMESPACE_ROLE,
-  type TokenIssuer,
-  tokenIssuer,
-} from '../../support/vault/service-accounts.ts';
+import { tokenIssuer } from '../../support/vault/service-accounts.ts';
 
 const vault = await shared(startOpenBao());
 const [cluster, rotated] = [tokenIssuer(), tokenIssuer()];
@@ -31,58 +20,11 @@ const administrator = new Administrator(vault);
 await kvOn(vault);
 await administrator.setsUp(plan);
 
-interface World {
-  /** Changes of `namespaceRoles`. */
-  readonly roles?: object;
-  /** The cluster's keys. The first has signed the controllers' token. */
-  readonly keys?: readonly [TokenIssuer, ...TokenIssuer[]];
-  readonly which?: RolesToExamine;
-}
-
-/** The findings that are not `ok`. */
-async function complaints({ roles, keys = [cluster], which }: World = {}): Promise<string[]> {
-  const values = setupValues(plan);
-  const { audience, ...login } = values.vault.auth.kubernetes;
-  const { enabled: _, ...namespaceRoles } = { ...values.namespaceRoles, ...roles };
-  const jwt = keys[0].token({ namespace: plan.namespace, name: 'kubernetes-vault', audience });
-  const tokenFile = administrator.folder.write('token', jwt);
-  const config = {
-    vault: { addr: vault.addr, auth: { kubernetes: { ...login, tokenFile } } },
-    kubernetes: { watchNamespace: '*', serviceNamespace: plan.namespace, service: 'controllers' },
-    namespaceRoles,
-  };
-  const settings = settingsOf(JSON.stringify(config), {}, { [tokenFile]: jwt });
-  const jwks = keys.map((one) => createPublicKey(one.publicKeyPem).export({ format: 'jwk' }));
-  await using atEnd = new AsyncDisposableStack();
-  const { findings, client } = await examineVault({
-    settings,
-    variables: {},
-    clock,
-    progress: assert.fail,
-    atEnd,
-  });
-  const ofRoles = await examineNamespaceRoles(client, answering({ keys: jwks }), settings, which);
-  return [...findings, ...ofRoles].map(inShort).filter((one) => !one.startsWith('ok '));
-}
-
-/** Changes what is stored at a path, or deletes it, until the result is disposed. */
-async function changed(path: string, change?: (data: Record<string, unknown>) => object) {
-  const { data } = await vault.request<{ data: Record<string, unknown> }>('GET', path);
-  await vault.request(change ? 'POST' : 'DELETE', path, change?.(data));
-  return { [Symbol.asyncDispose]: () => vault.request<void>('POST', path, data) };
-}
-
-const edited = (name: string, edit: (policy: string) => string) =>
-  changed(`sys/policies/acl/prod-${name}`, ({ policy }) => ({ policy: edit(String(policy)) }));
+const complaints = (world: Partial<World> = {}) =>
+  doctorComplaints(vault, administrator.folder, plan, { keys: [cluster], ...world });
+const { changed, edited, created } = changesIn(vault);
 const granted = (path: string, capability: string) =>
   edited('controllers', (policy) => `${policy}path "${path}" { capabilities = ["${capability}"] }`);
-
-/** Creates a role as an administrator, until the result is disposed. */
-async function created(role: string, settings: object) {
-  const path = `auth/prod-pods/role/${role}`;
-  await vault.request('POST', path, { ...NAMESPACE_ROLE, ...settings });
-  return { [Symbol.asyncDispose]: () => vault.request<void>('DELETE', path) };
-}
 
 test('the doctor finds nothing wrong after the script, and skips nothing', async () => {
   assert.deepEqual(await complaints(), []);
@@ -123,7 +65,9 @@ for (const limit of ['allowed_parameters', 'required_parameters', 'denied_parame
 }
 
 const LOGIN = 'auth/prod-accounts/role/role-id';
-const FAULTS: Readonly<Record<string, [World | (() => Promise<AsyncDisposable>), RegExp]>> = {
+const FAULTS: Readonly<
+  Record<string, [Partial<World> | (() => Promise<AsyncDisposable>), RegExp]>
+> = {
   'a new key of the cluster': [
     { keys: [cluster, rotated] },
     /^failed namespace-roles\.keys: the cluster has rotated its keys.* → run kubernetes-vault setup/,
@@ -288,6 +232,19 @@ test('the doctor finds the policy of 1.0.0-alpha.5, and the guide leads from the
   await assert.rejects(thief.lookUp(), { status: 403 });
   await neighbor.lookUp();
   assert.deepEqual(await complaints(), []);
+});
+
+test('after an upgrade, the controllers’ former policy fails no check, and still shows a wrong rule', async () => {
+  await using _ = await edited('controllers', (policy) =>
+    policy.replace(/^path "(?:sys\/mounts|.*grants\.\*)".*\n/gm, ''),
+  );
+  const found = await doctorComplaints(vault, administrator.folder, plan, {
+    keys: [cluster],
+    rollouts: true,
+  });
+  assert.match(found.join('\n'), /^skipped namespace-roles\.rules: .* sys\/mounts[^\n]*$/);
+  await using _v1 = await edited('own-folder', (policy) => policy.replace('/data/', '/'));
+  assertFinds(await complaints(), /^failed namespace-roles\.policy .* is KV version 2/);
 });
 
 test('when a rotation has locked out the controllers too, the doctor says so', async () => {

@@ -146,18 +146,40 @@ test('Vault follows the keys of an issuer that it can reach, also after a run du
   Object.assign(state, { signer: tokenIssuer(), refused: /^$/ });
   await logIn('managed', state.signer.token({ namespace: 'shop', issuer }));
   await administrator.setsUp({ ...planOf('managed', { issuer }), copyKeys: true });
-  await logIn('managed', shopOf(cluster));
+  await logIn('managed', cluster.token({ namespace: 'shop', issuer }));
+});
+
+test('an administrator’s jwks_url is kept, and --copy-keys says that it would undo it', async () => {
+  using published = await publishing();
+  const plan = planOf('jwks', { issuer: published.issuer });
+  const administrator = new Administrator(vault);
+  await administrator.setsUp(plan);
+  const theirs = { jwks_url: `${published.issuer}/keys`, bound_issuer: published.issuer };
+  await vault.request('POST', 'auth/jwks-accounts/config', theirs);
+  await administrator.setsUp(plan);
+  const copying = { ...plan, copyKeys: true };
+  const refusal = await administrator.setsUp(copying).catch(({ stderr }) => stderr);
+  assert.partialDeepStrictEqual(await read('auth/jwks-accounts/config'), theirs);
+  await administrator.types(/^ {2}printf .*/m.exec(refusal)?.[0] ?? 'false');
+  assert.equal(await administrator.setsUp(copying, '--dry-run'), '');
 });
 
 for (const [name, refused] of Object.entries({ document: /well-known/, keys: /keys/ })) {
   test(`Vault gets a copy of the keys if the issuer refuses it the ${name}`, async () => {
     using published = await publishing();
     published.state.refused = refused;
-    const printed = await new Administrator(vault).setsUp(
-      planOf(name, { issuer: published.issuer }),
-    );
+    const administrator = new Administrator(vault);
+    const plan = planOf(name, { issuer: published.issuer });
+    const printed = await administrator.setsUp(plan);
     assert.match(printed, /has a copy of the cluster's keys, since it cannot fetch them/);
     await logIn(name, shopOf(cluster));
+    published.state.refused = /^$/;
+    const advice = /^ {2}printf .*/m.exec(await administrator.setsUp(plan));
+    await administrator.types(advice?.[0] ?? 'false');
+    await logIn(
+      name,
+      published.state.signer.token({ namespace: 'shop', issuer: published.issuer }),
+    );
   });
 }
 

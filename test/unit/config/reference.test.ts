@@ -77,7 +77,8 @@ function configWith(name: string, value: string): string {
     }
   }
   for (const [key, { doc }] of keys) {
-    const isInOptionalPart = /^(authorization|vault\.auth|rollouts\.paths|namespaceRoles\.grants)\b/.test(key);
+    const isInOptionalPart =
+      /^(authorization|vault\.auth|rollouts\.paths|namespaceRoles\.grants)\b/.test(key);
     if (doc.default === undefined && !isInOptionalPart) needed.add(key);
   }
   if (!/^vault\.(tokenFile|auth)\b/.test(name)) needed.add('vault.token');

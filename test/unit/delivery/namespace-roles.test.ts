@@ -30,7 +30,12 @@ for (const [pod, role] of [
 
 for (const [options, namespace, role, event] of [
   [{}, 'shop', undefined, /has no namespaceRoles: set namespaceRoles.enabled/],
-  [ON, 'office', undefined, /"office" gets no role of its own: add it to namespaceRoles.names/],
+  [
+    ON,
+    'office',
+    undefined,
+    /"office" gets no role of its own: add it to namespaces in access.yaml, .*namespaceRoles.names/,
+  ],
   [ON, 'vault', undefined, /"vault" gets no role .* in another namespace/],
   [ON, 'shop', 'shop-eu', /"shop-eu" does not belong to the pod's namespace/],
   [ON, 'shop-eu', 'shop', /"shop" does not belong/],

@@ -1,45 +1,74 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { explainDenial } from '../../../src/secrets/denial.ts';
+import { explainDenial, type LoginInfo } from '../../../src/secrets/denial.ts';
 import type { Engine } from '../../../src/secrets/engine.ts';
 
 const kv = (mount: string): Engine => ({ type: 'kv', mount, namespace: '', kvVersion: 2 });
 
-function denial(path: string, engine?: Engine, folder?: string): string {
-  const serviceAccountLogin = {
-    gets: 'role-id',
-    mount: 'a',
-    role: 'role-id',
-    jwtFile: '',
-    folder,
-  } as const;
-  return explainDenial({ path, query: '', args: undefined }, engine, {
-    role: 'shop',
-    serviceAccountLogin,
-  });
+function loginWith(folder: string | undefined): LoginInfo {
+  const login = { gets: 'role-id', mount: 'a', role: 'role-id', jwtFile: '', folder } as const;
+  return { role: 'shop', serviceAccountLogin: login };
 }
 
-test('a path that misses the folder gets the one that was probably meant', () => {
-  for (const [written, meant] of [
-    ['secret/data/db', 'db'],
-    ['secret/data/shop/db', 'db'],
-    ['secret/data/apps/db', 'db'],
-    ['secret/data/app/shop/eu/db', 'eu/db'],
-    ['secret/data/apps/shop-eu/db', 'db'],
-    ['secret/data/team/db', 'team/db'],
-    ['kv/apps/shop/db', 'db'],
+function denial(path: string, engine?: Engine, folder?: string): string {
+  return explainDenial({ path, query: '', args: undefined }, engine, loginWith(folder));
+}
+
+const FOLDER = 'secret/apps/shop/';
+
+test("only a path with the namespace's name gets a guess at what was meant", () => {
+  for (const [written, folder, meant] of [
+    ['secret/data/shop/db', FOLDER, 'secret/apps/shop/db'],
+    ['secret/data/app/shop/eu/db', FOLDER, 'secret/apps/shop/eu/db'],
+    ['secret/data/apps/shop/db', 'secret/shop/', 'secret/shop/db'],
+    ['secret/data/teams/shop/db', 'secret/teams/shop/prod/', 'secret/teams/shop/prod/db'],
+    ['secret/data/shop/prod/db', 'secret/teams/shop/prod/', 'secret/teams/shop/prod/db'],
+    ['secret/data/teams/shop/staging/db', 'secret/teams/shop/prod/', undefined],
+    ['secret/data/shared/mail', FOLDER, undefined],
+    ['secret/data/apps/shop-eu/db', FOLDER, undefined],
+    ['secret/data/apps/shop', FOLDER, undefined],
   ] as const) {
-    const engine = written.startsWith('secret/') ? kv('secret/') : undefined;
-    const [, question] = denial(written, engine, 'secret/apps/shop/').split(': ');
-    assert.equal(question, `did you mean secret/apps/shop/${meant}?`, written);
+    const guess = /did you mean (\S+)\?/.exec(denial(written, kv('secret/'), folder));
+    assert.equal(guess?.[1], meant, written);
   }
 });
 
-test('a path of another engine gets the rule that would allow it', () => {
+test('a path outside the folder gets a grant, and never a rule', () => {
+  const kv1: Engine = { ...kv('old/'), kvVersion: 1 };
+  for (const [path, engine, folder, lists, mayNeedEngine] of [
+    ['secret/data/shared/mail', kv('secret/'), FOLDER, 'read: [secret/shared/mail]', false],
+    ['secret/data/shared/data/a', kv('secret/'), FOLDER, 'read: [secret/shared/data/a]', false],
+    ['secret/data/shared/mail', kv('secret/'), undefined, 'read: [secret/shared/mail]', true],
+    ['old/data/mail', kv1, FOLDER, 'read: [old/data/mail]', true],
+    ['team/data/creds/mail', undefined, FOLDER, 'read: [team/creds/mail]', true],
+    ['team/mail', undefined, FOLDER, 'read: [team/mail]', true],
+    ['database/creds/orders', undefined, FOLDER, 'read: [database/creds/orders]', false],
+    ['pki/issue/shop', undefined, FOLDER, 'write: [pki/issue/shop]', false],
+  ] as const) {
+    const message = denial(path, engine, folder);
+    assert.ok(message.endsWith(`access.yaml: - {namespaces: [shop], ${lists}}`), message);
+    assert.equal(message.includes('under engines'), mayNeedEngine, message);
+    assert.doesNotMatch(message, /capabilities/);
+  }
+});
+
+test('a request with arguments gets a grant to write', () => {
+  const request = { path: 'ssh/roles/shop', query: '', args: { ttl: '1h' } };
   assert.match(
-    denial('database/creds/shop.web', undefined, 'secret/apps/shop/'),
-    /outside the pod's folder, .*: path "database\/creds\/shop.web" \{ capabilities = \["read"\] \}$/,
+    explainDenial(request, undefined, loginWith(FOLDER)),
+    /- \{namespaces: \[shop\], write: \[ssh\/roles\/shop\]\}$/,
   );
+});
+
+test('what no grant can allow leads to a role for one app', () => {
+  for (const [path, engine] of [
+    ['sys/tools/random', undefined],
+    ['secret/metadata/apps/shop/db', kv('secret/')],
+    ['secret/data/shared/a b', kv('secret/')],
+    ['secret/data/shared/*', kv('secret/')],
+  ] as const) {
+    assert.match(denial(path, engine, FOLDER), /^no grant .* shop\.APP, with a policy of its own/);
+  }
 });
 
 test('a path in the folder blames the policy, also on a mount of two parts that Vault does not name', () => {
@@ -54,7 +83,10 @@ test('a path in the folder blames the policy, also on a mount of two parts that 
 
 test('where the policy allows nothing on a mount, the rule is given for KV version 2', () => {
   assert.equal(
-    denial('secret/shop/db'),
+    explainDenial({ path: 'secret/shop/db', query: '', args: undefined }, undefined, {
+      role: 'shop',
+      serviceAccountLogin: undefined,
+    }),
     'the policy of the AppRole shop needs: path "secret/data/shop/db" { capabilities = ["read"] }, or without data/ if secret/ is not KV version 2',
   );
 });

@@ -11,6 +11,7 @@ import { FinalKubeError } from '../../../src/kube/api/kube-error.ts';
 import { runSetup, shortClusterName } from '../../../src/setup/run-setup.ts';
 import { answering } from '../../support/doctor/answering-client.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
+import { webProxyTo } from '../../support/servers/web-proxy.ts';
 import { tokenIssuer } from '../../support/vault/service-accounts.ts';
 
 const UID = '3f9a1c07-52be-4f0e-9d53-0a6c1f3e7b42';
@@ -24,7 +25,16 @@ const CLUSTER = [
 
 const ca = await createTestCa();
 const { certPem: cert, keyPem: key } = await ca.issue('vault', ['vault.vault']);
-const FILES: Environment = { 'ca.crt': `${ca.caPem}\n${key}`, 'empty.crt': '' };
+const otherCa = await createTestCa('for people');
+const FILES: Environment = {
+  'ca.crt': `${ca.caPem}\n${key}`,
+  'other.crt': otherCa.caPem,
+  'empty.crt': '',
+  'access.yaml': `folder: '{namespace}'
+namespaces: [shop]
+grants: [{ namespaces: [shop], read: [secret/shared/mail] }]`,
+  'wrong.yaml': 'kv: secret\nfolders: apps',
+};
 const server = createServer({ cert, key }, (_, response) => response.end('{}'));
 await once(server.listen(0, '127.0.0.1'), 'listening');
 after(() => server.close());
@@ -88,6 +98,81 @@ for (const [what, flag, more, says] of WARNINGS) {
   });
 }
 
+const SERVICE = '--pod-vault-addr=https://bao.bao:8200';
+
+test('the pods get the administrator’s server name, unless a flag names another', async () => {
+  const variables = { ...FORWARDED, VAULT_CACERT: 'ca.crt', VAULT_TLS_SERVER_NAME: 'vault.vault' };
+  const inherited = await setUp([SERVICE], variables);
+  assert.equal(inherited.said, '');
+  assert.match(inherited.script, /^ {2}tlsServerName: vault\.vault$/m);
+  const wrong = await setUp([SERVICE, '--pod-vault-server-name=bao.bao'], variables);
+  assert.match(wrong.said, /warning: .* for bao\.bao .*other names \(DNS:vault\.vault\)/);
+  assert.doesNotMatch(wrong.script, /tlsServerName/);
+});
+
+test('with one CA for people and another for pods, setup checks the pods’ CA at the pods’ address', async () => {
+  await using proxy = await webProxyTo(FORWARDED.VAULT_ADDR);
+  const variables = {
+    VAULT_ADDR: 'https://vault.corp.example',
+    VAULT_CACERT: 'other.crt',
+    VAULT_PROXY_ADDR: `http://${proxy.host}`,
+  };
+  const wrong = await setUp([FOR_PODS], variables);
+  assert.match(wrong.said, /warning: .*--pod-vault-cacert FILE/);
+  const right = await setUp([FOR_PODS, '--pod-vault-cacert=ca.crt'], variables);
+  assert.equal(right.said, '');
+  const [, firstLine = ''] = ca.caPem.split('\n');
+  assert.deepEqual(
+    [wrong.script.includes(firstLine), right.script.includes(firstLine)],
+    [false, true],
+  );
+  assert.deepEqual([...new Set(proxy.asked)], ['CONNECT vault.vault:8200']);
+  const open = await setUp([FOR_PODS, '--pod-vault-cacert=public'], variables);
+  assert.doesNotMatch(open.script, /BEGIN CERTIFICATE/);
+});
+
+test('a certificate that this machine cannot see gets a note, and no warning', async () => {
+  await using proxy = await webProxyTo(FORWARDED.VAULT_ADDR, 502);
+  const variables = {
+    VAULT_ADDR: 'https://vault.corp.example',
+    VAULT_PROXY_ADDR: `http://${proxy.host}`,
+  };
+  const { code, said } = await setUp([FOR_PODS], variables);
+  assert.equal(code, 0);
+  assert.match(said, /^kubernetes-vault: note: .*could not be checked/);
+});
+
+test('the layout and the grants of a file reach the script, and a mistake begins with its line', async () => {
+  const { script, said } = await setUp([FOR_PODS, '-f', 'access.yaml'], {
+    ...FORWARDED,
+    VAULT_CACERT: 'ca.crt',
+  });
+  assert.equal(said, '');
+  assert.match(script, /folder: '?secret\/\{namespace\}/);
+  assert.match(script, /path "\S+\/shared\/mail"/);
+  const wrong = await setUp(['-f', 'wrong.yaml'], FORWARDED);
+  assert.deepEqual([wrong.code, wrong.script], [2, '']);
+  assert.match(wrong.said, /^wrong\.yaml:2:1: folders: .*did you mean `folder`/);
+});
+
+test('--remove prints the removal, and needs no address for pods', async () => {
+  const { code, script, said } = await setUp(['--remove'], FORWARDED);
+  assert.deepEqual([code, said], [0, '']);
+  assert.match(script, /auth disable/);
+  assert.doesNotMatch(script, /auth enable/);
+});
+
+test('a folder that is probably a mistake keeps its meaning, with a warning', async () => {
+  const variables = { ...FORWARDED, VAULT_CACERT: 'ca.crt' };
+  for (const folder of ['secret/apps', 'data/apps', 'NAMESPACE/prod']) {
+    const { code, said } = await setUp([FOR_PODS, `--folder=${folder}`], variables);
+    assert.equal(code, 0);
+    assert.ok(said.includes(`will read secret/${folder}/shop/`), said);
+  }
+  const { said } = await setUp([FOR_PODS, '--folder={namespace}', '--namespaces=*'], variables);
+  assert.match(said, /warning: every namespace gets a role/);
+});
+
 const MISTAKES: readonly [args: string[], variables: Environment, says: RegExp][] = [
   [[], {}, /set VAULT_ADDR/],
   [[], FORWARDED, /pods cannot reach Vault at .*--pod-vault-addr/],
@@ -100,6 +185,15 @@ const MISTAKES: readonly [args: string[], variables: Environment, says: RegExp][
     FORWARDED,
     /--folder .* is invalid/,
   ]),
+  [['--folder={namespace}'], FORWARDED, /--folder has a placeholder.*--namespaces/],
+  [['--folder=/'], FORWARDED, /use \{namespace\} alone/],
+  [['--namespaces=shop,'], FORWARDED, /--namespaces .* is invalid/],
+  [['-f', 'access.yaml', '-f', 'wrong.yaml'], FORWARDED, /only one file/],
+  [['-f', 'missing.yaml'], FORWARDED, /the access file missing\.yaml/],
+  [['--output=json'], FORWARDED, /script, terraform/],
+  [['--import'], FORWARDED, /needs --output terraform/],
+  [['--remove', '--output=terraform'], FORWARDED, /Let Terraform remove/],
+  [[FOR_PODS], { ...FORWARDED, VAULT_TLS_SERVER_NAME: 'a:1' }, /SERVER_NAME is not a host name/],
   [['--kv=a b'], FORWARDED, /--kv .* is invalid/],
   [['--cluster=Prod'], FORWARDED, /lower-case/],
   [['-n', 'a;b'], FORWARDED, /lower-case/],

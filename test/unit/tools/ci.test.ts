@@ -36,7 +36,7 @@ test('`make test-long` runs the proofs that have no test file of their own', () 
 });
 
 test('`make test-long` obtains Vault 2, and runs the claims on it', () => {
-  assert.match(long, /obtain\.ts vault-2$/m);
+  assert.match(long, /obtain\.ts vault-2 /);
   const onVault = long.split('\n').filter((line) => /vault-2.* BAO=/.test(line));
   assert.ok(filesIn(onVault.join()).includes('test/integration/setup/claims.test.ts'));
 });

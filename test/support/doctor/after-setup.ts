@@ -1,0 +1,77 @@
+/** Runs the doctor with the controllers' own login in a Vault that setup has prepared, and plants faults there. */
+import assert from 'node:assert/strict';
+import { createPublicKey } from 'node:crypto';
+import { systemClock as clock } from '../../../src/base/clock.ts';
+import { examineNamespaceRoles } from '../../../src/doctor/namespace-roles.ts';
+import type { RolesToExamine } from '../../../src/doctor/role-shapes.ts';
+import { examineVault } from '../../../src/doctor/vault.ts';
+import type { SetupPlan } from '../../../src/setup/plan.ts';
+import { setupValues } from '../../../src/setup/values.ts';
+import { settingsOf } from '../config/load.ts';
+import type { OpenBao } from '../real/openbao.ts';
+import type { ScratchFolder } from '../real/scratch-folder.ts';
+import { NAMESPACE_ROLE, type TokenIssuer } from '../vault/service-accounts.ts';
+import { answering } from './answering-client.ts';
+import { inShort } from './findings.ts';
+
+export interface World {
+  /** Changes of `namespaceRoles`. */
+  readonly roles?: object;
+  /** The cluster's keys. The first has signed the controllers' token. */
+  readonly keys: readonly [TokenIssuer, ...TokenIssuer[]];
+  readonly which?: RolesToExamine;
+  readonly rollouts?: boolean;
+}
+
+/** The findings that are not `ok`. */
+export async function doctorComplaints(
+  vault: OpenBao,
+  folder: ScratchFolder,
+  plan: SetupPlan,
+  { roles, keys, which, rollouts = false }: World,
+): Promise<string[]> {
+  const values = setupValues(plan);
+  const { audience, ...login } = values.vault.auth.kubernetes;
+  const { enabled: _, ...namespaceRoles } = { ...values.namespaceRoles, ...roles };
+  const jwt = keys[0].token({ namespace: plan.namespace, name: 'kubernetes-vault', audience });
+  const tokenFile = folder.write('token', jwt);
+  const config = {
+    vault: { addr: vault.addr, auth: { kubernetes: { ...login, tokenFile } } },
+    kubernetes: { watchNamespace: '*', serviceNamespace: plan.namespace, service: 'controllers' },
+    namespaceRoles,
+    rollouts: { enabled: rollouts },
+  };
+  const settings = settingsOf(JSON.stringify(config), {}, { [tokenFile]: jwt });
+  const jwks = keys.map((one) => createPublicKey(one.publicKeyPem).export({ format: 'jwk' }));
+  await using atEnd = new AsyncDisposableStack();
+  const { findings, client } = await examineVault({
+    settings,
+    variables: {},
+    clock,
+    progress: assert.fail,
+    atEnd,
+  });
+  const ofRoles = await examineNamespaceRoles(client, answering({ keys: jwks }), settings, which);
+  return [...findings, ...ofRoles].map(inShort).filter((one) => !one.startsWith('ok '));
+}
+
+export function changesIn(vault: OpenBao) {
+  /** Changes what is stored at a path, or deletes it, until the result is disposed. */
+  async function changed(path: string, change?: (data: Record<string, unknown>) => object) {
+    const { data } = await vault.request<{ data: Record<string, unknown> }>('GET', path);
+    await vault.request(change ? 'POST' : 'DELETE', path, change?.(data));
+    return { [Symbol.asyncDispose]: () => vault.request<void>('POST', path, data) };
+  }
+
+  const edited = (name: string, edit: (policy: string) => string) =>
+    changed(`sys/policies/acl/prod-${name}`, ({ policy }) => ({ policy: edit(String(policy)) }));
+
+  /** Creates a role as an administrator, until the result is disposed. */
+  async function created(role: string, settings: object) {
+    const path = `auth/prod-pods/role/${role}`;
+    await vault.request('POST', path, { ...NAMESPACE_ROLE, ...settings });
+    return { [Symbol.asyncDispose]: () => vault.request<void>('DELETE', path) };
+  }
+
+  return { changed, edited, created };
+}

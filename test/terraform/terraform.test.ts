@@ -1,0 +1,351 @@
+/** The Terraform file of `setup`, applied by the real OpenTofu to a real Vault. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { symlinkSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { parse } from 'yaml';
+import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/setup/marks.ts';
+import type { SetupPlan } from '../../src/setup/plan.ts';
+import { setupTerraform } from '../../src/setup/terraform.ts';
+import { formerCheckout } from '../support/former/former-dist.ts';
+import { shared } from '../support/installation/shared.ts';
+import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
+import { Administrator, kvOn, planFor } from '../support/setup.ts';
+import { Tofu } from '../support/tofu.ts';
+import { NAMESPACE_ROLE, tokenIssuer } from '../support/vault/service-accounts.ts';
+
+interface Answer {
+  readonly data: Record<string, string>;
+  readonly auth: { readonly client_token: string };
+}
+
+/** The last commit whose script knew neither layouts nor grants. */
+const BEFORE_GRANTS = {
+  version: '1.0.0-alpha.6',
+  commit: 'e329d64a7f6d2d8acdd7b808f2f6f656e6e0de5e',
+};
+const DENIED = { status: 403 };
+const NO_CHANGES = 'plan -detailed-exitcode';
+const MAIL = 'secret/data/shared/mail';
+const ACCESS = {
+  folder: 'teams/{namespace}/prod',
+  namespaces: ['shop', 'billing', 'team-*'],
+  engines: { 'old/kv': 1 },
+  grants: [
+    { namespaces: ['shop', 'billing'], read: ['secret/shared/mail', 'old/kv/a/*'], write: [] },
+    { namespaces: ['shop'], read: ['database/creds/orders'], write: ['pki/issue/shop'] },
+  ],
+} satisfies Partial<SetupPlan>;
+
+const cluster = tokenIssuer();
+const vault = await shared(startWithSecrets());
+
+async function startWithSecrets(): Promise<OpenBao> {
+  const server = await startOpenBao();
+  await kvOn(server);
+  await kvOn(server, 'old/kv', 1);
+  for (const path of ['shared/mail', 'teams/shop/prod/db', 'apps/shop/db']) {
+    await server.request('POST', `secret/data/${path}`, { data: { password: 'hunter2' } });
+  }
+  return server;
+}
+
+function planOf(name: string, more: Partial<SetupPlan> = {}): SetupPlan {
+  return { ...planFor(vault, cluster, name), ...more };
+}
+
+const post = (path: string, body = {}) => vault.request<Answer>('POST', path, body);
+
+/** Creates a namespace's role as the controllers do. */
+function createRole(name: string, role: string) {
+  const shape = { ...NAMESPACE_ROLE, token_policies: `${name}-own-folder` };
+  return post(`auth/${name}-pods/role/${role}`, shape);
+}
+
+/** Logs in as a pod does: its service account fetches the role_id, and the controllers mint the secret_id. */
+async function podOf(name: string, namespace: string, issuer?: string) {
+  const logIn = async (mount: string, body: object) =>
+    (await post(`auth/${name}-${mount}/login`, body)).auth.client_token;
+  const jwt = (account: object) =>
+    cluster.token({ namespace, ...(issuer && { issuer }), ...account });
+  const role = `auth/${name}-pods/role/${namespace}`;
+  const account = await logIn('accounts', { role: 'role-id', jwt: jwt({}) });
+  const roleId = (await vault.requestAs<Answer>(account, 'GET', `${role}/role-id`)).data['role_id'];
+  const controller = await logIn('accounts', {
+    role: 'controllers',
+    jwt: jwt({
+      namespace: 'kubernetes-vault',
+      name: 'kubernetes-vault',
+      audience: 'kubernetes-vault-controllers',
+    }),
+  });
+  const headers = { 'x-vault-token': controller, 'x-vault-wrap-ttl': '60s' };
+  const wrapped = await vault.request<{ wrap_info: object }>(
+    'POST',
+    `${role}/secret-id`,
+    {},
+    headers,
+  );
+  const { data } = await post('sys/wrapping/unwrap', {
+    token: Reflect.get(wrapped.wrap_info, 'token'),
+  });
+  const token = await logIn('pods', { role_id: roleId, secret_id: data['secret_id'] });
+  return {
+    roleId: String(roleId),
+    read: (path: string) => vault.requestAs(token, 'GET', path),
+    renew: () => vault.requestAs(token, 'POST', 'auth/token/renew-self'),
+  };
+}
+
+/** All that a Vault has for a cluster, without the random accessors and the marks of the tool that wrote it. */
+async function stateOf(server: OpenBao, name: string): Promise<unknown> {
+  const list = async (path: string) =>
+    (await server.request<{ data: { keys: string[] } }>('LIST', path)).data.keys.map(
+      (key) => `${path}/${key}`,
+    );
+  const paths = [
+    ...['accounts', 'pods'].map((mount) => `sys/auth/${name}-${mount}/tune`),
+    `auth/${name}-accounts/config`,
+    ...(await list(`auth/${name}-accounts/role`)),
+    ...(await list(`auth/${name}-pods/role`)),
+    ...(await list('sys/policies/acl')).filter((path) => path.includes(`/${name}-`)),
+  ];
+  const entries = paths.map(async (path) => {
+    const { data } = await server.request<Answer>('GET', path);
+    return [path, data['policy'] ?? data];
+  });
+  return JSON.parse(JSON.stringify(Object.fromEntries(await Promise.all(entries))), (_, value) =>
+    typeof value === 'string'
+      ? value
+          .replaceAll(/(auth_[a-z]+)_[0-9a-f]{8}/g, '$1')
+          .replace(TERRAFORM_SUFFIX, '')
+          .replace(POLICY_MARKER, '')
+          .trim()
+      : value,
+  );
+}
+
+/** An issuer that publishes the cluster's key, unless the request matches `refused`. */
+async function publishing(refused = /^$/) {
+  const server = createServer(({ url = '' }, response) => {
+    const body =
+      url === '/keys' ? { keys: [cluster.publicJwk] } : { issuer, jwks_uri: `${issuer}/keys` };
+    response.writeHead(refused.test(url) ? 401 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(body));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const plan = (name: string) => planOf(name, { cluster: { ...planOf(name).cluster, issuer } });
+  return { issuer, plan, [Symbol.dispose]: () => server.close().closeAllConnections() };
+}
+
+test('the script and OpenTofu leave the same state and values, and a second run of each changes nothing', async () => {
+  await using other = await startWithSecrets();
+  const plan = planOf('same', ACCESS);
+  const administrator = new Administrator(other);
+  await administrator.setsUp({ ...plan, vault: { ...plan.vault, address: other.addr } });
+  using tofu = await Tofu.initialized(vault);
+  await tofu.apply(setupTerraform(plan));
+  assert.deepEqual(await stateOf(vault, 'same'), await stateOf(other, 'same'));
+  const values = administrator.values();
+  values.namespaceRoles.managedBy = 'terraform';
+  assert.deepEqual(parse(await tofu.run('output -raw kubernetes_vault_same_values')), values);
+  await tofu.run('fmt -check -diff');
+  await tofu.run(NO_CHANGES);
+  assert.equal(await administrator.types('sh setup.sh --dry-run'), '');
+});
+
+test('a grant adopts the controllers’ role, and is taken away without it; destroy ends the tokens', async () => {
+  using tofu = await Tofu.initialized(vault);
+  const withoutGrants = setupTerraform(planOf('life', { ...ACCESS, grants: [] }));
+  await tofu.apply(withoutGrants);
+  await createRole('life', 'shop');
+  const early = await podOf('life', 'shop');
+  await early.read('secret/data/teams/shop/prod/db');
+  await assert.rejects(podOf('life', 'unlisted'), { status: 400 });
+
+  await tofu.apply(setupTerraform(planOf('life', ACCESS)));
+  const pod = await podOf('life', 'shop');
+  assert.equal(pod.roleId, early.roleId);
+  await pod.read(MAIL);
+  await early.renew();
+  assert.ok(tofu.state().includes('auth/life-pods/role/shop'));
+  for (const secret of [
+    pod.roleId,
+    (await podOf('life', 'billing')).roleId,
+    'hunter2',
+    vault.rootToken,
+  ]) {
+    assert.ok(!tofu.state().includes(secret));
+  }
+
+  await tofu.apply(withoutGrants);
+  await assert.rejects(pod.read(MAIL), DENIED);
+  await pod.renew();
+  await pod.read('secret/data/teams/shop/prod/db');
+  assert.equal((await podOf('life', 'shop')).roleId, pod.roleId);
+
+  await tofu.run('destroy -auto-approve');
+  await assert.rejects(pod.read('secret/data/teams/shop/prod/db'), DENIED);
+  const left = [await vault.request('GET', 'sys/auth'), await vault.request('GET', 'sys/policy')];
+  assert.doesNotMatch(JSON.stringify(left), /life-/);
+  await vault.request('GET', MAIL);
+});
+
+test('the imports take over the script’s installation, and a running pod notices nothing', async () => {
+  const plan = planOf('taken', ACCESS);
+  await new Administrator(vault).setsUp(plan);
+  const [pod, before] = [await podOf('taken', 'shop'), await stateOf(vault, 'taken')];
+  using tofu = await Tofu.initialized(vault);
+  await assert.rejects(
+    tofu.apply(setupTerraform({ ...plan, grants: [] })),
+    /path is already in use/,
+  );
+  assert.deepEqual(await stateOf(vault, 'taken'), before);
+
+  const output = await tofu.apply(setupTerraform(plan, { imports: true }));
+  assert.match(output, /Plan: 7 to import, \d+ to add, \d+ to change, 0 to destroy/);
+  assert.deepEqual(await stateOf(vault, 'taken'), before);
+  await pod.renew();
+  await pod.read(MAIL);
+  assert.ok(!tofu.state().includes(pod.roleId));
+  await tofu.run('fmt -check -diff');
+  await tofu.run(NO_CHANGES);
+  tofu.use(setupTerraform(plan));
+  await tofu.run(NO_CHANGES);
+});
+
+test('the imports take over what the script of the release before grants has made', async () => {
+  const administrator = new Administrator(vault);
+  const checkout = await formerCheckout(BEFORE_GRANTS, administrator.folder.path);
+  symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));
+  const former = await import(pathToFileURL(join(checkout, 'src/setup/script.ts')).href);
+  administrator.folder.write('setup.sh', former.setupScript(planOf('former')));
+  await administrator.types('sh setup.sh');
+  await createRole('former', 'shop');
+  const pod = await podOf('former', 'shop');
+  using tofu = await Tofu.initialized(vault);
+  const plan = planOf('former', { engines: ACCESS.engines, grants: ACCESS.grants });
+  assert.match(
+    await tofu.apply(setupTerraform(plan, { imports: true })),
+    /7 imported, .* 0 destroyed/,
+  );
+  await pod.renew();
+  await pod.read('secret/data/apps/shop/db');
+  await (await podOf('former', 'shop')).read(MAIL);
+  await tofu.run(NO_CHANGES);
+});
+
+test('the imports stop at whatever would cut pods off, or leave a grant behind', async () => {
+  using published = await publishing(/keys/);
+  const plan = published.plan('unfit');
+  await new Administrator(vault).setsUp({
+    ...plan,
+    engines: ACCESS.engines,
+    grants: ACCESS.grants,
+  });
+  const path = 'sys/policies/acl/unfit-own-folder';
+  const { data } = await vault.request<Answer>('GET', path);
+  await post(path, { policy: `${data['policy']}\npath "a" { capabilities = ["read"] }` });
+  const before = await stateOf(vault, 'unfit');
+  using tofu = await Tofu.initialized(vault);
+  const output = await tofu
+    .apply(setupTerraform({ ...plan, folder: 'other' }, { imports: true }))
+    .catch(String);
+  assert.match(output, /auth\/unfit-pods was set up for something else/);
+  assert.match(output, /print this file with --copy-keys/);
+  assert.match(output, /policy unfit-own-folder has lines below/);
+  assert.doesNotMatch(output, /policy unfit-controllers has lines below/);
+  assert.match(output, /for a namespace without a grant in this file/);
+  assert.deepEqual(await stateOf(vault, 'unfit'), before);
+});
+
+test('a layout is refused while an unlisted namespace has a role', async () => {
+  using tofu = await Tofu.initialized(vault);
+  await tofu.apply(setupTerraform(planOf('moved')));
+  for (const role of ['shop', 'shop.ledger', 'shop-eu', 'team-a', 'prod'])
+    await createRole('moved', role);
+  const [pod, before] = [await podOf('moved', 'shop'), await stateOf(vault, 'moved')];
+  const file = setupTerraform(planOf('moved', ACCESS));
+  await assert.rejects(tofu.apply(file), /of the new layout: prod, shop-eu\. /);
+  assert.deepEqual(await stateOf(vault, 'moved'), before);
+  for (const role of ['shop-eu', 'prod'])
+    await vault.request('DELETE', `auth/moved-pods/role/${role}`);
+  assert.match(await tofu.apply(file), / 0 destroyed/);
+  await pod.read('secret/data/teams/shop/prod/db');
+});
+
+test('the layout of a mount without roles changes as the file’s comment says', async () => {
+  using tofu = await Tofu.initialized(vault);
+  await tofu.apply(setupTerraform(planOf('empty')));
+  const file = setupTerraform(planOf('empty', ACCESS));
+  await assert.rejects(tofu.apply(file), /no secrets found/);
+  await new Administrator(vault).types(String(/vault auth tune .*/.exec(file)));
+  assert.match(await tofu.apply(file), / 0 destroyed/);
+});
+
+test('an engine of another version stops the plan, and version 1 turns rollouts off', async () => {
+  using tofu = await Tofu.initialized(vault);
+  const wrong = planOf('old', { kv: 'old/kv', engines: { secret: 1 } });
+  const output = await tofu.apply(setupTerraform(wrong)).catch(String);
+  assert.match(output, /old\/kv\/ is not a KV engine of version 2/);
+  assert.match(output, /secret\/ is not a KV engine of version 1/);
+  await tofu.apply(setupTerraform({ ...wrong, engines: ACCESS.engines }));
+  await post('old/kv/apps/shop/db', { a: 'b' });
+  await createRole('old', 'shop');
+  await (await podOf('old', 'shop')).read('old/kv/apps/shop/db');
+  assert.equal(
+    parse(await tofu.run('output -raw kubernetes_vault_old_values')).rollouts.enabled,
+    false,
+  );
+});
+
+test('Vault discovers the keys; if it cannot reach the issuer, the apply fails, and a copy works', async () => {
+  using reachable = await publishing();
+  using refusing = await publishing(/./);
+  using tofu = await Tofu.initialized(vault);
+  await assert.rejects(
+    tofu.apply(setupTerraform(refusing.plan('keys'))),
+    /error checking oidc discovery URL/,
+  );
+  await tofu.apply(setupTerraform({ ...refusing.plan('keys'), copyKeys: true }));
+  await createRole('keys', 'shop');
+  await podOf('keys', 'shop', refusing.issuer);
+  await tofu.apply(setupTerraform(reachable.plan('keys')));
+  await podOf('keys', 'shop', reachable.issuer);
+  await assert.rejects(podOf('keys', 'shop', refusing.issuer), { status: 400 });
+  await tofu.run(NO_CHANGES);
+});
+
+test('text stays text, and two clusters share one configuration', async () => {
+  const text = `"\${file("x")} $\${a} $$\${b} %{ if true } %%{c} \\n \\b \b\f\t\r\nEOT\n$`;
+  const plan = planOf('no', { registry: text, folder: `a\${b}$\${c}%{d}EOT` });
+  using tofu = await Tofu.initialized(vault);
+  tofu.folder.write('second.tf', setupTerraform(planOf('1st-cluster', ACCESS)));
+  await tofu.apply(setupTerraform(plan));
+  await tofu.run('fmt -check -diff');
+  assert.equal(
+    parse(await tofu.run('output -raw kubernetes_vault_no_values')).global.imageRegistry,
+    text,
+  );
+  const { data } = await vault.request<Answer>('GET', 'sys/policies/acl/no-own-folder');
+  assert.ok(data['policy']?.includes(`"secret/data/${plan.folder}/{{`));
+});
+
+test('a file for a Vault namespace is applied only there', async (t) => {
+  if (!(await vault.hasNamespaces())) return t.skip('this Vault has no namespaces');
+  const inTeam = { 'x-vault-namespace': 'team' };
+  await post('sys/namespaces/team');
+  await kvOn(vault, 'secret', 2, inTeam);
+  const file = setupTerraform(
+    planOf('nested', { vault: { ...planOf('').vault, namespace: 'team' } }),
+  );
+  using tofu = await Tofu.initialized(vault);
+  await assert.rejects(tofu.apply(file), /This file is for the Vault namespace team/);
+  await tofu.apply(file, { VAULT_NAMESPACE: 'team' });
+  await vault.request('GET', 'auth/nested-accounts/role/role-id', undefined, inTeam);
+});

@@ -1,0 +1,78 @@
+/** The way of a grant from a denied pod's message into its Event. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { Secret } from '../../../src/base/secret.ts';
+import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
+import { explainIneligible, type ManagedBy } from '../../../src/delivery/reporters/explain.ts';
+import { compacted } from '../../../src/kube/events/events-api.ts';
+import { sanitizeKeepingGrant, withGrant } from '../../../src/wire/grant.ts';
+import { encodeFailure, parseFailure } from '../../../src/wire/termination.ts';
+
+const lacking = (namespace: string, read: readonly string[], text = 'denied') =>
+  withGrant(text, { namespace, read, write: [], mayNeedEngine: true });
+
+/** The Event of a pod whose init container has ended with this message. */
+function eventOf(namespace: string, message: string, managedBy?: ManagedBy): string {
+  const { reason, message: detail } =
+    parseFailure(encodeFailure({ reason: 'secret-denied', message })) ?? assert.fail();
+  const pod = {
+    uid: 'u',
+    namespace,
+    name: 'web',
+    serviceAccount: 'web',
+    ips: [],
+    approle: namespace,
+    usesNamespaceRole: true,
+  };
+  const report = { kind: 'init-failed', pod, reason, detail, isReported: false } as const;
+  return compacted(eventForReport(report, managedBy) ?? assert.fail()).message;
+}
+
+const grantIn = (event: string) => parse(/- \{.*\}$/.exec(event)?.[0] ?? '');
+
+test('the grant is whole at the end of the Event, however long the rest is', () => {
+  const namespace = 'n'.repeat(63);
+  const read = ['a'.repeat(190), 'b'.repeat(145)].map((name) => `secret/${name}`);
+  const event = eventOf(namespace, lacking(namespace, read, 'long '.repeat(2_000)), 'terraform');
+  assert.deepEqual(grantIn(event), [{ namespaces: [namespace], read }]);
+});
+
+test('of too many paths, the Event has a valid grant for the first ones', () => {
+  const read = Array.from({ length: 30 }, (_, at) => `secret/shared/number-${at + 10}`);
+  const [grant] = grantIn(eventOf('shop', lacking('shop', read)));
+  assert.deepEqual(grant.read, read.slice(0, 13));
+});
+
+test('names that YAML would not take for text are quoted', () => {
+  for (const name of ['2048', 'null', '1e3']) {
+    const event = eventOf(name, lacking(name, ['@team/a']));
+    assert.deepEqual(grantIn(event), [{ namespaces: [name], read: ['@team/a'] }]);
+  }
+});
+
+test("the Event repeats no grant for another namespace, a folder, or Vault's own paths", () => {
+  for (const message of [
+    lacking('bank', ['secret/shared/mail']),
+    lacking('shop', ['secret/*']),
+    lacking('shop', ['sys/raw']),
+    lacking('shop', ['secret/../sys']),
+  ]) {
+    assert.match(eventOf('shop', message), /says "denied": .*Add no rule to the policy that all/);
+  }
+});
+
+test('a path with the wrapping token in it is dropped', () => {
+  const message = lacking('shop', ['secret/hvs.wrapping']);
+  assert.equal(sanitizeKeepingGrant(message, [new Secret('hvs.wrapping')]), 'denied');
+});
+
+test('remedies name the way in which Vault is managed', () => {
+  for (const [managedBy, way] of [
+    ['script', /run the script/],
+    ['terraform', /apply the file that kubernetes-vault setup --output terraform prints/],
+  ] as const) {
+    assert.match(eventOf('shop', lacking('shop', ['secret/a']), managedBy), way);
+    assert.match(explainIneligible('namespace-not-allowed', 'shop', { managedBy }).remedy, way);
+  }
+});
