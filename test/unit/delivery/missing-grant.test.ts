@@ -69,8 +69,11 @@ test('a path with the wrapping token in it is dropped', () => {
 
 test('remedies name the way in which Vault is managed', () => {
   for (const [managedBy, way] of [
-    ['script', /run the script/],
-    ['terraform', /apply the file that kubernetes-vault setup --output terraform prints/],
+    ['script', /run the script that kubernetes-vault setup -f access.yaml prints/],
+    [
+      'terraform',
+      /apply the file that kubernetes-vault setup -f access.yaml --output terraform prints/,
+    ],
   ] as const) {
     assert.match(eventOf('shop', lacking('shop', ['secret/a']), managedBy), way);
     assert.match(explainIneligible('namespace-not-allowed', 'shop', { managedBy }).remedy, way);
