@@ -13,6 +13,7 @@ import {
   explainDelay,
   explainIneligible,
   explainInitFailure,
+  type ManagedBy,
 } from '../../delivery/reporters/explain.ts';
 import { qualifiedName } from '../../delivery/role.ts';
 import { roleOf } from '../../kube/pod-facts.ts';
@@ -94,13 +95,17 @@ const GENERAL: readonly DelayReason['kind'][] = [
 ];
 
 /** Explains each waiting pod in the words of its Event. */
-export function listWaiting(pods: Iterable<WaitingPod>, clock: Clock): ListedPod[] {
+export function listWaiting(
+  pods: Iterable<WaitingPod>,
+  clock: Clock,
+  managedBy?: ManagedBy,
+): ListedPod[] {
   const now = clock.now();
   const wallClock = clock.wallClock();
   return Array.from(pods, (waiting) => {
     const pod = podNameOf(waiting.facts);
     const waitedMs = now - waiting.sinceMs;
-    const cause = causeOf(waiting, pod.role);
+    const cause = causeOf(waiting, pod.role, managedBy);
     const isLate = cause.severity === 'notice' && waitedMs > NORMAL_FOR_MS;
     return {
       pod,
@@ -110,14 +115,14 @@ export function listWaiting(pods: Iterable<WaitingPod>, clock: Clock): ListedPod
   });
 }
 
-function causeOf(pod: WaitingPod, role: string): Cause {
+function causeOf(pod: WaitingPod, role: string, managedBy: ManagedBy): Cause {
   const severity = 'problem';
   const app = `${pod.facts.namespace} ${role}`;
   if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason)) {
     const { reason, detail, lacksContainer = false } = pod;
     // Pods with the same cause form one group, whichever Secrets they name.
     const unnamed = pod.secret === undefined ? pod : { ...pod, secret: '' };
-    const explanation = explainIneligible(reason, detail, unnamed);
+    const explanation = explainIneligible(reason, detail, { ...unnamed, managedBy });
     const about = `${detail} ${explanation.remedy}`;
     return { reason, severity, about, lacksContainer, ...explanation };
   }
@@ -127,11 +132,12 @@ function causeOf(pod: WaitingPod, role: string): Cause {
     if (reason === 'busy' || reason === 'done') return BEING_SERVED;
     const subject = 'role' in problem ? qualifiedName(problem.role) : app;
     const about = GENERAL.includes(problem.kind) ? '' : subject;
-    return { reason, severity, about, ...explainDelay(problem, pod.facts) };
+    return { reason, severity, about, ...explainDelay(problem, pod.facts, managedBy) };
   }
   if (pod.facts.failure !== undefined) {
     const { reason, message } = pod.facts.failure;
-    return { reason, severity, about: app, ...explainInitFailure(reason, message, pod.facts) };
+    const explanation = explainInitFailure(reason, message, pod.facts, managedBy);
+    return { reason, severity, about: app, ...explanation };
   }
   if (pod.kind === 'waiting') return BEING_SERVED;
   return { reason: pod.reason, severity: 'notice', ...explainIneligible(pod.reason, pod.detail) };

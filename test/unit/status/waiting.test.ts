@@ -6,6 +6,7 @@ import { groupPods, listWaiting } from '../../../src/status/collect/causes.ts';
 import { History } from '../../../src/status/collect/history.ts';
 import { sentence } from '../../../src/status/describe.ts';
 import { parseFilter } from '../../../src/status/status.ts';
+import { withGrant } from '../../../src/wire/grant.ts';
 import { aPod, manyPods } from '../../support/delivery/pods.ts';
 import { answered, leading, type Rig } from '../../support/delivery/rig.ts';
 
@@ -35,6 +36,22 @@ test('a missing role is shown in the words of its Event, also during the next tr
   assert.deepEqual(causes(rig), ['problem role-missing 1']);
   await rig.mints(WEB);
   assert.deepEqual(causes(rig), ['notice in-progress 1']);
+});
+
+test('a remedy names the way in which Vault is managed', async () => {
+  const rig = await leading([]);
+  const facts = { ...WEB.facts(), usesNamespaceRole: true };
+  const grant = { namespace: facts.namespace, read: ['secret/a'], write: [], mayNeedEngine: false };
+  const detail = withGrant('denied', grant);
+  const problem = { kind: 'answered', result: 'write-failed', detail } as const;
+  const failure = { reason: 'secret-denied', message: detail } as const;
+  const pods = [
+    { kind: 'ineligible', reason: 'namespace-not-allowed', detail: 'shop', facts, sinceMs: 0 },
+    { kind: 'waiting', problem, facts, sinceMs: 0 },
+    { kind: 'waiting', problem: undefined, facts: { ...facts, failure }, sinceMs: 0 },
+  ] as const;
+  const remedies = listWaiting(pods, rig.clock, 'terraform').map(({ cause }) => cause.remedy);
+  assert.equal(remedies.filter((it) => it.includes('--output terraform')).length, 3);
 });
 
 test('what a pod has answered stays during the next try', async () => {
