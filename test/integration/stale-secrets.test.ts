@@ -89,7 +89,7 @@ test('a secret that Vault begins to deny is named in an Event, the metric, the s
   });
   const event = await eventOf(
     pod,
-    /^Warning VaultSecretStale db: Vault denies .*: correct the policy/,
+    /^Warning VaultSecretStale db: Vault denies .* has the missing grant or rule/,
   );
   const labels = { reason: 'denied', impact: 'at-risk' };
   assert.equal(sampleOf(await scraped(), 'pods_with_stale_secrets', labels), 1);
@@ -98,7 +98,7 @@ test('a secret that Vault begins to deny is named in an Event, the metric, the s
   await command.ended;
   assert.match(
     command.printed,
-    /^! .* not kept current\n.*! 1 pod: db: Vault denies .*→ correct.*role web, for \d/s,
+    /^! .* not kept current\n.*! 1 pod: db: Vault denies .*→ the log .*role web, for \d/s,
   );
   assert.doesNotMatch(event + command.printed, /correct-horse|shop\/db/);
 

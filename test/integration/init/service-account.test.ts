@@ -96,7 +96,11 @@ test('each refusal of a JWT mount gets its own explanation', async () => {
   assert.match(await refusal(role, { VAULT_LOGIN_MOUNT: 'approle' }), /neither a Kubernetes nor/);
   for (const [settings, expected] of [
     [{ bound_subject: 'x' }, /does not allow system:serviceaccount:shop:web: .*bound_subject$/],
-    [{ bound_claims: { '/kubernetes.io/namespace': 'x' } }, /shop:web: check its bound_claims$/],
+    [
+      { bound_claims: { '/kubernetes.io/namespace': 'x' } },
+      /namespace shop: add it to its bound_claims, or/,
+    ],
+    [{ bound_claims: { sub: 'x' } }, /shop:web: check its bound_claims$/],
     [{ bound_audiences: '', bound_claims: { sub: 'x' } }, /audience, kubernetes-vault: give/],
     [{ role_type: 'oidc', allowed_redirect_uris: 'http://localhost' }, /set role_type=jwt$/],
     [{ user_claim: 'email' }, /^auth\/jwt\/east refuses the login: claim "email" not found/],

@@ -12,7 +12,7 @@ function problems(environment: Readonly<Record<string, string>>): string {
   return text;
 }
 
-test('the check prints the files, and each line of the policy once', () => {
+test('the check prints the files, and each path once in the policy and in the grant', () => {
   const secrets = `db.json = database/creds/shop
     url = {{with secret "database/creds/shop"}}{{.Data.username}}{{end}}
     tls.key = pki/issue/web#private_key common_name=a.test`;
@@ -23,13 +23,27 @@ test('the check prints the files, and each line of the policy once', () => {
   url      database/creds/shop
   tls.key  pki/issue/web
 
-The policy of the pod's AppRole needs:
+With a role of the app's own, its policy needs:
   path "database/creds/shop" { capabilities = ["read"] }
   path "pki/issue/web" { capabilities = ["update"] }
+
+With the namespace's role, change no policy. Paths outside its folder need a grant in access.yaml:
+  - {namespaces: [NAMESPACE], read: [database/creds/shop], write: [pki/issue/web]}
 `,
   });
   const { text } = checkSecrets({ VAULT_SECRETS: 'a = secret/shop' });
   assert.match(text, /KV version 2 paths have data\/ after the mount/);
+});
+
+test('the grant names the pod’s namespace, and has neither data/ nor a path that no grant can allow', () => {
+  const check = (VAULT_SECRETS: string) =>
+    checkSecrets({ VAULT_SECRETS, POD_NAMESPACE: 'shop' }).text;
+  const random = 'b = sys/policies/password/a/generate';
+  assert.match(
+    check(`a = secret/data/shared/mail\n${random}`),
+    /^ {2}- \{namespaces: \[shop\], read: \[secret\/shared\/mail\]\}$/m,
+  );
+  assert.doesNotMatch(check(random), /grant/);
 });
 
 test('the check warns about a path from the UI, and a write without arguments', () => {
