@@ -1,6 +1,7 @@
 /** The data sources with which the Terraform file stops before it changes a Vault that it does not fit. None reads a secret. */
-import { hasPlaceholder } from '../wire/namespace-folder.ts';
+import { clusterMark } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
+import { splitKvPath } from './policies.ts';
 import { terraformName } from './terraform-names.ts';
 import { block, Expression, quoted } from './terraform-syntax.ts';
 
@@ -22,96 +23,130 @@ function check(
   type: string,
   name: string,
   settings: Record<string, unknown>,
-  { holds, otherwise }: Condition,
+  conditions: readonly Condition[],
 ): Check {
-  const condition = block('postcondition', {
-    condition: new Expression(holds),
-    error_message: otherwise,
-  });
-  const parts = Object.keys(settings).length > 0 ? [settings] : [];
+  const blocks = conditions.map(({ holds, otherwise }) =>
+    block('postcondition', { condition: new Expression(holds), error_message: otherwise }),
+  );
   return {
     address: `data.${type}.${name}`,
-    text: block(`data "${type}" "${name}"`, ...parts, block('lifecycle', condition)),
+    text: block(`data "${type}" "${name}"`, settings, block('lifecycle', ...blocks)),
   };
 }
 
-/** Reads settings from Vault. Despite its name, `vault_generic_secret` reads any path. */
-export function checkPath(name: string, path: string, condition: Condition): Check {
-  return check('vault_generic_secret', name, { path, with_lease_start_time: false }, condition);
+/**
+ * Reads settings from Vault. Despite its name, `vault_generic_secret` reads any path. It fails if the path is missing.
+ * @param onlyIf code that tells whether to read at all
+ */
+export function checkPath(
+  name: string,
+  path: string,
+  conditions: readonly Condition[],
+  onlyIf?: string,
+): Check {
+  const count = onlyIf && new Expression(`${onlyIf} ? 1 : 0`);
+  const settings = { count, path, with_lease_start_time: false };
+  return check('vault_generic_secret', name, settings, conditions);
 }
 
-/** The versions of all KV engines that the policies name, by their mounts. */
-export function engineVersions({ kv, engines }: SetupPlan): Record<string, 1 | 2> {
-  return { [kv]: 2, ...engines };
+/** Like `DATA`, for use in another block. */
+export function dataOf({ address }: Check): string {
+  return `jsondecode(nonsensitive(${address}.data_json))`;
+}
+
+/** The description of an auth mount in the data of sys/auth, as code. It is empty if the mount is missing. */
+export function descriptionIn(data: string, mount: string): string {
+  return `try(${data}[${quoted(`${mount}/`)}].description, "")`;
 }
 
 export function vaultChecks(plan: SetupPlan): Check[] {
+  const mounts = sameCluster(plan);
   return [
     ...(plan.vault.namespace ? [providerNamespace(plan, plan.vault.namespace)] : []),
-    ...Object.entries(engineVersions(plan)).map(([mount, version]) => engine(plan, mount, version)),
-    ...(hasPlaceholder(plan.folder) ? [unlistedRoles(plan)] : []),
+    checkPath(terraformName(plan, 'engines'), 'sys/mounts', [
+      ...Object.entries({ [plan.kv]: 2, ...plan.engines }).map(kvEngine),
+      ...otherEngines(plan),
+    ]),
+    mounts,
+    ...(plan.namespaces ? [unlistedRoles(plan, plan.namespaces, mounts)] : []),
   ];
 }
 
 /** A resource's own `namespace` is relative to the provider's, which this file does not know. */
 function providerNamespace(plan: SetupPlan, namespace: string): Check {
-  return check(
-    'vault_namespace',
-    terraformName(plan, 'namespace'),
-    {},
+  return check('vault_namespace', terraformName(plan, 'namespace'), {}, [
     {
       holds: `trim(self.id, "/") == trim(${quoted(namespace)}, "/")`,
       otherwise: `This file is for the Vault namespace ${namespace}. Set it as the provider's namespace, or in VAULT_NAMESPACE.`,
     },
-  );
+  ]);
 }
 
-function engine(plan: SetupPlan, mount: string, version: 1 | 2): Check {
-  // The mounts a/b and a_b must not get the same name.
-  const name = mount.replaceAll(
-    /[^a-z0-9-]/gi,
-    (character) => `_${character.charCodeAt(0).toString(16)}`,
-  );
-  return checkPath(terraformName(plan, `engine_${name}`), `sys/mounts/${mount}`, {
-    holds: `${DATA}.type == "kv" && try(${DATA}.options.version, "1") ${version === 2 ? '==' : '!='} "2"`,
-    otherwise: `${mount}/ is not a KV engine of version ${version}. Give its version under "engines" in setup's file (-f), and print this file again.`,
-  });
+function isKv(engine: string): string {
+  return `contains(["kv", "generic"], ${engine}.type)`;
+}
+
+function kvEngine([mount, version]: [string, number]): Condition {
+  const engine = `${DATA}[${quoted(`${mount}/`)}]`;
+  return {
+    holds: `try(${isKv(engine)}, false) && ${version === 2 ? '' : '!'}try(${engine}.options.version == "2", false)`,
+    otherwise: `${mount}/ is not a KV engine of version ${version}. Create the engine first, or correct "kv" and "engines" in the file of setup and print this file again.`,
+  };
+}
+
+/** `setup` has no token, so it takes every path outside of the KV engines that it knows for one of another kind of engine. */
+function otherEngines(plan: SetupPlan): Condition[] {
+  const paths = (plan.grants ?? []).flatMap(({ read, write }) => [...read, ...write]);
+  return [...new Set(paths)]
+    .filter((path) => splitKvPath(plan, path) === undefined)
+    .map((path) => ({
+      holds: `anytrue([for mount, engine in ${DATA} : startswith(${quoted(`${path}/`)}, mount) && !${isKv('engine')}])`,
+      otherwise: `A grant names ${path}, where Vault has either no engine or a KV engine. Create the engine first. A KV engine belongs under "engines" in the file of setup, and its paths under "read".`,
+    }));
+}
+
+/** The description names the cluster and the layout, so the checks of both pass once it is gone. */
+function skipCommand({ cluster }: SetupPlan): string {
+  return `vault auth tune -description=moving ${namesInVault(cluster.name).pods}`;
+}
+
+/** A file that was printed with the wrong kubeconfig would replace the keys, and a plan hides those as sensitive. */
+function sameCluster(plan: SetupPlan): Check {
+  const { pods } = namesInVault(plan.cluster.name);
+  const begins = (text: string) => `startswith(${descriptionIn(DATA, pods)}, ${quoted(text)})`;
+  return checkPath(terraformName(plan, 'mounts'), 'sys/auth', [
+    {
+      holds: `${begins(clusterMark(plan))} || !${begins('kubernetes-vault setup: ')}`,
+      otherwise: `auth/${pods} belongs to another cluster. Check the kubeconfig with which this file was printed, or choose another name with --cluster. If the cluster was rebuilt, run: ${skipCommand(plan)}`,
+    },
+  ]);
 }
 
 /**
  * The list of namespaces guards only new logins. After a change of the layout, a token that exists already would read
  * the new folder of its role at once. The provider fails on an empty list, so the roles are listed only at such a change.
  */
-function unlistedRoles(plan: SetupPlan): Check {
+function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: Check): Check {
   const { pods } = namesInVault(plan.cluster.name);
-  const name = terraformName(plan, 'layout');
-  const exists = `contains(data.vault_auth_backends.${name}.paths, ${quoted(pods)})`;
-  const descriptions = `data.vault_auth_backend.${name}[*].description`;
-  const isOther = `strcontains(text, ", folder ") && !strcontains(text, ${quoted(`, folder ${plan.kv}/${plan.folder}, `)})`;
-  const listed = (plan.namespaces ?? ['*']).map((namespace) => namespace.replaceAll('*', '[^.]*'));
+  const contains = (text: string) =>
+    `strcontains(${descriptionIn(dataOf(mounts), pods)}, ${quoted(text)})`;
+  const changes = `${contains(', folder ')} && !${contains(`, folder ${plan.kv}/${plan.folder}, `)}`;
+  const listed = namespaces.map((namespace) => namespace.replaceAll('*', '[^.]*'));
   const pattern = quoted(`^(${listed.join('|')})([.]|$)`);
   const unlisted = `[for role in nonsensitive(self.names) : role if !can(regex(${pattern}, role))]`;
   const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/guide/terraform.md).`;
-  const roles = check(
+  const { address, text } = check(
     'vault_kv_secrets_list',
-    name,
-    {
-      count: new Expression(`length([for text in ${descriptions} : text if ${isOther}])`),
-      path: `auth/${pods}/role`,
-    },
-    {
-      holds: `length(${unlisted}) == 0`,
-      otherwise: new Expression(`format(${quoted(advice)}, join(", ", ${unlisted}))`),
-    },
+    terraformName(plan, 'roles'),
+    { count: new Expression(`${changes} ? 1 : 0`), path: `auth/${pods}/role` },
+    [
+      {
+        holds: `length(${unlisted}) == 0`,
+        otherwise: new Expression(`format(${quoted(advice)}, join(", ", ${unlisted}))`),
+      },
+    ],
   );
-  const parts = [
-    block(`data "vault_auth_backends" "${name}"`, { type: 'approle' }),
-    block(`data "vault_auth_backend" "${name}"`, {
-      count: new Expression(`${exists} ? 1 : 0`),
-      path: pods,
-    }),
-    `# When the layout changes, this lists the roles. "No secrets found" means that there is none, so it is safe to go on.
-# To skip the check then: vault auth tune -description=moving ${pods}\n${roles.text}`,
-  ];
-  return { address: roles.address, text: parts.join('\n\n') };
+  const comment = `# When the layout changes, this lists the roles. It fails with "no secrets found" if there is none.
+# To skip the check then: ${skipCommand(plan)}`;
+  return { address, text: `${comment}\n${text}` };
 }

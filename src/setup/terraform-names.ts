@@ -16,6 +16,10 @@ export function policyName(plan: SetupPlan, policy: string): string {
   return terraformName(plan, policy.slice(plan.cluster.name.length + 1));
 }
 
-export function roleName(plan: SetupPlan, { name }: SetupRole): string {
+export function loginRoleAddress(plan: SetupPlan, role: Pick<SetupRole, 'name'>): string {
+  return `vault_jwt_auth_backend_role.${roleName(plan, role)}`;
+}
+
+export function roleName(plan: SetupPlan, { name }: Pick<SetupRole, 'name'>): string {
   return terraformName(plan, `role_${name}`);
 }

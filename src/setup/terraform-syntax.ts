@@ -41,7 +41,7 @@ export function call(name: string, argument: unknown): Expression {
   return new Expression(`${name}(${literal(argument)})`);
 }
 
-export function literal(value: unknown): string {
+function literal(value: unknown): string {
   if (value instanceof Expression) return value.code;
   if (typeof value === 'string') return quoted(value);
   if (Array.isArray(value)) {
@@ -60,7 +60,7 @@ export function literal(value: unknown): string {
 /** A block whose parts are attributes or nested blocks, with an empty line between the parts. */
 export function block(header: string, ...parts: readonly (Attributes | string)[]): string {
   const body = parts.map((part) => (typeof part === 'string' ? part : assignments(part)));
-  return `${header} {\n${indented(body.join('\n\n'))}\n}`;
+  return `${header} {\n${indented(body.filter((part) => part !== '').join('\n\n'))}\n}`;
 }
 
 /** The equals signs of neighbouring lines are aligned. A value of several lines ends such a run. */

@@ -7,13 +7,19 @@ import { mountMark, TERRAFORM_SUFFIX } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { setupPolicies } from './policies.ts';
 import { type SetupRole, setupRoles } from './roles.ts';
-import { engineVersions, vaultChecks } from './terraform-checks.ts';
+import { vaultChecks } from './terraform-checks.ts';
 import { terraformImports } from './terraform-imports.ts';
-import { mountAddress, policyName, roleName, terraformName } from './terraform-names.ts';
+import {
+  loginRoleAddress,
+  mountAddress,
+  policyName,
+  roleName,
+  terraformName,
+} from './terraform-names.ts';
 import { block, call, Expression, heredoc, interpolated } from './terraform-syntax.ts';
 import { setupValues } from './values.ts';
 
-export interface TerraformOptions {
+interface TerraformOptions {
   /** Take over what the script has created. Such a file fails on a Vault that the script has not set up. */
   readonly imports?: boolean | undefined;
 }
@@ -41,7 +47,7 @@ export function setupTerraform(plan: SetupPlan, { imports }: TerraformOptions = 
 function introduction({ cluster }: SetupPlan): string {
   return `# Prepares Vault for kubernetes-vault in the cluster ${cluster.name}, with the provider hashicorp/vault.
 # Don't edit this file. Print it again with: kubernetes-vault setup --output terraform
-# Destroying the auth mounts revokes the tokens and leases of all pods at once.`;
+# Destroying the auth mounts revokes the tokens and leases of all pods at once. See docs/guide/terraform.md.`;
 }
 
 /** Everything else depends on the mounts. So nothing is written if a check fails, or if their paths are taken. */
@@ -56,15 +62,19 @@ function mounts(plan: SetupPlan, checks: readonly Expression[]): string[] {
   const lockout = endpoint(
     terraformName(plan, 'lockout'),
     `sys/auth/${names.pods}/tune`,
-    { user_lockout_config: { lockout_disable: true } },
+    {
+      user_lockout_config: { lockout_disable: true },
+      for_mount: new Expression(`${mountAddress(plan, 'pods')}.accessor`),
+    },
     mountAddress(plan, 'pods'),
-    // Vault takes this setting under one name, and returns it under another.
+    // A read of this path fails while the mount is missing, so no plan could create the mount again.
     { disable_read: true },
   );
   return [
     `# One auth mount for service account tokens, and one for the AppRoles of the namespaces.\n${mount('accounts', 'jwt')}`,
     mount('pods', 'approle'),
-    `# With lockout, five failed logins of one pod would lock its whole namespace.\n${lockout}`,
+    `# With lockout, five failed logins of one pod would lock its whole namespace.
+# Vault ignores for_mount. It makes Terraform repeat this write for a new mount.\n${lockout}`,
   ];
 }
 
@@ -102,14 +112,12 @@ function clusterKeys(plan: SetupPlan): string {
   return `${comment}\n${endpoint(terraformName(plan, 'keys'), path, settings, mountAddress(plan, 'accounts'))}`;
 }
 
+/** The policies wait for the role `role-id`, so that a shorter list of namespaces is in force before a new folder is. */
 function policies(plan: SetupPlan): string[] {
-  const both = [mountAddress(plan, 'accounts'), mountAddress(plan, 'pods')];
-  const [accountsAccessor = '', podsAccessor = ''] = both.map((mount) =>
-    interpolated(`${mount}.accessor`),
-  );
+  const after = [mountAddress(plan, 'pods'), loginRoleAddress(plan, { name: 'role-id' })];
   const texts = setupPolicies(plan, {
-    accountsAccessor,
-    podsAccessor,
+    accountsAccessor: interpolated(`${mountAddress(plan, 'accounts')}.accessor`),
+    podsAccessor: interpolated(`${mountAddress(plan, 'pods')}.accessor`),
     ...(hasVersions(plan)
       ? { dataPrefix: `${plan.kv}/data`, onMetadata: 'read' }
       : { dataPrefix: plan.kv, onMetadata: 'deny' }),
@@ -119,13 +127,14 @@ function policies(plan: SetupPlan): string[] {
       `resource "vault_policy" "${policyName(plan, name)}"`,
       { name },
       { policy: heredoc(text) },
-      { depends_on: both.map((mount) => new Expression(mount)) },
+      { depends_on: after.map((address) => new Expression(address)) },
     ),
   );
 }
 
-function hasVersions(plan: SetupPlan): boolean {
-  return engineVersions(plan)[plan.kv] === 2;
+/** The script asks Vault for the version of the KV engine. This file is told it, and checks it. */
+function hasVersions({ kv, engines }: SetupPlan): boolean {
+  return engines?.[kv] !== 1;
 }
 
 function loginRole(plan: SetupPlan, role: SetupRole): string {

@@ -1,7 +1,7 @@
 /** The Terraform file of `setup`, applied by the real OpenTofu to a real Vault. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { symlinkSync } from 'node:fs';
+import { readFileSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { parse } from 'yaml';
 import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/setup/marks.ts';
 import type { SetupPlan } from '../../src/setup/plan.ts';
 import { setupTerraform } from '../../src/setup/terraform.ts';
+import { blocksIn, sectionOf } from '../support/docs/markdown.ts';
 import { formerCheckout } from '../support/former/former-dist.ts';
 import { shared } from '../support/installation/shared.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
@@ -28,6 +29,7 @@ const BEFORE_GRANTS = {
   version: '1.0.0-alpha.6',
   commit: 'e329d64a7f6d2d8acdd7b808f2f6f656e6e0de5e',
 };
+const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/guide/terraform.md'), 'utf8');
 const DENIED = { status: 403 };
 const NO_CHANGES = 'plan -detailed-exitcode';
 const MAIL = 'secret/data/shared/mail';
@@ -48,6 +50,8 @@ async function startWithSecrets(): Promise<OpenBao> {
   const server = await startOpenBao();
   await kvOn(server);
   await kvOn(server, 'old/kv', 1);
+  for (const type of ['database', 'pki'])
+    await server.request('POST', `sys/mounts/${type}`, { type });
   for (const path of ['shared/mail', 'teams/shop/prod/db', 'apps/shop/db']) {
     await server.request('POST', `secret/data/${path}`, { data: { password: 'hunter2' } });
   }
@@ -59,6 +63,21 @@ function planOf(name: string, more: Partial<SetupPlan> = {}): SetupPlan {
 }
 
 const post = (path: string, body = {}) => vault.request<Answer>('POST', path, body);
+
+/** The first block of a section of the guide, for another cluster than `prod`. */
+function fromGuide(section: string, language: string, name: string): string {
+  const [text = ''] = blocksIn(sectionOf(GUIDE, section), language);
+  return text.replaceAll(/prod(?=[-_])/g, name);
+}
+
+/** The variables for a token that has only the guide's policy. */
+async function leastRights(name: string, headers = {}): Promise<NodeJS.ProcessEnv> {
+  const policy = fromGuide('The token', 'hcl', name);
+  await vault.request('POST', `sys/policies/acl/for-${name}`, { policy }, headers);
+  const body = { policies: [`for-${name}`] };
+  const { auth } = await vault.request<Answer>('POST', 'auth/token/create', body, headers);
+  return { VAULT_TOKEN: auth.client_token };
+}
 
 /** Creates a namespace's role as the controllers do. */
 function createRole(name: string, role: string) {
@@ -118,14 +137,18 @@ async function stateOf(server: OpenBao, name: string): Promise<unknown> {
     const { data } = await server.request<Answer>('GET', path);
     return [path, data['policy'] ?? data];
   });
-  return JSON.parse(JSON.stringify(Object.fromEntries(await Promise.all(entries))), (_, value) =>
-    typeof value === 'string'
-      ? value
-          .replaceAll(/(auth_[a-z]+)_[0-9a-f]{8}/g, '$1')
-          .replace(TERRAFORM_SUFFIX, '')
-          .replace(POLICY_MARKER, '')
-          .trim()
-      : value,
+  return JSON.parse(
+    JSON.stringify(Object.fromEntries(await Promise.all(entries))),
+    (key, value) => {
+      // The provider always sends the claims. For none, Vault returns what it was sent: an empty map, or null.
+      if (key === 'bound_claims') return value ?? {};
+      if (typeof value !== 'string') return value;
+      return value
+        .replaceAll(/(auth_[a-z]+)_[0-9a-f]{8}/g, '$1')
+        .replace(TERRAFORM_SUFFIX, '')
+        .replace(POLICY_MARKER, '')
+        .trim();
+    },
   );
 }
 
@@ -149,7 +172,7 @@ test('the script and OpenTofu leave the same state and values, and a second run 
   const administrator = new Administrator(other);
   await administrator.setsUp({ ...plan, vault: { ...plan.vault, address: other.addr } });
   using tofu = await Tofu.initialized(vault);
-  await tofu.apply(setupTerraform(plan));
+  await tofu.apply(setupTerraform(plan), await leastRights('same'));
   assert.deepEqual(await stateOf(vault, 'same'), await stateOf(other, 'same'));
   const values = administrator.values();
   values.namespaceRoles.managedBy = 'terraform';
@@ -157,9 +180,11 @@ test('the script and OpenTofu leave the same state and values, and a second run 
   await tofu.run('fmt -check -diff');
   await tofu.run(NO_CHANGES);
   assert.equal(await administrator.types('sh setup.sh --dry-run'), '');
+  assert.doesNotMatch(await administrator.types('sh setup.sh'), /^Will /m);
+  assert.deepEqual(await stateOf(vault, 'same'), await stateOf(other, 'same'));
 });
 
-test('a grant adopts the controllers’ role, and is taken away without it; destroy ends the tokens', async () => {
+test('a grant adopts the controllers’ role, and is taken away without it; the guide’s removal leaves nothing', async () => {
   using tofu = await Tofu.initialized(vault);
   const withoutGrants = setupTerraform(planOf('life', { ...ACCESS, grants: [] }));
   await tofu.apply(withoutGrants);
@@ -183,13 +208,21 @@ test('a grant adopts the controllers’ role, and is taken away without it; dest
     assert.ok(!tofu.state().includes(secret));
   }
 
-  await tofu.apply(withoutGrants);
+  const rights = await leastRights('life');
+  await tofu.apply(withoutGrants, rights);
   await assert.rejects(pod.read(MAIL), DENIED);
   await pod.renew();
   await pod.read('secret/data/teams/shop/prod/db');
   assert.equal((await podOf('life', 'shop')).roleId, pod.roleId);
 
-  await tofu.run('destroy -auto-approve');
+  const administrator = new Administrator(vault);
+  await assert.rejects(administrator.removes(planOf('life')), /Terraform manages/);
+  await administrator.types(fromGuide('Remove everything', 'sh', 'life'));
+  await assert.rejects(administrator.removes(planOf('life')), /pods still have tokens/);
+  await pod.renew();
+  await administrator.types('vault lease revoke -prefix -sync auth/life-pods/login');
+  assert.match(await administrator.removes(planOf('life')), /Will delete the entities/);
+  await tofu.apply('', rights);
   await assert.rejects(pod.read('secret/data/teams/shop/prod/db'), DENIED);
   const left = [await vault.request('GET', 'sys/auth'), await vault.request('GET', 'sys/policy')];
   assert.doesNotMatch(JSON.stringify(left), /life-/);
@@ -207,7 +240,10 @@ test('the imports take over the script’s installation, and a running pod notic
   );
   assert.deepEqual(await stateOf(vault, 'taken'), before);
 
-  const output = await tofu.apply(setupTerraform(plan, { imports: true }));
+  const output = await tofu.apply(
+    setupTerraform(plan, { imports: true }),
+    await leastRights('taken'),
+  );
   assert.match(output, /Plan: 7 to import, \d+ to add, \d+ to change, 0 to destroy/);
   assert.deepEqual(await stateOf(vault, 'taken'), before);
   await pod.renew();
@@ -248,19 +284,25 @@ test('the imports stop at whatever would cut pods off, or leave a grant behind',
     engines: ACCESS.engines,
     grants: ACCESS.grants,
   });
-  const path = 'sys/policies/acl/unfit-own-folder';
-  const { data } = await vault.request<Answer>('GET', path);
-  await post(path, { policy: `${data['policy']}\npath "a" { capabilities = ["read"] }` });
+  for (const name of ['own-folder', 'grants.shop']) {
+    const path = `sys/policies/acl/unfit-${name}`;
+    const { data } = await vault.request<Answer>('GET', path);
+    await post(path, { policy: `${data['policy']}\npath "a" { capabilities = ["read"] }` });
+  }
   const before = await stateOf(vault, 'unfit');
   using tofu = await Tofu.initialized(vault);
   const output = await tofu
     .apply(setupTerraform({ ...plan, folder: 'other' }, { imports: true }))
     .catch(String);
-  assert.match(output, /auth\/unfit-pods was set up for something else/);
+  assert.match(output, /auth\/unfit-pods is missing, or was set up for something else/);
   assert.match(output, /print this file with --copy-keys/);
-  assert.match(output, /policy unfit-own-folder has lines below/);
-  assert.doesNotMatch(output, /policy unfit-controllers has lines below/);
   assert.match(output, /for a namespace without a grant in this file/);
+  const withGrants = { ...plan, engines: ACCESS.engines, grants: ACCESS.grants, copyKeys: true };
+  const added = await tofu.apply(setupTerraform(withGrants, { imports: true })).catch(String);
+  assert.deepEqual(added.match(/(?<=policy )\S+(?= has lines below)/g)?.toSorted(), [
+    'unfit-grants.shop',
+    'unfit-own-folder',
+  ]);
   assert.deepEqual(await stateOf(vault, 'unfit'), before);
 });
 
@@ -275,8 +317,9 @@ test('a layout is refused while an unlisted namespace has a role', async () => {
   assert.deepEqual(await stateOf(vault, 'moved'), before);
   for (const role of ['shop-eu', 'prod'])
     await vault.request('DELETE', `auth/moved-pods/role/${role}`);
-  assert.match(await tofu.apply(file), / 0 destroyed/);
+  assert.match(await tofu.apply(file, await leastRights('moved')), / 0 destroyed/);
   await pod.read('secret/data/teams/shop/prod/db');
+  await assert.rejects(pod.read('secret/data/apps/shop/db'), DENIED);
 });
 
 test('the layout of a mount without roles changes as the file’s comment says', async () => {
@@ -284,14 +327,52 @@ test('the layout of a mount without roles changes as the file’s comment says',
   await tofu.apply(setupTerraform(planOf('empty')));
   const file = setupTerraform(planOf('empty', ACCESS));
   await assert.rejects(tofu.apply(file), /no secrets found/);
-  await new Administrator(vault).types(String(/vault auth tune .*/.exec(file)));
+  await new Administrator(vault).types(String(/(?<=then: )vault auth tune .*/.exec(file)));
   assert.match(await tofu.apply(file), / 0 destroyed/);
 });
 
-test('an engine of another version stops the plan, and version 1 turns rollouts off', async () => {
+test('the file of another cluster is refused, until the administrator says that it was rebuilt', async () => {
+  using tofu = await Tofu.initialized(vault);
+  const plan = planOf('twin');
+  await tofu.apply(setupTerraform(plan));
+  const file = setupTerraform({ ...plan, cluster: { ...plan.cluster, id: 'another-uid' } });
+  const output = await tofu.apply(file).catch(String);
+  assert.match(output, /auth\/twin-pods belongs to another cluster/);
+  await new Administrator(vault).types(String(/vault auth tune \S+ \S+/.exec(output)));
+  assert.match(await tofu.apply(file), / 0 destroyed/);
+});
+
+test('an apply restores mounts that were disabled, and the guide’s override and repair work', async () => {
+  using tofu = await Tofu.initialized(vault);
+  const file = setupTerraform(planOf('lost', ACCESS));
+  tofu.folder.write('kubernetes-vault_override.tf', fromGuide('Your own settings', 'hcl', 'lost'));
+  await tofu.apply(file);
+  const before = await stateOf(vault, 'lost');
+  assert.match(JSON.stringify(before), /"token_policies":\[[^\]]*"kubernetes-vault"/);
+  for (const mount of ['accounts', 'pods']) await vault.request('DELETE', `sys/auth/lost-${mount}`);
+  await tofu.apply(file);
+  assert.deepEqual(await stateOf(vault, 'lost'), before);
+  await (await podOf('lost', 'shop')).read(MAIL);
+  await post('sys/auth/lost-pods/tune', { user_lockout_config: { lockout_disable: false } });
+  const repair = fromGuide('Your own settings', 'sh', 'lost')
+    .trim()
+    .replace(/^tofu /, '');
+  await tofu.run(`${repair} -auto-approve`);
+  assert.deepEqual(await stateOf(vault, 'lost'), before);
+});
+
+test('an engine that is missing or of another kind stops the plan, and version 1 turns rollouts off', async () => {
   using tofu = await Tofu.initialized(vault);
   const wrong = planOf('old', { kv: 'old/kv', engines: { secret: 1 } });
-  const output = await tofu.apply(setupTerraform(wrong)).catch(String);
+  await kvOn(vault, 'unnamed');
+  const grants = [
+    { namespaces: ['shop'], read: ['data/x', 'database/creds/a'], write: ['unnamed/data/x'] },
+  ];
+  const engines = { ...wrong.engines, missing: 1, pki: 1 } as const;
+  const output = await tofu.apply(setupTerraform({ ...wrong, engines, grants })).catch(String);
+  assert.deepEqual(output.match(/(?<=A grant names )[^,]+/g), ['data/x', 'unnamed/data/x']);
+  assert.match(output, /missing\/ is not a KV engine/);
+  assert.match(output, /pki\/ is not a KV engine/);
   assert.match(output, /old\/kv\/ is not a KV engine of version 2/);
   assert.match(output, /secret\/ is not a KV engine of version 1/);
   await tofu.apply(setupTerraform({ ...wrong, engines: ACCESS.engines }));
@@ -346,6 +427,6 @@ test('a file for a Vault namespace is applied only there', async (t) => {
   );
   using tofu = await Tofu.initialized(vault);
   await assert.rejects(tofu.apply(file), /This file is for the Vault namespace team/);
-  await tofu.apply(file, { VAULT_NAMESPACE: 'team' });
+  await tofu.apply(file, { ...(await leastRights('nested', inTeam)), VAULT_NAMESPACE: 'team' });
   await vault.request('GET', 'auth/nested-accounts/role/role-id', undefined, inTeam);
 });
