@@ -11,6 +11,10 @@ on:
         description: The command that runs the tests.
         type: string
         required: true
+      micromamba:
+        description: Whether the command needs micromamba.
+        type: boolean
+        default: false
       report:
         description: The name of the artifact that a failed end-to-end test leaves. Each job of a run needs its own.
         type: string
@@ -45,6 +49,12 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends chromium iproute2 jq python3-pip zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Install micromamba
+        if: inputs.micromamba
+        run: |
+          curl --fail --silent --show-error --location --output /tmp/micromamba.tar.bz2 "$(jq -r .micromamba.url tools/supply.json)"
+          echo "$(jq -r .micromamba.sha256 tools/supply.json)  /tmp/micromamba.tar.bz2" | sha256sum --check
+          tar --extract --file /tmp/micromamba.tar.bz2 --directory /usr/local bin/micromamba
       # A pull request can read the caches of main, but no other run can read those of a pull request.
       # So the runs on main are what saves a new pull request from building the servers.
       - name: Restore the servers

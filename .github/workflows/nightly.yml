@@ -22,9 +22,18 @@ jobs:
     uses: ./.github/workflows/in-debian.yml
     with:
       servers: servers-node
-      # The container has no micromamba. The job `vault` runs the same tests on Vault 2.
+      # That step has a job of its own.
       command: make test-long WITHOUT=test-claims
       report: e2e-report-long
+
+  claims:
+    uses: ./.github/workflows/in-debian.yml
+    with:
+      servers: openbao
+      # It obtains Vault 2, OpenTofu and the Terraform provider.
+      micromamba: true
+      command: make test-claims
+      report: e2e-report-claims
 
   vault:
     runs-on: ubuntu-24.04
