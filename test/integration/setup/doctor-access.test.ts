@@ -98,7 +98,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a folder’s policy for a former mount': [
     () => edited('own-folder', (policy) => policy.replace(/auth_approle_\w+/g, 'auth_approle_0')),
-    /^failed namespace-roles\.policy prod-own-folder: .* auth_approle_0 is not the accessor/,
+    /^failed namespace-roles\.policy prod-own-folder: .* \(auth_approle_0 is not the accessor/,
   ],
   'an added rule for a former mount': [
     () => added('own-folder', `pki/issue/${ROLE.replace(`${accessor}`, 'auth_approle_0')}`),
@@ -203,7 +203,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
     /^warning namespace-roles\.excess: .* read secrets → remove "read" on legacy\/pay\/card/,
   ],
   'controllers that may change grants': [
-    () => added('controllers', 'sys/policies/acl/prod-grants.shop', 'update'),
+    () => added('controllers', 'sys/policies/acl/prod-grants.*', 'update'),
     /^warning namespace-roles\.excess: .* change the grants/,
   ],
 };
