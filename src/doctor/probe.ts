@@ -155,6 +155,8 @@ export interface TrustSource {
   /** Completes "it is verified by …". */
   readonly by: string;
   readonly remedy: string;
+  /** Replaces the usual remedy for a certificate that has other names. */
+  readonly remedyForName?: string;
 }
 
 /** @param now the wall clock, in milliseconds since the Unix epoch */
@@ -176,7 +178,7 @@ export function checkCertificate(
   }
   if (untrusted === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     const remedy = 'have it issued for the address in use, or use an address that it names';
-    return it.failed(`it is for other names (${names})`, remedy);
+    return it.failed(`it is for other names (${names})`, trust.remedyForName ?? remedy);
   }
   if (untrusted !== undefined) {
     return it.failed(`it cannot be verified with ${trust.by} (${untrusted})`, trust.remedy);

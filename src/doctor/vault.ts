@@ -47,8 +47,9 @@ export async function examineVault(
 ): Promise<{ readonly findings: readonly Finding[]; readonly client?: VaultClient }> {
   const { settings, variables, clock, atEnd, progress } = deps;
   const patiently = patience('Vault', clock, progress);
-  const { address, namespace, clientCertificate, ownToken } = settings.vault;
-  const connection = { routes: routesOf(variables), clientCertificate: clientCertificate?.first };
+  const { address, namespace, serverName, clientCertificate, ownToken } = settings.vault;
+  const routes = routesOf(variables);
+  const connection = { routes, serverName, clientCertificate: clientCertificate?.first };
   const { findings, ca } = await examineHealth(settings.vault, connection, clock, patiently);
   if (!isUsable(findings)) {
     return { findings: [...findings, ofToken.skipped('cannot query Vault')] };
@@ -89,11 +90,12 @@ async function examineHealth(
   const url = apiUrl(vault.address, `sys/health?${ALWAYS_200}`);
   const through = connection.routes?.(url)?.proxy?.name;
   const address = through === undefined ? vault.address : `${vault.address} through ${through}`;
+  const verification = trust && { ...trust, remedyForName: remedyForName(vault.serverName) };
   const examine = async () => {
     const probe = await patiently(() => askHealth(url, { ...connection, ca }, clock)).catch(
       vaultFailure,
     );
-    if (!isVaultError(probe)) return checkHealth(address, probe, trust, clock);
+    if (!isVaultError(probe)) return checkHealth(address, probe, verification, clock);
     return [
       reachable.failed(
         `${address} limits the rate of requests (HTTP 429)`,
@@ -105,6 +107,13 @@ async function examineHealth(
   // If Vault cannot be reached, a second finding about its CAs would not help.
   const isReached = findings.length > 1;
   return { ca, findings: aboutCa && isReached ? [...findings, aboutCa] : findings };
+}
+
+function remedyForName(serverName: string | undefined): string {
+  const setting = 'vault.tls.serverName (in the chart: vault.tlsServerName)';
+  return serverName === undefined
+    ? `have it issued for the address in use, use an address that it names, or set ${setting} to one of its names`
+    : `change ${setting} from ${serverName} to one of its names, or have it issued for ${serverName}`;
 }
 
 /**

@@ -49,8 +49,13 @@ const HEALTHY: Answers = {
   'pki/cert/ca': json({ data: { certificate: ca.caPem } }),
 };
 
-/** The findings about https://vault.vault, which only a proxy can reach. */
-async function found(change: Answers, tls = 'caCert: ca.pem', refusal?: number): Promise<string> {
+/** The findings about a Vault with a certificate for *.vault, which only a proxy can reach. */
+async function found(
+  change: Answers,
+  tls = 'caCert: ca.pem',
+  refusal?: number,
+  addr = 'https://vault.vault',
+): Promise<string> {
   const answers = { ...HEALTHY, ...change };
   await using server = await answeringServer(
     ({ path }) => answers[path.replace(/^\/v1\/|\?.*/g, '')] ?? json({}),
@@ -58,7 +63,7 @@ async function found(change: Answers, tls = 'caCert: ca.pem', refusal?: number):
   );
   await using proxy = await webProxyTo(server.origin, refusal);
   await using atEnd = new AsyncDisposableStack();
-  const config = inVault(`tls: {${tls}}`).replace(/https:.*/, 'https://vault.vault') + METRICS;
+  const config = inVault(`tls: {${tls}}`).replace(/https:.*/, addr) + METRICS;
   const settings = settingsOf(config, undefined, { 'ca.pem': ca.caPem });
   const variables = { HTTPS_PROXY: proxy.host };
   const { findings, client } = await examineVault({
@@ -129,5 +134,19 @@ for (const [tls, says] of [
 ] as const) {
   test(`S32 of what verifies Vault, the doctor says ${says.source}`, async () => {
     assert.match(await found({}, tls), says);
+  });
+}
+
+for (const [tls, says] of [
+  ['caCert: ca.pem', /failed vault\.certificate: .* other names .* or set vault\.tls\.serverName/],
+  ['caCert: ca.pem, serverName: vault.other', /other names .* → change .* from vault\.other to/],
+  ['caCert: ca.pem, serverName: vault.vault', /^(?:ok .*(?:\n|$)){8}$/],
+  [
+    `vaultCABackends: [pki], caSHA256: ["${SHA256}"], serverName: vault.vault`,
+    /^(?:ok .*(?:\n|$)){9}$/,
+  ],
+] as const) {
+  test(`at an address that the certificate does not name, the doctor says ${says.source}`, async () => {
+    assert.match(await found({}, tls, undefined, 'https://balancer.example'), says);
   });
 }
