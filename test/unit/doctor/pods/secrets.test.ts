@@ -27,7 +27,7 @@ for (const [status, body, inPod, says] of [
     200,
     saying('revoked', 'DB_USER'),
     true,
-    /^failed pod\.secrets revoked: DB_USER: .* → check the policy/,
+    /^failed pod\.secrets revoked: DB_USER: .* → check the role's access/,
   ],
   [
     200,
