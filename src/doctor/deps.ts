@@ -2,6 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Environment } from '../base/user-text.ts';
 import type { ControllerSettings } from '../config/settings.ts';
 import type { EligibilityOptions } from '../delivery/eligibility.ts';
+import type { ManagedBy } from '../delivery/reporters/explain.ts';
 import type { KubeCredentials } from '../kube/api/credentials.ts';
 
 /** The options of `kubernetes-vault doctor`. */
@@ -17,14 +18,19 @@ export interface DoctorCommand {
   readonly output: 'table' | 'json';
 }
 
+/** The controller's own rules for pods. */
+export interface PodRules extends EligibilityOptions {
+  /** The remedy for a pod that the rules refuse can depend on this. */
+  readonly managedBy?: ManagedBy;
+}
+
 /** What every examination needs. */
 export interface DoctorDeps {
   readonly command: DoctorCommand;
   readonly settings: ControllerSettings;
   /** The environment, which may name a proxy. */
   readonly variables: Environment;
-  /** The controller's own rules for pods. */
-  readonly eligibility: EligibilityOptions;
+  readonly eligibility: PodRules;
   /** Whether this runs in a pod of the cluster. */
   readonly inPod: boolean;
   readonly credentials: KubeCredentials;

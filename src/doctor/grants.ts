@@ -74,28 +74,36 @@ async function examineRole(deps: GrantsDeps, role: string, policies: unknown): P
     return [it.failed(reason, setUpAgain(roles))];
   }
   const client = { placeholder, name: role };
+  const prefix = grantsPrefix(roles);
   const names = elements(policies).map(String);
-  const { all, ofGrants, unread } = await readRules(vault, names, grantsPrefix(roles));
-  const findings: Finding[] = [];
+  const { all, ofGrants, unread } = await readRules(vault, names, prefix);
   const missing = missingPaths(deps, role, rulesFor(client, all));
-  const deadRules = describeDeadRules(ofGrants, client, engines);
   if (missing.length > 0) {
-    const own = grantsPrefix(roles) + role;
-    const cause = names.includes(own) ? '' : `the role lacks the policy ${own}, so `;
+    const hasPolicy = names.includes(prefix + role);
+    const cause = hasPolicy ? '' : `the role lacks the policy ${prefix}${role}, so `;
     const reason = `${cause}its pods are denied ${firstOf(missing.map((path) => withEngine(engines, path)))}`;
-    const remedy = remedyForMissing(deps, missing, names.includes(own));
+    const remedy = remedyForMissing(deps, missing, hasPolicy);
     const caveat = `, unless the policy ${firstOf(unread)} allows that, which the token may not read`;
     return [unread.length === 0 ? it.failed(reason, remedy) : it.warning(reason + caveat, remedy)];
   }
-  if (deadRules !== undefined) {
-    const remedy = `enable the engine, or correct the grant and ${setUpAgain(roles)}`;
-    findings.push(about('namespace-roles.rules', sanitize(role)).warning(deadRules, remedy));
-  }
+  const ofDeadRules = checkDeadRules(deps, client, ofGrants);
   const surplus = surplusRules(deps, client, ofGrants);
-  if (surplus.length === 0) return [it.ok('it has its grants, and no others'), ...findings];
+  if (surplus.length === 0) return [it.ok('it has its grants, and no others'), ...ofDeadRules];
+  const sources = names.filter((name) => name.startsWith(prefix)).map((name) => sanitize(name));
   const reason = `it has ${firstOf(surplus.map(describeRule))}, which namespaceRoles.grants does not give it`;
-  const remedy = `if the grant is new, upgrade the chart with the values from setup. Otherwise, ${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(names.filter((name) => name.startsWith(grantsPrefix(roles))).map((name) => sanitize(name)))}`;
-  return [it.warning(reason, remedy), ...findings];
+  const remedy = `if the grant is new, upgrade the chart with the values from setup. Otherwise, ${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(sources)}`;
+  return [it.warning(reason, remedy), ...ofDeadRules];
+}
+
+function checkDeadRules(
+  { roles, engines }: GrantsDeps,
+  client: Client,
+  rules: readonly Access[],
+): Finding[] {
+  const reason = describeDeadRules(rules, client, engines);
+  if (reason === undefined) return [];
+  const remedy = `enable the engine, or correct the grant and ${setUpAgain(roles)}`;
+  return [about('namespace-roles.rules', sanitize(client.name)).warning(reason, remedy)];
 }
 
 /** @throws VaultError */
@@ -139,7 +147,7 @@ function remedyForMissing(
   const settings =
     versions.length === 0
       ? ''
-      : `. Its settings need engines: {${[...new Set(versions)].join(', ')}}`;
+      : `. The access file needs engines: {${[...new Set(versions)].join(', ')}}`;
   // A token keeps the policies that its role had at the login.
   return `${setUpAgain(roles)}${hasPolicy ? '' : ", and restart the namespace's pods"}${settings}`;
 }

@@ -135,7 +135,7 @@ function examineLoginRole(deps: Deps, accessor: string) {
     }
     const policies = elements(role['token_policies']).map(String);
     if (role['user_claim'] !== NAMESPACE_CLAIM || policies.length === 0) {
-      const reason = `${path} needs a policy, and the user_claim /kubernetes.io/namespace`;
+      const reason = `${path} needs a policy, and the user_claim ${NAMESPACE_CLAIM}`;
       return [it.failed(reason, setUpAgain(roles))];
     }
     const placeholder = namespacePlaceholder(accessor);
@@ -187,7 +187,9 @@ function checkLockout(roles: NamespaceRoleSettings, config: Fields): Finding {
   const lockout = fields(config['user_lockout_config']);
   if (lockout['user_lockout_disable'] === true) return it.ok('it is off');
   const reason = `it is on at auth/${roles.mount}, so five failed logins of one pod lock its whole namespace for 15 minutes`;
-  return it.warning(reason, setUpAgain(roles));
+  // Terraform cannot read this setting, so an apply does not notice that it has changed.
+  const command = `echo '{"user_lockout_config": {"lockout_disable": true}}' | vault write sys/auth/${roles.mount}/tune -`;
+  return it.warning(reason, roles.managedBy === 'terraform' ? command : setUpAgain(roles));
 }
 
 function examinePolicy(

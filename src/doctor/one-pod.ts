@@ -117,14 +117,15 @@ async function examineDelivery(
   if (vaultRole !== undefined) return [];
   const vault = await examineVault(deps);
   const role = parseRoleName(approle);
-  const mount = usesNamespaceRole ? settings.namespaceRoles?.mount : settings.vault.appRoleMount;
+  const roles = usesNamespaceRole ? settings.namespaceRoles : undefined;
+  const mount = usesNamespaceRole ? roles?.mount : settings.vault.appRoleMount;
   const findings = [...vault.findings];
   if (usesNamespaceRole)
     findings.push(
       ...(await examineNamespaceRoles(vault.client, client, settings, { clock, only: role })),
     );
   if (role !== undefined && mount !== undefined) {
-    findings.push(await examineAppRole(vault.client, mount, role));
+    findings.push(await examineAppRole(vault.client, mount, role, roles));
   }
   const election = await examineElection(client, settings.kubernetes, clock);
   return [...findings, checkElectionForPod(election), await examinePort(deps, found)];

@@ -18,6 +18,7 @@ import { findByName, isStartedSidecar, type RunningContainer } from '../kube/ini
 import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
 import { hasOurContainer, type UnservedRequest } from '../kube/unserved-request.ts';
 import type { PodWithTokenClaim } from '../tokens/claim.ts';
+import type { PodRules } from './deps.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
 
 export interface FoundPod {
@@ -37,7 +38,7 @@ export interface FoundPod {
 export function checkSteps(
   found: FoundPod,
   scope: PodScope,
-  options: EligibilityOptions,
+  options: PodRules,
   now: number,
 ): Finding[] {
   const { pod, json } = found;
@@ -219,10 +220,13 @@ const REFUSALS: readonly IneligibleReason[] = [
   'role-of-another-namespace',
 ];
 
-function checkAuthorization(result: Eligibility, { authorization }: EligibilityOptions): Finding {
+function checkAuthorization(result: Eligibility, { authorization, managedBy }: PodRules): Finding {
   const it = about('pod.authorization');
   if (result.kind === 'ineligible' && REFUSALS.includes(result.reason)) {
-    const { message, remedy } = explainIneligible(result.reason, result.detail, result);
+    const { message, remedy } = explainIneligible(result.reason, result.detail, {
+      ...result,
+      managedBy,
+    });
     return it.failed(message, remedy);
   }
   if (result.kind === 'ineligible' && result.reason === 'own-login') {

@@ -6,9 +6,11 @@ export type Access = Pick<Rule, 'path' | 'capabilities'>;
 /** Stands for any name that no rule mentions. */
 export const ANY_NAME = 'any-name';
 
+const WILDCARD = /(?<=^|\/)\+(?=\/|$)|\*$/g;
+
 /** A path that a pattern covers. */
 export function example(pattern: string): string {
-  return pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, ANY_NAME);
+  return pattern.replace(WILDCARD, ANY_NAME);
 }
 
 /** A `+` is a wildcard only as a whole part of the pattern, and a `*` only at its end. */
@@ -50,7 +52,7 @@ function byPriority(a: string, b: string): number {
 
 /** A later first wildcard wins, then no `*`, then fewer `+`, and then the longer pattern. */
 function priorityOf(pattern: string): number[] {
-  const firstWildcard = pattern.search(/(?<=^|\/)\+(?=\/|$)|\*$/);
+  const firstWildcard = pattern.search(WILDCARD);
   return [
     firstWildcard === -1 ? Number.MAX_SAFE_INTEGER : firstWildcard,
     pattern.endsWith('*') ? 0 : 1,

@@ -81,7 +81,10 @@ async function examine(
     command,
     settings,
     variables,
-    eligibility: eligibilityOptions(settings, variables),
+    eligibility: {
+      ...eligibilityOptions(settings, variables),
+      managedBy: settings.namespaceRoles?.managedBy,
+    },
     inPod: usesServiceAccount(variables),
     credentials: credentialsFrom(variables),
     clock: systemClock,
@@ -121,7 +124,9 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
     ...vault.findings,
     ...(await examineNamespaceRoles(vault.client, client, settings)),
     ...(await Promise.all(roles)),
-    ...(settings.tokens.keepAlive ? [await examineKeepAlive(vault.client)] : []),
+    ...(settings.tokens.keepAlive
+      ? [await examineKeepAlive(vault.client, settings.namespaceRoles)]
+      : []),
     ...(await examinePki(vault.client, settings.prometheus)),
     ...pods.findings,
     ...(await examineTokens(deps, client, vault.client)),

@@ -38,7 +38,9 @@ export function checkRoleIdPolicy(
 ): Finding[] {
   const ownPaths = (name: string) => [[`auth/${roles.mount}/role/${name}/role-id`]];
   const advice = () => 'remove the rule: a service account token alone is enough to use it';
-  return check(policy, roles, engines, { ownPaths, advice, remedy: setUpAgain(roles) });
+  const isOwn = (rule: Access) =>
+    isTemplated(rule) && rule.path.startsWith(`auth/${roles.mount}/role/`);
+  return check(policy, roles, engines, { ownPaths, isOwn, advice, remedy: setUpAgain(roles) });
 }
 
 /** The policy of every namespace's role. */
@@ -61,14 +63,16 @@ export function checkFolderPolicy(
   const kv = sanitize(engine?.mount.slice(0, -1) ?? '');
   const version = roles.managedBy === 'terraform' ? `, engines: {${kv}: ${engine?.kvVersion}}` : '';
   const settings = `kv: ${kv}, folder: '${folder.slice(engine?.mount.length)}'${version}`;
-  const remedy = setUpAgain(roles) + (cause ? `. Its settings must be ${settings}` : '');
-  return check(policy, roles, engines, { ownPaths, advice, cause, remedy });
+  const remedy = setUpAgain(roles) + (cause ? `. The access file needs ${settings}` : '');
+  return check(policy, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy });
 }
 
 interface Expectation {
   /** The paths that a client must be able to read, each in all the forms that it may have in a policy. */
   readonly ownPaths: (name: string) => string[][];
-  /** What to do about a rule that all namespaces get. */
+  /** Whether a rule gives each namespace only something of its own that belongs in this policy. */
+  readonly isOwn: (rule: Access) => boolean;
+  /** What to do about any other rule. */
   readonly advice: (rule: Access) => string;
   /** A fact that may explain a missing rule. */
   readonly cause?: string | undefined;
@@ -80,7 +84,7 @@ function check(
   policy: SharedPolicy,
   roles: NamespaceRoleSettings,
   engines: Engines,
-  { ownPaths, advice, cause, remedy }: Expectation,
+  { ownPaths, isOwn, advice, cause, remedy }: Expectation,
 ): Finding[] {
   const { name, rules, placeholder, purpose } = policy;
   const it = about('namespace-roles.policy', name);
@@ -91,7 +95,7 @@ function check(
     forms.some((path) => permits(resolved, { path, capabilities: ['read'] }));
   const deadRules = describeDeadRules(rules, client, engines);
   const findings = rules
-    .filter((rule) => isForAll(rule) && !whyNoEngineServes(engines, rule.path))
+    .filter((rule) => givesAccess(rule) && !isOwn(rule) && !whyNoEngineServes(engines, rule.path))
     .map((rule) => shared.warning(`every namespace gets ${describeRule(rule)}`, advice(rule)));
   const [reached] = [`${client.name}-eu`, ANY_NAME].flatMap(ownPaths).filter(canRead);
   if (findings.length === 0 && reached !== undefined) {
@@ -135,10 +139,9 @@ export function describeRule({ path, capabilities }: Access): string {
 const ABOUT_ITSELF =
   /^(?:auth\/token\/\w+-self$|sys\/(?:capabilities-self$|leases\/(?:lookup|renew|revoke)$|internal\/ui\/mounts|wrapping\/)|cubbyhole\/)/;
 
-function isForAll(rule: Access): boolean {
-  const { path, capabilities } = rule;
+function givesAccess({ path, capabilities }: Access): boolean {
   const allowsAnything = capabilities.length > 0 && !capabilities.includes('deny');
-  return allowsAnything && !isTemplated(rule) && !ABOUT_ITSELF.test(path);
+  return allowsAnything && !ABOUT_ITSELF.test(path);
 }
 
 function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engines): string {
@@ -146,7 +149,7 @@ function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engine
   if (grant === undefined) {
     return 'no grant can give this. Move the rule to the policy of a role for one app: docs/guide/logins.md#a-role-for-one-app';
   }
-  return `add this to the grants in the file for setup -f, with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles)}, restart their pods, and remove the rule`;
+  return `add this to the grants in the access file (setup -f), with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles)}, restart their pods, and remove the rule`;
 }
 
 /** The part of a grant that gives what the rule gives. A grant can't write to KV, nor have a wildcard but a final `/*`. */

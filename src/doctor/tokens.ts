@@ -106,7 +106,7 @@ export async function examinePodToken(
     return [it.skipped('its sidecar or its app looks after the token')];
   }
   const { client, findings } = await examineVault(deps);
-  const before = [...findings, await examineKeepAlive(client)];
+  const before = [...findings, await examineKeepAlive(client, deps.settings.namespaceRoles)];
   if (client === undefined) return [...before, it.skipped('cannot query Vault')];
   const vault = accessorsOf(deps, client);
   const examining = claim ? examineKept(vault, claim) : examineLeftAlone(vault, pod, accessor);

@@ -7,11 +7,14 @@ import { readCaCertificate } from '../vault/pki.ts';
 import { allows, readCapabilities } from '../vault/token.ts';
 import { type RoleName, secretIdPath } from '../wire/role-name.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
+import { type NamespaceRoleSettings, setUpAgain } from './vault-settings.ts';
 
+/** @param roles only for a role of a namespace */
 export async function examineAppRole(
   client: VaultClient | undefined,
   mount: string,
   role: RoleName,
+  roles?: NamespaceRoleSettings,
 ): Promise<Finding> {
   const it = about('vault.role', role);
   if (client === undefined) return it.skipped('cannot query Vault');
@@ -28,19 +31,22 @@ export async function examineAppRole(
   }
   if (access.denied.includes(mint)) {
     const reason = "the controller's token is not allowed to mint secret_ids for it";
-    return it.failed(reason, allow(mint));
+    return it.failed(reason, restore(roles, mint));
   }
   if (access.denied.includes(destroy)) {
     const reason =
       'unused secret_ids stay valid until their TTL ends, because the token may not destroy them';
-    return it.warning(reason, allow(destroy));
+    return it.warning(reason, restore(roles, destroy));
   }
   if (access.exists) return it.ok('it exists, and the token may mint secret_ids');
   return it.ok('the token may mint secret_ids, but is not allowed to check that the role exists');
 }
 
 /** Checks that the controller's policy has what `tokens.keepAlive` needs. */
-export async function examineKeepAlive(client: VaultClient | undefined): Promise<Finding> {
+export async function examineKeepAlive(
+  client: VaultClient | undefined,
+  roles: NamespaceRoleSettings | undefined,
+): Promise<Finding> {
   const it = about('vault.keep-alive');
   if (client === undefined) return it.skipped('cannot query Vault');
   const granted = await readCapabilities(client, ACCESSOR_PATHS).catch(vaultFailure);
@@ -48,7 +54,7 @@ export async function examineKeepAlive(client: VaultClient | undefined): Promise
   const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
   if (denied.length === 0) return it.ok('the token may renew and revoke pod tokens');
   const reason = "the controller's token lacks permissions that tokens.keepAlive needs";
-  return it.failed(reason, allow(...denied));
+  return it.failed(reason, restore(roles, ...denied));
 }
 
 /** Checks what the metrics server needs from Vault's PKI. */
@@ -110,6 +116,11 @@ async function accessTo(client: VaultClient, role: string, paths: string[]): Pro
 
 function cannotCheck(it: FindingBuilder, { detail }: VaultError): Finding {
   return it.failed(`cannot check what the token may do: ${detail}`, 'check that Vault is healthy');
+}
+
+/** The remedy for rights that `setup` gives the controllers. Terraform would undo a rule that is added by hand. */
+function restore(roles: NamespaceRoleSettings | undefined, ...paths: string[]): string {
+  return roles?.managedBy === 'terraform' ? setUpAgain(roles) : allow(...paths);
 }
 
 function allow(...paths: string[]): string {

@@ -7,7 +7,7 @@ import {
   isNormalAtStart,
 } from '../delivery/eligibility.ts';
 import { type PolicyStates, withCause } from '../delivery/missing-container.ts';
-import { explainIneligible } from '../delivery/reporters/explain.ts';
+import { explainIneligible, type ManagedBy } from '../delivery/reporters/explain.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { listAll } from '../kube/collections.ts';
 import type { Collection } from '../kube/list-watch.ts';
@@ -96,16 +96,17 @@ async function checkPod(pod: PodFacts, deps: PodDeps): Promise<Finding[]> {
   const result = checkEligibility(pod, deps.eligibility);
   if (result.kind === 'not-needed') return [];
   if (result.kind === 'eligible') return [checkWait(pod, result.pod, deps.clock.wallClock())];
-  return [checkIneligible(pod, await withCause(result, pod, deps.policy))];
+  const ineligible = await withCause(result, pod, deps.policy);
+  return [checkIneligible(pod, ineligible, deps.eligibility.managedBy)];
 }
 
-function checkIneligible(pod: PodFacts, ineligible: Ineligible): Finding {
+function checkIneligible(pod: PodFacts, ineligible: Ineligible, managedBy: ManagedBy): Finding {
   const it = about('pods.waiting', `${pod.namespace}/${pod.name}`);
   const { reason, detail } = ineligible;
   if (isNormalAtStart(reason) && pod.failure !== undefined) {
     return it.warning(`its init container has failed: ${pod.failure.message}`, forDetails(pod));
   }
-  const { message, remedy } = explainIneligible(reason, detail, ineligible);
+  const { message, remedy } = explainIneligible(reason, detail, { ...ineligible, managedBy });
   // A pod with the injector's annotations may be the injector's to serve.
   const isOurFailure = !isNormalAtStart(reason) && reason !== 'agent-not-injected';
   return (isOurFailure ? it.failed : it.warning)(message, remedy);

@@ -1,10 +1,14 @@
 /** The doctor's view of layouts, grants and engines, with the controllers' own login on a real server. */
 import assert from 'node:assert/strict';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { capabilitiesOn } from '../../../src/doctor/policy-matching.ts';
 import { parsePolicy } from '../../../src/doctor/policy-parser.ts';
 import type { SetupPlan } from '../../../src/setup/plan.ts';
 import { changesIn, doctorComplaints } from '../../support/doctor/after-setup.ts';
+import { formerCheckout } from '../../support/former/former-dist.ts';
 import { assertFinds } from '../../support/installation/doctor.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
@@ -146,6 +150,10 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
     () => added('own-role-id', 'secret/data/shared/mail'),
     /^warning namespace-roles\.shared prod-own-role-id: .* → remove the rule/,
   ],
+  'a folder that a service account token alone reads': [
+    () => added('own-role-id', 'secret/data/{{identity.entity.name}}/*'),
+    /^warning namespace-roles\.shared prod-own-role-id: .* → remove the rule/,
+  ],
   'a grant that Vault lacks': [
     () => edited('grants.shop', (policy) => policy.replace(', "update"', '')),
     /^failed namespace-roles\.grants shop: its pods are denied pki\/issue\/shop → .* script again$/,
@@ -217,6 +225,24 @@ for (const [what, [fault, ...findings]] of Object.entries(FAULTS)) {
   });
 }
 
+test('a rule that the controllers lack is to be added by hand only if Terraform would not undo that', async () => {
+  await using _ = await edited('controllers', (policy) => policy.replace(/.*renew-accessor.*/, ''));
+  assertFinds(await complaints(), /^failed vault\.keep-alive: .* → add this .*renew-accessor/);
+  assertFinds(
+    await complaints({ managedBy: 'terraform' }),
+    /^failed vault\.keep-alive: .* → run .* --output terraform again/,
+  );
+});
+
+test('with Terraform, the doctor prints a command that turns lockout off', async () => {
+  const lockout = { user_lockout_config: { lockout_disable: false } };
+  await vault.request('POST', 'sys/auth/prod-pods/tune', lockout);
+  const [finding = ''] = await complaints({ managedBy: 'terraform' });
+  assert.match(finding, /^warning namespace-roles\.lockout: /);
+  await administrator.types(finding.replace(/.* → /, ''));
+  assert.deepEqual(await complaints(), []);
+});
+
 test('a role may keep the name of its grants’ policy after that is deleted', async () => {
   await using _ = await changed('sys/policies/acl/prod-grants.billing');
   const left = grants.map((grant) => ({ ...grant, namespaces: ['shop'] }));
@@ -231,6 +257,41 @@ test('the doctor names the right settings if setup took a folder for the engine�
     await complaints({ folder: 'secret/team/{namespace}' }),
     /^failed namespace-roles\.policy .* mounted at secret\/.* can't match: .* kv: secret, folder: 'team\/\{namespace\}'$/,
   );
+});
+
+test('running the script again, as the doctor advises, repairs what it has found', async () => {
+  await edited('own-folder', (policy) => policy.replace(/auth_approle_\w+/g, 'auth_approle_0'));
+  await edited('grants.billing', (policy) => policy.replace('mail', 'mail*'));
+  await edited('controllers', (policy) => policy.replace(/.*metadata\/shared.*/, ''));
+  await withPolicies('shop', 'prod-own-folder');
+  await bound('shop', 'billing');
+  const found = await complaints();
+  assert.equal(found.length, 5, found.join('\n'));
+  for (const finding of found) assert.match(finding, /→ .*setup and its script again/);
+  await administrator.setsUp(plan);
+  assert.deepEqual(await complaints(), []);
+});
+
+test('what the script of 1.0.0-alpha.5 has made fails no check, and the new script settles the rest', async () => {
+  const release = { version: '1.0.0-alpha.5', commit: '26ed80fbb1a8652ba54ea4632ffe144c9596ad85' };
+  const checkout = await formerCheckout(release, administrator.folder.path);
+  symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(checkout, 'node_modules'));
+  const former = await import(pathToFileURL(join(checkout, 'src/setup/setup-script.ts')).href);
+  for (const kv of ['secret', 'legacy']) {
+    const old = { ...planFor(vault, cluster, `old-${kv}`), kv };
+    const its = new Administrator(vault);
+    const world = { keys: [cluster], rollouts: kv === 'secret' } as const;
+    its.folder.write('setup.sh', former.setupScript(old));
+    await its.types('sh setup.sh');
+    const found = await doctorComplaints(vault, its.folder, old, world);
+    // That release's policy does have the gap of which the doctor warns.
+    assertFinds(found, /^warning namespace-roles\.excess: .* Vault 1\.21 or later/);
+    assertFinds(found, /^skipped namespace-roles\.shape/);
+    assertFinds(found, /^skipped namespace-roles\.rules/);
+    assert.equal(found.length, 3, found.join('\n'));
+    await its.setsUp(old);
+    assert.deepEqual(await doctorComplaints(vault, its.folder, old, world), []);
+  }
 });
 
 test('the doctor and the server agree on which rule wins', async () => {

@@ -5,6 +5,7 @@ import { systemClock as clock } from '../../../src/base/clock.ts';
 import { examineNamespaceRoles } from '../../../src/doctor/namespace-roles.ts';
 import type { RolesToExamine } from '../../../src/doctor/role-shapes.ts';
 import { examineVault } from '../../../src/doctor/vault.ts';
+import { examineKeepAlive } from '../../../src/doctor/vault-policy.ts';
 import type { SetupPlan } from '../../../src/setup/plan.ts';
 import { setupValues } from '../../../src/setup/values.ts';
 import { settingsOf } from '../config/load.ts';
@@ -52,7 +53,10 @@ export async function doctorComplaints(
     atEnd,
   });
   const ofRoles = await examineNamespaceRoles(client, answering({ keys: jwks }), settings, which);
-  return [...findings, ...ofRoles].map(inShort).filter((one) => !one.startsWith('ok '));
+  const ofKeepAlive = client ? [await examineKeepAlive(client, settings.namespaceRoles)] : [];
+  return [...findings, ...ofRoles, ...ofKeepAlive]
+    .map(inShort)
+    .filter((one) => !one.startsWith('ok '));
 }
 
 export function changesIn(vault: OpenBao) {

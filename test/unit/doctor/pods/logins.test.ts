@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { systemClock as clock } from '../../../../src/base/clock.ts';
 import { compileGlob } from '../../../../src/base/pattern.ts';
 import { checkSteps } from '../../../../src/doctor/pod-steps.ts';
-import { rolesOfWaiting } from '../../../../src/doctor/waiting-pods.ts';
+import { checkPods, rolesOfWaiting } from '../../../../src/doctor/waiting-pods.ts';
 import { podScope } from '../../../../src/kube/follow-pods.ts';
 import { ANNOTATION, decodePod } from '../../../../src/kube/pod-facts.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
@@ -30,6 +31,32 @@ test('a namespace role passes without a rule, unless it belongs to another names
   const foreign = findings(POD.withNamespaceRole('office'));
   assert.match(foreign, /^failed pod.authorization: the role "office" does not belong/m);
 });
+
+for (const [managedBy, remedy] of [
+  ['script', /gets no role of its own → .* run the script that/],
+  ['terraform', /gets no role of its own → .* setup --output terraform/],
+] as const) {
+  test(`the remedy for a namespace that is not listed suits managedBy: ${managedBy}`, async () => {
+    const pod = factsOf(
+      aPod({ namespace: 'blog' })
+        .annotated('web')
+        .withIp('10.0.0.1')
+        .withInitRunning()
+        .withNamespaceRole(),
+    );
+    const eligibility = { ...OPTIONS, managedBy };
+    const steps = checkSteps(
+      { pod, json: {}, selected: true },
+      podScope({ kind: 'one', name: 'blog' }),
+      eligibility,
+      0,
+    );
+    assert.match(steps.map(inShort).join('\n'), remedy);
+    const policy = { stateFor: async () => 'serves' as const };
+    const all = await checkPods({ pods: [pod], total: 1 }, { eligibility, clock, policy });
+    assert.match(all.map(inShort).join('\n'), remedy);
+  });
+}
 
 test('a namespace role is not looked for among the named AppRoles', () => {
   const pods = [POD, POD.withNamespaceRole()].map(factsOf);
