@@ -40,10 +40,10 @@ for policy in ${ownRoleId} ${ownFolder} ${controllers} $grant_policies; do
   if has_line "$policies" "$policy"; then set -- "$@" "sys/policies/acl/$policy read delete"; fi
 done
 [ $# = 0 ] || require_rights "$@"
-own_policies=
+own_policies= unmarked=
 for policy in $(lines "$@" | sed 's|.*/||; s/ .*//'); do
   found=$(vault policy read "$policy")
-  if has "$found" "^$last_line"; then own_policies="$own_policies $policy"; fi
+  if has "$found" "^$last_line"; then own_policies="$own_policies $policy"; else unmarked="$unmarked $policy"; fi
 done
 found=$(if_present list sys/leases/lookup/auth/${pods}/login)
 tokens=$(lines "$found" | awk 'listed && NF { count++ } /^----/ { listed = 1 } END { print count + 0 }')
@@ -90,5 +90,11 @@ done
 for mount in ${pods} ${accounts}; do
   if [ -n "$(auth_mount $mount)" ] && will "disable auth/$mount"; then vault auth disable $mount >/dev/null; fi
 done
-if $dry_run; then refuse_tokens; else echo 'Vault has nothing left of kubernetes-vault for the cluster ${plan.cluster.name}.'; fi`;
+if [ -n "$unmarked" ]; then
+  echo "These policies stay, because they lack the marker of setup. Unless they are someone else's, delete them:"
+  printf '  vault policy delete %s\n' $unmarked
+elif ! $dry_run; then
+  echo 'Vault has nothing left of kubernetes-vault for the cluster ${plan.cluster.name}.'
+fi
+if $dry_run; then refuse_tokens; fi`;
 }

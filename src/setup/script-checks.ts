@@ -46,17 +46,22 @@ for mount in ${accounts} ${pods}; do
     "If you change the folder, the old one stays readable until you take its rule out of the policy." \
     "To take the mounts over, as for a new folder or a rebuilt cluster: for m in ${accounts} ${pods}; do vault write sys/auth/\$m/tune description='$mark'; done"
 done
+read_policy() {
+  vault policy read "$1" >"$work/policy.$1"
+  if grep -q "^$last_line" "$work/policy.$1"; then return; fi
+  [ -n "$(auth_mount ${accounts})$(auth_mount ${pods})" ] || taken "The policy $1"
+  stop "The policy $1 lacks the marker of setup, so nothing was changed. If it is someone else's, give it another name." \
+    "Otherwise, put this comment back on a line of its own, below the rules of setup and above yours:" "$last_line"
+}
 for policy in ${policyNames(plan).join(' ')}; do
-  has_line "$policies" $policy || continue
-  vault policy read $policy >"$work/policy.$policy"
-  grep -q "^$last_line" "$work/policy.$policy" || taken "The policy $policy"
+  if has_line "$policies" $policy; then read_policy $policy; fi
 done
 former_grants=
 for policy in $grant_policies; do
   [ ! -e "$work/policy.$policy" ] || continue
   require_rights "sys/policies/acl/$policy read update delete"
-  vault policy read "$policy" >"$work/policy.$policy"
-  if grep -q "^$last_line" "$work/policy.$policy"; then former_grants="$former_grants $policy"; fi
+  read_policy "$policy"
+  former_grants="$former_grants $policy"
 done`;
 }
 

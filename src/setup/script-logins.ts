@@ -85,7 +85,7 @@ export function writeRoles(): string {
 while read -r action path settings; do
   if will "$action $path: $settings"; then lines "$settings" | vault write "$path" - >/dev/null; fi
   if [ "$action" = update ] && has "$settings" '"token_policies"'; then
-    echo '  Only new tokens get a further policy, so pods that are running need a restart to use it.'
+    echo '  Only new tokens get a further policy: replace running pods that need it (kubectl rollout restart). Waiting pods get it by themselves.'
   fi
 done <"$work/roles"`;
 }

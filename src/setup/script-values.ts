@@ -57,7 +57,8 @@ files='-f values.yaml -f ${OVERRIDES}'
 # Versions before the checksum knew no grants.
 if is_unedited values.yaml || values | sed '/^  grants:/,/^[a-z]/{ /^ /d; }' | cmp -s values.yaml -; then
   write_values values.yaml values
-  files='-f values.yaml'
+  # Someone may still pass the second file to Helm, so it must not keep outdated grants.
+  if [ -e ${OVERRIDES} ]; then write_values ${OVERRIDES} access_values; else files='-f values.yaml'; fi
 elif grep -Eq "loginMount\"?: *.?${accounts}" values.yaml; then
   write_values ${OVERRIDES} access_values
   $dry_run || values | diff values.yaml - ||

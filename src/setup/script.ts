@@ -74,16 +74,22 @@ function writePolicies(plan: SetupPlan): string {
     ([name, text]) => `write_policy ${name} <<POLICY\n${text}\nPOLICY`,
   );
   return sh`# The policies. Each keeps the rules below its marker.
-added_rules() { sed "1,/^$last_line/d" "$work/policy.$1"; }
+added_rules() { awk -v marker="$last_line" 'below; index($0, marker) == 1 { below = 1 }' "$work/policy.$1"; }
+# Prints each rule above the marker on one line, however "vault policy fmt" or an editor has laid it out.
+own_rules() {
+  awk -v marker="$last_line" 'index($0, marker) == 1 { exit }
+    { sub(/(#|\/\/).*/, ""); gsub(/[ \t\r]+/, " "); rule = rule " " $0; depth += gsub(/[{]/, "{") - gsub(/[}]/, "}") }
+    depth == 0 && /[}] ?$/ { $0 = rule; $1 = $1; print; rule = "" }'
+}
 # After a change of the folder, running pods still read the old one, so its rules move below the marker.
-# A rule that differs only by the data/ of KV version 2 is for the same folder.
+# A path that differs only by the data/ of KV version 2 is the same folder.
 rules_of_old_folder() {
-  sed "/^$last_line/,\$d" "$work/policy.${ownFolder}" | grep "^path .*$pods.metadata.role_name" | while read -r rule; do
-    has_line "$(lines "$1" | without_data)" "$(lines "$rule" | without_data)" ||
+  own_rules <"$work/policy.${ownFolder}" | grep "^path .*$pods.metadata.role_name" | while read -r rule; do
+    has_line "$(lines "$1" | own_rules | folders)" "$(lines "$rule" | folders)" || has_line "$1" "$rule" ||
       lines '# An earlier folder. Delete this rule when no pod reads it any more.' "$rule"
   done
 }
-without_data() { sed 's|^path "${plan.kv}/data/|path "${plan.kv}/|'; }
+folders() { cut -d '"' -f 2 | sed 's|^${plan.kv}/data/|${plan.kv}/|'; }
 write_policy() {
   touch "$work/policy.$1"
   text=$(cat; lines "$last_line"; added_rules "$1")

@@ -1,4 +1,8 @@
+import { createPublicKey } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { parse } from 'yaml';
 import type { SetupPlan } from '../../src/setup/plan.ts';
 import { removalScript } from '../../src/setup/remove-script.ts';
@@ -7,7 +11,7 @@ import { execute } from './execute.ts';
 import type { OpenBao } from './real/openbao.ts';
 import { findBinary } from './real/process/binaries.ts';
 import { ScratchFolder } from './real/scratch-folder.ts';
-import type { TokenIssuer } from './vault/service-accounts.ts';
+import { type TokenIssuer, tokenIssuer } from './vault/service-accounts.ts';
 
 /** What `setup` would find for a cluster with this issuer's key, if it got no flags. */
 export function planFor(vault: OpenBao, issuer: TokenIssuer, name = 'prod'): SetupPlan {
@@ -70,4 +74,19 @@ export class Administrator {
 export async function kvOn(vault: OpenBao, mount = 'secret', version = 2, headers = {}) {
   const engine = { type: 'kv', options: { version: String(version) } };
   await vault.request('POST', `sys/mounts/${mount}`, engine, headers);
+}
+
+/** An issuer that publishes its keys, as that of a managed cluster does. */
+export async function publishingIssuer(path = '') {
+  const state = { signer: tokenIssuer(), refused: /^$/ };
+  const server = createServer(({ url = '' }, response) => {
+    const key = createPublicKey(state.signer.publicKeyPem).export({ format: 'jwk' });
+    const body = url === '/keys' ? { keys: [key] } : { issuer, jwks_uri: `${origin}/keys` };
+    response.writeHead(state.refused.test(url) ? 401 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(body));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const issuer = origin + path;
+  return { state, issuer, [Symbol.dispose]: () => server.close().closeAllConnections() };
 }

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { mountMark, TERRAFORM_SUFFIX } from '../../../src/setup/marks.ts';
+import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../../src/setup/marks.ts';
 import type { SetupPlan } from '../../../src/setup/plan.ts';
 import { blocksIn, commandsIn, sectionOf } from '../../support/docs/markdown.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
-import { Administrator, kvOn, planFor } from '../../support/setup.ts';
+import { Administrator, kvOn, planFor, publishingIssuer } from '../../support/setup.ts';
 import { NAMESPACE_ROLE, tokenIssuer } from '../../support/vault/service-accounts.ts';
 
 const vault = await shared(startOpenBao({ audit: true }));
@@ -54,6 +54,9 @@ function refusal(run: () => Promise<string>): Promise<string> {
 
 /** The indented lines of a message. */
 const adviceIn = (message: string) => message.replace(/^\S.*$/gm, '');
+
+const format = (policy: string) =>
+  `vault policy read ${policy} >policy.hcl; vault policy fmt policy.hcl; vault policy write ${policy} policy.hcl`;
 
 async function administratorWith(name: string, policy: string): Promise<Administrator> {
   await write(`sys/policies/acl/${name}`, { policy });
@@ -117,6 +120,11 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
   assert.deepEqual(String((await read(path))['policy']).match(/^path "[^"]*/gm), ['path "added']);
   assert.deepEqual(administrator.values('values.setup.yaml').namespaceRoles.grants, []);
   assert.equal(await administrator.setsUp(plan, '--dry-run'), '');
+
+  // A pipeline that still passes both files must not bring an outdated list of grants back.
+  await administrator.types('rm values.yaml');
+  await administrator.setsUp(granted);
+  assert.deepEqual(administrator.values('values.setup.yaml').namespaceRoles.grants, granted.grants);
 });
 
 test('the widely copied admin policy works, and a missing right is named before any change', async () => {
@@ -182,6 +190,64 @@ test('what the administrator has added is kept, or the script says what it would
   assert.deepEqual((await read(roleId))['bound_claims'], { sub: 'system:*' });
 });
 
+test('a copy of the keys gives way to discovery, an administrator’s jwks_url is kept, and --copy-keys says that it would undo it', async () => {
+  using published = await publishingIssuer();
+  const { issuer, state } = published;
+  const plan = planOf('jwks', { cluster: { ...planOf('jwks').cluster, issuer } });
+  const administrator = new Administrator(vault);
+  state.refused = /./;
+  await administrator.setsUp(plan);
+  state.refused = /^$/;
+  await administrator.types(
+    adviceIn(await administrator.setsUp(plan)).replace(/^ {2}helm .*/m, ''),
+  );
+  const jwt = state.signer.token({ namespace: 'shop', issuer });
+  await write('auth/jwks-accounts/login', { role: 'role-id', jwt });
+
+  const theirs = { jwks_url: `${issuer}/keys`, bound_issuer: issuer };
+  await write('auth/jwks-accounts/config', theirs);
+  await changesNothing(() => administrator.setsUp(plan));
+  const copying = { ...plan, copyKeys: true };
+  await administrator.types(adviceIn(await refusal(() => administrator.setsUp(copying))));
+  assert.equal(await administrator.setsUp(copying, '--dry-run'), '');
+});
+
+test('a formatted policy, or one with other rights on the folder, is put back, and has no earlier folder', async () => {
+  const administrator = new Administrator(vault);
+  const plan = planOf('edited');
+  await administrator.setsUp(plan);
+  const path = 'sys/policies/acl/edited-own-folder';
+  const policy = async () => String((await read(path))['policy']);
+  const original = await policy();
+  await write(path, { policy: original.replace('["read"]', '["read", "update"]') });
+  await administrator.setsUp(plan);
+  assert.equal(await policy(), original);
+  await administrator.types(format('edited-own-folder'));
+  await write(path, { policy: (await policy()).replace('" {', '"\n{').replaceAll('\n', '\r\n') });
+  await administrator.setsUp(plan);
+  assert.equal((await policy()).trim(), original.trim());
+});
+
+test('a policy that has lost its marker stops the script, and the removal names it', async () => {
+  const administrator = new Administrator(vault);
+  await administrator.setsUp(planOf('bare', { grants: mail }));
+  const path = 'sys/policies/acl/bare-grants.shop';
+  const bare = String((await read(path))['policy']).replace(/^#.*\n/gm, '');
+  await write(path, { policy: bare });
+  const message = await refusal(() => administrator.setsUp(planOf('bare')));
+  assert.match(message, /^The policy bare-grants.shop lacks/);
+  assert.ok(message.endsWith(`\n${POLICY_MARKER}\n`));
+  await write(path, { policy: `${bare}\n${POLICY_MARKER}` });
+  await administrator.setsUp(planOf('bare'));
+  await assert.rejects(read(path), { status: 404 });
+
+  await write(path, { policy: bare });
+  const printed = await administrator.removes(planOf('bare'));
+  assert.doesNotMatch(printed, /nothing left/);
+  await administrator.types(adviceIn(printed));
+  await assert.rejects(read(path), { status: 404 });
+});
+
 test('an engine or a grant that is not what the file says is refused, with what to write', async () => {
   const administrator = new Administrator(vault);
   const grant = (read: string[], write: string[] = []) => ({
@@ -202,6 +268,7 @@ test('an engine or a grant that is not what the file says is refused, with what 
 test('a new layout waits until unlisted namespaces have no role, and keeps the old folder readable', async () => {
   const administrator = new Administrator(vault);
   await administrator.setsUp(planOf('moved'));
+  await administrator.types(format('moved-own-folder'));
   const [shop, unlisted] = [await podOf('moved', 'shop'), await podOf('moved', 'shared')];
   const plan = planOf('moved', { folder: '{namespace}', namespaces: ['shop'] });
   const takeOver = /To take .* over.*?: (.+)/.exec(await refusal(() => administrator.setsUp(plan)));

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
-import { createPublicKey, generateKeyPairSync } from 'node:crypto';
-import { once } from 'node:events';
+import { generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import type { SetupPlan } from '../../../src/setup/plan.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
-import { Administrator, kvOn, planFor } from '../../support/setup.ts';
+import { Administrator, kvOn, planFor, publishingIssuer } from '../../support/setup.ts';
 import { type TokenIssuer, tokenIssuer } from '../../support/vault/service-accounts.ts';
 
 const vault = await shared(startOpenBao());
@@ -120,24 +117,9 @@ test('everything is created in the Vault namespace', async (t) => {
   assert.equal(administrator.values().config.vault.namespace, 'team');
 });
 
-/** An issuer that publishes its keys, as that of a managed cluster does. */
-async function publishing(path = '') {
-  const state = { signer: tokenIssuer(), refused: /^$/ };
-  const server = createServer(({ url = '' }, response) => {
-    const key = createPublicKey(state.signer.publicKeyPem).export({ format: 'jwk' });
-    const body = url === '/keys' ? { keys: [key] } : { issuer, jwks_uri: `${origin}/keys` };
-    response.writeHead(state.refused.test(url) ? 401 : 200, { 'content-type': 'application/json' });
-    response.end(JSON.stringify(body));
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const issuer = origin + path;
-  return { state, issuer, [Symbol.dispose]: () => server.close().closeAllConnections() };
-}
-
 test('Vault follows the keys of an issuer that it can reach, also after a run during an outage, until it is given a copy', async () => {
   // The issuers of AKS end with a slash.
-  using published = await publishing('/tenant/id/');
+  using published = await publishingIssuer('/tenant/id/');
   const { issuer, state } = published;
   const administrator = new Administrator(vault);
   assert.match(await administrator.setsUp(planOf('managed', { issuer })), /OIDC discovery/);
@@ -149,37 +131,15 @@ test('Vault follows the keys of an issuer that it can reach, also after a run du
   await logIn('managed', cluster.token({ namespace: 'shop', issuer }));
 });
 
-test('an administrator’s jwks_url is kept, and --copy-keys says that it would undo it', async () => {
-  using published = await publishing();
-  const plan = planOf('jwks', { issuer: published.issuer });
-  const administrator = new Administrator(vault);
-  await administrator.setsUp(plan);
-  const theirs = { jwks_url: `${published.issuer}/keys`, bound_issuer: published.issuer };
-  await vault.request('POST', 'auth/jwks-accounts/config', theirs);
-  await administrator.setsUp(plan);
-  const copying = { ...plan, copyKeys: true };
-  const refusal = await administrator.setsUp(copying).catch(({ stderr }) => stderr);
-  assert.partialDeepStrictEqual(await read('auth/jwks-accounts/config'), theirs);
-  await administrator.types(/^ {2}printf .*/m.exec(refusal)?.[0] ?? 'false');
-  assert.equal(await administrator.setsUp(copying, '--dry-run'), '');
-});
-
 for (const [name, refused] of Object.entries({ document: /well-known/, keys: /keys/ })) {
   test(`Vault gets a copy of the keys if the issuer refuses it the ${name}`, async () => {
-    using published = await publishing();
+    using published = await publishingIssuer();
     published.state.refused = refused;
     const administrator = new Administrator(vault);
     const plan = planOf(name, { issuer: published.issuer });
     const printed = await administrator.setsUp(plan);
     assert.match(printed, /has a copy of the cluster's keys, since it cannot fetch them/);
     await logIn(name, shopOf(cluster));
-    published.state.refused = /^$/;
-    const advice = /^ {2}printf .*/m.exec(await administrator.setsUp(plan));
-    await administrator.types(advice?.[0] ?? 'false');
-    await logIn(
-      name,
-      published.state.signer.token({ namespace: 'shop', issuer: published.issuer }),
-    );
   });
 }
 
