@@ -65,6 +65,35 @@ for policy in $grant_policies; do
 done`;
 }
 
+/**
+ * The script rewrites the rules above a policy's marker, so it stops at a rule there that no version of it has written.
+ * Any rule in a policy of grants, and any rule for metadata, could be a grant that has left the file.
+ */
+export function checkAddedRules({ cluster }: SetupPlan): string {
+  const { accounts, pods, ownRoleId, ownFolder, controllers } = namesInVault(cluster.name);
+  const ofControllers = [
+    `"auth/(${accounts}|${pods})/`,
+    '"auth/token/[a-z]+-accessor"',
+    `"sys/(mounts|policies/acl/${cluster.name}-)`,
+    '/metadata/',
+  ];
+  return sh`# Prints each rule above the marker on one line, however "vault policy fmt" or an editor has laid it out.
+own_rules() {
+  awk -v marker="$last_line" 'index($0, marker) == 1 { exit }
+    { sub(/(#|\/\/).*/, ""); gsub(/[ \t\r]+/, " "); rule = rule " " $0; depth += gsub(/[{]/, "{") - gsub(/[}]/, "}") }
+    depth == 0 && /[}] ?$/ { $0 = rule; $1 = $1; print; rule = "" }'
+}
+check_added_rules() {
+  [ -e "$work/policy.$1" ] || return 0
+  found=$(own_rules <"$work/policy.$1" | grep -Ev -- "$2" | sed 's/^/  /')
+  [ -z "$found" ] || stop "Nothing was changed, because the script would remove these rules from the policy $1:" "$found" \
+    'Delete them, or move them to the end of the policy, below this line:' "$last_line"
+}
+check_added_rules ${ownRoleId} '"auth/${pods}/role/'
+check_added_rules ${ownFolder} 'metadata.role_name'
+check_added_rules ${controllers} '${ofControllers.join('|')}'`;
+}
+
 export function checkEngines(plan: SetupPlan): string {
   const { kv, folder, engines = {} } = plan;
   const own = sh`# The secrets engines must be what the policies assume.

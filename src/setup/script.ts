@@ -2,7 +2,13 @@
 import { namespaceFolder } from '../wire/namespace-folder.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { setupPolicies } from './policies.ts';
-import { checkEngines, checkNames, checkNamespaces, checkRights } from './script-checks.ts';
+import {
+  checkAddedRules,
+  checkEngines,
+  checkNames,
+  checkNamespaces,
+  checkRights,
+} from './script-checks.ts';
 import { compareKeys, compareRoles, writeKeys, writeRoles } from './script-logins.ts';
 import { checkValues, writeValues } from './script-values.ts';
 import { preamble, sh } from './shell.ts';
@@ -13,6 +19,7 @@ export function setupScript(plan: SetupPlan): string {
     '# PART 1 only reads. Whatever can stop the script does so here, before the first change.',
     checkRights(plan),
     checkNames(plan),
+    checkAddedRules(plan),
     checkEngines(plan),
     checkNamespaces(plan),
     compareRoles(plan),
@@ -75,12 +82,6 @@ function writePolicies(plan: SetupPlan): string {
   );
   return sh`# The policies. Each keeps the rules below its marker.
 added_rules() { awk -v marker="$last_line" 'below; index($0, marker) == 1 { below = 1 }' "$work/policy.$1"; }
-# Prints each rule above the marker on one line, however "vault policy fmt" or an editor has laid it out.
-own_rules() {
-  awk -v marker="$last_line" 'index($0, marker) == 1 { exit }
-    { sub(/(#|\/\/).*/, ""); gsub(/[ \t\r]+/, " "); rule = rule " " $0; depth += gsub(/[{]/, "{") - gsub(/[}]/, "}") }
-    depth == 0 && /[}] ?$/ { $0 = rule; $1 = $1; print; rule = "" }'
-}
 # After a change of the folder, running pods still read the old one, so its rules move below the marker.
 # A path that differs only by the data/ of KV version 2 is the same folder.
 rules_of_old_folder() {

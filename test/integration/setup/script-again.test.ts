@@ -228,6 +228,24 @@ test('a formatted policy, or one with other rights on the folder, is put back, a
   assert.equal((await policy()).trim(), original.trim());
 });
 
+test('a rule that was added above the marker stops the script, and is kept once it is below', async () => {
+  const administrator = new Administrator(vault, 'vault');
+  const plan = planOf('above');
+  await administrator.setsUp(plan);
+  const path = 'sys/policies/acl/above-controllers';
+  const { policy } = await read(path);
+  const rule = 'path "auth/approle/role/web/secret-id" { capabilities = ["update"] }';
+  await write(path, { policy: `${rule}\n${policy}` });
+  const message = await refusal(() => administrator.setsUp(plan));
+  assert.ok(
+    message.includes(`from the policy above-controllers:\n  ${rule}\nDelete them`),
+    message,
+  );
+  await write(path, { policy: `${policy}\n${rule}` });
+  await administrator.setsUp(plan);
+  assert.ok(String((await read(path))['policy']).includes(rule));
+});
+
 test('a policy that has lost its marker stops the script, and the removal names it', async () => {
   const administrator = new Administrator(vault);
   await administrator.setsUp(planOf('bare', { grants: mail }));

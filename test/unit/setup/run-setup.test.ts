@@ -67,7 +67,7 @@ test('through a port-forward, the script uses that address, and the values that 
   assert.deepEqual([code, said], [0, '']);
   assert.ok(script.includes(`export VAULT_ADDR='${FORWARDED.VAULT_ADDR}'`));
   assert.match(script, /^ {2}addr: https:\/\/vault\.vault:8200$/m);
-  assert.ok(script.includes(publicKeyPem.trim()));
+  assert.ok(script.includes(JSON.stringify(publicKeyPem.trim())));
   assert.match(script, /^ {6}-----BEGIN CERTIFICATE-----$/m);
   assert.doesNotMatch(script, /PRIVATE KEY/);
 });
@@ -231,4 +231,16 @@ test('a cluster’s name is short, and a name that many clusters have gives way 
   for (const [written, name] of Object.entries(names)) {
     assert.equal(shortClusterName(written, UID), name);
   }
+});
+
+test('--output terraform prints the file’s grants as resources, and imports only with --import', async () => {
+  const flags = [FOR_PODS, '-f', 'access.yaml', '--cluster=prod', '--output=terraform'];
+  const variables = { ...FORWARDED, VAULT_CACERT: 'ca.crt' };
+  const { code, script, said } = await setUp(flags, variables);
+  assert.deepEqual([code, said], [0, '']);
+  assert.match(script, /^resource "vault_policy" "kubernetes_vault_prod_grants_shop"/m);
+  assert.match(script, /managedBy += "terraform"/);
+  assert.doesNotMatch(script, /^import /m);
+  const importing = await setUp([...flags, '--import'], variables);
+  assert.equal(importing.script.match(/^import /gm)?.length, 7);
 });
