@@ -28,7 +28,7 @@ test('a problem gets one Event, a log line and a sample, and its end gets an Eve
   const [event = '', ...more] = rig.events();
   assert.match(
     event,
-    /^web-0 Warning VaultSecretStale db\.json: Vault denies .*: correct the policy/,
+    /^web-0 Warning VaultSecretStale db\.json: Vault denies .* has the missing grant or rule/,
   );
   assert.deepEqual([more, rig.log.lines.length], [[], 1]);
   assert.deepEqual(await rig.samples(), [

@@ -47,8 +47,14 @@ test('a remedy names the way in which Vault is managed', async () => {
   const failure = { reason: 'secret-denied', message: detail } as const;
   const pods = [
     { kind: 'ineligible', reason: 'namespace-not-allowed', detail: 'shop', facts, sinceMs: 0 },
-    { kind: 'waiting', problem, facts, sinceMs: 0 },
-    { kind: 'waiting', problem: undefined, facts: { ...facts, failure }, sinceMs: 0 },
+    { kind: 'waiting', reason: 'write-failed', problem, facts, sinceMs: 0 },
+    {
+      kind: 'ineligible',
+      reason: 'init-container-not-running',
+      detail: '',
+      facts: { ...facts, failure },
+      sinceMs: 0,
+    },
   ] as const;
   const remedies = listWaiting(pods, rig.clock, 'terraform').map(({ cause }) => cause.remedy);
   assert.equal(remedies.filter((it) => it.includes('--output terraform')).length, 3);
