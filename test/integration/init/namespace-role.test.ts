@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Secret } from '../../../src/base/secret.ts';
+import { splitGrant } from '../../../src/wire/grant.ts';
 import type { Push } from '../../../src/wire/push.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
@@ -53,7 +54,8 @@ function start(environment: object = {}, jwt = issuer.token(SHOP)): Promise<Init
 async function answerOf(container: InitContainer, push: Push): Promise<string> {
   const reply = await container.push(push);
   assert.ok(reply.kind === 'answered');
-  assert.ok(reply.reason.length <= 200, `an Event would cut: ${reply.reason}`);
+  // An Event shows a grant whole, and cuts the rest.
+  assert.ok(splitGrant(reply.reason).text.length <= 200, `an Event would cut: ${reply.reason}`);
   return `${reply.result}, ${reply.tokenUsed ? 'used' : 'unused'}: ${reply.reason}`;
 }
 

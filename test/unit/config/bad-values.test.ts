@@ -118,7 +118,7 @@ const BAD: readonly [text: string, problem: string][] = [
   ],
   [
     inVault('tls: /ca.pem'),
-    '4:8 vault.tls: is a single value, not a group of keys; write its keys below it, indented: caCert, vaultCABackends, caSHA256, clientCert, clientKey',
+    '4:8 vault.tls: is a single value, not a group of keys; write its keys below it, indented: caCert, vaultCABackends, caSHA256, serverName, clientCert, clientKey',
   ],
   [
     inVault('tls: {vaultCABackends: [a, "b c"]}'),

@@ -200,7 +200,8 @@ const checks = [...sources('src/**/*.ts').values()]
   .filter((source) => /\bReadinessCheck\b.* from '.*\/telemetry\/health\.ts'/.test(source))
   .flatMap((source) => found(source, /\bname: '([\w-]+)'/g));
 
-const FINDING = /'(config|pods|(?:kubernetes|namespace-roles|raft|rollouts|vault|pods?)\.[a-z-]+)'/g;
+const FINDING =
+  /'(config|pods|(?:kubernetes|namespace-roles|raft|rollouts|vault|pods?)\.[a-z-]+)'/g;
 const findings = found([...sources('src/doctor/**/*.ts').values()].join(), FINDING);
 
 test('the page explains every readiness check', () => {

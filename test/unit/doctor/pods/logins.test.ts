@@ -34,7 +34,7 @@ test('a namespace role passes without a rule, unless it belongs to another names
 
 for (const [managedBy, remedy] of [
   ['script', /gets no role of its own → .* run the script that/],
-  ['terraform', /gets no role of its own → .* setup --output terraform/],
+  ['terraform', /gets no role of its own → .* setup -f access.yaml --output terraform/],
 ] as const) {
   test(`the remedy for a namespace that is not listed suits managedBy: ${managedBy}`, async () => {
     const pod = factsOf(
