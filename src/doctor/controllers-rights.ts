@@ -138,7 +138,10 @@ function checkCreation(rule: OwnRule, roles: NamespaceRoleSettings): Finding[] {
 function gapIn(rule: Rule, shape: Readonly<Record<string, string>>) {
   const { allowedParameters: allowed, requiredParameters, deniedParameters } = rule;
   const names = Object.keys(shape);
-  if (allowed.size === 0 || [...allowed].some(([name, values]) => values.join() !== shape[name])) {
+  const allowsOnlyShape = [...allowed].every(
+    ([name, values]) => values.length > 0 && values.every((value) => value === shape[name]),
+  );
+  if (allowed.size === 0 || !allowsOnlyShape) {
     const lists = names.map((name) => `${name} = ["${shape[name]}"]`);
     return {
       roles: 'with other policies or settings',

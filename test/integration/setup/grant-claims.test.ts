@@ -31,11 +31,11 @@ async function readable(token: string, paths: readonly string[]): Promise<string
       read(token, path).then(
         () => 200,
         (error: unknown) =>
-          error instanceof RequestFailed ? error.status : assert.fail(`${error}`),
+          error instanceof RequestFailed ? error.status : assert.fail(String(error)),
       ),
     ),
   );
-  for (const status of statuses) assert.ok([200, 403, 404].includes(status), `${statuses}`);
+  for (const status of statuses) assert.ok([200, 403, 404].includes(status), statuses.join());
   return paths.filter((_, at) => statuses[at] !== 403);
 }
 

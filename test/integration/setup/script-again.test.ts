@@ -112,7 +112,7 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
 
   const path = 'sys/policies/acl/small-grants.team-a';
   await write(path, {
-    policy: `${(await read(path))['policy']}path "added" { capabilities = ["read"] }`,
+    policy: `${String((await read(path))['policy'])}path "added" { capabilities = ["read"] }`,
   });
   await administrator.types('echo "replicas: 5" >>values.yaml');
   assert.match(await administrator.setsUp(plan), /-f values.yaml -f values.setup.yaml\n$/);
@@ -233,7 +233,7 @@ test('a rule that was added above the marker stops the script, and is kept once 
   const plan = planOf('above');
   await administrator.setsUp(plan);
   const path = 'sys/policies/acl/above-controllers';
-  const { policy } = await read(path);
+  const policy = String((await read(path))['policy']);
   const rule = 'path "auth/approle/role/web/secret-id" { capabilities = ["update"] }';
   await write(path, { policy: `${rule}\n${policy}` });
   const message = await refusal(() => administrator.setsUp(plan));

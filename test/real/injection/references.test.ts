@@ -44,7 +44,10 @@ test('the API server and `inject` make the same pod, without a warning', async (
     .map(withoutToken);
   for (const pod of pods) {
     const byServer = await admitted(pod);
-    assert.match(envOf(byServer.spec.initContainers[0])['SECRET_REFERENCES'] ?? '', /kv\/prod\//);
+    assert.match(
+      envOf(byServer.spec.initContainers[0])['SECRET_REFERENCES'] ?? '',
+      /"kv\/\{namespace\}\/prod"/,
+    );
     assert.deepEqual(byServer, await admitted(await injected(asTheServer, pod), 'unwatched'));
   }
   const warnings = await warningsOf(...pods, workload('StatefulSet', REFERENCING.rolledOut));
