@@ -1,30 +1,41 @@
 /** Turns a workload's status into messages and remedies for Events, the log and the status page. */
 import type { Explanation } from '../delivery/reporters/explain.ts';
-import type { Progress, SecretWarning } from './evaluate.ts';
+import { RECORD_CONFIG_MAP } from '../wire/revision-record.ts';
+import { type Commands, commandsFor } from './commands.ts';
 import {
   HALT_AFTER_STUCK_NAMESPACES,
   MAX_CONCURRENT_ROLLOUTS,
   MAX_ROLLOUTS_PER_NAMESPACE,
 } from './pacing.ts';
+import { RECORDS_RBAC_RULE } from './records-api.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { MAX_PATHS_PER_NAMESPACE } from './version-poller.ts';
 import type { Change } from './versions-annotation.ts';
-import { WORKLOADS_RBAC_RULE } from './workloads-api.ts';
+import type { Comparison, Progress, RecordProblem, SecretWarning } from './workload-status.ts';
+import { GUARD_DENIAL_PREFIX, WORKLOADS_RBAC_RULE } from './workloads-api.ts';
 
 export interface Condition extends Explanation {
   /**
-   * `unfollowed` is a warning: a change to one of the workload's secrets would not start a rollout, or a secret has
-   * been deleted. evaluate.ts describes the other states.
+   * `unfollowed` is a warning: a change to one of the workload's secrets would not start a rollout, a secret has
+   * been deleted, or the revisions are not recorded. workload-status.ts describes the other states.
    */
   readonly state: Exclude<Progress['state'], 'current' | 'due'> | 'unfollowed';
   readonly reason: string;
+  /** The new versions that the condition is about, as in its message, or ''. */
+  readonly versions: string;
 }
 
-type Reason = Extract<Progress, { reason: string }>['reason'] | SecretWarning['reason'];
-type MessageTemplate = (detail: string) => readonly [message: string, remedy: string];
+type Reason =
+  | Extract<Progress, { reason: string }>['reason']
+  | SecretWarning['reason']
+  | RecordProblem['reason'];
+type MessageTemplate = (
+  detail: string,
+  commands: Commands,
+) => readonly [message: string, remedy: string];
 
 const USE_RESTART_REMEDY = 'use vault-on-change: restart';
-const ROLL_BACK_SECRET_REMEDY = 'if the value is wrong, write a good one or run vault kv rollback';
+const NOT_PINNED = 'a replaced pod would read the latest versions, even a wrong one';
 
 const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   'more-writes': () => ['the rollout waits until the writes have stopped', 'wait'],
@@ -36,13 +47,14 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `the rollout waits for Vault, because new pods could not start (${error})`,
     'check Vault',
   ],
+  release: () => ['the rollout waits until the current release has replaced the old pods', 'wait'],
   'pod-unready': (pod) => [
-    `the new pod ${pod} does not become ready`,
-    `read its log; ${ROLL_BACK_SECRET_REMEDY}`,
+    `the new pod ${pod} keeps crashing or does not become ready`,
+    'read its log',
   ],
-  'pod-to-delete': (pod) => [
-    `the StatefulSet does not replace the pod ${pod}, because it is not ready`,
-    `run kubectl delete pod ${pod}`,
+  'pod-to-delete': (pod, { deletePod }) => [
+    `the StatefulSet does not replace the pod ${pod} while it is not ready`,
+    `run ${deletePod(pod)}`,
   ],
   'no-new-pod': () => [
     'no pod has been replaced for 10 minutes',
@@ -72,33 +84,49 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'the pod belongs to no Deployment, StatefulSet or DaemonSet',
     `${USE_RESTART_REMEDY}, or remove the annotation`,
   ],
-  refused: (error) => [
+  job: () => [
+    'the pods of a Job are never replaced',
+    'remove the annotation vault-on-change; each new Job reads the latest versions anyway',
+  ],
+  refused: (error, { restart }) => [
     `the API server refuses the controllers (${error})`,
-    `run kubernetes-vault doctor; the controllers need the rule ${WORKLOADS_RBAC_RULE}, and no webhook may add to their patch`,
+    `${remedyForRefusal(error, WORKLOADS_RBAC_RULE)}; until then, run ${restart} after each change`,
   ],
   unguarded: () => [
     'the controllers patch nothing while no admission policy limits them to one annotation',
     'install the guard (docs/guide/rollouts.md), and run kubernetes-vault doctor',
   ],
-  undone: () => [
-    'something has removed the annotation vault-versions, which will be set again in 10 minutes',
-    `deploy with apply rather than replace; ${ROLL_BACK_SECRET_REMEDY}`,
+  'held-back': (_, { restart, fixSecret }) => [
+    'its rollout failed and was undone, so the workload keeps the earlier value',
+    `${fixSecret}; to try the latest version again, run ${restart}`,
   ],
-  'too-often': () => [
+  'failing-release': (_, { undo, restart }) => [
+    'the latest release is failing, and no rollout starts on top of it while an earlier one still serves',
+    `if the release needs the new version, run ${restart}. Otherwise the secret follows when you fix the release${undo ? `, or go back with ${undo}` : ''}`,
+  ],
+  undone: (_, { fixSecret }) => [
+    'its rollout was taken back before any pod had failed, so it starts again within 10 minutes',
+    `${fixSecret}. To take back a release, see its revision in kubernetes-vault status. If a tool deploys with kubectl replace, use apply`,
+  ],
+  owned: (owner) => [
+    `the workload's owner, ${owner}, has put its own pod template back, so this version gets no second rollout`,
+    `delete the pods one at a time, and each will read the new version. For later changes, ${USE_RESTART_REMEDY}`,
+  ],
+  'too-often': (_, { restart }) => [
     'the workload has rolled so often that it now gets only one rollout in 10 minutes',
-    'find out what keeps writing the secret; to take this version at once, run kubectl rollout restart',
+    `find out what keeps writing the secret; to take this version at once, run ${restart}`,
   ],
-  halted: () => [
+  halted: (_, { restart, fixSecret }) => [
     `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so no other starts`,
-    `${ROLL_BACK_SECRET_REMEDY}; to take it anyway, run kubectl rollout restart`,
+    `${fixSecret}; to take it anyway, run ${restart}`,
   ],
   'needs-deleted': (path) => [
     `new pods could not start, because ${path} is deleted`,
     'write it again, or run vault kv undelete',
   ],
-  'read-again': () => [
+  'read-again': (_, { restart }) => [
     'the new pods have read another version',
-    'check that pods and controllers use the same Vault, and run kubectl rollout restart',
+    `check that pods and controllers use the same Vault, and run ${restart}`,
   ],
   deleted: (path) => [
     `the latest version of ${path} is deleted or destroyed, and the pods keep the value that they have`,
@@ -139,12 +167,30 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `a secret starts no rollout, because the controllers cannot read ${pathAndError}`,
     "for a namespace's folder or a grant, run kubernetes-vault setup again and apply its output to Vault; for rollouts.paths, allow read on that path in the controllers' policy",
   ],
+  'not-recorded': (error) => [
+    `${NOT_PINNED}, because the controllers cannot write the ConfigMap ${RECORD_CONFIG_MAP} (${error})`,
+    /quota/.test(error)
+      ? "raise the namespace's quota of ConfigMaps by one"
+      : remedyForRefusal(error, RECORDS_RBAC_RULE),
+  ],
+  'record-full': () => [
+    `${NOT_PINNED}, because the ConfigMap ${RECORD_CONFIG_MAP} is full`,
+    'move some workloads to another namespace, or put the values into fewer secrets',
+  ],
 };
+
+function remedyForRefusal(error: string, rbacRule: string): string {
+  if (/cannot \w+ resource/.test(error)) return `give the controllers the rule ${rbacRule}`;
+  if (error.includes(GUARD_DENIAL_PREFIX)) {
+    return "a mutating webhook or policy adds to the controllers' request, so exempt their service account from it";
+  }
+  return "exempt the controllers' service account from the policy or webhook that refuses them";
+}
 
 const MAX_CHANGES_IN_MESSAGE = 3;
 
 /** Returns a phrase such as `secret/shop/api has version 3`. */
-export function describeChanges(changes: readonly Change[]): string {
+export function describeChanges(changes: readonly Pick<Change, 'description'>[]): string {
   const shown = changes.slice(0, MAX_CHANGES_IN_MESSAGE).map(({ description }) => description);
   return `${shown.join(', ')}${changes.length > MAX_CHANGES_IN_MESSAGE ? ', and more' : ''}`;
 }
@@ -153,32 +199,66 @@ export function describeChanges(changes: readonly Change[]): string {
  * Returns the state of the workload's rollout first, and then the warnings about its secrets. The list is empty if
  * the workload is up to date and a change of any of its secrets would start a rollout.
  */
-export function conditionsOf({ status, blocker }: TrackedWorkload): Condition[] {
+export function conditionsOf(workload: TrackedWorkload): Condition[] {
+  const { status, blocker, recordProblem } = workload;
   const { progress } = status;
+  if (progress.state === 'current' && !blocker && !recordProblem && status.warnings.length === 0)
+    return [];
+  const commands = commandsFor(workload);
+  const toCondition = (state: Condition['state'], { reason, detail = '' }: Cause, prefix = '') => {
+    const [message, remedy] = MESSAGES[reason](detail, commands);
+    return { state, reason, message: prefix + message, remedy, versions: '' };
+  };
+  const warnings = [...status.warnings, ...(recordProblem ? [recordProblem] : [])].map((warning) =>
+    toCondition('unfollowed', warning),
+  );
   const changes = describeChanges(status.changes);
-  const warnings = status.warnings.map((warning) => toCondition('unfollowed', warning));
+  if (progress.state === 'stuck') {
+    const condition = toCondition('stuck', progress, 'the rollout is stuck, because ');
+    const isAboutNewPod = progress.reason === 'pod-unready';
+    return [
+      isAboutNewPod ? withSuspect(condition, status.comparison, commands) : condition,
+      ...warnings,
+    ];
+  }
   if ('reason' in progress) {
-    const prefix =
-      progress.state === 'stuck'
-        ? `the rollout is stuck${changes && ` (${changes})`}, because `
-        : `${changes}, but `;
-    return [toCondition(progress.state, progress, prefix), ...warnings];
+    return [toCondition(progress.state, progress, `${changes}, but `), ...warnings];
   }
   if (progress.state !== 'current') {
     const message = `the pods are being replaced${changes && `, because ${changes}`}`;
     const remedy = 'follow it with kubectl rollout status';
-    return [{ state: 'rolling', reason: 'rolling', message, remedy }, ...warnings];
+    return [{ state: 'rolling', reason: 'rolling', message, remedy, versions: '' }, ...warnings];
   }
   if (blocker === undefined) return warnings;
-  const prefix = 'a changed secret would start no rollout, because ';
-  return [toCondition('unfollowed', blocker, prefix), ...warnings];
+  return [
+    toCondition('unfollowed', blocker, 'a changed secret would start no rollout, because '),
+    ...warnings,
+  ];
 }
 
-function toCondition(
-  state: Condition['state'],
-  { reason, detail = '' }: { readonly reason: Reason; readonly detail?: string },
-  messagePrefix = '',
+interface Cause {
+  readonly reason: Reason;
+  readonly detail?: string;
+}
+
+/** Adds whether the secrets or the release are new in the failing revision, and the way back. */
+function withSuspect(
+  stuck: Condition,
+  comparison: Comparison | undefined,
+  { undo, fixSecret }: Commands,
 ): Condition {
-  const [message, remedy] = MESSAGES[reason](detail);
-  return { state, reason, message: messagePrefix + message, remedy };
+  if (comparison === undefined || comparison.secrets.length === 0) return stuck;
+  const versions = describeChanges(
+    comparison.secrets.map(({ path, version }) => ({
+      description: `${path} has version ${version}`,
+    })),
+  );
+  const suspect = comparison.isSameRelease
+    ? `The only change is that ${versions}`
+    : `The release is new, and ${versions}`;
+  const advice = comparison.isSameRelease
+    ? fixSecret
+    : 'after a return to the last good release, the secret is tried by itself';
+  const remedy = `${stuck.remedy}; ${advice}${undo ? `. To go back at once, run ${undo}` : ''}`;
+  return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, versions };
 }

@@ -2,9 +2,12 @@
  * Decides whether one workload needs a rollout, by comparing the secret versions that its pods have reported with
  * the latest versions in Vault. Everything here is a pure function.
  */
-import { displayPath, type Unfollowed } from '../wire/versions.ts';
-import type { RolloutPod } from './rollout-pod.ts';
-import { isSameVersion, type PollResult } from './version-poller.ts';
+import type { Revision } from '../wire/revision-record.ts';
+import { displayPath } from '../wire/versions.ts';
+import { compareRevisions, ongoingRollout } from './ongoing-rollout.ts';
+import { currentRevision, presentPods, STUCK_AFTER_MS } from './revisions.ts';
+import { isCrashing, isReady, type RolloutPod } from './rollout-pod.ts';
+import { isSameVersion, type LookUp, type PollResult } from './version-poller.ts';
 import {
   annotationLines,
   type Change,
@@ -12,50 +15,8 @@ import {
   MAX_CHANGES,
   versionChange,
 } from './versions-annotation.ts';
-import type { BlockingSetting, WorkloadFacts } from './workloads-api.ts';
-
-/** The reasons appear in logs and on the status page. conditions.ts has the message for each of them. */
-interface Cause<Reason extends string> {
-  readonly reason: Reason;
-  /** The path, pod name or error that the message mentions. */
-  readonly detail?: string;
-}
-
-/** Why no rollout of a workload can start, whichever secret changes. */
-export type Blocker = Cause<BlockingSetting | 'no-workload' | 'refused'>;
-
-/** Warns that a change to a secret would not start a rollout (and why), or that a secret has been deleted. */
-export type SecretWarning = Cause<
-  | Unfollowed['reason']
-  | 'no-report'
-  | 'report-cut'
-  | 'not-granted'
-  | 'too-many'
-  | 'unreadable'
-  | 'deleted'
->;
-
-/**
- * - `current`: the pods have the latest versions.
- * - `due`: a rollout should start now.
- * - `rolling`: Kubernetes is replacing the pods.
- * - `waiting`: a rollout is needed, and will start without anyone's help.
- * - `stuck`: a rollout has started but makes no progress, so someone has to act.
- * - `outdated`: a rollout is needed but cannot start, so someone has to act.
- */
-export type Progress =
-  | { readonly state: 'current' | 'due' | 'rolling' }
-  | ({ readonly state: 'waiting' } & Cause<'more-writes' | 'turn' | 'vault-away'>)
-  | ({ readonly state: 'stuck' } & Cause<'pod-unready' | 'pod-to-delete' | 'no-new-pod'>)
-  | ({ readonly state: 'outdated' } & Cause<
-      | Blocker['reason']
-      | 'needs-deleted'
-      | 'undone'
-      | 'too-often'
-      | 'unguarded'
-      | 'halted'
-      | 'read-again'
-    >);
+import type { Blocker, Progress, SecretWarning, WorkloadStatus } from './workload-status.ts';
+import type { WorkloadFacts } from './workloads-api.ts';
 
 /**
  * Delays the next attempt to start a rollout. It is kept only in memory, so a new leader makes one attempt without
@@ -74,111 +35,119 @@ export interface ObservedWorkload {
   readonly pods: readonly RolloutPod[];
   /** Undefined until the workload has been fetched from the API server. */
   readonly facts: WorkloadFacts | undefined;
+  /** When the leader last saw the pod template change, in milliseconds since the Unix epoch. */
+  readonly templateChangedAt: number | undefined;
+  readonly revisions: readonly Revision[];
   readonly blocker: Blocker | undefined;
   readonly backoff: Backoff | undefined;
 }
 
-export interface WorkloadStatus {
-  readonly progress: Progress;
-  /** The changes that at least one pod does not have yet, newest first. */
-  readonly changes: readonly Change[];
-  readonly warnings: readonly SecretWarning[];
-  /** The pod template's annotation `vault-versions`. The leader starts a rollout by listing the changes in it. */
-  readonly versionsAnnotation: string;
-  /** All pods are ready. */
-  readonly isReady: boolean;
-}
-
-/** Returns what Vault last said about a secret, or undefined if Vault has not been asked yet. */
-type LookUp = (metadataPath: string) => PollResult | undefined;
-
-/** A rollout without progress for this long is stuck. It equals a Deployment's default progressDeadlineSeconds. */
-export const STUCK_AFTER_MS = 600_000;
-
 /** @param now milliseconds since the Unix epoch */
 export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number): WorkloadStatus {
-  const { facts, blocker, backoff } = workload;
+  const { facts, revisions, blocker } = workload;
   const versionsAnnotation = (facts ?? newestPod(workload.pods))?.versionsAnnotation ?? '';
-  const hasCurrentTemplate = (pod: RolloutPod) => pod.versionsAnnotation === versionsAnnotation;
-  // Terminating pods are ignored, except for the old pods of a StatefulSet or DaemonSet. Those kinds create the
-  // replacement only after the old pod is gone, so their rollout is still waiting for it.
-  const pods = workload.pods.filter(
-    (pod) => !pod.isTerminating || (!hasCurrentTemplate(pod) && pod.owner.kind !== 'Deployment'),
-  );
+  const current = currentRevision(revisions, facts);
+  const mayHavePods = revisions.length === 0 || facts?.updatedPods !== 'none';
+  const isCurrent = (pod: RolloutPod) =>
+    current
+      ? pod.revision === current.hash
+      : mayHavePods && pod.versionsAnnotation === versionsAnnotation;
+  const pods = presentPods(workload.pods, isCurrent);
   const changes = findChanges(pods, lookUp, now);
+  const comparison = compareRevisions(revisions, current);
   const status = (progress: Progress): WorkloadStatus => ({
     progress,
     changes,
     warnings: findWarnings(pods, lookUp),
     versionsAnnotation,
-    isReady: pods.every(({ unreadySince }) => unreadySince === undefined),
+    isReady: pods.every(isReady),
+    hasCompleted: current?.completedAt !== undefined,
+    comparison,
   });
 
   if (blocker !== undefined) {
     return status(changes.length === 0 ? { state: 'current' } : { state: 'outdated', ...blocker });
   }
 
+  const ongoing = ongoingRollout(
+    { ...workload, pods, isCurrent, current, changes, comparison },
+    now,
+  );
   // A change that the annotation already lists is never rolled out a second time.
   const newChanges = changes.filter(({ id }) => !annotationLines(versionsAnnotation).includes(id));
-  // Only a pod of the current template can make a rollout necessary. Kubernetes replaces the other pods anyway, and
-  // their replacements read the latest versions. A pod whose init container has not finished has reported no versions,
-  // so it counts only if it is crashing.
+  // Only a pod of the current template can make a rollout necessary, because Kubernetes replaces the other pods anyway.
+  // A pod whose init container has not finished has reported no versions, so it counts only if it is crashing.
   const needsReplacement = (pod: RolloutPod) =>
-    hasCurrentTemplate(pod) &&
+    isCurrent(pod) &&
     (pod.initFinishedAt === undefined
-      ? pod.isCrashing
+      ? isCrashing(pod, now)
       : findChanges([pod], lookUp, now).length > 0);
   if (newChanges.length === 0 || !pods.some(needsReplacement)) {
-    const ongoing = ongoingRollout(pods, facts, versionsAnnotation, now);
     if (ongoing !== undefined) return status(ongoing);
     if (changes.length === 0) return status({ state: 'current' });
     // The rollout is over, but the new pods have read a different version from the one that the leader sees.
     return status({ state: 'outdated', reason: 'read-again' });
   }
 
+  const progress = whyNotDue({ ...workload, pods }, newChanges, lookUp, now) ?? { state: 'due' };
+  // After `kubectl rollout undo`, the first thing to know is that a StatefulSet still keeps its failed pod.
+  const keepsFailedPod = ongoing?.state === 'stuck' && ongoing.reason === 'pod-to-delete';
+  return status(keepsFailedPod && progress.state === 'outdated' ? ongoing : progress);
+}
+
+/** Returns what keeps a rollout of these changes from starting now, if anything does. */
+function whyNotDue(
+  { pods, facts, revisions, backoff }: ObservedWorkload,
+  changes: readonly Change[],
+  lookUp: LookUp,
+  now: number,
+): Progress | undefined {
   const deleted = pods
     .flatMap((pod) => pod.grantedVersions)
     .find((secret) => !secret.isOptional && isDeleted(lookUp(secret.metadataPath)));
-  if (deleted !== undefined) {
-    return status({ state: 'outdated', reason: 'needs-deleted', detail: displayPath(deleted) });
+  if (deleted !== undefined)
+    return { state: 'outdated', reason: 'needs-deleted', detail: displayPath(deleted) };
+
+  const current = currentRevision(revisions, facts);
+  if (current !== undefined) {
+    const others = revisions.filter(({ release }) => release !== current.release);
+    const isServing = ({ hash }: Revision) =>
+      pods.some((pod) => pod.revision === hash && isReady(pod));
+    // A revision on top of an unfinished release would be what `kubectl rollout undo` then takes back.
+    if (others.some(isServing)) {
+      return current.hasFailed
+        ? { state: 'outdated', reason: 'failing-release' }
+        : { state: 'waiting', reason: 'release' };
+    }
+    // The old value may have been revoked in the meantime, so a workload that is down tries the new one again.
+    const isDown = pods.every(
+      ({ unreadySince = Infinity }) => unreadySince + STUCK_AFTER_MS <= now,
+    );
+    if (!isDown && revisions.some((one) => hasFailedWith(one, current, changes))) {
+      return { state: 'outdated', reason: 'held-back' };
+    }
   }
+
   // A change is settled once its secret has not been written for a while, so a burst of writes causes one rollout.
-  if (!newChanges.some(({ isSettled }) => isSettled)) {
-    return status({ state: 'waiting', reason: 'more-writes' });
-  }
+  if (!changes.some(({ isSettled }) => isSettled))
+    return { state: 'waiting', reason: 'more-writes' };
   const isBackingOff =
     backoff !== undefined &&
     now < backoff.retryAt &&
-    newChanges.every(({ id }) => backoff.changeIds?.includes(id) ?? true);
-  return status(isBackingOff ? backoff.progress : { state: 'due' });
+    changes.every(({ id }) => backoff.changeIds?.includes(id) ?? true);
+  return isBackingOff ? backoff.progress : undefined;
 }
 
-/** Returns `rolling` or `stuck` while the last rollout is incomplete, and undefined otherwise. */
-function ongoingRollout(
-  pods: readonly RolloutPod[],
-  facts: WorkloadFacts | undefined,
-  versionsAnnotation: string,
-  now: number,
-): Progress | undefined {
-  const patchedAt = facts?.patchedAt ?? -Infinity;
-  const isNew = (pod: RolloutPod) => pod.versionsAnnotation === versionsAnnotation;
-  const hasOldPods = !pods.every(isNew);
-  // Once all old pods are gone, only early failures count. A pod that fails days later is not the rollout's fault.
-  const failuresCountUntil = hasOldPods ? Infinity : patchedAt + STUCK_AFTER_MS;
-  const unready = pods.filter(({ unreadySince = Infinity }) => unreadySince < failuresCountUntil);
-  if (!hasOldPods && unready.length === 0) return undefined;
-
-  const lastProgressAt = Math.max(patchedAt, newestPod(pods)?.createdAt ?? 0);
-  const isPastDeadline = lastProgressAt + STUCK_AFTER_MS <= now;
-  // An unready old pod blocks only a StatefulSet that replaces its pods in order.
-  const blockingPod = unready.find(
-    (pod) => (isNew(pod) || facts?.isOrderedStatefulSet) && (isPastDeadline || pod.isCrashing),
+/** Whether a rollout of the changes would only repeat what has failed: the same release with the same versions. */
+function hasFailedWith(earlier: Revision, current: Revision, changes: readonly Change[]): boolean {
+  const hadChange = ({ secret }: Change) =>
+    earlier.versions.some((one) => one.path === secret?.path && isSameVersion(one, secret));
+  return (
+    earlier !== current &&
+    earlier.hasFailed &&
+    earlier.release === current.release &&
+    changes.every(hadChange)
   );
-  if (blockingPod !== undefined) {
-    const reason = isNew(blockingPod) ? 'pod-unready' : 'pod-to-delete';
-    return { state: 'stuck', reason, detail: blockingPod.name };
-  }
-  return isPastDeadline ? { state: 'stuck', reason: 'no-new-pod' } : { state: 'rolling' };
 }
 
 /** Returns the changes that at least one of the pods does not have, newest first. */

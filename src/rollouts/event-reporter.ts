@@ -19,12 +19,19 @@ const REPEAT_MS = 30 * 60_000;
 
 /**
  * Conditions in other states get no Warning Event. `unfollowed` means that a change of one of the workload's secrets
- * would start no rollout, or that the secret is deleted.
+ * would start no rollout.
  */
 const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], string>>> = {
   stuck: 'VaultRolloutStuck',
   outdated: 'VaultRolloutBlocked',
   unfollowed: 'VaultSecretNotFollowed',
+};
+
+/** These warnings have the state `unfollowed`, although a change would still start a rollout. */
+const EVENT_REASON_BY_REASON: Readonly<Record<string, string>> = {
+  deleted: 'VaultSecretDeleted',
+  'not-recorded': 'VaultVersionsNotRecorded',
+  'record-full': 'VaultVersionsNotRecorded',
 };
 
 /** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
@@ -70,8 +77,7 @@ export class EventReporter {
       }
       writtenAt.set(conditionKey(condition), now);
       this.#writtenAt.set(workload, writtenAt);
-      const eventReason =
-        reason === 'deleted' ? 'VaultSecretDeleted' : (EVENT_REASON_BY_STATE[state] ?? '');
+      const eventReason = EVENT_REASON_BY_REASON[reason] ?? EVENT_REASON_BY_STATE[state] ?? '';
       const text = `${capitalizeFirstWord(message)}: ${remedy}`;
       this.#write(workload, 'Warning', eventReason, reason, text);
     }
@@ -111,8 +117,9 @@ export class EventReporter {
   }
 }
 
-function conditionKey({ state, reason }: Condition): string {
-  return `${state} ${reason}`;
+/** A warning about another version is a new warning, even if it has the same reason. */
+function conditionKey({ state, reason, versions }: Condition): string {
+  return `${state} ${reason} ${versions}`;
 }
 
 /** Leaves the message unchanged if it begins with a Vault path, because paths are case-sensitive. */

@@ -12,6 +12,8 @@ export interface GrantSettings extends Pick<ControllerSettings, 'namespaceRoles'
 export interface GrantedVersion extends SecretVersion {
   /** The Vault path that the leading controller polls for new versions, such as `secret/metadata/shop/api`. */
   readonly metadataPath: string;
+  /** The mount and name as the pod has reported them. Unlike `mount`, it lacks the prefix of the pod's Vault namespace. */
+  readonly path: string;
 }
 
 /** Matches a path with an empty, `.` or `..` segment, which could lead outside of a granted prefix. */
@@ -38,7 +40,9 @@ export function grantedVersions(
       one.endsWith('/*') ? path.startsWith(one.slice(0, -1)) : path === one,
     );
     const metadataPath = `${mount}metadata/${secret.name}`;
-    return isSafe && isGranted ? { ...secret, mount, metadataPath } : [];
+    return isSafe && isGranted
+      ? { ...secret, mount, metadataPath, path: secret.mount + secret.name }
+      : [];
   });
 }
 

@@ -2,10 +2,11 @@
  * Decides which of the due rollouts may start now, so that a wrong value in a shared secret cannot break all of its
  * workloads at once. `pace` is a pure function.
  */
-import { type Progress, STUCK_AFTER_MS, type WorkloadStatus } from './evaluate.ts';
+import { STUCK_AFTER_MS } from './revisions.ts';
 import type { Owner } from './rollout-pod.ts';
 import { roundRobin } from './round-robin.ts';
 import { annotationLines, type Change, WAS_UNREADY_LINE } from './versions-annotation.ts';
+import type { Progress, WorkloadStatus } from './workload-status.ts';
 import type { WorkloadFacts } from './workloads-api.ts';
 
 interface EvaluatedWorkload {
@@ -31,10 +32,14 @@ class RolloutCounter {
   readonly #byNamespace = new Map<string, number>();
   readonly #stuckNamespaces = new Set<string>();
 
-  /** A slow or stuck rollout counts only in its own namespace, so that one tenant cannot hold up the others. */
+  /**
+   * A slow or stuck rollout counts only in its own namespace, so that one tenant cannot hold up the others. So do those
+   * beyond the namespace's limit, which the tenant has started by writing the annotation itself.
+   */
   add(namespace: string, state: 'active' | 'slow' | 'stuck'): void {
-    this.#byNamespace.set(namespace, (this.#byNamespace.get(namespace) ?? 0) + 1);
-    if (state === 'active') this.#clusterWide += 1;
+    const inNamespace = (this.#byNamespace.get(namespace) ?? 0) + 1;
+    this.#byNamespace.set(namespace, inNamespace);
+    if (state === 'active' && inNamespace <= MAX_ROLLOUTS_PER_NAMESPACE) this.#clusterWide += 1;
     if (state === 'stuck') this.#stuckNamespaces.add(namespace);
   }
 
@@ -68,8 +73,13 @@ export function pace<Workload extends EvaluatedWorkload>(
     // Each line of the annotation is the ID of a change that the workload's last rollout delivers.
     const lines = annotationLines(status.versionsAnnotation);
     if (status.progress.state === 'rolling') {
-      const isSlow = (facts?.patchedAt ?? now) + STUCK_AFTER_MS <= now;
+      // Without `patchedAt`, someone else has written the annotation, and could do so again and again.
+      const patchedAt = facts === undefined ? now : (facts.patchedAt ?? -Infinity);
+      const isSlow = Math.abs(now - patchedAt) >= STUCK_AFTER_MS;
       for (const id of lines) counterOf(id).add(owner.namespace, isSlow ? 'slow' : 'active');
+    } else if (status.progress.state === 'outdated' && status.progress.reason === 'held-back') {
+      // Taking a failed rollout back must not let the version go on to the next workloads.
+      for (const { id } of status.changes) counterOf(id).add(owner.namespace, 'stuck');
     } else if (status.progress.state === 'stuck' && !lines.includes(WAS_UNREADY_LINE)) {
       // Only a workload that was ready before its rollout is evidence that the new version is wrong.
       for (const id of lines) counterOf(id).add(owner.namespace, 'stuck');

@@ -1,22 +1,23 @@
 import { inBackground } from '../base/background.ts';
 import { pause } from '../base/clock.ts';
 import type { Term } from '../base/term.ts';
-import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError } from '../kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { lookupSelf } from '../vault/token.ts';
-import { evaluate, type Progress, type WorkloadStatus } from './evaluate.ts';
+import { evaluate } from './evaluate.ts';
 import { EventReporter, type EventReporterDeps } from './event-reporter.ts';
 import { pace } from './pacing.ts';
+import { Recorder, type RecorderDeps } from './recorder.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import { roundRobin } from './round-robin.ts';
-import { TrackedWorkload } from './tracked-workload.ts';
+import type { TrackedWorkload } from './tracked-workload.ts';
+import { TrackedWorkloads } from './tracked-workloads.ts';
 import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
+import type { Progress, WorkloadStatus } from './workload-status.ts';
 import { getWorkload, isGuarded, patchVersionsAnnotation } from './workloads-api.ts';
 
-export interface ReconcilerDeps extends PollerDeps, EventReporterDeps {
-  readonly kube: Pick<KubeClient, 'json'>;
+export interface ReconcilerDeps extends PollerDeps, EventReporterDeps, RecorderDeps {
   /** Is called for each rollout that has been started. */
   readonly onStart: (cause: Change['kind']) => void;
 }
@@ -26,13 +27,16 @@ const TICK_MS = 1_000;
  * Every this many ticks, idle workloads are evaluated too, because a certificate nears its expiry without any event.
  */
 const RESYNC_EVERY_TICKS = 15;
+/** Workloads without pods are dropped after a while, even if no pod changes. */
+const REGROUP_EVERY_TICKS = 300;
 const MAX_FETCHES_PER_TICK = 10;
 /**
  * How long to wait before setting the annotation `vault-versions` again after something has removed it. Without this
  * delay, a deployment tool that removes it at each sync would keep the workload rolling.
  */
 const RETRY_AFTER_UNDO_MS = 600_000;
-const RETRY_WHILE_VAULT_IS_DOWN_MS = 5_000;
+/** The delay after Vault or the API server has been unavailable. */
+const RETRY_MS = 5_000;
 
 /**
  * The loop that runs during one leadership term. It polls Vault for new versions of secrets. If a workload's pods are
@@ -44,9 +48,9 @@ export class Reconciler implements Disposable {
   readonly #term: Term;
   readonly #poller: VersionPoller;
   readonly #events: EventReporter;
+  readonly #recorder: Recorder;
   readonly #loop: Disposable;
-  /** The keys are `NAMESPACE/KIND/NAME`. */
-  #workloads = new Map<string, TrackedWorkload>();
+  readonly #workloads = new TrackedWorkloads();
   #havePodsChanged = true;
 
   constructor(deps: ReconcilerDeps, pods: ReadonlyMap<string, RolloutPod>, term: Term) {
@@ -55,6 +59,7 @@ export class Reconciler implements Disposable {
     this.#term = term;
     this.#poller = new VersionPoller(deps);
     this.#events = new EventReporter(deps);
+    this.#recorder = new Recorder(deps);
     this.#loop = inBackground((signal) => this.#run(signal));
   }
 
@@ -63,7 +68,7 @@ export class Reconciler implements Disposable {
   }
 
   workloads(): TrackedWorkload[] {
-    return [...this.#workloads.values()];
+    return this.#workloads.withPods();
   }
 
   [Symbol.dispose](): void {
@@ -72,10 +77,11 @@ export class Reconciler implements Disposable {
 
   async #run(signal: AbortSignal): Promise<never> {
     const { clock, intervalMs } = this.#deps;
+    await this.#restoreRevisions(signal);
     for (let tick = 0; ; tick += 1) {
       const nextTickAt = clock.now() + TICK_MS;
       if (this.#term.isValid(clock.now())) {
-        if (this.#havePodsChanged) this.#groupPodsByOwner();
+        if (this.#havePodsChanged || tick % REGROUP_EVERY_TICKS === 0) this.#groupPodsByOwner();
         const [hasNewVersions] = await Promise.all([
           this.#poller.poll(signal),
           this.#fetchWorkloads(signal),
@@ -84,6 +90,8 @@ export class Reconciler implements Disposable {
         const isResync = hasNewVersions || tick % RESYNC_EVERY_TICKS === 0;
         const workloads = this.workloads().filter((workload) => isResync || !workload.isIdle());
         this.#updateStatuses(workloads);
+        if (this.#term.isValid(clock.now()))
+          await this.#recorder.save(() => this.#workloads.all(), signal);
         const due = workloads.filter(({ status }) => status.progress.state === 'due');
         await this.#startRollouts(due, signal);
 
@@ -98,31 +106,24 @@ export class Reconciler implements Disposable {
     }
   }
 
-  /** Rebuilds the workloads from the current pods, and tells the poller which secrets those pods use. */
+  /** Nothing may roll before this has succeeded, because only the records tell which versions are held back. */
+  async #restoreRevisions(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps;
+    for (;;) {
+      const records = await this.#recorder.load(signal);
+      if (records !== undefined) return this.#workloads.restore(records, clock.wallClock());
+      await pause(clock, RETRY_MS, signal);
+    }
+  }
+
+  /** Gives the workloads their current pods, and tells the poller which secrets those pods use. */
   #groupPodsByOwner(): void {
     this.#havePodsChanged = false;
-    const now = this.#deps.clock.wallClock();
-    const podsByOwner = Map.groupBy(
-      this.#pods.values(),
-      ({ owner }) => `${owner.namespace}/${owner.kind}/${owner.name}`,
-    );
-    const previous = this.#workloads;
-    this.#workloads = new Map();
-    const pathsByNamespace = new Map<string, Set<string>>();
-    for (const [key, pods] of podsByOwner) {
-      if (pods[0] === undefined) continue;
-      const { owner } = pods[0];
-      const workload = previous.get(key) ?? new TrackedWorkload(owner, now);
-      workload.setPods(pods);
-      this.#workloads.set(key, workload);
-
-      const paths = pathsByNamespace.get(owner.namespace) ?? new Set();
-      for (const secret of pods.flatMap((pod) => pod.grantedVersions)) {
-        paths.add(secret.metadataPath);
-      }
-      pathsByNamespace.set(owner.namespace, paths);
+    const dropped = this.#workloads.setPods(this.#pods.values(), this.#deps.clock.wallClock());
+    for (const { owner, revisions } of dropped) {
+      if (revisions.length > 0) this.#recorder.markChanged(owner.namespace);
     }
-    this.#poller.setPaths(pathsByNamespace);
+    this.#poller.setPaths(this.#workloads.pathsByNamespace());
   }
 
   /** Workloads that are not up to date go first, beginning with the one that was fetched longest ago. */
@@ -141,7 +142,8 @@ export class Reconciler implements Disposable {
   async #fetch(workload: TrackedWorkload, signal: AbortSignal): Promise<boolean> {
     workload.fetchedAt = this.#deps.clock.now();
     try {
-      workload.setFacts(await getWorkload(this.#deps.kube, workload.owner, signal));
+      const facts = await getWorkload(this.#deps.kube, workload.owner, signal);
+      workload.setFacts(facts, this.#deps.clock.wallClock());
       return true;
     } catch (error) {
       const { retryable, kind, detail } = asKubeError(error);
@@ -168,11 +170,16 @@ export class Reconciler implements Disposable {
 
   #evaluate(workload: TrackedWorkload): WorkloadStatus {
     const lookUp = (path: string) => this.#poller.lastResult(path);
-    return evaluate(workload, lookUp, this.#deps.clock.wallClock());
+    const now = this.#deps.clock.wallClock();
+    if (workload.updateRevisions(lookUp, now)) this.#recorder.markChanged(workload.owner.namespace);
+    return evaluate(workload, lookUp, now);
   }
 
   #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
-    const previousState = workload.status.progress.state;
+    const {
+      progress: { state: previousState },
+      hasCompleted,
+    } = workload.status;
     const { state } = status.progress;
     workload.status = status;
     workload.isDirty = false;
@@ -180,7 +187,7 @@ export class Reconciler implements Disposable {
     workload.lastTransitionAt = this.#deps.clock.wallClock();
     const wasInProgress = previousState === 'rolling' || previousState === 'stuck';
     const isComplete = state === 'current' && status.isReady && workload.blocker === undefined;
-    if (wasInProgress && isComplete) this.#events.rolloutCompleted(workload);
+    if (wasInProgress && isComplete && !hasCompleted) this.#events.rolloutCompleted(workload);
   }
 
   /** Checks first that Vault is available, because new pods could not start without it. */
@@ -189,7 +196,7 @@ export class Reconciler implements Disposable {
     const answer = await lookupSelf(this.#deps.vault, undefined, { signal }).catch(vaultFailure);
     if (isVaultError(answer) && answer.retryable) {
       const progress = { state: 'waiting', reason: 'vault-away', detail: answer.detail } as const;
-      for (const workload of due) this.#backOff(workload, progress, RETRY_WHILE_VAULT_IS_DOWN_MS);
+      for (const workload of due) this.#backOff(workload, progress, RETRY_MS);
       return;
     }
     await Promise.all(due.map((workload) => this.#startRollout(workload, signal)));
@@ -197,7 +204,7 @@ export class Reconciler implements Disposable {
 
   async #startRollout(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
     const { kube, clock, intervalMs, onStart } = this.#deps;
-    const { owner, rateLimiter } = workload;
+    const { owner } = workload;
 
     // The workload may have changed since it was last fetched, so check that the rollout is still needed.
     if (!(await this.#fetch(workload, signal)) || workload.facts === undefined) return;
@@ -213,7 +220,8 @@ export class Reconciler implements Disposable {
       if (!this.#term.isValid(clock.now())) return;
       const versionsAnnotation = formatVersionsAnnotation(changes, isReady);
       const desired = { resourceVersion: workload.facts.resourceVersion, versionsAnnotation };
-      workload.setFacts(await patchVersionsAnnotation(kube, owner, desired, signal));
+      const patched = await patchVersionsAnnotation(kube, owner, desired, signal);
+      workload.setPatched(patched, changes, clock.wallClock());
     } catch (error) {
       const { kind, detail } = asKubeError(error);
       // The next tick fetches the workload again. That also shows whether a patch that got no response was applied.
@@ -221,19 +229,36 @@ export class Reconciler implements Disposable {
       return this.#backOff(workload, { state: 'outdated', reason: 'refused', detail }, intervalMs);
     }
 
-    // The backoff after a successful patch takes effect only if another rollout becomes due. If that rollout is for the
-    // same changes, something must have removed the annotation, so the reason is `undone`.
-    const now = clock.now();
+    this.#backOffAfterPatch(workload);
+    this.#events.rolloutStarted(workload, changes);
+    onStart(changes[0]?.kind ?? 'version');
+  }
+
+  /**
+   * This backoff takes effect only if another rollout becomes due. If that rollout is for the same changes, something
+   * must have removed the annotation. An operator that owns the workload would do so every time.
+   */
+  #backOffAfterPatch(workload: TrackedWorkload): void {
+    const { rateLimiter, facts } = workload;
+    const now = this.#deps.clock.now();
     rateLimiter.take(now);
     const throttledMs = rateLimiter.allowsAt(now) - now;
     if (throttledMs > 0) {
-      const throttled = { state: 'outdated', reason: 'too-often' } as const;
-      this.#backOff(workload, throttled, throttledMs, 'all-changes');
+      this.#backOff(
+        workload,
+        { state: 'outdated', reason: 'too-often' },
+        throttledMs,
+        'all-changes',
+      );
+    } else if (facts?.controlledBy !== undefined) {
+      this.#backOff(
+        workload,
+        { state: 'outdated', reason: 'owned', detail: facts.controlledBy },
+        Infinity,
+      );
     } else {
       this.#backOff(workload, { state: 'outdated', reason: 'undone' }, RETRY_AFTER_UNDO_MS);
     }
-    this.#events.rolloutStarted(workload, changes);
-    onStart(changes[0]?.kind ?? 'version');
   }
 
   /**

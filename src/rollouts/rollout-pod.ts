@@ -1,9 +1,10 @@
 /** Decodes what a controller stores about a pod with `vault-on-change: rollout`. */
 import { bounded } from '../base/bounded.ts';
-import { count, elements, type Fields, fields, text, time } from '../base/json.ts';
+import { count, elements, type Fields, fields, listOf, text, time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { findByName } from '../kube/init-facts.ts';
 import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
+import { isRevisionHash } from '../wire/revision-record.ts';
 import { type ParsedVersionReport, parseVersions } from '../wire/versions.ts';
 import type { GrantedVersion } from './granted-paths.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
@@ -24,12 +25,16 @@ export interface RolloutPod {
   readonly role: string;
   /** The annotation `vault-versions`, which the pod inherited from its template. It shows which rollout created the pod. */
   readonly versionsAnnotation: string;
+  /** The hash of the pod's template, from the label that its workload has set. It is '' without that label. */
+  readonly revision: string;
   readonly createdAt: number;
   readonly isTerminating: boolean;
   /** Undefined while the pod is ready. */
   readonly unreadySince: number | undefined;
-  /** The pod is not ready, and one of its containers has failed repeatedly. */
-  readonly isCrashing: boolean;
+  /** The time from the pod's creation until it became ready. Undefined while it is not ready. */
+  readonly readyAfterMs: number | undefined;
+  /** Until this time, one of the pod's containers counts as failing repeatedly. It is 0 if none does. */
+  readonly crashingUntil: number;
   /** When the init container exited successfully. Undefined until then. */
   readonly initFinishedAt: number | undefined;
   /** The secret versions that the init container listed in its termination message. */
@@ -42,6 +47,8 @@ export interface RolloutPod {
 
 /** A single restart is common while an app waits for a dependency, so it does not count as crashing. */
 const CRASHING_AFTER_RESTARTS = 2;
+/** The kubelet ends a container's CrashLoopBackOff when the container has run for this long. */
+const CRASH_LOOP_MS = 600_000;
 /** The longest valid name of a workload. The API server accepts any text in ownerReferences, so we cut longer ones. */
 const MAX_OWNER_NAME_LENGTH = 253;
 
@@ -61,8 +68,9 @@ export function decodeRolloutPod(
   const status = fields(json['status']);
   const conditions = elements(status['conditions']).map(fields);
   const ready = conditions.find(({ type }) => type === 'Ready') ?? {};
-  const isReady = ready['status'] === 'True';
-  const statuses = [status['initContainerStatuses'], status['containerStatuses']].flatMap(elements);
+  const isPodReady = ready['status'] === 'True';
+  const transitionAt = time(ready['lastTransitionTime']) ?? createdAt;
+  const statuses = elements(status['initContainerStatuses']);
 
   const initSucceeded = facts.initState.kind === 'ended' && facts.initState.exitCode === 0;
   const stateJson = fields(findByName(facts.initContainer, statuses)?.['state']);
@@ -74,10 +82,12 @@ export function decodeRolloutPod(
     owner: bounded(ownerOf(facts, metadata), MAX_OWNER_NAME_LENGTH),
     role: sanitize(roleOf(facts) ?? ''),
     versionsAnnotation: readVersionsAnnotation(metadata),
+    revision: revisionOf(fields(metadata['labels'])),
     createdAt,
     isTerminating: facts.deleting,
-    unreadySince: isReady ? undefined : (time(ready['lastTransitionTime']) ?? createdAt),
-    isCrashing: !isReady && statuses.map(fields).some(isContainerCrashing),
+    unreadySince: isPodReady ? undefined : transitionAt,
+    readyAfterMs: isPodReady ? Math.max(0, transitionAt - createdAt) : undefined,
+    crashingUntil: crashingUntil(status),
     // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
     // for replacement, so the pod's creation time is the lower limit.
     initFinishedAt: initSucceeded ? Math.max(time(finishedAt) ?? 0, createdAt) : undefined,
@@ -94,8 +104,51 @@ export function asksForRollouts(metadata: Fields): boolean {
   return fields(metadata['annotations'])[ANNOTATION.onChange] === 'rollout';
 }
 
-function isContainerCrashing({ ready, restartCount }: Fields): boolean {
-  return ready !== true && (count(restartCount) ?? 0) >= CRASHING_AFTER_RESTARTS;
+export function isReady({ unreadySince }: RolloutPod): boolean {
+  return unreadySince === undefined;
+}
+
+/** The containers of a terminating pod are meant to stop, so such a pod never counts. */
+export function isCrashing({ isTerminating, crashingUntil }: RolloutPod, now: number): boolean {
+  return !isTerminating && now < crashingUntil;
+}
+
+function revisionOf(labels: Fields): string {
+  const hash = labels['pod-template-hash'] ?? labels['controller-revision-hash'];
+  return isRevisionHash(hash) ? hash : '';
+}
+
+function crashingUntil(status: Fields): number {
+  // An init container that exits with 0 has done its job, whereas an app should keep running.
+  const failedInit = listOf(status, 'initContainerStatuses').filter(
+    (one) => lastRunOf(one)['exitCode'] !== 0,
+  );
+  return [...failedInit, ...listOf(status, 'containerStatuses')].reduce(
+    (latest, container) => Math.max(latest, containerCrashingUntil(container)),
+    0,
+  );
+}
+
+/**
+ * A container is crashing if it has restarted before, and its last run was short. An app may be ready between its
+ * crashes, so a ready one has recovered only when it has clearly outlived its last run.
+ */
+function containerCrashingUntil(container: Fields): number {
+  const { startedAt, finishedAt, reason } = lastRunOf(container);
+  const endedAt = time(finishedAt);
+  // A container that could not be started has the Unix epoch as its start.
+  const lastedMs = (endedAt ?? 0) - (time(startedAt) || (endedAt ?? 0));
+  // These are the reasons for a container that was lost with its node.
+  const isLost = reason === 'Unknown' || reason === 'ContainerStatusUnknown';
+  const hasRestarted = (count(container['restartCount']) ?? 0) >= CRASHING_AFTER_RESTARTS;
+  if (!hasRestarted || endedAt === undefined || isLost || lastedMs >= CRASH_LOOP_MS) return 0;
+  const runningSince = time(fields(fields(container['state'])['running'])['startedAt']);
+  if (runningSince === undefined) return Number.MAX_SAFE_INTEGER;
+  return runningSince + (container['ready'] === true ? 2 * lastedMs + 10_000 : CRASH_LOOP_MS);
+}
+
+function lastRunOf({ state, lastState }: Fields): Fields {
+  return fields(fields(state)['terminated'] ?? fields(lastState)['terminated']);
 }
 
 /**

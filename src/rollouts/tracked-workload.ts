@@ -1,6 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
 import { TokenBucket } from '../base/token-bucket.ts';
-import type { Backoff, Blocker, ObservedWorkload, WorkloadStatus } from './evaluate.ts';
+import type { Revision } from '../wire/revision-record.ts';
+import type { Backoff, ObservedWorkload } from './evaluate.ts';
+import { trackRevisions, withVersions } from './revisions.ts';
 import type { Owner, RolloutPod } from './rollout-pod.ts';
+import type { LookUp } from './version-poller.ts';
+import { type Change, versionsIn } from './versions-annotation.ts';
+import type { Blocker, RecordProblem, WorkloadStatus } from './workload-status.ts';
 import { isSupportedKind, type WorkloadFacts } from './workloads-api.ts';
 
 const INITIAL_STATUS: WorkloadStatus = {
@@ -9,6 +15,8 @@ const INITIAL_STATUS: WorkloadStatus = {
   warnings: [],
   versionsAnnotation: '',
   isReady: true,
+  hasCompleted: false,
+  comparison: undefined,
 };
 
 /**
@@ -17,16 +25,26 @@ const INITIAL_STATUS: WorkloadStatus = {
  */
 const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
 
-/**
- * A workload, such as a Deployment, with its pods and what the leading controller has learned about it since its
- * election.
- */
+/** The annotation that this leader has set last, and how many times in a row it has had to set that same one. */
+interface LastPatch {
+  readonly versionsAnnotation: string;
+  readonly changes: readonly Change[];
+  readonly count: number;
+}
+
+/** A workload, such as a Deployment, with its pods and what the leading controller knows about it. */
 export class TrackedWorkload implements ObservedWorkload {
   readonly owner: Owner;
   readonly rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
   pods: readonly RolloutPod[] = [];
+  /** When the workload last had a pod, or was loaded from a record, in milliseconds since the Unix epoch. */
+  lastSeenAt: number;
   /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
   facts: WorkloadFacts | undefined;
+  templateChangedAt: number | undefined;
+  /** Oldest first. */
+  revisions: readonly Revision[] = [];
+  recordProblem: RecordProblem | undefined;
   /** The reason why the controller cannot roll out this workload, if there is one. */
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;
@@ -37,47 +55,129 @@ export class TrackedWorkload implements ObservedWorkload {
   fetchedAt: number | undefined;
   /** The pods or the facts have changed since `status` was computed. */
   isDirty = false;
+  #lastPatch: LastPatch | undefined;
 
   constructor(owner: Owner, now: number) {
     this.owner = owner;
     this.lastTransitionAt = now;
-    if (!isSupportedKind(owner)) this.blocker = { reason: 'no-workload' };
+    this.lastSeenAt = now;
+    if (isSupportedKind(owner)) return;
+    this.blocker = { reason: owner.kind === 'batch/v1 Job' ? 'job' : 'no-workload' };
   }
 
-  setPods(pods: readonly RolloutPod[]): void {
+  setPods(pods: readonly RolloutPod[], now: number): void {
+    if (pods.length + this.pods.length > 0) this.lastSeenAt = now;
     const isUnchanged =
       pods.length === this.pods.length && pods.every((pod, index) => pod === this.pods[index]);
     if (isUnchanged) return;
-    // Workloads are not watched. A new pod with an unexpected `vault-versions` annotation is the only sign that someone
-    // else has changed that annotation in the pod template.
-    const isUnexpected = (pod: RolloutPod) =>
-      pod.versionsAnnotation !== this.facts?.versionsAnnotation &&
-      !this.pods.some((known) => known.uid === pod.uid);
-    if (pods.some(isUnexpected)) this.fetchedAt = undefined;
+    // Workloads are not watched. The only sign that someone has changed the pod template is a revision that gets its
+    // first pod or loses its last, or a new pod of another revision than the current one.
+    const [before, after] = [revisionsOf(this.pods), revisionsOf(pods)];
+    const known = new Set(this.pods.map(({ uid }) => uid));
+    const expected = this.revisions.at(-1)?.hash;
+    const isUnexpected = ({ uid, revision }: RolloutPod) =>
+      expected !== undefined && revision !== expected && !known.has(uid);
+    if (before.symmetricDifference(after).size > 0 || pods.some(isUnexpected))
+      this.fetchedAt = undefined;
     this.pods = pods;
     this.isDirty = true;
   }
 
-  setFacts(facts: WorkloadFacts): void {
+  setFacts(facts: WorkloadFacts, now: number): void {
+    if (this.facts !== undefined && this.facts.template !== facts.template)
+      this.templateChangedAt = now;
     this.facts = facts;
     this.isDirty = true;
     this.blocker = facts.blockedBy && { reason: facts.blockedBy };
   }
 
+  setRecordProblem(problem: RecordProblem | undefined): void {
+    this.recordProblem = problem;
+    this.isDirty ||= problem !== undefined;
+  }
+
+  /** Notes that the leader has started a rollout of these changes. `facts` is the API server's response to that. */
+  setPatched(facts: WorkloadFacts, changes: readonly Change[], now: number): void {
+    const ids = (list: readonly Change[] = []) => list.map(({ id }) => id).join();
+    const earlier =
+      ids(this.#lastPatch?.changes) === ids(changes) ? (this.#lastPatch?.count ?? 0) : 0;
+    this.#lastPatch = { versionsAnnotation: facts.versionsAnnotation, changes, count: earlier + 1 };
+    this.setFacts(facts, now);
+  }
+
+  /** Brings the revisions up to date with the pods, and returns whether they have changed. */
+  updateRevisions(lookUp: LookUp, now: number): boolean {
+    const revisions = this.#nextRevisions(lookUp, now);
+    if (isDeepStrictEqual(revisions, this.revisions)) return false;
+    this.revisions = revisions;
+    return true;
+  }
+
   /**
-   * An idle workload is up to date and has no warnings. Only a new secret version or an ageing certificate can change
+   * A pinned revision gets a new version only through a rollout. Where the leader cannot start one, people delete a
+   * pod instead, so nothing may stay pinned there. The exception is a workload that is paused because it fails.
+   */
+  #nextRevisions(lookUp: LookUp, now: number): readonly Revision[] {
+    const { pods, facts, revisions, blocker } = this;
+    const isPausedOnFailure =
+      blocker?.reason === 'paused' &&
+      revisions.length > 1 &&
+      revisions.some(({ hasFailed }) => hasFailed);
+    if ((blocker !== undefined && !isPausedOnFailure) || this.#isPatchRefused()) return [];
+    // An old copy of the workload could name the wrong revision as the current one.
+    if (facts === undefined || this.fetchedAt === undefined) return revisions;
+    const patch = this.#lastPatch;
+    const isInPlace = patch?.versionsAnnotation === facts.versionsAnnotation;
+    const patchedVersions = isInPlace ? versionsIn(patch.changes) : [];
+    const tracked = trackRevisions(revisions, { pods, facts, lookUp, patchedVersions, now });
+    if (patch === undefined || isInPlace) return tracked;
+    return withVersions(tracked, versionsIn(this.#revertedChanges(patch, tracked)));
+  }
+
+  #isPatchRefused(): boolean {
+    const progress = this.backoff?.progress;
+    const isRefusal =
+      progress?.state === 'outdated' && ['refused', 'unguarded'].includes(progress.reason);
+    return isRefusal && this.status.changes.length > 0;
+  }
+
+  /**
+   * Returns the changes of a rollout that a tool keeps taking back although nothing has failed. The first time, it may
+   * be a person or a single `kubectl replace`, unless the workload belongs to an operator.
+   */
+  #revertedChanges(patch: LastPatch, revisions: readonly Revision[]): readonly Change[] {
+    const isTool = patch.count > 1 || this.facts?.controlledBy !== undefined;
+    const hasFailed = ({ secret }: Change) =>
+      revisions.some(
+        (one) =>
+          one.hasFailed && one.versions.some((version) => isDeepStrictEqual(version, secret)),
+      );
+    const isLacking = ({ id }: Change) => this.status.changes.some((change) => change.id === id);
+    return isTool && !patch.changes.some(hasFailed) ? patch.changes.filter(isLacking) : [];
+  }
+
+  /**
+   * An idle workload is up to date and has no warnings. Only a new secret version or the passing of time can change
    * its status, so it does not have to be evaluated every second.
    */
   isIdle(): boolean {
     const { progress, warnings } = this.status;
-    return !this.isDirty && progress.state === 'current' && warnings.length === 0 && !this.blocker;
+    const hasProblem =
+      warnings.length > 0 || this.blocker !== undefined || this.recordProblem !== undefined;
+    return !this.isDirty && progress.state === 'current' && !hasProblem;
   }
 
-  /** A workload that is up to date and not blocked is fetched only once. Any other is fetched once per interval. */
+  /** A workload that is up to date and not blocked is fetched only when its template changes. Any other is fetched once per interval. */
   needsFetch(now: number, intervalMs: number): boolean {
     if (!isSupportedKind(this.owner)) return false;
     if (this.fetchedAt === undefined) return true;
     const isHealthy = this.status.progress.state === 'current' && this.blocker === undefined;
     return !isHealthy && this.fetchedAt + intervalMs <= now;
   }
+}
+
+function revisionsOf(pods: readonly RolloutPod[]): Set<string> {
+  return new Set(
+    pods.filter(({ isTerminating }) => !isTerminating).map(({ revision }) => revision),
+  );
 }

@@ -30,6 +30,9 @@ export type PollResult =
   /** The secret is not polled, because its namespace exceeds `MAX_PATHS_PER_NAMESPACE`. */
   | { readonly kind: 'too-many' };
 
+/** Returns what Vault last said about a secret, or undefined if Vault has not been asked yet. */
+export type LookUp = (metadataPath: string) => PollResult | undefined;
+
 interface PolledSecret {
   readonly path: string;
   /** The Kubernetes namespace whose share of the requests this secret uses. */

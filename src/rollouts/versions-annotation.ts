@@ -1,12 +1,14 @@
 /**
  * The leader starts a rollout by setting the annotation `pod.boostport.com/vault-versions` in the pod template. Each
- * line of its value identifies one change that the rollout delivers. The leader keeps no other record of rollouts, so
- * a new leader learns from the annotation what has been done.
+ * line of its value identifies one change that the rollout delivers. A new leader learns from the annotation
+ * what has been done.
  */
 import { LONGEST_TEXT } from '../base/bounded.ts';
 import { type Fields, fields, text } from '../base/json.ts';
 import { ANNOTATION } from '../kube/pod-facts.ts';
-import { displayPath, type KvPath, type KvVersion } from '../wire/versions.ts';
+import type { RecordedVersion } from '../wire/revision-record.ts';
+import { displayPath, type KvVersion } from '../wire/versions.ts';
+import type { GrantedVersion } from './granted-paths.ts';
 
 /** A reason to replace a pod: a secret has a new version, or a certificate is getting old. */
 export interface Change {
@@ -19,17 +21,26 @@ export interface Change {
   readonly time: number;
   /** False while the secret was written so recently that more writes may follow. */
   readonly isSettled: boolean;
+  /** The new version. Undefined for a certificate. */
+  readonly secret?: RecordedVersion;
 }
 
-export function versionChange(path: KvPath, latest: KvVersion, isSettled: boolean): Change {
-  const { version, createdAt: time } = latest;
-  const id = `${displayPath(path)} version ${version} of ${new Date(time).toISOString()}`;
-  const description = `${displayPath(path)} has version ${version}`;
-  return { kind: 'version', id, description, time, isSettled };
+export function versionChange(old: GrantedVersion, latest: KvVersion, isSettled: boolean): Change {
+  const { version, createdAt } = latest;
+  const id = `${displayPath(old)} version ${version} of ${new Date(createdAt).toISOString()}`;
+  const description = `${displayPath(old)} has version ${version}`;
+  const secret = { path: old.path, version, createdAt };
+  return { kind: 'version', id, description, time: createdAt, isSettled, secret };
 }
+
+export function versionsIn(changes: readonly Change[]): RecordedVersion[] {
+  return changes.flatMap(({ secret }) => secret ?? []);
+}
+
+export const CERTIFICATE_LINE = 'certificate due at ';
 
 export function certificateChange(dueAt: number): Change {
-  const id = `certificate due at ${new Date(dueAt).toISOString()}`;
+  const id = `${CERTIFICATE_LINE}${new Date(dueAt).toISOString()}`;
   const description = 'a certificate has passed two thirds of its life';
   return { kind: 'certificate', id, description, time: dueAt, isSettled: true };
 }

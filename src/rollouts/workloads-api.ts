@@ -2,8 +2,10 @@
  * Gets and patches Deployments, StatefulSets and DaemonSets. RBAC cannot limit a patch to one field, so a
  * ValidatingAdmissionPolicy, called the guard, lets the controllers change only the annotation `vault-versions`.
  */
+import { hash } from 'node:crypto';
 import { bounded } from '../base/bounded.ts';
-import { count, elements, type Fields, fields, text, time } from '../base/json.ts';
+import { count, type Fields, fields, listOf, text, time } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
 import { parseTenantJson } from '../kube/api/json-stream.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError } from '../kube/api/kube-error.ts';
@@ -22,6 +24,14 @@ export interface WorkloadFacts {
   readonly resourceVersion: string;
   /** The annotation `vault-versions` in the pod template, or ''. */
   readonly versionsAnnotation: string;
+  /** A digest of the pod template. */
+  readonly template: string;
+  /** A digest of the pod template without the annotations that only start rollouts. */
+  readonly release: string;
+  /** How many of the pods have this template, according to the workload's status. */
+  readonly updatedPods: 'none' | 'some' | 'all';
+  /** The object that controls the workload, such as `Kafka/main` of an operator. */
+  readonly controlledBy: string | undefined;
   /** When one of our controllers set that annotation (ms since the Unix epoch). Undefined if none of them did. */
   readonly patchedAt: number | undefined;
   readonly blockedBy: BlockingSetting | undefined;
@@ -32,9 +42,11 @@ export interface WorkloadFacts {
 type Kube = Pick<KubeClient, 'json'>;
 
 const SUPPORTED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
-const FIELD_MANAGER = 'kubernetes-vault';
+export const FIELD_MANAGER = 'kubernetes-vault';
 /** Every denial by the guard begins with this text. */
-const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
+export const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
+/** The annotation that `kubectl rollout restart` sets. */
+const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 const DRY_RUN = { dryRun: 'All' };
 const DEADLINE_MS = 10_000;
 
@@ -142,16 +154,39 @@ function decodeWorkload({ kind }: Owner, json: unknown): WorkloadFacts {
   const metadata = fields(fields(json)['metadata']);
   const spec = fields(fields(json)['spec']);
   const template = fields(fields(spec['template'])['metadata']);
-  const managers = elements(metadata['managedFields']).map(fields);
+  const managers = listOf(metadata, 'managedFields');
+  const owner = listOf(metadata, 'ownerReferences').find(({ controller }) => controller === true);
   // A tenant controls these values, so `bounded` limits their length before they are kept in memory.
   return bounded({
     uid: text(metadata['uid']) ?? '',
     resourceVersion: text(metadata['resourceVersion']) ?? '',
     versionsAnnotation: readVersionsAnnotation(template),
+    ...digestsOf(fields(spec['template'])),
+    updatedPods: countUpdatedPods(metadata, fields(fields(json)['status'])),
+    controlledBy: owner && sanitize(`${text(owner['kind'])}/${text(owner['name'])}`),
     patchedAt: time(managers.find(({ manager }) => manager === FIELD_MANAGER)?.['time']),
     blockedBy: findBlockingSetting(spec, template),
     isOrderedStatefulSet: kind === 'StatefulSet' && spec['podManagementPolicy'] !== 'Parallel',
   });
+}
+
+/** The API server writes an object's fields in a fixed order, so equal templates have equal JSON. */
+function digestsOf({ metadata, spec }: Fields): Pick<WorkloadFacts, 'template' | 'release'> {
+  const digest = (...parts: unknown[]) => hash('sha256', JSON.stringify(parts)).slice(0, 12);
+  const { labels, annotations } = fields(metadata);
+  const {
+    [ANNOTATION.versions]: versions,
+    [RESTARTED_AT]: restartedAt,
+    ...others
+  } = fields(annotations);
+  const release = digest(labels, others, spec);
+  return { release, template: digest(release, versions, restartedAt) };
+}
+
+function countUpdatedPods(metadata: Fields, status: Fields): WorkloadFacts['updatedPods'] {
+  const updated = count(status['updatedReplicas'] ?? status['updatedNumberScheduled']);
+  if (!updated || status['observedGeneration'] !== metadata['generation']) return 'none';
+  return updated === (status['replicas'] ?? status['currentNumberScheduled']) ? 'all' : 'some';
 }
 
 function findBlockingSetting(spec: Fields, template: Fields): BlockingSetting | undefined {

@@ -13,8 +13,9 @@ export function startRollouts(
   const { settings, metrics } = context;
   const { enabled, intervalMs } = settings.rollouts;
   if (!enabled) return undefined;
+  const { watch } = settings.kubernetes;
   const onStart = (cause: string) => metrics.rollouts.started.inc({ cause });
-  const rollouts = new RolloutController({ ...context, vault, intervalMs, write, onStart });
+  const rollouts = new RolloutController({ ...context, vault, watch, intervalMs, write, onStart });
   registerRolloutMetrics(metrics, rollouts);
   return rollouts;
 }

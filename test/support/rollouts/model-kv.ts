@@ -8,14 +8,17 @@ interface StoredVersion extends KvVersion {
   isDeleted?: boolean;
 }
 
-/** The latest versions of the engine `secret/`, on virtual time. test/integration/rollout-versions.test.ts has the real one. */
+/** The versions of the engine `secret/`, on virtual time. test/integration/rollout-versions.test.ts has the real one. */
 export class ModelKv {
   isDown = false;
   /** By name, such as `apps/shop/api`. */
   readonly latest = new Map<string, StoredVersion>();
+  /** The values that no longer work at their source. */
+  readonly revoked = new Set<string>();
   readonly denied = new Set<string>();
   readonly requests: { readonly path: string; readonly at: number }[] = [];
   readonly #clock: Clock;
+  readonly #written = new Map<string, StoredVersion>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -28,7 +31,9 @@ export class ModelKv {
 
   put(name: string, value = 'good'): void {
     const version = (this.latest.get(name)?.version ?? 0) + 1;
-    this.latest.set(name, { version, createdAt: this.#clock.wallClock(), value });
+    const stored = { version, createdAt: this.#clock.wallClock(), value };
+    this.latest.set(name, stored);
+    this.#written.set(`${name} ${version}`, stored);
   }
 
   /** `vault kv delete` */
@@ -37,9 +42,11 @@ export class ModelKv {
     if (latest) latest.isDeleted = true;
   }
 
-  /** What an init container gets. */
-  read(name: string): StoredVersion {
-    const latest = this.latest.get(name);
+  /** What an init container gets: the pinned version if Vault still has it, and otherwise the latest. */
+  read(name: string, pin?: KvVersion): StoredVersion {
+    const pinned = this.#written.get(`${name} ${pin?.version}`);
+    if (pinned && pinned.createdAt === pin?.createdAt && !pinned.isDeleted) return pinned;
+    const latest = pin?.version === 0 ? undefined : this.latest.get(name);
     return latest === undefined || latest.isDeleted ? { ...NO_VERSION, value: 'missing' } : latest;
   }
 

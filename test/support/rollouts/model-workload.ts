@@ -1,5 +1,7 @@
+import { hash as digest } from 'node:crypto';
 import type { Clock } from '../../../src/base/clock.ts';
 import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
+import { pinnedVersions } from '../../../src/wire/revision-record.ts';
 import { encodeToken } from '../../../src/wire/termination.ts';
 import type { VersionReport } from '../../../src/wire/versions.ts';
 import type { ModelKv } from './model-kv.ts';
@@ -16,38 +18,63 @@ export interface WorkloadSpec {
   readonly readyAfterMs: number;
   /** Replaces parts of what the init containers report. */
   readonly report?: Partial<VersionReport>;
-  /** More of the object's `spec`. */
+  /** More of the object's `spec` and `metadata`. */
   readonly spec?: object;
+  readonly metadata?: object;
+}
+
+interface Template {
+  /** The app of a release whose name begins with `broken` crashes. */
+  readonly release: string;
+  readonly versionsAnnotation?: string | undefined;
+  readonly restartedAt?: string;
 }
 
 interface ModelledPod {
   readonly name: string;
-  readonly versionsAnnotation: string | undefined;
+  readonly template: Template;
   readonly createdAt: number;
-  init?: { readonly at: number; readonly message: string; readonly values: string };
+  /** When its containers were started: at its creation, or after a reboot. */
+  startedAt: number;
+  init?: { readonly at: number; readonly message: string; readonly values: string } | undefined;
   state: 'starting' | 'ready' | 'crashing';
+  stateSince: number;
+  restarts: number;
 }
+
+export interface ModelDeps {
+  readonly clock: Clock;
+  readonly kv: ModelKv;
+  /** The text of each namespace's record of revisions. */
+  readonly records: ReadonlyMap<string, string>;
+}
+
+/** With the value `late`, an app is ready for 15 seconds, exits, and is started again after 10. */
+const LATE = { readyMs: 15_000, downMs: 10_000 };
 
 const iso = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
 
 /**
- * A workload, its controller and its kubelets. An app crashes on the value `bad`, and an init container fails on
- * `unusable` or without a secret that it needs. A Deployment surges by one pod; the other kinds replace one at a time.
+ * A workload, its controller and its kubelets. An app crashes on the value `bad` or a revoked one, crashes again and
+ * again on `late`, and never becomes ready on `silent`. An init container fails on `unusable` or without a secret that
+ * it needs. A Deployment surges by one pod; the other kinds replace one at a time.
  */
 export class ModelWorkload {
   pods: ModelledPod[] = [];
-  versionsAnnotation: string | undefined;
+  template: Template = { release: 'first' };
+  /** The earlier templates, oldest first. */
+  history: Template[] = [];
   patchedAt: number | undefined;
   resourceVersion = 1;
   /** No new pod can be made. */
   isOverQuota = false;
   spec: WorkloadSpec;
-  readonly #clock: Clock;
-  readonly #kv: ModelKv;
+  readonly #deps: ModelDeps;
+  readonly #hashes = new WeakMap<Template, string>();
   #made = 0;
 
-  constructor(clock: Clock, kv: ModelKv, spec: WorkloadSpec) {
-    [this.#clock, this.#kv, this.spec] = [clock, kv, spec];
+  constructor(deps: ModelDeps, spec: WorkloadSpec) {
+    [this.#deps, this.spec] = [deps, spec];
     for (let made = 0; made < spec.replicas; made += 1) this.#read(this.addPod(), 'ready');
   }
 
@@ -57,108 +84,236 @@ export class ModelWorkload {
   }
 
   setVersionsAnnotation(versionsAnnotation: string | undefined, isByController = false): void {
-    this.versionsAnnotation = versionsAnnotation;
-    this.patchedAt = isByController ? this.#clock.wallClock() : undefined;
+    this.setTemplate({ ...this.template, versionsAnnotation });
+    if (isByController) this.patchedAt = this.#now();
+  }
+
+  /** `kubectl apply` */
+  deploy(release: string): void {
+    this.setTemplate({ ...this.template, release });
+  }
+
+  /** `kubectl rollout restart` */
+  restart(): void {
+    this.setTemplate({ ...this.template, restartedAt: iso(this.#now()) });
+  }
+
+  /** `kubectl rollout undo`, to the previous revision or to the one whose hash is in a command. */
+  undo(command?: string): void {
+    const named = this.history.find((one) =>
+      command?.includes(`-${this.hashOf(one).split('-').at(-1)} `),
+    );
+    const template = command === undefined ? this.history.at(-1) : named;
+    if (template === undefined) throw new Error(`there is no such revision: ${command}`);
+    this.setTemplate(template);
+  }
+
+  setTemplate(template: Template): void {
+    if (template.versionsAnnotation !== this.template.versionsAnnotation)
+      this.patchedAt = undefined;
+    this.history = [...this.history, this.template].filter(
+      (one) => this.hashOf(one) !== this.hashOf(template),
+    );
+    this.template = template;
     this.resourceVersion += 1;
   }
 
-  addPod(): ModelledPod {
-    const name = `${this.spec.name}-${++this.#made}`;
-    const createdAt = this.#clock.wallClock();
-    const pod = {
-      name,
-      versionsAnnotation: this.versionsAnnotation,
-      createdAt,
-      state: 'starting',
-    } as const;
+  /** Replaces a pod with one of the same revision. */
+  evict(pod = this.pods[0]): void {
+    this.pods = this.pods.filter((one) => one !== pod);
+    this.addPod(pod?.template);
+  }
+
+  /** All init containers run again. */
+  reboot(): void {
+    for (const pod of this.pods) {
+      Object.assign(pod, { startedAt: this.#now(), init: undefined, restarts: 0 });
+      this.#setState(pod, 'starting');
+    }
+  }
+
+  addPod(template = this.template): ModelledPod {
+    const [name, now] = [`${this.spec.name}-${++this.#made}`, this.#now()];
+    const times = { createdAt: now, startedAt: now, stateSince: now };
+    const pod = { name, template, ...times, state: 'starting', restarts: 0 } as const;
     this.pods.push(pod);
     return pod;
   }
 
+  hashOf(template: Template): string {
+    const { kind, name } = this.spec;
+    const { release, versionsAnnotation, restartedAt } = template;
+    const hash =
+      this.#hashes.get(template) ??
+      digest('sha1', JSON.stringify([name, release, versionsAnnotation, restartedAt])).slice(0, 8);
+    this.#hashes.set(template, hash);
+    return kind === 'StatefulSet' ? `${name}-${hash}` : hash;
+  }
+
   /** Simulates one second. */
   step(): void {
-    const { kind, replicas, readsAfterMs, readyAfterMs } = this.spec;
-    for (const pod of this.pods) {
-      const ageMs = this.#clock.wallClock() - pod.createdAt;
-      if (pod.state !== 'starting') continue;
-      if (pod.init === undefined && ageMs >= readsAfterMs) this.#read(pod, 'starting');
-      else if (ageMs >= readyAfterMs)
-        pod.state = pod.init?.values.includes('bad') ? 'crashing' : 'ready';
-    }
-    const isOld = (pod: ModelledPod) => pod.versionsAnnotation !== this.versionsAnnotation;
-    if (kind !== 'StatefulSet')
-      this.pods = this.pods.filter((pod) => !isOld(pod) || pod.state === 'ready');
-    const surge = kind === 'Deployment' ? 1 : 0;
-    const old = this.pods.find(isOld);
-    const ready = this.pods.filter(({ state }) => state === 'ready').length;
-    if (old && ready >= replicas + surge) this.pods = this.pods.filter((pod) => pod !== old);
-    const wanted = replicas + (this.pods.some(isOld) ? surge : 0);
-    if (this.pods.length < wanted && !this.isOverQuota) this.addPod();
+    for (const pod of this.pods) this.#runContainers(pod);
+    const { kind, replicas, spec } = this.spec;
+    const isFrozen = spec !== undefined && /"paused":true|OnDelete/.test(JSON.stringify(spec));
+    const old = isFrozen ? [] : this.pods.filter((pod) => !this.#isUpdated(pod));
+    const isReady = ({ state }: ModelledPod) => state === 'ready';
+    const remove = (some: ModelledPod[]) => {
+      this.pods = this.pods.filter((pod) => !some.includes(pod));
+    };
+    const surge = kind === 'Deployment' && old.length > 0 ? 1 : 0;
+    const unready = old.filter((pod) => !isReady(pod));
+    const starting = this.pods.filter((pod) => this.#isUpdated(pod) && !isReady(pod));
+    if (kind === 'DaemonSet') remove(unready);
+    if (kind === 'Deployment')
+      remove(unready.slice(0, Math.max(0, this.pods.length - replicas - starting.length)));
+    if (this.pods.filter(isReady).length >= replicas + surge)
+      remove(old.filter(isReady).slice(0, 1));
+    const isReplacing = surge > 0 && this.pods.some((pod) => !this.#isUpdated(pod));
+    const updated = this.pods.filter((pod) => this.#isUpdated(pod)).length;
+    const hasRoom = this.pods.length < replicas + (isReplacing ? 1 : 0) && updated < replicas;
+    if (hasRoom && !this.isOverQuota) this.addPod();
   }
 
   json(): object {
-    const { kind, namespace, name, spec } = this.spec;
+    const { kind, namespace, name, spec, metadata } = this.spec;
     const ours = this.patchedAt && { manager: 'kubernetes-vault', time: iso(this.patchedAt) };
     const [uid, resourceVersion] = [`${namespace}/${name}`, String(this.resourceVersion)];
+    const updatedReplicas = this.pods.filter((pod) => this.#isUpdated(pod)).length;
+    const template = {
+      metadata: { annotations: annotationsOf(this.template) },
+      spec: { image: this.template.release },
+    };
     return {
       kind,
-      metadata: { uid, namespace, name, resourceVersion, managedFields: ours ? [ours] : [] },
-      spec: {
-        template: { metadata: { annotations: annotationsWith(this.versionsAnnotation) } },
-        ...spec,
+      metadata: {
+        uid,
+        namespace,
+        name,
+        resourceVersion,
+        managedFields: ours ? [ours] : [],
+        ...metadata,
       },
+      spec: { template, ...spec },
+      status: { replicas: this.pods.length, updatedReplicas },
     };
   }
 
-  podJson({ name, versionsAnnotation, createdAt, init, state }: ModelledPod) {
+  podJson(pod: ModelledPod) {
+    const { name, template, createdAt, init, state, stateSince } = pod;
     const { kind, namespace, name: own } = this.spec;
+    const hash = this.hashOf(template);
     const owner =
-      kind === 'Deployment' ? { kind: 'ReplicaSet', name: `${own}-5d8f` } : { kind, name: own };
+      kind === 'Deployment' ? { kind: 'ReplicaSet', name: `${own}-${hash}` } : { kind, name: own };
     const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';
     const ended = init && { exitCode: 0, message: init.message, finishedAt: iso(init.at) };
-    const restartCount = state === 'crashing' ? 2 : 0;
-    const initStatus = ended ? { ready: true, state: { terminated: ended } } : { restartCount };
-    const isReady = state === 'ready';
+    const initStatus = ended ? { ready: true, state: { terminated: ended } } : statusOf(pod);
     return {
       metadata: {
         ...{ uid: `${namespace}/${name}`, namespace, name, creationTimestamp: iso(createdAt) },
-        labels: { 'pod-template-hash': '5d8f' },
-        annotations: annotationsWith(versionsAnnotation),
+        labels: {
+          [kind === 'Deployment' ? 'pod-template-hash' : 'controller-revision-hash']: hash,
+        },
+        annotations: annotationsOf(template),
         ownerReferences: kind === 'Pod' ? [] : [{ ...owner, apiVersion, controller: true }],
       },
       spec: { initContainers: [{ name: 'kubernetes-vault' }] },
       status: {
         phase: init ? 'Running' : 'Pending',
-        conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }],
+        conditions: [
+          {
+            type: 'Ready',
+            status: state === 'ready' ? 'True' : 'False',
+            lastTransitionTime: iso(stateSince),
+          },
+        ],
         initContainerStatuses: [{ name: 'kubernetes-vault', ...initStatus }],
-        containerStatuses: init ? [{ name: 'app', ready: isReady, restartCount }] : [],
+        containerStatuses: init ? [{ name: 'app', ...statusOf(pod) }] : [],
       },
     };
   }
 
+  #runContainers(pod: ModelledPod): void {
+    const { readsAfterMs, readyAfterMs } = this.spec;
+    const [ageMs, inStateMs] = [this.#now() - pod.startedAt, this.#now() - pod.stateSince];
+    if (pod.init === undefined) {
+      if (pod.state === 'starting' && ageMs >= readsAfterMs) this.#read(pod, 'starting');
+      return;
+    }
+    const values = pod.init.values.split(',');
+    if (ageMs < readyAfterMs && pod.state === 'starting') return;
+    const isWrong = values.some((value) => value === 'bad' || this.#deps.kv.revoked.has(value));
+    if (isWrong || pod.template.release.startsWith('broken')) this.#setState(pod, 'crashing');
+    else if (values.includes('late') && pod.state === 'ready') {
+      if (inStateMs >= LATE.readyMs) this.#setState(pod, 'crashing');
+    } else if (values.includes('late') && pod.state === 'crashing') {
+      if (inStateMs < LATE.downMs) return;
+      pod.restarts += 1;
+      this.#setState(pod, 'ready');
+    } else if (pod.state === 'starting' && !values.includes('silent')) this.#setState(pod, 'ready');
+  }
+
+  #setState(pod: ModelledPod, state: ModelledPod['state']): void {
+    if ((pod.state === 'ready') !== (state === 'ready')) pod.stateSince = this.#now();
+    pod.state = state;
+  }
+
   #read(pod: ModelledPod, state: ModelledPod['state']): void {
+    const { kv, records } = this.#deps;
+    const pins = pinnedVersions(
+      records.get(this.spec.namespace) ?? '',
+      this.hashOf(pod.template),
+      this.#now(),
+    );
     const versions = this.spec.secrets.map((line) => {
       const name = line.replace('?', '');
-      return { mount: 'secret/', name, isOptional: name !== line, ...this.#kv.read(name) };
+      const pin = pins.find(({ path }) => path === `secret/${name}`);
+      return { mount: 'secret/', name, isOptional: name !== line, ...kv.read(name, pin) };
     });
     const fails = versions.some(
       (one) => one.value === 'unusable' || !(one.version || one.isOptional),
     );
-    pod.state = fails ? 'crashing' : state;
+    this.#setState(pod, fails ? 'crashing' : state);
     if (fails) return;
     const nothing = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };
     const token = { accessor: 'a', ttlSeconds: 3_600, use: 'none' } as const;
     const message = encodeToken(token, { ...nothing, versions, ...this.spec.report });
     const values = versions.map(({ value }) => value).join() || 'none';
-    pod.init = { at: this.#clock.wallClock(), message, values };
+    pod.init = { at: this.#now(), message, values };
+  }
+
+  #isUpdated(pod: ModelledPod): boolean {
+    return this.hashOf(pod.template) === this.hashOf(this.template);
+  }
+
+  #now(): number {
+    return this.#deps.clock.wallClock();
   }
 }
 
-function annotationsWith(versionsAnnotation: string | undefined) {
+/** The status of the container that runs or fails at the moment. */
+function statusOf({ state, stateSince, restarts, init }: ModelledPod): object {
+  const isLate = init?.values.includes('late') === true;
+  const endedAt = stateSince - (state === 'ready' ? LATE.downMs : 0);
+  const lastRun = {
+    exitCode: 1,
+    startedAt: iso(endedAt - (isLate ? LATE.readyMs : 0)),
+    finishedAt: iso(endedAt),
+  };
+  const restartCount = state === 'crashing' && !isLate ? 2 : restarts;
+  return {
+    ready: state === 'ready',
+    restartCount,
+    state: state === 'crashing' ? { waiting: {} } : { running: { startedAt: iso(stateSince) } },
+    lastState: restartCount > 0 ? { terminated: lastRun } : {},
+  };
+}
+
+function annotationsOf({ versionsAnnotation, restartedAt }: Template) {
   return {
     [ANNOTATION.approle]: 'web',
     [ANNOTATION.initContainer]: 'kubernetes-vault',
     [ANNOTATION.onChange]: 'rollout',
     [ANNOTATION.versions]: versionsAnnotation,
+    'kubectl.kubernetes.io/restartedAt': restartedAt,
   };
 }

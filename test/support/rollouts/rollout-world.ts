@@ -44,18 +44,25 @@ export function grants(vaultNamespace?: string): GrantSettings {
 
 /** A leader, Vault and a cluster on virtual time. test/real/rollout-guard.test.ts has the real API server. */
 export class RolloutWorld {
-  readonly clock = virtualClock(0, microtasksDone);
+  /** Add to this to let hours pass without simulating them. */
+  skippedMs = 0;
+  readonly #clock = virtualClock(0, microtasksDone);
+  readonly clock = { ...this.#clock, wallClock: () => this.#clock.wallClock() + this.skippedMs };
   readonly kv = new ModelKv(this.clock);
   readonly log = recordedLog(this.clock);
   readonly workloads: ModelWorkload[] = [];
   /** The patches that were not dry runs, as `NAMESPACE/NAME`. */
   readonly patches: string[] = [];
   readonly notices: PodNotice[] = [];
+  /** The text in each namespace's ConfigMap of revisions. */
+  readonly records = new Map<string, string>();
+  /** All requests to the API server, by their names. */
+  readonly requests: string[] = [];
   hasGuard = true;
   /** Sees each request to the API server first, and may throw. */
   intercept = (_request: KubeRequest): void => {};
   readonly #intervalMs: number;
-  /** The JSON of each pod that the controller knows. */
+  /** The state of each pod that the controller knows. */
   readonly #sentPods = new Map<string, string>();
   #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #term = new AbortController();
@@ -84,7 +91,7 @@ export class RolloutWorld {
     for (const name of all.secrets) {
       if (!name.endsWith('?') && !this.kv.latest.has(name)) this.kv.put(name, 'first');
     }
-    const workload = new ModelWorkload(this.clock, this.kv, all);
+    const workload = new ModelWorkload(this, all);
     this.workloads.push(workload);
     return workload;
   }
@@ -99,7 +106,11 @@ export class RolloutWorld {
     this.#rollouts = new RolloutController({
       ...{ clock, logger: log.logger, vault: kv.client, intervalMs: this.#intervalMs },
       settings: grants(),
-      kube: { json: async (request) => this.#answer(request) },
+      watch: { kind: 'matching', regex: /./ },
+      kube: {
+        json: async (request) => this.#answer(request),
+        stream: (request) => this.#listRecords(request),
+      },
       write: (notice) => void this.notices.push(notice),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });
@@ -150,13 +161,16 @@ export class RolloutWorld {
 
   #sendPodEvents(): void {
     const gone = new Set(this.#sentPods.keys());
-    for (const json of this.workloads.flatMap((one) => one.pods.map((pod) => one.podJson(pod)))) {
-      const [{ uid }, text] = [json.metadata, JSON.stringify(json)];
-      gone.delete(uid);
-      if (this.#sentPods.get(uid) === text) continue;
-      this.#sentPods.set(uid, text);
-      const facts = decodeWatchedPod(json, ANY_POD, true) ?? assert.fail();
-      this.#rollouts?.take({ kind: 'pod', facts });
+    for (const workload of this.workloads) {
+      for (const pod of workload.pods) {
+        const uid = `${workload.spec.namespace}/${pod.name}`;
+        const state = `${pod.state} ${pod.stateSince} ${pod.init?.at}`;
+        gone.delete(uid);
+        if (this.#sentPods.get(uid) === state) continue;
+        this.#sentPods.set(uid, state);
+        const facts = decodeWatchedPod(workload.podJson(pod), ANY_POD, true) ?? assert.fail();
+        this.#rollouts?.take({ kind: 'pod', facts });
+      }
     }
     for (const uid of gone) {
       this.#sentPods.delete(uid);
@@ -164,8 +178,24 @@ export class RolloutWorld {
     }
   }
 
+  async *#listRecords(request: KubeRequest): AsyncGenerator<Buffer> {
+    this.intercept(request);
+    this.requests.push(request.name);
+    const items = [...this.records].map(([namespace, revisions]) => ({
+      metadata: { namespace },
+      data: { revisions },
+    }));
+    yield Buffer.from(JSON.stringify({ metadata: { resourceVersion: '1' }, items }));
+  }
+
   #answer(request: KubeRequest): object {
     this.intercept(request);
+    this.requests.push(request.name);
+    const applied: KubeObject = request.body?.value ?? {};
+    if (applied.kind === 'ConfigMap') {
+      this.records.set(applied.metadata.namespace, applied.data.revisions);
+      return applied;
+    }
     const refusal = (code: number, message: string) =>
       refusalError(request.name, { code, status: { message } });
     const workload = this.workloads.find(({ spec: { kind, namespace, name } }) =>
@@ -173,7 +203,7 @@ export class RolloutWorld {
     );
     if (workload === undefined) throw refusal(404, 'not found');
     if (request.method !== 'PATCH') return workload.json();
-    const { metadata, spec }: KubeObject = request.body?.value ?? {};
+    const { metadata, spec } = applied;
     const { [ANNOTATION.versions]: versionsAnnotation, ...others } =
       spec.template.metadata.annotations;
     if (this.hasGuard && Object.keys(others).length > 0) throw refusal(422, REFUSAL);

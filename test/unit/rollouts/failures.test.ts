@@ -1,9 +1,14 @@
 /** Rollouts with bad values, with a change of leader, and with workloads that others modify. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
 import { refusalError } from '../../../src/kube/api/kube-error.ts';
+import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
+import { isCrashing } from '../../../src/rollouts/rollout-pod.ts';
+import { aPod } from '../../support/kube/pods.ts';
 import { API, aRunningWorkload } from '../../support/rollouts/rollout-world.ts';
 
+const NOW = Date.parse('2026-01-01T00:00:00Z');
 const three = (value: string) => [value, value, value];
 
 for (const [value, what] of [
@@ -17,7 +22,7 @@ for (const [value, what] of [
     assert.deepEqual([web.serving(), world.patches.length], [three('first'), 1]);
     assert.match(
       world.events().slice(1).join('\n'),
-      /^Deployment\/web VaultRolloutStuck .*api has version 2\), because the new pod web-4 .*kv rollback$/,
+      /^Deployment\/web VaultRolloutStuck .*the new pod web-4 .*api has version 2: .*kv rollback -version=1 [^\n]*$/,
     );
     assert.equal((await world.samples()).at(-1), 'rollout_workloads{state="stuck"} 1');
     kv.put(API, 'good');
@@ -83,7 +88,7 @@ test('an Event says which pod of a StatefulSet to delete', async () => {
   await passes(30);
   kv.put(API, 'good');
   await passes(30);
-  assert.match(world.events().at(-1) ?? '', /Stuck .*version 3.*: run kubectl delete pod web-4$/);
+  assert.match(world.events().at(-1) ?? '', /Stuck .*: run kubectl delete pod web-4 -n shop$/);
   web.pods = web.pods.filter(({ name }) => name !== 'web-4');
   await passes(60);
   assert.deepEqual([web.serving(), world.conditions()], [three('good'), ['current']]);
@@ -96,36 +101,60 @@ test('the only pod of a workload is stuck although its version is current', asyn
   assert.deepEqual(world.conditions(), ['stuck pod-unready']);
 });
 
-test('a pod that fails long after the rollout does not make the rollout stuck', async () => {
+test('a pod that fails more than an hour after the rollout does not make the rollout stuck', async () => {
   const { world, web, kv, passes } = await aRunningWorkload();
   kv.put(API);
-  await passes(1_000);
+  await passes(3_800);
   web.addPod().state = 'crashing';
   await passes(10);
   assert.deepEqual(world.conditions(), ['current']);
 });
 
-test('if the annotation is removed after the rollout, the pods that follow are left alone', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
-  kv.put(API, 'second');
-  await passes(100);
-  web.setVersionsAnnotation(undefined);
-  await passes(1_500);
-  assert.deepEqual([web.serving(), world.patches.length], [three('second'), 1]);
+test('a pod that restarted twice long ago does not make a rollout stuck when it shuts down', () => {
+  const ago = (seconds: number) => new Date(NOW - seconds * 1_000).toISOString();
+  const crashes = (container: object, metadata = {}) => {
+    const pod = aPod()
+      .annotated('web')
+      .withAnnotation(ANNOTATION.onChange, 'rollout')
+      .running()
+      .build();
+    const status = {
+      ...pod.status,
+      containerStatuses: [{ restartCount: 2, ready: false, ...container }],
+    };
+    const json = { ...pod, metadata: { ...pod.metadata, ...metadata }, status };
+    const decoded = decodeWatchedPod(
+      json,
+      { authorization: undefined, allowLoopback: false },
+      true,
+    )?.rollout;
+    return isCrashing({ ...(decoded ?? assert.fail()), grantedVersions: [], reportSeenAt: 0 }, NOW);
+  };
+  const run = (from: number, to: number, reason = 'Error') => ({
+    terminated: { exitCode: 1, reason, startedAt: ago(from), finishedAt: ago(to) },
+  });
+  const running = (since: number) => ({ running: { startedAt: ago(since) } });
+  const inBackOff = { state: { waiting: {} }, lastState: run(21, 20) };
   assert.deepEqual(
-    world.notices.filter(({ type }) => type === 'Warning'),
-    [],
+    {
+      inBackOff: crashes(inBackOff),
+      leaving: crashes(inBackOff, { deletionTimestamp: ago(0) }),
+      longAgo: crashes({ state: running(86_400), lastState: run(86_402, 86_401) }),
+      onceAfterADay: crashes({ state: run(86_400, 1), lastState: run(86_402, 86_401) }),
+      afterAReboot: crashes({ state: running(1), lastState: run(60, 2, 'Unknown') }),
+    },
+    { inBackOff: true, leaving: false, longAgo: false, onceAfterADay: false, afterAReboot: false },
   );
 });
 
-test('if the annotation is removed at once, or by rollout undo, it is set again only after ten minutes', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
-  kv.put(API, 'bad');
+test('if the annotation is removed before a pod has failed, it is set again only after ten minutes', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({ readyAfterMs: 30_000 }, 5);
+  kv.put(API);
   await passes(20);
   web.setVersionsAnnotation(undefined);
   await passes(570);
   assert.equal(world.patches.length, 1);
-  assert.match(world.events().at(-1) ?? '', /Blocked .*something has removed the annotation/);
+  assert.match(world.events().at(-1) ?? '', /Blocked .*was taken back before any pod had failed/);
   await passes(30);
   assert.equal(world.patches.length, 2);
 });

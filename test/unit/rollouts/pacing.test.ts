@@ -119,3 +119,25 @@ test("a halted version holds up neither a workload's own secret nor a certificat
   await world.passes(2_300);
   assert.deepEqual(world.patches.slice(5), ['shop/web', 'shop/tls']);
 });
+
+test('a tenant that writes the annotation into its own templates takes no place from the others', async () => {
+  const world = new RolloutWorld(5);
+  const forgers = addSharing(world, 6, 2, { readyAfterMs: Infinity });
+  const others = addSharing(world, 5, 1, { namespace: 'other' });
+  await changed(world, 'new');
+  const { createdAt } = world.kv.read(SHARED);
+  const line = `secret/${SHARED} version 2 of ${new Date(createdAt).toISOString()}`;
+  for (const forger of forgers) forger.setVersionsAnnotation(line);
+  await world.passes(60);
+  assert.deepEqual(servingNew(world), others);
+});
+
+test('a bad version stays halted when the workloads that it broke are rolled back', async () => {
+  const world = new RolloutWorld(5);
+  addSharing(world, 10, 10);
+  await changed(world, 'bad');
+  await world.passes(30);
+  for (const workload of world.workloads) if (workload.history.length > 0) workload.undo();
+  await world.passes(60);
+  assert.equal(world.patches.length, 5);
+});

@@ -41,7 +41,6 @@ for (const [text, on, spec] of [
     { kind: 'StatefulSet', spec: { updateStrategy: { rollingUpdate: { partition: 1 } } } },
   ],
   ['belongs to no', 'Pod/web-1', { kind: 'Pod', replicas: 1 }],
-  ['belongs to no', 'Pod/web-1', { kind: 'Job' }],
   ['belongs to no', 'Pod/web-1', { kind: 'ReplicaSet' }],
 ] as const) {
   test(`${JSON.stringify(spec)} is not patched, and is warned before and after a change`, async () => {
@@ -57,6 +56,14 @@ for (const [text, on, spec] of [
     assert.deepEqual([world.patches, more], [[], []]);
   });
 }
+
+test('a Job is told to remove the annotation, since restart would make it fail', async () => {
+  const { world } = await aRunningWorkload({ kind: 'Job' });
+  assert.match(
+    world.events().join(),
+    /^Pod\/web-1 VaultSecretNotFollowed .*: remove the annotation/,
+  );
+});
 
 test('a Deployment that was paused in the meantime rolls when it is resumed', async () => {
   const { world, web, kv, passes } = await aRunningWorkload();
@@ -217,7 +224,7 @@ test('the status lists what is stuck, outdated and rolling', async () => {
   assert.match(text, /^✗ 2 workloads do not get the new version of a secret\n\nRollouts\n/);
   assert.match(
     text,
-    /✗ 1 workload: the rollout is stuck .*\n.*rollback\n +shop\/deployment\/web, role web, for \d+s/,
+    /✗ 1 workload: the rollout is stuck, .*\n.*rollout undo .*\n +shop\/deployment\/web, role web, for \d+s/,
   );
   assert.match(
     text,

@@ -1,0 +1,87 @@
+/**
+ * Lists and writes the ConfigMaps that hold the records of revisions. Each request names the ConfigMap, so that RBAC
+ * can limit the controllers to that one name. A POST would not, which is why server-side apply creates it.
+ */
+import { fields, text } from '../base/json.ts';
+import type { WatchedNamespaces } from '../base/pattern.ts';
+import type { KubeClient } from '../kube/api/kube-client.ts';
+import { listEach } from '../kube/collections.ts';
+import { podScope } from '../kube/follow-pods.ts';
+import {
+  parseRecord,
+  RECORD_CONFIG_MAP,
+  RECORD_KEY,
+  type RevisionRecord,
+} from '../wire/revision-record.ts';
+import { FIELD_MANAGER } from './workloads-api.ts';
+
+export interface RecordsDeps {
+  readonly kube: Pick<KubeClient, 'json' | 'stream'>;
+  /** The setting `kubernetes.watchNamespace`. */
+  readonly watch: WatchedNamespaces;
+}
+
+export const RECORDS_RBAC_RULE = `{apiGroups: [""], resources: [configmaps], resourceNames: [${RECORD_CONFIG_MAP}], verbs: [list, create, patch]}`;
+
+const DEADLINE_MS = 10_000;
+
+/**
+ * Returns the valid records of the watched namespaces, by namespace.
+ * @param now milliseconds since the Unix epoch
+ * @throws KubeError if the request fails
+ * @throws the abort reason if the signal is aborted
+ */
+export async function listRecords(
+  { kube, watch }: RecordsDeps,
+  now: number,
+  signal: AbortSignal,
+): Promise<Map<string, RevisionRecord>> {
+  const records = new Map<string, RevisionRecord>();
+  const store = (json: unknown) => {
+    const namespace = text(fields(fields(json)['metadata'])['namespace']) ?? '';
+    if (!podScope(watch).includes(namespace)) return;
+    const record = parseRecord(text(fields(fields(json)['data'])[RECORD_KEY]) ?? '', now);
+    if (record !== undefined) records.set(namespace, record);
+  };
+  const collection = {
+    client: kube,
+    name: 'configmaps',
+    path: watch.kind === 'one' ? collectionPath(watch.name) : '/api/v1/configmaps',
+    selectors: { fieldSelector: `metadata.name=${RECORD_CONFIG_MAP}` },
+    decode: (json: unknown) => json,
+    // A record is one long text, and `parseRecord` has its own limits.
+    isUnbounded: true,
+    rbacRule: RECORDS_RBAC_RULE,
+    listDeadlineMs: 3 * DEADLINE_MS,
+  } as const;
+  await listEach(collection, {}, store, signal);
+  return records;
+}
+
+/**
+ * Creates or replaces a namespace's record, even if someone else has edited it.
+ * @throws KubeError if the request fails
+ * @throws the abort reason if the signal is aborted
+ */
+export async function writeRecord(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  record: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const metadata = { name: RECORD_CONFIG_MAP, namespace };
+  const value = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [RECORD_KEY]: record } };
+  await kube.json({
+    name: 'apply a ConfigMap',
+    method: 'PATCH',
+    path: `${collectionPath(namespace)}/${RECORD_CONFIG_MAP}`,
+    query: { fieldManager: FIELD_MANAGER, force: 'true' },
+    body: { contentType: 'application/apply-patch+yaml', value },
+    deadlineMs: DEADLINE_MS,
+    signal,
+  });
+}
+
+function collectionPath(namespace: string): string {
+  return `/api/v1/namespaces/${encodeURIComponent(namespace)}/configmaps`;
+}

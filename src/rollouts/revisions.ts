@@ -1,0 +1,236 @@
+/**
+ * Keeps track of a workload's revisions: which one is current, which versions of secrets each has, and whether it has
+ * worked or failed with them. Everything here is a pure function. docs/adr/0030-revisions.md has the reasons.
+ */
+import type { RecordedVersion, Revision } from '../wire/revision-record.ts';
+import type { GrantedVersion } from './granted-paths.ts';
+import { isCrashing, isReady, type RolloutPod } from './rollout-pod.ts';
+import { isSameVersion, type LookUp } from './version-poller.ts';
+import type { WorkloadFacts } from './workloads-api.ts';
+
+/** A rollout without progress for this long is stuck. It equals a Deployment's default progressDeadlineSeconds. */
+export const STUCK_AFTER_MS = 600_000;
+/** Earlier revisions are forgotten this long after a rollout, so that a retired password cannot return weeks later. */
+export const KEEP_REVISIONS_MS = 3_600_000;
+export const MAX_REVISIONS = 8;
+
+interface Observation {
+  readonly pods: readonly RolloutPod[];
+  readonly facts: WorkloadFacts;
+  readonly lookUp: LookUp;
+  /** The versions for which this leader has patched the current template, if it has. */
+  readonly patchedVersions: readonly RecordedVersion[];
+  /** In milliseconds since the Unix epoch. */
+  readonly now: number;
+}
+
+/** Returns the workload's revisions, oldest first. The current one is the last, unless it has never had a pod. */
+export function trackRevisions(previous: readonly Revision[], seen: Observation): Revision[] {
+  const podsByHash = Map.groupBy(
+    seen.pods
+      .filter(({ isTerminating, revision }) => !isTerminating && revision !== '')
+      .sort((a, b) => a.createdAt - b.createdAt),
+    ({ revision }) => revision,
+  );
+  const ordered = withCurrentLast(previous, podsByHash, seen.facts);
+  const current = currentRevision(ordered, seen.facts);
+  const revisions = ordered.map((revision) => {
+    const updated = withReportedVersions(
+      revision,
+      podsByHash.get(revision.hash) ?? [],
+      seen.lookUp,
+    );
+    if (revision !== current) return updated;
+    // Until a pod has reported its versions, the revision is taken to have those that it was made for.
+    const versions =
+      updated.versions.length > 0 || updated.isPinned ? updated.versions : seen.patchedVersions;
+    return withHealth({ ...updated, versions }, seen);
+  });
+  return prune(revisions, podsByHash, seen);
+}
+
+export function currentRevision(
+  revisions: readonly Revision[],
+  facts: WorkloadFacts | undefined,
+): Revision | undefined {
+  const last = revisions.at(-1);
+  return last?.template === facts?.template ? last : undefined;
+}
+
+/** Returns the latest revision before the current one that has worked, and has not failed since. */
+export function lastGoodRevision(
+  revisions: readonly Revision[],
+  current: Revision | undefined,
+): Revision | undefined {
+  return revisions.findLast((one) => one !== current && one.isPinned && !one.hasFailed);
+}
+
+/** Returns the versions in `revision` of the secrets that `other` has in another version. */
+export function differingVersions(revision: Revision, other: Revision): RecordedVersion[] {
+  return revision.versions.filter((own) =>
+    other.versions.some((one) => one.path === own.path && !isSameVersion(one, own)),
+  );
+}
+
+/** Lets all revisions read these versions from now on, for a workload whose template the leader cannot change for long. */
+export function withVersions(
+  revisions: readonly Revision[],
+  versions: readonly RecordedVersion[],
+): Revision[] {
+  const replaced = (old: RecordedVersion) => versions.find(({ path }) => path === old.path) ?? old;
+  return revisions.map((one) =>
+    one.hasFailed ? one : { ...one, versions: one.versions.map(replaced) },
+  );
+}
+
+/**
+ * Adds the revisions that only the pods show, and moves the current one to the end. A workload does not name the hash
+ * of its template. So a revision gets the template's digest when it first appears, and is later found by that digest.
+ */
+function withCurrentLast(
+  previous: readonly Revision[],
+  podsByHash: ReadonlyMap<string, readonly RolloutPod[]>,
+  { template, release, versionsAnnotation, updatedPods }: WorkloadFacts,
+): readonly Revision[] {
+  const hasAnnotation = (hash: string) =>
+    podsByHash.get(hash)?.[0]?.versionsAnnotation === versionsAnnotation;
+  const added = [...podsByHash.keys()]
+    .filter((hash) => !previous.some((known) => known.hash === hash))
+    .slice(-MAX_REVISIONS)
+    .map((hash): Revision => {
+      // Pods with another annotation are being replaced by a rollout of ours, which has changed nothing else.
+      const digests = { template: '', release: hasAnnotation(hash) ? '' : release };
+      return {
+        hash,
+        ...digests,
+        versions: [],
+        isPinned: false,
+        hasFailed: false,
+        completedAt: undefined,
+      };
+    });
+  const all = [...previous, ...added];
+  const running = all.filter(({ hash }) => hasAnnotation(hash));
+  const current =
+    running.findLast((one) => one.template === template) ??
+    added.findLast(({ hash }) => hasAnnotation(hash)) ??
+    // An upgrade of the API server can change the digest of an unchanged template, by adding a default.
+    (updatedPods === 'all' ? running.at(-1) : all.findLast((one) => one.template === template));
+  if (current === undefined) return all;
+  const completedAt = current === previous.at(-1) ? current.completedAt : undefined;
+  return [...all.filter((one) => one !== current), { ...current, template, release, completedAt }];
+}
+
+/** A revision has the versions of its newest pod until a pod is ready. From then on, it keeps that pod's versions. */
+function withReportedVersions(
+  revision: Revision,
+  pods: readonly RolloutPod[],
+  lookUp: LookUp,
+): Revision {
+  const reporting = pods.filter(({ versionReport }) => versionReport !== undefined);
+  const source = reporting.find(isReady) ?? reporting.at(-1);
+  if (source === undefined) return revision;
+  const pathsOfPods = reporting.map((pod) => new Set(pod.grantedVersions.map(({ path }) => path)));
+  // A secret is kept only if the leader would notice its next version, and if it is the same secret for all pods.
+  const isFollowed = ({ path, metadataPath }: GrantedVersion) =>
+    (lookUp(metadataPath)?.kind ?? 'read') === 'read' &&
+    pathsOfPods.every((paths) => paths.has(path));
+  const pinned = revision.isPinned ? revision.versions : [];
+  const versions = source.grantedVersions
+    .filter(isFollowed)
+    .map(
+      ({ path, version, createdAt }) =>
+        pinned.find((one) => one.path === path) ?? { path, version, createdAt },
+    );
+  // With a report that was cut, a pod would mix old and new versions, such as a user name and its password.
+  const isPinned =
+    revision.isPinned || (isReady(source) && source.versionReport?.isComplete === true);
+  const updated = { ...revision, versions, isPinned };
+  // A failure with other versions says nothing about these.
+  return differingVersions(updated, revision).length > 0
+    ? { ...updated, hasFailed: false }
+    : updated;
+}
+
+function withHealth(current: Revision, { pods, lookUp, now }: Observation): Revision {
+  const isOwn = (pod: RolloutPod) => pod.revision === current.hash;
+  const present = presentPods(pods, isOwn);
+  if (
+    present.length > 0 &&
+    present.every((pod) => isOwn(pod) && isReady(pod) && !isCrashing(pod, now))
+  ) {
+    return { ...current, hasFailed: false, completedAt: current.completedAt ?? now };
+  }
+  const own = present.filter(isOwn);
+  // After the rollout, one unready pod among ready ones is more likely to wait for a node than to have a wrong value.
+  const lateBefore =
+    current.completedAt !== undefined && own.some(isReady) ? -Infinity : now - patienceMs(pods);
+  const isFailing = (pod: RolloutPod) =>
+    isCrashing(pod, now) || (pod.unreadySince ?? Infinity) <= lateBefore;
+  if (!own.some(isFailing)) return current;
+  // An init container that fails reports nothing. It has tried the latest versions.
+  const versions =
+    current.versions.length > 0 || current.isPinned
+      ? current.versions
+      : latestVersions(pods, lookUp);
+  return { ...current, versions, hasFailed: true };
+}
+
+/**
+ * Leaves out terminating pods, except for the old pods of a StatefulSet or DaemonSet. Those kinds create the
+ * replacement only after the old pod is gone, so their rollout is still waiting for it.
+ */
+export function presentPods(
+  pods: readonly RolloutPod[],
+  isCurrent: (pod: RolloutPod) => boolean,
+): RolloutPod[] {
+  return pods.filter(
+    (pod) => !pod.isTerminating || (!isCurrent(pod) && pod.owner.kind !== 'Deployment'),
+  );
+}
+
+/**
+ * How long a pod may be unready before its revision counts as failed. People take a rollout back long before its
+ * deadline, so this is twice the time that the app has needed to start, plus a minute.
+ */
+function patienceMs(pods: readonly RolloutPod[]): number {
+  return pods.reduce(
+    (shortest, { readyAfterMs = Infinity }) => Math.min(shortest, 2 * readyAfterMs + 60_000),
+    STUCK_AFTER_MS,
+  );
+}
+
+/** Returns the latest versions of the secrets that a pod has reported, as far as the leader knows them. */
+function latestVersions(pods: readonly RolloutPod[], lookUp: LookUp): RecordedVersion[] {
+  const secrets =
+    pods.find(({ grantedVersions }) => grantedVersions.length > 0)?.grantedVersions ?? [];
+  return secrets.flatMap(({ path, metadataPath }) => {
+    const latest = lookUp(metadataPath);
+    return latest?.kind === 'read'
+      ? { path, version: latest.version, createdAt: latest.createdAt }
+      : [];
+  });
+}
+
+/** Drops revisions without pods: all of them an hour after a rollout, and before that the oldest beyond the limit. */
+function prune(
+  revisions: readonly Revision[],
+  podsByHash: ReadonlyMap<string, unknown>,
+  { pods, facts, lookUp, now }: Observation,
+): Revision[] {
+  const last = revisions.at(-1);
+  if (last === undefined || revisions.length === 1) return [...revisions];
+  const latest = { ...last, versions: latestVersions(pods, lookUp) };
+  // A failed revision is the reason why a version is held back, so it stays until Vault has a newer one.
+  const holdsBack = (one: Revision) =>
+    one.hasFailed &&
+    differingVersions(one, last).length > 0 &&
+    differingVersions(one, latest).length === 0;
+  const isOver = !last.hasFailed && (last.completedAt ?? Infinity) + KEEP_REVISIONS_MS <= now;
+  const good = isOver ? undefined : lastGoodRevision(revisions, currentRevision(revisions, facts));
+  const spare = revisions.filter(
+    (one) => one !== last && one !== good && !podsByHash.has(one.hash) && !holdsBack(one),
+  );
+  const dropped = isOver ? spare : spare.slice(0, Math.max(0, revisions.length - MAX_REVISIONS));
+  return revisions.filter((one) => !dropped.includes(one)).slice(-MAX_REVISIONS);
+}

@@ -1,0 +1,413 @@
+/** A revision keeps the versions that it has worked with, and `kubectl rollout undo` takes a value back. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { refusalError } from '../../src/kube/api/kube-error.ts';
+import { MAX_RECORD_BYTES, parseRecord } from '../../src/wire/revision-record.ts';
+import { API, aRunningWorkload, RolloutWorld } from '../support/rollouts/rollout-world.ts';
+
+const three = (value: string) => [value, value, value];
+const HOUR = 3_600;
+const revisionsOf = (world: RolloutWorld) =>
+  [
+    ...(parseRecord(world.records.get('shop') ?? '', world.clock.wallClock())?.workloads.values() ??
+      []),
+  ].flat();
+
+/** The value has reached one pod, which has failed. */
+async function stuckOn(value: string, kind = 'Deployment') {
+  const running = await aRunningWorkload({ kind }, 5);
+  running.kv.put(API, value);
+  await running.passes(90);
+  return running;
+}
+
+for (const value of ['bad', 'unusable', 'silent']) {
+  test(`while the value "${value}" is stuck, old pods come back with the old one, and undo keeps it`, async () => {
+    const { world, web, kv, passes } = await stuckOn(value);
+    for (const disturb of [() => web.evict(), () => web.reboot(), () => world.newLeader()]) {
+      disturb();
+      await passes(90);
+      assert.deepEqual(web.serving(), three('first'));
+    }
+    web.undo();
+    await passes(value === 'bad' ? HOUR + 300 : 700);
+    world.newLeader();
+    web.reboot();
+    await passes(60);
+    assert.deepEqual(
+      [web.serving(), web.pods.length, world.patches.length],
+      [three('first'), 3, 1],
+    );
+    assert.deepEqual(world.conditions(), ['outdated held-back']);
+    assert.match(
+      world.events().at(-1) ?? '',
+      /Blocked .*has version 2, but .* keeps the earlier value: .*kv rollback -version=1 secret\/apps\/shop\/api;/,
+    );
+    kv.put(API, 'good');
+    await passes(60);
+    assert.deepEqual([web.serving(), world.conditions()], [three('good'), ['current']]);
+  });
+}
+
+for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
+  test(`the command in the Event takes a ${kind} back past two wrong values`, async () => {
+    const { world, web, kv, passes } = await stuckOn('bad', kind);
+    const deleteFailedPods = async () => {
+      await passes(10);
+      const [, name] =
+        /run kubectl delete pod (\S+) -n shop$/.exec(world.notices.at(-1)?.message ?? '') ?? [];
+      assert.equal(name !== undefined, kind === 'StatefulSet');
+      web.pods = web.pods.filter((pod) => pod.name !== name);
+      await passes(60);
+    };
+    kv.put(API, 'bad');
+    await deleteFailedPods();
+    const message = world.notices.at(-1)?.message ?? '';
+    assert.match(message, /The only change is that secret\/apps\/shop\/api has version 3: /);
+    web.undo(message);
+    await deleteFailedPods();
+    assert.deepEqual([web.serving(), world.conditions()], [three('first'), ['outdated held-back']]);
+  });
+}
+
+test('restart takes a version that is held back at once', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.revoked.add('early');
+  kv.put(API, 'early');
+  await passes(60);
+  web.undo();
+  kv.revoked.clear();
+  await passes(60);
+  web.restart();
+  await passes(30);
+  assert.deepEqual(
+    [web.serving(), world.conditions(), world.patches.length],
+    [three('early'), ['current'], 1],
+  );
+});
+
+test('an app that crashes late is reported for as long as it does, and undo repairs it', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({ replicas: 2 }, 5);
+  kv.put(API, 'late');
+  await passes(90);
+  for (let second = 0; second < HOUR + 300; second += 7) {
+    assert.deepEqual(world.conditions(), ['stuck pod-unready'], `after ${second} s`);
+    await passes(7);
+  }
+  assert.equal(world.events().filter((event) => event.includes('Complete')).length, 1);
+  web.undo();
+  await passes(900);
+  assert.deepEqual(
+    [web.serving(), world.conditions()],
+    [['first', 'first'], ['outdated held-back']],
+  );
+});
+
+test('a first deployment with a wrong value heals when Vault is corrected', async () => {
+  const world = new RolloutWorld(5);
+  world.kv.put(API, 'bad');
+  const web = world.add({ replicas: 0 });
+  web.spec = { ...web.spec, replicas: 3 };
+  await world.passes(60);
+  assert.deepEqual(
+    revisionsOf(world).map(({ isPinned }) => isPinned),
+    [false],
+  );
+  world.kv.put(API, 'good');
+  await world.passes(60);
+  assert.deepEqual(web.serving(), three('good'));
+});
+
+test('a password that is revoked before its successor is written still gets that successor', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.revoked.add('first');
+  await passes(900);
+  kv.put(API, 'second');
+  await passes(60);
+  assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
+});
+
+test('a version that is held back is tried again when the earlier one stops working', async () => {
+  const { web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.revoked.add('early');
+  kv.put(API, 'early');
+  await passes(60);
+  web.undo();
+  await passes(700);
+  kv.revoked.clear();
+  kv.revoked.add('first');
+  await passes(700);
+  assert.deepEqual(web.serving(), three('early'));
+});
+
+test('a revision is forgotten an hour after the next is complete, so undo brings no old password back', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.put(API, 'second');
+  await passes(HOUR - 60);
+  assert.equal(revisionsOf(world).length, 2);
+  await passes(120);
+  assert.equal(revisionsOf(world).length, 1);
+  web.undo();
+  await passes(60);
+  assert.deepEqual([web.serving(), world.patches.length], [three('second'), 1]);
+});
+
+test('without a leader, the record expires, and with one it does not', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({ replicas: 1 }, HOUR);
+  for (let half = 0; half < 2; half += 1) {
+    world.skippedMs += 13 * HOUR * 1_000;
+    await passes(310);
+  }
+  assert.equal(world.requests.filter((name) => name === 'apply a ConfigMap').length, 3);
+  world.killLeader();
+  kv.put(API, 'second');
+  for (const expected of ['first', 'second']) {
+    web.evict();
+    await passes(10);
+    assert.deepEqual(web.serving(), [expected]);
+    world.skippedMs += 24 * HOUR * 1_000;
+  }
+});
+
+test('the record of a workload goes an hour after its last pod, also under a leader that never saw it', async () => {
+  const { world, passes } = await aRunningWorkload();
+  world.workloads.pop();
+  world.newLeader();
+  await passes(HOUR - 60);
+  assert.equal(revisionsOf(world).length, 1);
+  await passes(600);
+  assert.deepEqual(revisionsOf(world), []);
+});
+
+test('a good secret waits behind a failing release, and follows the return to the last good one', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  web.deploy('broken');
+  await passes(30);
+  assert.deepEqual([world.events(), world.conditions()], [[], ['current']]);
+  kv.put(API, 'second');
+  await passes(900);
+  const [event = '', ...more] = world.events();
+  assert.match(
+    event,
+    /Blocked .*has version 2, but the latest release is failing.* rollout restart deployment\/web -n shop/,
+  );
+  assert.deepEqual([world.patches, more], [[], []]);
+  web.undo(event);
+  await passes(60);
+  assert.deepEqual([web.serving(), web.template.release], [three('second'), 'first']);
+});
+
+test('a secret waits for a release that is under way, or whose pods cannot be created', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({ readyAfterMs: 40_000 }, 5);
+  web.deploy('slow');
+  await passes(10);
+  kv.put(API, 'second');
+  await passes(20);
+  assert.deepEqual([world.patches, world.conditions()], [[], ['waiting release']]);
+  await passes(300);
+  assert.deepEqual(web.serving(), three('second'));
+  web.isOverQuota = true;
+  web.deploy('large');
+  kv.put(API, 'third');
+  await passes(900);
+  assert.deepEqual([world.patches.length, world.conditions()], [1, ['stuck no-new-pod']]);
+});
+
+test('a release that fails soon after a rotation is not blamed on the secret', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.put(API, 'second');
+  await passes(60);
+  world.events();
+  web.deploy('broken');
+  await passes(900);
+  assert.deepEqual([world.events(), world.conditions()], [[], ['current']]);
+});
+
+test('if a release and a secret fail together, undo tries the secret by itself', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload();
+  kv.put(API, 'second');
+  web.deploy('broken');
+  await passes(120);
+  const event = world.events().at(-1) ?? '';
+  assert.match(event, /Stuck .*The release is new, and secret\/apps\/shop\/api has version 2/);
+  assert.doesNotMatch(event, /kv rollback/);
+  web.undo(event);
+  await passes(120);
+  assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
+});
+
+test('after one kubectl replace, the new version returns', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.put(API, 'second');
+  await passes(60);
+  web.setVersionsAnnotation(undefined);
+  await passes(60);
+  assert.deepEqual(world.conditions(), ['outdated undone']);
+  await passes(600);
+  assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
+});
+
+test('a tool that removes the annotation at each sync does not bring the old version back for ever', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.put(API, 'second');
+  for (let sync = 0; sync < 12; sync += 1) {
+    await passes(180);
+    if (web.template.versionsAnnotation) web.setVersionsAnnotation(undefined);
+  }
+  assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
+  assert.ok(world.patches.length <= 3, `${world.patches.length}`);
+});
+
+test('an operator’s workload gets one try, and deleting its pods gives them the new version', async () => {
+  const metadata = { ownerReferences: [{ kind: 'Kafka', name: 'main', controller: true }] };
+  const { world, web, kv, passes } = await aRunningWorkload({ kind: 'DaemonSet', metadata }, 5);
+  kv.put(API, 'second');
+  for (let second = 0; second < 1_300; second += 1) {
+    await passes(1);
+    if (web.template.versionsAnnotation && web.pods.some(({ state }) => state !== 'ready'))
+      web.undo();
+  }
+  assert.equal(world.patches.length, 1);
+  assert.match(world.events().at(-1) ?? '', /Blocked .*owner, Kafka\/main, .*: delete the pods/);
+  for (const pod of web.pods) web.evict(pod);
+  await passes(30);
+  assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
+});
+
+const cannotRoll: Record<string, (running: Awaited<ReturnType<typeof aRunningWorkload>>) => void> =
+  {
+    'is paused': ({ web }) => Object.assign(web.spec, { spec: { paused: true } }),
+    'has the strategy OnDelete': ({ web }) =>
+      Object.assign(web.spec, { spec: { strategy: { type: 'OnDelete' } } }),
+    'has no guard': ({ world }) => Object.assign(world, { hasGuard: false }),
+    'has a secret whose metadata is denied': ({ kv }) => kv.denied.add(`secret/metadata/${API}`),
+  };
+for (const [what, hinder] of Object.entries(cannotRoll)) {
+  test(`in a workload that ${what}, a replaced pod reads the latest version`, async () => {
+    const running = await aRunningWorkload({ replicas: 1 }, 5);
+    const { web, kv, passes } = running;
+    hinder(running);
+    kv.put(API, 'second');
+    await passes(30);
+    web.evict();
+    await passes(10);
+    assert.deepEqual(web.serving(), ['second']);
+  });
+}
+
+test('a Deployment that is paused because it fails keeps its old value', async () => {
+  const { web, passes } = await stuckOn('bad');
+  web.spec = { ...web.spec, spec: { paused: true } };
+  await passes(60);
+  web.reboot();
+  await passes(30);
+  assert.deepEqual(web.serving(), three('first'));
+});
+
+test('an optional secret stays missing in the revision that has worked without it', async () => {
+  const { web, kv, passes } = await aRunningWorkload({ secrets: [API, 'shared/flag?'] }, 5);
+  kv.put('shared/flag', 'bad');
+  await passes(60);
+  web.reboot();
+  await passes(30);
+  assert.deepEqual(web.serving(), three('first,missing'));
+});
+
+test('a report that was cut is not pinned', async () => {
+  const secrets = Array.from({ length: 100 }, (_, at) => `${API}/${at}`);
+  const { world } = await aRunningWorkload({ secrets });
+  assert.deepEqual(
+    revisionsOf(world).map(({ isPinned }) => isPinned),
+    [false],
+  );
+});
+
+for (const [code, message, remedy] of [
+  [403, 'exceeded quota: objects', /raise the namespace's quota/],
+  [
+    403,
+    'User "x" cannot patch resource "configmaps"',
+    /give the controllers the rule .*kubernetes-vault-versions/,
+  ],
+] as const) {
+  test(`if the record is refused (${message}), rollouts go on with a warning, until it is allowed`, async () => {
+    const world = new RolloutWorld(5);
+    world.intercept = ({ name, path }) => {
+      if (path.includes('configmaps')) throw refusalError(name, { code, status: { message } });
+    };
+    world.newLeader();
+    const web = world.add();
+    await world.passes(20);
+    const [event = '', ...more] = world.events();
+    assert.match(event, /^Deployment\/web VaultVersionsNotRecorded /);
+    assert.match(event, remedy);
+    assert.deepEqual(more, []);
+    world.kv.put(API, 'second');
+    await world.passes(60);
+    assert.deepEqual(web.serving(), three('second'));
+    world.intercept = () => {};
+    await world.passes(10);
+    assert.deepEqual([world.conditions(), revisionsOf(world).length], [['current'], 2]);
+  });
+}
+
+test('a new leader that cannot list the records yet starts no rollout', async () => {
+  const { world, web, passes } = await stuckOn('bad');
+  web.undo();
+  await passes(10);
+  world.intercept = ({ name }) => {
+    if (name === 'list configmaps') throw refusalError(name, { code: 503, status: {} });
+  };
+  world.newLeader();
+  await passes(60);
+  world.intercept = () => {};
+  await passes(60);
+  assert.deepEqual([world.patches.length, world.conditions()], [1, ['outdated held-back']]);
+});
+
+test('a record that someone has deleted or damaged is written again', async () => {
+  const { world, passes } = await aRunningWorkload();
+  const before = revisionsOf(world);
+  for (const damaged of [
+    '',
+    'x'.repeat(MAX_RECORD_BYTES + 1),
+    `${world.records.get('shop')}{"workload":"a","revision":"b"}`,
+  ]) {
+    world.records.set('shop', damaged);
+    await passes(310);
+    assert.deepEqual(revisionsOf(world), before);
+  }
+});
+
+test('a namespace with more revisions than a record holds gets a warning for the rest', async () => {
+  const world = new RolloutWorld(HOUR);
+  const secrets = Array.from({ length: 17 }, (_, at) => `apps/shop/${String(at).repeat(90)}`);
+  for (let at = 0; at < 220; at += 1) world.add({ name: `web-${at}`, replicas: 1, secrets });
+  await world.passes(30);
+  assert.ok(Buffer.byteLength(world.records.get('shop') ?? '') <= MAX_RECORD_BYTES);
+  const full = world.conditions().filter((one) => one === 'unfollowed record-full').length;
+  assert.ok(full > 0);
+  assert.equal(revisionsOf(world).length + full, 220);
+});
+
+test('a workload’s share of the record is bounded, and keeps the last good revision', async () => {
+  const { world, web, passes } = await aRunningWorkload({}, 5);
+  for (let release = 0; release < 20; release += 1) {
+    web.deploy(`broken-${release}`);
+    await passes(10);
+  }
+  assert.deepEqual(
+    revisionsOf(world).map(({ isPinned }) => isPinned),
+    [true, ...Array(7).fill(false)],
+  );
+});
+
+test('idle workloads cost the API server one list in five minutes', async () => {
+  const world = new RolloutWorld();
+  for (let at = 0; at < 50; at += 1)
+    world.add({ namespace: `team-${at % 10}`, name: `web-${at}`, secrets: ['shared/db'] });
+  await world.passes(60);
+  world.requests.length = 0;
+  await world.passes(600);
+  assert.deepEqual(world.requests, ['list configmaps', 'list configmaps']);
+});
