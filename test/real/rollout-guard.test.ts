@@ -8,6 +8,7 @@ import { examineRollouts } from '../../src/doctor/rollouts.ts';
 import { findCredentials } from '../../src/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
+import { writeRecord } from '../../src/rollouts/records-api.ts';
 import {
   getWorkload,
   isGuarded,
@@ -95,6 +96,15 @@ async function doctorSays(enabled = true): Promise<string> {
 
 const inTemplate = (template: object) => ({ spec: { template } });
 const REFUSED = /^422 the controllers of kubernetes-vault may change only/;
+
+test('the controllers can write the record, but no label', async () => {
+  await until('the record is written', () =>
+    writeRecord(controller, 'default', 'one', signal).then(() => true),
+  );
+  await writeRecord(controller, 'default', 'two', signal);
+  const path = '/api/v1/namespaces/default/configmaps/kubernetes-vault-versions';
+  await assert.rejects(patch(path, { metadata: { labels: { more: 'x' } } }), { detail: REFUSED });
+});
 
 for (const kind of KINDS) {
   test(`in a ${kind}, the controllers can set their annotation, and nothing else`, async () => {

@@ -139,9 +139,9 @@ async function grantedDuring(steps: () => Promise<void>): Promise<string[]> {
 test('an installation, upgrades, a rollback and a removal keep the right guarded', async () => {
   const granted = await grantedDuring(async () => {
     await helm.install('token', ON);
-    assert.equal((await guards()).length, 4);
+    assert.equal((await guards()).length, 8);
     await upgrade('watchNamespace=*');
-    assert.equal((await guards()).length, 2, 'the first upgrade deletes the copy');
+    assert.equal((await guards()).length, 4, 'the first upgrade deletes the copy');
     await upgrade(`serviceAccount.name=${RELEASE.namespace}`);
     await upgrade('rollouts.enabled=false');
     await helm.run('rollback', '1');
@@ -182,7 +182,7 @@ for (const [refused, allowed] of [
 
 test('if the guard is refused after its copy was accepted, the copy guards the right until a repair', async () => {
   // Helm 4 creates objects with server-side apply, which a role can limit to names.
-  const onlyTheCopy = may([POLICIES, BINDINGS], ['*'], [`${GUARD}-first`]);
+  const onlyTheCopy = may([POLICIES, BINDINGS], ['*'], [`${GUARD}-first`, `${GUARD}-record-first`]);
   const limited = helmOn(kube, await installerWho(may(ROLES), onlyTheCopy));
   const granted = await grantedDuring(async () => {
     await assert.rejects(limited.install('token', ON), /is forbidden/);
@@ -251,7 +251,7 @@ test('the guide’s command removes the guard only when the right is gone', asyn
   await grantedDuring(async () => {
     await helm.install('token', ON, '--set=fullnameOverride=kubernetes-vault');
     await types(removeGuard);
-    assert.equal((await guards()).length, 4);
+    assert.equal((await guards()).length, 8);
     await helm.uninstall();
     await until('nothing is left', async () => {
       await types(removeGuard);

@@ -14,3 +14,6 @@ patches:
       - op: add
         path: /rules/-
         value: { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch] }
+      - op: add
+        path: /rules/-
+        value: { apiGroups: [""], resources: [configmaps], resourceNames: [kubernetes-vault-versions], verbs: [list, create, patch] }

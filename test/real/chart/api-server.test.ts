@@ -182,7 +182,7 @@ for (const values of VALUES_FILES.keys()) {
     test('a real API server accepts all objects and their pods under Pod Security restricted', async () => {
       const objects = await renderedObjects(values);
       const installed = (await objectsOfReleases(kube)).filter(
-        (name) => !name.endsWith('-rollouts-first'),
+        (name) => !/-rollouts(-record)?-first$/.test(name),
       ).length;
       assert.equal(installed, objects.filter(({ kind }) => kind !== 'Pod').length);
       if (values === 'policies-alone') return assert.match(notes, /without controllers/);

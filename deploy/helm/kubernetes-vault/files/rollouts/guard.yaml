@@ -57,3 +57,54 @@ metadata:
 spec:
   policyName: kubernetes-vault-rollouts
   validationActions: [Deny]
+---
+# The controllers record each revision's versions in one ConfigMap of each namespace. This policy leaves them one key of it.
+# With a label, they could feed that ConfigMap to another tool, and with a finalizer, keep the namespace from being deleted.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kubernetes-vault-rollouts-record
+  labels:
+    app: kubernetes-vault
+    app.kubernetes.io/component: rollouts-guard
+  annotations:
+    argocd.argoproj.io/sync-wave: '-1'
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: ['']
+        apiVersions: ['*']
+        operations: ['*']
+        resources: [configmaps]
+  matchConditions:
+    - name: the-controllers
+      expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:kubernetes-vault$')
+  variables:
+    # The old and the new object, without the key and without what the API server itself sets. A new one is compared with an empty one.
+    - name: rest
+      expression: |-
+        [request.operation == 'CREATE' ? dyn({'metadata': {}}) : dyn(oldObject), dyn(object)].map(it, [
+          dyn(it.metadata.transformMap(key, value, !(key in ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVersion', 'managedFields']), value)),
+          dyn(it.?data.orValue({}).transformMap(key, value, key != 'revisions', value)),
+          dyn(it.?binaryData.orValue({})),
+          dyn(it.?immutable.orValue(false))
+        ])
+  validations:
+    - expression: |-
+        request.operation in ['CREATE', 'UPDATE'] && request.name == 'kubernetes-vault-versions' &&
+          variables.rest[0] == variables.rest[1]
+      message: the controllers of kubernetes-vault may change only the key revisions of the ConfigMap kubernetes-vault-versions
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kubernetes-vault-rollouts-record
+  labels:
+    app: kubernetes-vault
+    app.kubernetes.io/component: rollouts-guard
+  annotations:
+    argocd.argoproj.io/sync-wave: '-1'
+spec:
+  policyName: kubernetes-vault-rollouts-record
+  validationActions: [Deny]
