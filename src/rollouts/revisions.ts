@@ -62,7 +62,11 @@ export function lastGoodRevision(
   revisions: readonly Revision[],
   current: Revision | undefined,
 ): Revision | undefined {
-  return revisions.findLast((one) => one !== current && one.isPinned && !one.hasFailed);
+  return revisions.findLast((one) => one !== current && isGood(one));
+}
+
+export function isGood({ isPinned, hasFailed }: Revision): boolean {
+  return isPinned && !hasFailed;
 }
 
 /** Returns the versions in `revision` of the secrets that `other` has in another version. */

@@ -50,6 +50,10 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
     const workloads = counted(status.rollouts.problems, 'workload does', 'workloads do');
     return { severity: 'problem', text: `${workloads} not get the new version of a secret` };
   }
+  if (status.revisions?.failing) {
+    const workloads = counted(status.revisions.failing, 'workload has', 'workloads have');
+    return { severity: 'warning', text: `No ${pod} is stuck, but ${workloads} a failing revision` };
+  }
   const unwell = controllers.filter((one) => stateOf(one, status).severity !== 'ok');
   if (unwell.length > 0) {
     const which = counted(unwell.length, 'controller needs', 'controllers need');
@@ -188,9 +192,11 @@ export function sentence(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** A message that begins with the names of files or variables keeps their case. The group's id ends with them. */
+/** A message keeps its case if it begins with a path, or with the files or variables that end the group's id. */
 export function titleOf({ id, reason, message }: PodGroup): string {
-  return message.startsWith(`${id.slice(reason.length + 1)}:`) ? message : sentence(message);
+  const beginsWithName =
+    /^\S+\//.test(message) || message.startsWith(`${id.slice(reason.length + 1)}:`);
+  return beginsWithName ? message : sentence(message);
 }
 
 const DAY_SECONDS = 86_400;

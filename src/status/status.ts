@@ -19,6 +19,8 @@ export interface Status {
    * `deployment/web`, and its `time` is when the leader first saw it in this state. Missing without `rollouts.enabled`.
    */
   readonly rollouts?: PodGroups;
+  /** Missing without `rollouts.enabled`, and from a controller that records no revisions. */
+  readonly revisions?: RevisionList;
   /** The latest first, as in `failures`. */
   readonly deliveries: readonly DeliveredPod[];
   readonly failures: readonly Failures[];
@@ -85,6 +87,58 @@ export interface PodGroup {
   readonly count: number;
   /** Those with the earliest times. */
   readonly pods: readonly (PodName & { readonly time: string })[];
+}
+
+/** The workloads that have several revisions, or whose current revision has failed. */
+export interface RevisionList {
+  /** The number of workloads, including those that are left out. */
+  readonly count: number;
+  /** How many of them have a current revision that has failed. */
+  readonly failing: number;
+  /** The failing ones first, then those that have changed last. */
+  readonly workloads: readonly WorkloadRevisions[];
+}
+
+export type Difference = 'same' | 'different' | 'unknown';
+
+/** `name` includes the kind, as in `deployment/web`. */
+export interface WorkloadRevisions extends PodName {
+  /** How the current revision differs from the last good one, or else from the one before it. `hash` names that one. */
+  readonly comparison: {
+    readonly hash: string;
+    readonly secrets: Difference;
+    readonly release: Difference;
+  } | null;
+  /** The latest first. None is current while the workload's template has never had a pod. */
+  readonly revisions: readonly RevisionStatus[];
+  /** The latest revision before the current one that has worked, and has not failed since. */
+  readonly lastGood: WayBack | null;
+  /** The latest such revision of another release than the current one, unless that is `lastGood`. */
+  readonly previousRelease: WayBack | null;
+}
+
+export interface RevisionStatus {
+  /** The value of its pods' label `pod-template-hash` or `controller-revision-hash`. */
+  readonly hash: string;
+  readonly isCurrent: boolean;
+  readonly outcome: 'worked' | 'failed' | 'unproven';
+  /** A letter that revisions of one release share, valid only in this answer. Null if the leader never saw the template. */
+  readonly release: string | null;
+  readonly pods: number;
+  readonly readyPods: number;
+  /** Those that differ between the revisions come first. Version 0 is an optional secret that was missing. */
+  readonly versions: readonly {
+    readonly path: string;
+    readonly version: number;
+    readonly differs: boolean;
+  }[];
+  readonly omittedVersions: number;
+}
+
+/** A shell command that returns a workload to the revision with this hash. */
+export interface WayBack {
+  readonly hash: string;
+  readonly command: string;
 }
 
 export interface SurveyState {

@@ -9,6 +9,7 @@ import type { RolloutController } from '../../rollouts/rollout-controller.ts';
 import { groupPods, type ListedPod, listWaiting } from '../../status/collect/causes.ts';
 import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
 import type { History } from '../../status/collect/history.ts';
+import { listRevisions } from '../../status/collect/revisions.ts';
 import { listRunning } from '../../status/collect/running.ts';
 import { listWorkloads } from '../../status/collect/workloads.ts';
 import { type ReadStatus, statusServer } from '../../status/server.ts';
@@ -71,6 +72,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
     delivery.stepDownIfExpired();
     const running = listRunning(freshness.findings(), election.leader()?.isUs === true);
+    const workloads = rollouts && (rollouts.workloads() ?? []);
     return {
       time: timeText(clock.wallClock()),
       source,
@@ -79,7 +81,10 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       waiting: grouped(listWaiting(delivery.waitingPods(), clock, managedBy)),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
-      ...(rollouts && { rollouts: grouped(listWorkloads(rollouts.workloads() ?? [])) }),
+      ...(workloads && {
+        rollouts: grouped(listWorkloads(workloads)),
+        revisions: listRevisions(workloads, filter),
+      }),
       deliveries: history.deliveries(filter),
       failures: history.failures(filter),
     };

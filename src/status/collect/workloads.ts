@@ -2,7 +2,7 @@
 import { sanitize } from '../../base/sanitize.ts';
 import { type Condition, conditionsOf } from '../../rollouts/conditions.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
-import type { Severity } from '../status.ts';
+import type { PodName, Severity } from '../status.ts';
 import type { ListedPod } from './causes.ts';
 
 const SEVERITY: Readonly<Record<Condition['state'], Severity>> = {
@@ -15,12 +15,17 @@ const SEVERITY: Readonly<Record<Condition['state'], Severity>> = {
 
 export function listWorkloads(all: readonly TrackedWorkload[]): ListedPod[] {
   return all.flatMap((workload) => {
-    const { namespace, kind, name } = workload.owner;
-    const role = workload.pods[0]?.role ?? '';
-    const pod = { namespace, name: sanitize(`${kind.toLowerCase()}/${name}`), role };
+    const pod = workloadNameOf(workload);
     return conditionsOf(workload).map(({ state, reason, message, remedy }) => {
-      const cause = { reason, severity: SEVERITY[state], about: message, message, remedy };
+      // A group shows one remedy, and a remedy may have commands that name its workload.
+      const about = `${message} ${remedy}`;
+      const cause = { reason, severity: SEVERITY[state], about, message, remedy };
       return { pod, cause, time: workload.lastTransitionAt };
     });
   });
+}
+
+export function workloadNameOf({ owner, pods }: TrackedWorkload): PodName {
+  const name = sanitize(`${owner.kind.toLowerCase()}/${owner.name}`);
+  return { namespace: owner.namespace, name, role: pods[0]?.role ?? '' };
 }

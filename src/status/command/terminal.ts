@@ -1,6 +1,7 @@
 import { styleText } from 'node:util';
 import * as say from '../describe.ts';
-import type { ControllerStatus, Status } from '../status.ts';
+import * as sayOfRevisions from '../describe-revisions.ts';
+import type { ControllerStatus, RevisionList, Status, WorkloadRevisions } from '../status.ts';
 
 const COLOURS = { ok: 'green', notice: 'gray', warning: 'yellow', problem: 'red' } as const;
 const PODS_IN_GROUP = 3;
@@ -27,6 +28,7 @@ export function renderStatus(
       expiring.gap,
     ],
     Rollouts: groupLines(say.rolloutGroups(status), { advisesOnNotices: false }),
+    Revisions: status.revisions ? revisionLines(status.revisions) : [],
     Controllers: controllers.flatMap((one) => controllerLines(one, status)),
     Deliveries: [say.deliveryTimes(status.deliveries)],
     [say.failuresTitle(status)]: failures.flatMap((row) => [
@@ -59,6 +61,23 @@ function groupLines(
     ],
   );
   return [...lines, say.omitted(all)];
+}
+
+function revisionLines(list: RevisionList): Line[] {
+  return [...list.workloads.flatMap(workloadLines), sayOfRevisions.omitted(list)];
+}
+
+function workloadLines(workload: WorkloadRevisions): Line[] {
+  const { verdictOf, stateOf, releaseOf, podsOf, versionsOf, waysBack } = sayOfRevisions;
+  const { severity, text } = verdictOf(workload);
+  return [
+    { severity, text: `${workload.namespace}/${workload.name}: ${text}` },
+    ...workload.revisions.flatMap((one) => [
+      `  ${one.hash}  ${stateOf(one)}, ${releaseOf(one)}, ${podsOf(one)}`,
+      ...versionsOf(one).map(({ text }) => `    ${text}`),
+    ]),
+    ...waysBack(workload).flatMap(({ label, command }) => [`→ ${label}`, `  ${command}`]),
+  ];
 }
 
 function controllerLines(controller: ControllerStatus, status: Status): Line[] {

@@ -5,6 +5,7 @@ import { headline, MARKS, type Verdict } from '../describe.ts';
 import { isOfLeader, type Status } from '../status.ts';
 import { Deliveries } from './deliveries.tsx';
 import style from './page.css';
+import { Revisions } from './revisions.tsx';
 import { Controllers, FailureTable, Mark, RolloutList, Running, Waiting } from './sections.tsx';
 
 const POLL_MS = 1_000;
@@ -79,6 +80,7 @@ function Sections({ status }: { status: Status }): VNode {
         {isLeader && <Waiting status={status} />}
         {isLeader && <Running status={status} />}
         {isLeader && status.rollouts && <RolloutList status={status} />}
+        {isLeader && status.revisions && <Revisions list={status.revisions} />}
         <Deliveries status={status} />
         {isLeader && <FailureTable status={status} />}
       </div>

@@ -1,0 +1,85 @@
+/** The words about revisions that the page and the terminal share. */
+import { counted, type Verdict } from './describe.ts';
+import type { Difference, RevisionList, RevisionStatus, WorkloadRevisions } from './status.ts';
+
+/** By the difference in the secrets, and then by that in the release. `%` stands for the earlier revision. */
+const DIFFERENCES: Readonly<Record<Difference, Readonly<Record<Difference, string>>>> = {
+  different: {
+    same: 'only its secrets differ from %',
+    different: 'both its secrets and its release differ from %',
+    unknown: 'its secrets differ from %, whose release is unknown',
+  },
+  same: {
+    same: 'neither the versions of its secrets nor its release differ from %',
+    different: 'only its release differs from %',
+    unknown: 'it has the same secrets as %, whose release is unknown',
+  },
+  unknown: {
+    same: 'it has the same release as %, and their secrets cannot be compared yet',
+    different: 'its release differs from %, and their secrets cannot be compared yet',
+    unknown: 'it cannot be compared with % yet',
+  },
+};
+
+const OUTCOMES: Readonly<Record<RevisionStatus['outcome'], string>> = {
+  worked: 'has worked',
+  failed: 'has failed',
+  unproven: 'has not worked yet',
+};
+
+/** Answers "is it the secret or the release?" in one sentence. */
+export function verdictOf({ revisions, comparison, lastGood }: WorkloadRevisions): Verdict {
+  const current = revisions.find(({ isCurrent }) => isCurrent);
+  if (current === undefined)
+    return { severity: 'notice', text: 'the current revision has no pod yet' };
+  const earlier = lastGood ? 'the last good one' : 'the one before it';
+  const difference = comparison
+    ? DIFFERENCES[comparison.secrets][comparison.release].replace('%', earlier)
+    : 'no earlier one is known';
+  return {
+    severity: current.outcome === 'failed' ? 'problem' : 'notice',
+    text: `the current revision ${OUTCOMES[current.outcome]}, and ${difference}`,
+  };
+}
+
+export function stateOf({ isCurrent, outcome }: RevisionStatus): string {
+  return `${isCurrent ? 'current, ' : ''}${OUTCOMES[outcome]}`;
+}
+
+export function releaseOf({ release }: RevisionStatus): string {
+  return `release ${release ?? 'unknown'}`;
+}
+
+export function podsOf({ pods, readyPods }: RevisionStatus): string {
+  return pods === 0 ? 'no pods' : `${readyPods} of ${counted(pods, 'pod')} ready`;
+}
+
+/** One line for each secret. */
+export function versionsOf({ versions, omittedVersions }: RevisionStatus) {
+  const lines = versions.map(({ path, version, differs }) => ({
+    text: `${path} ${version === 0 ? 'missing' : `version ${version}`}`,
+    differs,
+  }));
+  if (omittedVersions > 0)
+    lines.push({ text: `and ${counted(omittedVersions, 'more secret')}`, differs: false });
+  return lines.length > 0 ? lines : [{ text: 'no versions known', differs: false }];
+}
+
+/** The commands that return to an earlier revision, each with the words that introduce it. */
+export function waysBack({ revisions, lastGood, previousRelease }: WorkloadRevisions) {
+  const ways = [
+    ['the last good revision', lastGood],
+    ['the previous release', previousRelease],
+  ] as const;
+  return ways.flatMap(([target, way]) => {
+    const revision = revisions.find(({ hash }) => hash === way?.hash);
+    if (!way || !revision) return [];
+    const label = `To return to ${target} (${way.hash}, ${releaseOf(revision)}):`;
+    return { label, command: way.command };
+  });
+}
+
+export function omitted({ count, workloads }: RevisionList): string | undefined {
+  if (count === workloads.length) return undefined;
+  return `${counted(count - workloads.length, 'more workload')}: use the filter to see the rest.`;
+}

@@ -1,0 +1,59 @@
+import type { VNode } from 'preact';
+import { sentence } from '../describe.ts';
+import * as say from '../describe-revisions.ts';
+import type { RevisionList, WorkloadRevisions } from '../status.ts';
+import { Section } from './sections.tsx';
+
+export function Revisions({ list }: { list: RevisionList }): VNode {
+  return (
+    <Section
+      title="Revisions"
+      note={list.count === 0 && 'No workload is failing or has changed in the last hour.'}
+    >
+      {list.workloads.map((workload) => (
+        <Workload key={`${workload.namespace}/${workload.name}`} workload={workload} />
+      ))}
+      <p class="quiet">{say.omitted(list)}</p>
+    </Section>
+  );
+}
+
+/** Only a failing workload is unfolded, so that a rotation of a shared secret does not fill the page. */
+function Workload({ workload }: { workload: WorkloadRevisions }): VNode {
+  const { severity, text } = say.verdictOf(workload);
+  return (
+    <details class={`card group revisions ${severity}`} open={severity === 'problem'}>
+      <summary>
+        <code>{`${workload.namespace}/${workload.name}`}</code> {sentence(text)}
+      </summary>
+      <ul>
+        {workload.revisions.map((revision) => (
+          <li key={revision.hash}>
+            <p>
+              <code>{revision.hash}</code>
+              <br />
+              {say.stateOf(revision)}
+            </p>
+            <p>
+              {say.releaseOf(revision)}
+              <br />
+              {say.podsOf(revision)}
+            </p>
+            <div>
+              {say.versionsOf(revision).map(({ text, differs }) => (
+                <p key={text} class={differs ? '' : 'quiet'}>
+                  {differs ? <strong>{text}</strong> : text}
+                </p>
+              ))}
+            </div>
+          </li>
+        ))}
+      </ul>
+      {say.waysBack(workload).map(({ label, command }) => (
+        <p key={label}>
+          {label} <code class="command">{command}</code>
+        </p>
+      ))}
+    </details>
+  );
+}
