@@ -18,6 +18,7 @@
 #   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
 #   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes.
 #   spec.volumes[kubernetes-vault-env].emptyDir: A volume in memory for the variables that replace a secretKeyRef.
+#   spec.volumes[kubernetes-vault-versions].configMap: With vault-on-change: rollout, the versions of secrets that each revision keeps.
 #   spec.volumes[FROM_VAULT]: It keeps its name, and becomes an emptyDir in memory.
 #   OURS.image: The image of the settings. The pod can't choose the image, the command or the arguments.
 #   OURS.env: The variables of the settings, and what the pod asks for.
@@ -71,6 +72,9 @@ spec:
   variables:
     # ---- 1. SETTINGS
     # include pieces/settings.yaml
+    # Whether the controllers roll out workloads.
+    - name: rollouts
+      expression: 'true'
 
     # ---- 2. THE POD
     # include pieces/pod.yaml
@@ -122,6 +126,7 @@ spec:
           'TEMPLATES_PATH': 'templates' in variables.ourAnnotations ? '/var/run/kubernetes-vault/templates' : '',
           'SECRETS_REFRESH': variables.refresh,
           'REPORT_VERSIONS': variables.rollsOutOnChange ? 'true' : '',
+          'VERSIONS_PATH': variables.keepsVersions ? '/var/run/kubernetes-vault/versions' : '',
           // This one is for the next run of `inject`, which has to find the apps' mounts.
           'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
           'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults && size(variables.envNames) + size(variables.envReferences) > 0 ? 'true' : '',
@@ -191,6 +196,18 @@ spec:
           : [{'/spec/volumes/-': dyn({'name': dyn('kubernetes-vault-env'), 'emptyDir': dyn({'medium': 'Memory'})})}]) +
         variables.ourContainers.transformList(i, container,
           variables.referenceMounts.map(mount, {'/spec/initContainers/' + string(i) + '/volumeMounts/-': dyn(mount)})).flatten()
+    # Our container looks up its pod's revision in the leader's record. The ConfigMap is optional, because it exists only
+    # once a pod has been ready. The kubelet fills in the hash, since the templates that `inject` sees have neither label.
+    # A label that the pod lacks gives an empty variable.
+    - name: versionsPatch
+      expression: |-
+        !variables.keepsVersions ? [] : [
+          {'/spec/volumes/-': dyn({'name': dyn('kubernetes-vault-versions'),
+            'configMap': dyn({'name': dyn('kubernetes-vault-versions'), 'optional': dyn(true)})})},
+          {'/spec/initContainers/0/volumeMounts/-': dyn({'name': 'kubernetes-vault-versions', 'mountPath': variables.initEnv.VERSIONS_PATH})}
+        ] + [['POD_TEMPLATE_HASH', 'pod-template-hash'], ['CONTROLLER_REVISION_HASH', 'controller-revision-hash']].map(pair,
+          {'/spec/initContainers/0/env/-': dyn({'name': dyn(pair[0]),
+            'valueFrom': dyn({'fieldRef': {'fieldPath': "metadata.labels['" + pair[1] + "']"}})})})
     # The order matters, because an insertion shifts the positions in its list. In a pod with a mistake, the apps stay
     # as they are.
     - name: patch
@@ -199,7 +216,7 @@ spec:
         : !variables.asksUs ? []
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
-          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch
+          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

@@ -35,6 +35,8 @@ export interface Settings extends LoginSettings {
   readonly revokeOnExit: boolean;
   /** Whether to name the versions of the secrets in the termination message, for rollouts. */
   readonly reportVersions: boolean;
+  /** Where to look up the versions of secrets that the pod's revision keeps. If undefined, the latest are read. */
+  readonly revision: RevisionSettings | undefined;
   /** How often the sidecar reads secrets again, and checks that its token and leases are not revoked. */
   readonly refreshMs: number;
   /** A directory that the app does not mount. A sidecar saves its token and leases there, to resume after a restart. */
@@ -46,6 +48,13 @@ export interface Settings extends LoginSettings {
   readonly listenPort: number;
   /** The client certificate to present, if Vault requires one. */
   readonly clientCertificate: ClientCertificateFiles | undefined;
+}
+
+interface RevisionSettings {
+  /** The directory at which the ConfigMap `kubernetes-vault-versions` is mounted. */
+  readonly versionsPath: string;
+  /** The hash of the pod's template, from the label that its workload has set. */
+  readonly hash: string;
 }
 
 interface SettingsResult {
@@ -84,7 +93,7 @@ export function readSettings(
   const credentialsPath = reader.text('CREDENTIALS_PATH') ?? DEFAULT_CREDENTIALS_PATH;
   const tokenFile = readTokenFile(reader, mode, credentialsPath, directories);
   const hasSecrets = asksForSecrets(environment);
-  const settings: Settings = {
+  const general: Omit<Settings, 'revision'> = {
     ...login,
     mode,
     credentialsPath,
@@ -103,6 +112,7 @@ export function readSettings(
     listenPort: reader.parsed('LISTEN_PORT', parsePort) ?? DEFAULT_INIT_PORT,
     clientCertificate: readClientCertificate(reader, readFile),
   };
+  const settings: Settings = { ...general, revision: readRevision(reader, general) };
   checkStatePath(reader, settings, directories);
   reader.warnAboutUnknown(['VAULT_SECRETS', 'TEMPLATES_PATH', 'VAULT_PROXY_ADDR']);
   const { problems, warnings } = reader;
@@ -204,6 +214,23 @@ function readKeepRenewing(reader: EnvironmentReader, mode: Mode): boolean {
     reader.addProblem('KEEP_RENEWING', `is true, but ${NO_TOKEN}`);
   }
   return keepRenewing;
+}
+
+/** A mistake here is only a warning, because the pod can still start with the latest versions. */
+function readRevision(
+  reader: EnvironmentReader,
+  settings: Omit<Settings, 'revision'>,
+): RevisionSettings | undefined {
+  const versionsPath = reader.text('VERSIONS_PATH');
+  if (versionsPath === undefined) return undefined;
+  const hash = reader.text('POD_TEMPLATE_HASH') ?? reader.text('CONTROLLER_REVISION_HASH');
+  const ignore = (reason: string) => void reader.warn('VERSIONS_PATH', `has no effect ${reason}`);
+  if (hasSidecar(settings)) return ignore('with a sidecar, which follows the latest versions');
+  if (!settings.reportVersions) return ignore('without REPORT_VERSIONS: set that to true');
+  if (hash !== undefined) return { versionsPath, hash };
+  return ignore(
+    'while POD_TEMPLATE_HASH and CONTROLLER_REVISION_HASH are empty: only the pods of a Deployment, StatefulSet or DaemonSet have these labels',
+  );
 }
 
 /** Ignores an invalid value, by using a separate reader. `src/secrets` reports it if the pod asks for secrets. */

@@ -46,6 +46,10 @@ Secrets as files:
   SECRETS_REFRESH      KEEP_RENEWING: how often secrets are read again, or checked for revocation (5m)
   NOTIFY_URL           KEEP_RENEWING: address in this pod that gets a POST when a file has changed
   REPORT_VERSIONS      true: name the secrets' versions in the termination message, for rollouts (false)
+  VERSIONS_PATH        REPORT_VERSIONS: directory of the ConfigMap kubernetes-vault-versions; the versions
+                       that it records for the pod's revision are read instead of the latest (none)
+  POD_TEMPLATE_HASH    VERSIONS_PATH: the pod's label pod-template-hash, which names its revision
+  CONTROLLER_REVISION_HASH  VERSIONS_PATH: its label controller-revision-hash, used if the other is empty
 Set by the admission policy:
   ANNOTATIONS_PATH     directory with a file for each annotation that asks for secrets
   SECRET_REFERENCES    the variables and volumes that name a Secret which comes from Vault, as JSON

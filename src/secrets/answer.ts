@@ -1,4 +1,5 @@
-import { type Fields, fields, isObject } from '../base/json.ts';
+import { count, type Fields, fields, isObject, time } from '../base/json.ts';
+import type { KvVersion } from '../wire/versions.ts';
 import { endpointOf } from './engine.ts';
 import type { Exchange, Lifetime } from './lifetime.ts';
 
@@ -40,6 +41,14 @@ export function kvVersionOf({ request, engine, json }: Exchange): 1 | 2 | undefi
   if (json['lease_duration']) return json['lease_id'] ? undefined : 1;
   const { metadata } = fields(json['data']);
   return request.path.includes('/data/') && 'version' in fields(metadata) ? 2 : undefined;
+}
+
+/** Returns which version of a secret the answer holds, or undefined unless it comes from KV version 2. */
+export function secretVersionOf(answer: Exchange): KvVersion | undefined {
+  if (kvVersionOf(answer) !== 2) return undefined;
+  const metadata = fields(fields(answer.json['data'])['metadata']);
+  const [version, createdAt] = [count(metadata['version']), time(metadata['created_time'])];
+  return version === undefined || createdAt === undefined ? undefined : { version, createdAt };
 }
 
 /**

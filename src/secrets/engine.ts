@@ -1,4 +1,5 @@
 import { type Fields, fields } from '../base/json.ts';
+import type { KvPath } from '../wire/versions.ts';
 
 /** A secrets engine or an auth method, as Vault describes it. */
 export interface Engine {
@@ -101,4 +102,14 @@ export function suggestPath(path: string, engine?: Engine): string | undefined {
   const { plain, encoded } = UI_PAGE.exec(withoutUiPrefix.slice(mount.length))?.groups ?? {};
   const secret = plain ?? encoded;
   return secret && mount + secret.replace(/%2F/gi, '/');
+}
+
+/**
+ * Splits a KV version 2 path into mount and name. If the mount is unknown, it is assumed to end before the first
+ * `data/`.
+ */
+export function kvPathOf(dataPath: string, engine: Engine | undefined): KvPath | undefined {
+  const mount = engine?.mount ?? dataPath.slice(0, dataPath.indexOf('/data/') + 1);
+  const start = `${mount}data/`;
+  return dataPath.startsWith(start) ? { mount, name: dataPath.slice(start.length) } : undefined;
 }

@@ -10,6 +10,7 @@ import { splitGrant, withGrant } from '../wire/grant.ts';
 import { InitError } from '../wire/termination.ts';
 import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
 import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
+import { type KeptVersions, readKeptVersion } from './kept-versions.ts';
 import { Mounts } from './mounts.ts';
 import {
   didYouMean,
@@ -39,12 +40,14 @@ export class SecretReader {
   readonly answers = new Map<string, SecretAnswer | undefined>();
   readonly access: VaultAccess;
   readonly #deps: RetryDeps;
+  readonly #kept: KeptVersions;
   readonly #mounts: Mounts;
   readonly #sender: SecretSender;
   readonly #warnings = new Set<string>();
 
-  constructor(deps: RetryDeps, access: VaultAccess) {
+  constructor(deps: RetryDeps, access: VaultAccess, kept: KeptVersions = new Map()) {
     this.#deps = deps;
+    this.#kept = kept;
     this.access = access;
     this.#mounts = new Mounts(access);
     this.#sender = new SecretSender(deps, access);
@@ -208,8 +211,15 @@ export class SecretReader {
     timeoutMs: number | undefined,
   ): Promise<SecretAnswer> {
     const [path, fallback] = pathsToRead(request.path, engine);
+    const source = {
+      kept: this.#kept,
+      engine,
+      hasLimitedUses: this.access.login.uses > 0,
+      send: (sent: SecretRequest) => this.#sender.send(sent, engine, timeoutMs),
+      warn: (secret: string, message: string) => this.warnOnce(secret, message),
+    };
     const readAt = (target: string) =>
-      this.#sender.send({ ...request, path: target }, engine, timeoutMs);
+      readKeptVersion(source, { request: { ...request, path: target }, optional });
     const first = await readAt(path).catch(vaultFailure);
     if (!isVaultError(first)) return first;
     if (fallback === undefined || !isDeniedOrMissing(first)) throw first;

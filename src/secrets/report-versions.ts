@@ -2,10 +2,8 @@
  * Lists the secret versions that a pod has received. The leader among the controllers reads this report from the
  * termination message, and rolls out the workload when a secret is outdated.
  */
-import { count, fields, time } from '../base/json.ts';
 import type { Settings } from '../init/settings.ts';
 import {
-  type KvPath,
   NO_VERSION,
   type SecretVersion,
   SHORTEST_LIFE_SECONDS,
@@ -13,11 +11,12 @@ import {
   type Unfollowed,
   type VersionReport,
 } from '../wire/versions.ts';
-import { kvVersionOf } from './answer.ts';
-import { type Engine, pathsToRead } from './engine.ts';
+import { secretVersionOf } from './answer.ts';
+import { kvPathOf, pathsToRead } from './engine.ts';
 import { isGenerated } from './lifetime.ts';
 import type { Output, OutputSource } from './outputs.ts';
 import type { SecretReader } from './reader.ts';
+import { namesVersion } from './request.ts';
 
 type Engines = Pick<SecretReader, 'engineOf'>;
 
@@ -74,8 +73,9 @@ export function reportVersions(
 
 function trackingOf({ request, answer, optional }: OutputSource, engines: Engines): Tracking {
   const unfollowed = (reason: Unfollowed['reason']): Tracking => ({ kind: 'unfollowed', reason });
-  // A pinned version never changes. Version 0 is not a pin: in Vault, it means the latest version.
-  if (Number(new URLSearchParams(request.query).get('version')) > 0) return { kind: 'constant' };
+  // A version that the pod's author has named never changes. One that the revision keeps is followed like any other:
+  // it appears only in the query that was sent, `answer.request`.
+  if (namesVersion(request)) return { kind: 'constant' };
   if (answer === undefined) {
     // Vault has no such secret. It is reported without a version, so that its creation starts a rollout.
     const engine = engines.engineOf(request.path);
@@ -92,20 +92,8 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
   }
   // A generated secret differs on every request, so there is no newer version to follow.
   if (isGenerated(answer)) return { kind: 'constant' };
-  const path = kvVersionOf(answer) === 2 && kvPathOf(answer.request.path, answer.engine);
-  const metadata = fields(fields(answer.json['data'])['metadata']);
-  const version = count(metadata['version']);
-  const createdAt = time(metadata['created_time']);
-  if (!path || version === undefined || createdAt === undefined) return unfollowed('unversioned');
-  return { kind: 'by-version', version: { ...path, version, createdAt, isOptional: optional } };
-}
-
-/**
- * Splits a KV version 2 path into mount and name. If the mount is unknown, it is assumed to end before the first
- * `data/`.
- */
-function kvPathOf(dataPath: string, engine: Engine | undefined): KvPath | undefined {
-  const mount = engine?.mount ?? dataPath.slice(0, dataPath.indexOf('/data/') + 1);
-  const start = `${mount}data/`;
-  return dataPath.startsWith(start) ? { mount, name: dataPath.slice(start.length) } : undefined;
+  const path = kvPathOf(answer.request.path, answer.engine);
+  const version = secretVersionOf(answer);
+  if (path === undefined || version === undefined) return unfollowed('unversioned');
+  return { kind: 'by-version', version: { ...path, ...version, isOptional: optional } };
 }

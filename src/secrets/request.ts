@@ -28,6 +28,11 @@ export function requestKey({ path, query, args }: SecretRequest): string {
   return JSON.stringify([path, query, sorted]);
 }
 
+/** Whether the request asks for one version of a KV secret. In Vault, `?version=0` means the latest version. */
+export function namesVersion({ query }: SecretRequest): boolean {
+  return Number(new URLSearchParams(query).get('version')) > 0;
+}
+
 /** Removes duplicate requests, and keys the result by `requestKey`. A secret is optional only if all its uses are. */
 export function mergeRequested(secrets: readonly RequestedSecret[]): Map<string, RequestedSecret> {
   const merged = new Map<string, RequestedSecret>();

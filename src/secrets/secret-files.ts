@@ -10,6 +10,7 @@ import type { Problem } from '../init/variables.ts';
 import { checkKubeletVersion, KUBELET_ENV_FILE } from './annotations.ts';
 import { emptyVariables } from './app-variables.ts';
 import { removeLeftovers } from './file-set.ts';
+import { type KeptVersions, loadKeptVersions } from './kept-versions.ts';
 import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './outputs.ts';
 import { planSecrets, requestedSecrets, type SecretPlan } from './plan.ts';
 import { SecretReader } from './reader.ts';
@@ -29,7 +30,8 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   const restarts = new Restarts(deps, plan.restartableContainers, deps.settings.credentialsPath);
   const envFile = plan.files.find(({ source }) => source.kind === 'variables');
   const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
-  const writeDeps = { ...deps, plan, restarts, store: secretsStore(deps) };
+  const kept = loadKeptVersions(deps);
+  const writeDeps = { ...deps, plan, kept, restarts, store: secretsStore(deps) };
   return {
     write: (access, deadlineAt) => writeSecrets(writeDeps, access, deadlineAt),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
@@ -39,6 +41,7 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
 
 interface WriteDeps extends PodSecretsDeps {
   readonly plan: SecretPlan;
+  readonly kept: KeptVersions;
   readonly restarts: Restarts;
   readonly store: SecretsStore;
 }
@@ -55,10 +58,8 @@ async function writeSecrets(
 ): Promise<WrittenSecrets> {
   const { clock, log, plan, restarts, store, environment, settings } = deps;
   const { token } = access.login;
-  const reader = new SecretReader(deps, {
-    ...access,
-    serviceAccountLogin: settings.serviceAccountLogin,
-  });
+  const { serviceAccountLogin } = settings;
+  const reader = new SecretReader(deps, { ...access, serviceAccountLogin }, deps.kept);
   const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 

@@ -1,11 +1,24 @@
-/** What the init container reports, and what the leader reads, on a real Vault. */
+/** What the init container reports, what the leader reads, and which versions a revision keeps, on a real Vault. */
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '../../src/base/clock.ts';
 import { grantedVersions } from '../../src/rollouts/granted-paths.ts';
 import { readLatestVersion } from '../../src/rollouts/kv-metadata.ts';
 import { isSameVersion } from '../../src/rollouts/version-poller.ts';
+import type { VaultClient } from '../../src/vault/client/vault-client.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+  type VaultError,
+} from '../../src/vault/client/vault-error.ts';
+import {
+  encodeExpiry,
+  encodeRevisions,
+  MAX_RECORD_BYTES,
+  RECORD_KEY,
+} from '../../src/wire/revision-record.ts';
 import { parseVersions } from '../../src/wire/versions.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { virtualPod } from '../support/init/virtual-pod.ts';
@@ -148,4 +161,185 @@ test('the leader finds a secret in a child namespace, whether the pod logs in th
     assert.equal(secret?.metadataPath, 'team/secret/metadata/shared/db');
     assert.ok(isSameVersion(secret, await latestAt(secret.metadataPath)));
   }
+});
+
+const HASH = '7d9c5b6f4';
+
+interface StartOptions {
+  /** The text of the mounted record. Without it, the ConfigMap does not exist. */
+  readonly record?: string;
+  readonly environment?: Record<string, string>;
+  readonly token?: Parameters<typeof realReader>[1];
+  /** The errors that the first reads of secrets get instead of Vault's answers. */
+  readonly faults?: VaultError[];
+}
+
+/** Runs the init container of a pod of the revision HASH to its end. */
+async function start(
+  VAULT_SECRETS: string,
+  { record, faults = [], ...options }: StartOptions = {},
+) {
+  using pod = await realReader(it.vault, options.token);
+  const { vault: client, login } = pod.reader.access;
+  const queries: string[] = [];
+  const vault: VaultClient = {
+    ...client,
+    async send(request, how) {
+      if (!request.path.startsWith('secret/data/')) return await client.send(request, how);
+      queries.push(request.query ?? '');
+      const fault = faults.shift();
+      if (fault !== undefined) throw fault;
+      return await client.send(request, how);
+    },
+  };
+  const [CREDENTIALS_PATH, VERSIONS_PATH] = [
+    folder.file(`pod-${++pods}`),
+    folder.file(`record-${pods}`),
+  ];
+  for (const path of [CREDENTIALS_PATH, VERSIONS_PATH]) mkdirSync(path);
+  if (record !== undefined) writeFileSync(join(VERSIONS_PATH, RECORD_KEY), record);
+  const environment = {
+    ...REPORTING,
+    VAULT_SECRETS,
+    CREDENTIALS_PATH,
+    VERSIONS_PATH,
+    POD_TEMPLATE_HASH: HASH,
+    ...options.environment,
+  };
+  const init = virtualPod({ clock: systemClock, vault, environment, newToken: async () => login });
+  const message = await until('the init container has ended', () => init.termination());
+  const names = readdirSync(CREDENTIALS_PATH).filter((name) => /^[a-z]+$/.test(name));
+  return {
+    message,
+    queries,
+    files: Object.fromEntries(
+      names.map((name) => [name, readFileSync(join(CREDENTIALS_PATH, name), 'utf8')]),
+    ),
+    versions: parseVersions(message)?.versions ?? [],
+    warnings: init.saidAt('warn').join('\n'),
+    lines: init.lines,
+  };
+}
+
+/** Starts a first pod, and returns what the leader records once that pod has been ready. */
+async function recordAfter(lines: string) {
+  const { versions } = await start(lines);
+  const revision = {
+    hash: HASH,
+    template: '',
+    release: '',
+    isPinned: true,
+    hasFailed: false,
+    completedAt: undefined,
+    versions: versions.map((one) => ({ ...one, path: one.mount + one.name })),
+  };
+  return encodeExpiry(Date.now() + 3_600_000) + encodeRevisions('Deployment/web', [revision]);
+}
+
+/** A secret whose version 1, `good`, is recorded, and whose latest version is `wrong`. */
+async function changedSecret(name: string) {
+  await it.put(`shared/${name}`, { a: 'good' });
+  const line = `a = secret/shared/${name}#a`;
+  const record = await recordAfter(line);
+  await it.put(`shared/${name}`, { a: 'wrong' });
+  return { line, record };
+}
+
+test('a later pod reads and reports the versions of its revision, unless a line names a version', async () => {
+  for (const a of ['one', 'two']) await it.put('shared/kept', { a });
+  const lines = `
+    line = secret/shared/kept#a
+    zero = secret/data/shared/kept?version=0#a
+    template = {{with secret "secret/data/shared/kept"}}{{.Data.data.a}}{{end}}
+    named = secret/shared/kept?version=1#a
+    absent [optional] = secret/shared/absent#a`;
+  const record = await recordAfter(lines);
+  const first = await start(lines);
+  await it.put('shared/kept', { a: 'three' });
+  await it.put('shared/absent', { a: 'created' });
+
+  const byLabel = { POD_TEMPLATE_HASH: '', CONTROLLER_REVISION_HASH: HASH };
+  for (const environment of [{}, byLabel]) {
+    const later = await start(lines, { record, environment });
+    assert.deepEqual(later.files, { line: 'two', zero: 'two', template: 'two', named: 'one' });
+    assert.deepEqual([later.versions, later.warnings], [first.versions, '']);
+    assert.partialDeepStrictEqual(
+      later.lines.filter(({ msg }) => /keeps/.test(msg)),
+      [{ revision: HASH, versions: { 'secret/shared/kept': 2, 'secret/shared/absent': 0 } }],
+    );
+  }
+  const next = await start(lines, { record, environment: { POD_TEMPLATE_HASH: 'other' } });
+  assert.partialDeepStrictEqual(next.files, { line: 'three', absent: 'created' });
+});
+
+test('if the kept version is gone, the latest is read at once, with a warning', async () => {
+  const removals: Record<string, (path: string) => Promise<unknown>> = {
+    deleted: (path) => post(`secret/delete/${path}`, { versions: [1] }),
+    destroyed: (path) => post(`secret/destroy/${path}`, { versions: [1] }),
+    async displaced(path) {
+      await post(`secret/metadata/${path}`, { max_versions: 1 });
+      await it.put(path, { a: 'wrong' });
+    },
+    async recreated(path) {
+      await it.vault.request('DELETE', `secret/metadata/${path}`);
+      for (const a of ['another first', 'wrong']) await it.put(path, { a });
+    },
+  };
+  for (const [name, remove] of Object.entries(removals)) {
+    const { line, record } = await changedSecret(name);
+    await remove(`shared/${name}`);
+    const pod = await start(line, { record });
+    assert.deepEqual([pod.files, pod.queries], [{ a: 'wrong' }, ['version=1', '']], name);
+    assert.match(pod.warnings, /^this revision keeps version 1, but Vault no longer has it[^\n]*$/);
+    assert.ok(isSameVersion(pod.versions[0] ?? assert.fail(), await latestOf(name)), name);
+  }
+});
+
+test('a policy that denies the parameter gives the latest version, and the advice restores the kept one', async () => {
+  const { line, record } = await changedSecret('parameter');
+  for (const rule of [
+    'denied_parameters = { "version" = [] }',
+    'allowed_parameters = { "other" = [] }',
+  ]) {
+    const pod = await start(line, { record, token: { rule } });
+    assert.deepEqual([pod.files, pod.queries], [{ a: 'wrong' }, ['version=1', '', 'version=1']]);
+    assert.match(pod.warnings, /allow the parameter version/);
+    assert.equal(pod.versions[0]?.version, 2);
+  }
+  const rule = 'allowed_parameters = { "other" = [], "version" = [] }';
+  assert.deepEqual((await start(line, { record, token: { rule } })).files, { a: 'good' });
+});
+
+test('neither an outage nor a standby that lags makes a pod take the latest version', async () => {
+  const { line, record } = await changedSecret('outage');
+  const faults = (['unavailable', 'throttled', 'unreachable'] as const).map(
+    (kind) => new RetryableVaultError(kind, 'read', 'a fault'),
+  );
+  const afterOutage = await start(line, { record, faults });
+  assert.deepEqual(afterOutage.queries, Array(4).fill('version=1'));
+  const afterLag = await start(line, {
+    record,
+    faults: [new FinalVaultError('denied', 'read', 'permission denied')],
+  });
+  for (const pod of [afterOutage, afterLag])
+    assert.deepEqual([pod.files, pod.warnings], [{ a: 'good' }, '']);
+});
+
+test('a kept version costs a token no more uses, and outlives the deletion of the latest', async () => {
+  const { line, record } = await changedSecret('uses');
+  await post('secret/delete/shared/uses', { versions: [2] });
+  const pod = await start(line, { record, token: { uses: 1 } });
+  assert.deepEqual([pod.files, pod.queries], [{ a: 'good' }, ['version=1']]);
+});
+
+test('without a usable record, a pod reads the latest versions', async () => {
+  const { line, record } = await changedSecret('unusable');
+  const expired = record.replace(/^.*\n/, encodeExpiry(Date.now() - 1));
+  for (const text of [expired, record.slice(5), record + '\n'.repeat(MAX_RECORD_BYTES)]) {
+    const pod = await start(line, { record: text });
+    assert.deepEqual(pod.files, { a: 'wrong' });
+    assert.match(pod.warnings, /the record of versions is ignored/);
+  }
+  const first = await start(line);
+  assert.deepEqual([first.files, first.warnings], [{ a: 'wrong' }, '']);
 });

@@ -32,7 +32,9 @@
   expression: |-
     !variables.restartsOnChange && !variables.rollsOutOnChange ? []
     : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
-    : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : [])
+    : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
+      variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
+        .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
     : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
     : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
       ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']

@@ -39,6 +39,9 @@
   expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
 - name: rollsOutOnChange
   expression: variables.ourAnnotations[?'on-change'].orValue('') == 'rollout'
+# Whether the pod reads the versions of secrets that the leader has recorded for its revision.
+- name: keepsVersions
+  expression: variables.rollsOutOnChange && variables.rollouts
 - name: isSidecar
   expression: |-
     'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'

@@ -12,6 +12,8 @@ import type { OpenBao } from '../real/openbao.ts';
 interface ReaderOptions {
   /** The paths of the token's policy. */
   readonly allowed?: readonly string[];
+  /** More HCL for each of those paths, such as `denied_parameters`. */
+  readonly rule?: string;
   readonly uses?: number;
   /** The Vault namespace in which the token is created. */
   readonly namespace?: string;
@@ -29,11 +31,11 @@ let policies = 0;
 
 /** A SecretReader with a new token of a real Vault. */
 export async function realReader(server: OpenBao, options: ReaderOptions = {}) {
-  const { allowed = ['*'], uses = 0, namespace, address = server.addr } = options;
+  const { allowed = ['*'], rule = '', uses = 0, namespace, address = server.addr } = options;
   const headers = namespace === undefined ? {} : { 'x-vault-namespace': namespace };
   const name = `reader-${++policies}`;
   const rules = allowed.map(
-    (path) => `path "${path}" { capabilities = ["create", "read", "update"] }`,
+    (path) => `path "${path}" { capabilities = ["create", "read", "update"]\n${rule} }`,
   );
   await server.request('POST', `sys/policies/acl/${name}`, { policy: rules.join('\n') }, headers);
   type Created = { auth: { client_token: string } };

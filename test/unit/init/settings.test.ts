@@ -53,6 +53,7 @@ test('with only a role_id, everything else is as in the original', () => {
     writeToken: true,
     writeCa: true,
     reportVersions: false,
+    revision: undefined,
     refreshMs: 300_000,
     statePath: undefined,
     keepRenewing: false,

@@ -20,6 +20,7 @@
 #   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
 #   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes.
 #   spec.volumes[kubernetes-vault-env].emptyDir: A volume in memory for the variables that replace a secretKeyRef.
+#   spec.volumes[kubernetes-vault-versions].configMap: With vault-on-change: rollout, the versions of secrets that each revision keeps.
 #   spec.volumes[FROM_VAULT]: It keeps its name, and becomes an emptyDir in memory.
 #   OURS.image: The image of the settings. The pod can't choose the image, the command or the arguments.
 #   OURS.env: The variables of the settings, and what the pod asks for.
@@ -119,6 +120,9 @@ spec:
     # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
     - name: namespaceRoles
       expression: '{}'
+    # Whether the controllers roll out workloads.
+    - name: rollouts
+      expression: 'true'
 
     # ---- 2. THE POD
     # The user of our image, and the port on which our container listens unless the pod names another.
@@ -355,6 +359,9 @@ spec:
       expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
     - name: rollsOutOnChange
       expression: variables.ourAnnotations[?'on-change'].orValue('') == 'rollout'
+    # Whether the pod reads the versions of secrets that the leader has recorded for its revision.
+    - name: keepsVersions
+      expression: variables.rollsOutOnChange && variables.rollouts
     - name: isSidecar
       expression: |-
         'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'
@@ -531,7 +538,9 @@ spec:
       expression: |-
         !variables.restartsOnChange && !variables.rollsOutOnChange ? []
         : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
-        : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : [])
+        : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
+          variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
+            .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
         : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
         : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
           ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
@@ -629,6 +638,7 @@ spec:
           'TEMPLATES_PATH': 'templates' in variables.ourAnnotations ? '/var/run/kubernetes-vault/templates' : '',
           'SECRETS_REFRESH': variables.refresh,
           'REPORT_VERSIONS': variables.rollsOutOnChange ? 'true' : '',
+          'VERSIONS_PATH': variables.keepsVersions ? '/var/run/kubernetes-vault/versions' : '',
           // This one is for the next run of `inject`, which has to find the apps' mounts.
           'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
           'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults && size(variables.envNames) + size(variables.envReferences) > 0 ? 'true' : '',
@@ -830,6 +840,18 @@ spec:
           : [{'/spec/volumes/-': dyn({'name': dyn('kubernetes-vault-env'), 'emptyDir': dyn({'medium': 'Memory'})})}]) +
         variables.ourContainers.transformList(i, container,
           variables.referenceMounts.map(mount, {'/spec/initContainers/' + string(i) + '/volumeMounts/-': dyn(mount)})).flatten()
+    # Our container looks up its pod's revision in the leader's record. The ConfigMap is optional, because it exists only
+    # once a pod has been ready. The kubelet fills in the hash, since the templates that `inject` sees have neither label.
+    # A label that the pod lacks gives an empty variable.
+    - name: versionsPatch
+      expression: |-
+        !variables.keepsVersions ? [] : [
+          {'/spec/volumes/-': dyn({'name': dyn('kubernetes-vault-versions'),
+            'configMap': dyn({'name': dyn('kubernetes-vault-versions'), 'optional': dyn(true)})})},
+          {'/spec/initContainers/0/volumeMounts/-': dyn({'name': 'kubernetes-vault-versions', 'mountPath': variables.initEnv.VERSIONS_PATH})}
+        ] + [['POD_TEMPLATE_HASH', 'pod-template-hash'], ['CONTROLLER_REVISION_HASH', 'controller-revision-hash']].map(pair,
+          {'/spec/initContainers/0/env/-': dyn({'name': dyn(pair[0]),
+            'valueFrom': dyn({'fieldRef': {'fieldPath': "metadata.labels['" + pair[1] + "']"}})})})
     # The order matters, because an insertion shifts the positions in its list. In a pod with a mistake, the apps stay
     # as they are.
     - name: patch
@@ -838,7 +860,7 @@ spec:
         : !variables.asksUs ? []
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
-          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch
+          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.
