@@ -5,6 +5,7 @@ import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { listAll } from '../kube/collections.ts';
 import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { decodePod } from '../kube/pod-facts.ts';
+import { GUARD_GUIDE, remedyForRefusal } from '../rollouts/refusal-remedies.ts';
 import { asksForRollouts, type Owner, ownerOf } from '../rollouts/rollout-pod.ts';
 import {
   dryRunVersionsPatch,
@@ -15,6 +16,7 @@ import {
 import type { DoctorDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
 import { examineRight } from './kubernetes.ts';
+import { examineLeftoverRecordRight, examineRecord } from './revision-record.ts';
 
 type RolloutDeps = Pick<DoctorDeps, 'settings' | 'command' | 'inPod'>;
 
@@ -24,9 +26,8 @@ interface Sample {
 }
 
 const it = about('rollouts.guard');
-const GUIDE = 'docs/guide/rollouts.md#the-guard';
 
-/** Proves with dry runs that the controllers can set their one annotation in a workload, and no other. */
+/** Proves with dry runs that the controllers can set their one annotation in a workload and write their record, and nothing else. */
 export async function examineRollouts(
   client: KubeClient | undefined,
   deps: RolloutDeps,
@@ -35,7 +36,11 @@ export async function examineRollouts(
   const isController = inPod || command.as !== undefined;
   if (command.pre) return [];
   if (!settings.rollouts.enabled) {
-    return client && isController ? await examineLeftoverRight(client, deps) : [];
+    if (client === undefined || !isController) return [];
+    return [
+      ...(await examineLeftoverRight(client, deps)),
+      ...(await examineLeftoverRecordRight(client, settings.kubernetes)),
+    ];
   }
   if (client === undefined) return [it.skipped('the API server cannot be asked')];
   if (!isController) {
@@ -44,6 +49,13 @@ export async function examineRollouts(
     ];
   }
   const sample = await sampleOf(client, deps);
+  return [
+    ...(await examineGuard(client, sample)),
+    ...(await examineRecord(client, settings.kubernetes, sample?.owner.namespace)),
+  ];
+}
+
+async function examineGuard(client: KubeClient, sample: Sample | undefined): Promise<Finding[]> {
   if (sample === undefined) return [it.skipped('there is no workload yet to try it on')];
   const { owner, asks } = sample;
   const name = nameOf(owner);
@@ -51,7 +63,7 @@ export async function examineRollouts(
   try {
     if (!(await isGuarded(client, owner, signal))) {
       const reason = `the controllers could change anything in the ${name}, so they start no rollout`;
-      const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or turn rollouts off and remove their right to patch workloads: ${GUIDE}`;
+      const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or turn rollouts off and remove their right to patch workloads: ${GUARD_GUIDE}`;
       return [it.failed(reason, remedy)];
     }
     if (asks) await dryRunVersionsPatch(client, owner, signal);
@@ -60,7 +72,7 @@ export async function examineRollouts(
   } catch (error) {
     const { kind, detail } = asKubeError(error);
     if (kind === 'notFound') return [it.skipped(`the ${name} is not there to try it on`)];
-    const remedy = `the controllers need the rule ${WORKLOADS_RBAC_RULE}, and no webhook may add to their patch`;
+    const remedy = remedyForRefusal(detail, WORKLOADS_RBAC_RULE);
     return [it.failed(`a dry run on the ${name} has failed: ${detail}`, remedy)];
   }
 }
@@ -78,7 +90,9 @@ async function examineLeftoverRight(client: KubeClient, deps: RolloutDeps): Prom
   );
   if (guarded !== false) return [];
   const reason = `rollouts are off, but the controllers could change anything in the ${nameOf(sample.owner)}`;
-  return [it.warning(reason, `remove the rule ${WORKLOADS_RBAC_RULE} from their roles: ${GUIDE}`)];
+  return [
+    it.warning(reason, `remove the rule ${WORKLOADS_RBAC_RULE} from their roles: ${GUARD_GUIDE}`),
+  ];
 }
 
 function nameOf({ kind, namespace, name }: Owner): string {

@@ -7,12 +7,12 @@ import {
   MAX_CONCURRENT_ROLLOUTS,
   MAX_ROLLOUTS_PER_NAMESPACE,
 } from './pacing.ts';
-import { RECORDS_RBAC_RULE } from './records-api.ts';
+import { remedyForRefusal, remedyForRefusedRecord } from './refusal-remedies.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { MAX_PATHS_PER_NAMESPACE } from './version-poller.ts';
 import type { Change } from './versions-annotation.ts';
 import type { Comparison, Progress, RecordProblem, SecretWarning } from './workload-status.ts';
-import { GUARD_DENIAL_PREFIX, WORKLOADS_RBAC_RULE } from './workloads-api.ts';
+import { WORKLOADS_RBAC_RULE } from './workloads-api.ts';
 
 export interface Condition extends Explanation {
   /**
@@ -169,23 +169,13 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'not-recorded': (error) => [
     `${NOT_PINNED}, because the controllers cannot write the ConfigMap ${RECORD_CONFIG_MAP} (${error})`,
-    /quota/.test(error)
-      ? "raise the namespace's quota of ConfigMaps by one"
-      : remedyForRefusal(error, RECORDS_RBAC_RULE),
+    remedyForRefusedRecord(error),
   ],
   'record-full': () => [
     `${NOT_PINNED}, because the ConfigMap ${RECORD_CONFIG_MAP} is full`,
     'move some workloads to another namespace, or put the values into fewer secrets',
   ],
 };
-
-function remedyForRefusal(error: string, rbacRule: string): string {
-  if (/cannot \w+ resource/.test(error)) return `give the controllers the rule ${rbacRule}`;
-  if (error.includes(GUARD_DENIAL_PREFIX)) {
-    return "a mutating webhook or policy adds to the controllers' request, so exempt their service account from it";
-  }
-  return "exempt the controllers' service account from the policy or webhook that refuses them";
-}
 
 const MAX_CHANGES_IN_MESSAGE = 3;
 

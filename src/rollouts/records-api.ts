@@ -2,9 +2,11 @@
  * Lists and writes the ConfigMaps that hold the records of revisions. Each request names the ConfigMap, so that RBAC
  * can limit the controllers to that one name. A POST would not, which is why server-side apply creates it.
  */
-import { fields, text } from '../base/json.ts';
+import { randomUUID } from 'node:crypto';
+import { type Fields, fields, text } from '../base/json.ts';
 import type { WatchedNamespaces } from '../base/pattern.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
+import { asKubeError } from '../kube/api/kube-error.ts';
 import { listEach } from '../kube/collections.ts';
 import { podScope } from '../kube/follow-pods.ts';
 import {
@@ -13,7 +15,7 @@ import {
   RECORD_KEY,
   type RevisionRecord,
 } from '../wire/revision-record.ts';
-import { FIELD_MANAGER } from './workloads-api.ts';
+import { DRY_RUN, FIELD_MANAGER, GUARD_DENIAL_PREFIX } from './workloads-api.ts';
 
 export interface RecordsDeps {
   readonly kube: Pick<KubeClient, 'json' | 'stream'>;
@@ -69,13 +71,57 @@ export async function writeRecord(
   record: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const metadata = { name: RECORD_CONFIG_MAP, namespace };
+  await apply(kube, { namespace }, record, {}, signal);
+}
+
+/**
+ * Checks with a dry run that the controllers may write a namespace's record.
+ * @throws KubeError if the write would be refused
+ * @throws the abort reason if the signal is aborted
+ */
+export async function dryRunRecord(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await apply(kube, { namespace }, 'dry run', DRY_RUN, signal);
+}
+
+/**
+ * Checks that the guard is in force for a namespace's record: a dry run that adds a label must be denied by it.
+ * @throws KubeError if the dry run fails for another reason
+ * @throws the abort reason if the signal is aborted
+ */
+export async function isRecordGuarded(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  // The guard accepts a label that the ConfigMap already has, so the value is new each time.
+  const labels = { 'pod.boostport.com/guard-check': randomUUID() };
+  try {
+    await apply(kube, { namespace, labels }, 'dry run', DRY_RUN, signal);
+    return false;
+  } catch (error) {
+    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
+    throw error;
+  }
+}
+
+async function apply(
+  kube: Pick<KubeClient, 'json'>,
+  place: { readonly namespace: string; readonly labels?: Fields },
+  record: string,
+  query: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<void> {
+  const metadata = { name: RECORD_CONFIG_MAP, ...place };
   const value = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [RECORD_KEY]: record } };
   await kube.json({
     name: 'apply a ConfigMap',
     method: 'PATCH',
-    path: `${collectionPath(namespace)}/${RECORD_CONFIG_MAP}`,
-    query: { fieldManager: FIELD_MANAGER, force: 'true' },
+    path: `${collectionPath(place.namespace)}/${RECORD_CONFIG_MAP}`,
+    query: { fieldManager: FIELD_MANAGER, force: 'true', ...query },
     body: { contentType: 'application/apply-patch+yaml', value },
     deadlineMs: DEADLINE_MS,
     signal,

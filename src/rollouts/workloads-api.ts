@@ -47,7 +47,7 @@ export const FIELD_MANAGER = 'kubernetes-vault';
 export const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
 /** The annotation that `kubectl rollout restart` sets. */
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
-const DRY_RUN = { dryRun: 'All' };
+export const DRY_RUN = { dryRun: 'All' };
 const DEADLINE_MS = 10_000;
 
 export const WORKLOADS_RBAC_RULE =

@@ -1,20 +1,31 @@
-/** What the guard leaves of the controllers' right to patch workloads, on kube-apiserver. */
+/** What the guard leaves of the controllers' rights to patch workloads and to write the record of revisions, on kube-apiserver. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import { systemClock } from '../../src/base/clock.ts';
 import { loadSettings } from '../../src/config/load-settings.ts';
 import { examineRollouts } from '../../src/doctor/rollouts.ts';
 import { findCredentials } from '../../src/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
+import { asKubeError } from '../../src/kube/api/kube-error.ts';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
-import { writeRecord } from '../../src/rollouts/records-api.ts';
+import {
+  isRecordGuarded,
+  listRecords,
+  RECORDS_RBAC_RULE,
+  writeRecord,
+} from '../../src/rollouts/records-api.ts';
+import { remedyForRefusal, remedyForRefusedRecord } from '../../src/rollouts/refusal-remedies.ts';
 import {
   getWorkload,
   isGuarded,
   patchVersionsAnnotation,
+  WORKLOADS_RBAC_RULE,
 } from '../../src/rollouts/workloads-api.ts';
+import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/wire/revision-record.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
+import { CHART } from '../support/chart/helm.ts';
 import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';
 import { inShort } from '../support/doctor/findings.ts';
 import { ourPod, workload } from '../support/inject/pods.ts';
@@ -60,6 +71,7 @@ async function clientOf(account: string): Promise<KubeClient> {
 const controller = await clientOf(ACCOUNT);
 const guarded = (client = controller) => isGuarded(client, ownerOf('Deployment'), signal);
 await until('the guard is enforced', () => guarded());
+await until('also for the record', () => isRecordGuarded(controller, 'default', signal));
 
 function patch(path: string, value: object, method: 'PATCH' | 'DELETE' = 'PATCH') {
   const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
@@ -82,29 +94,29 @@ async function setAnnotation(kind: string, text: string, name = 'web') {
   );
 }
 
-async function doctorSays(enabled = true): Promise<string> {
+function settingsFor(watchNamespace: string, enabled = true) {
   const config = `
     vault: { addr: 'https://vault:8200', token: hvs.token }
-    kubernetes: { watchNamespace: default, serviceNamespace: kubernetes-vault, service: kv }
+    kubernetes: { watchNamespace: '${watchNamespace}', serviceNamespace: kubernetes-vault, service: kv }
     rollouts: { enabled: ${enabled} }`;
   const loaded = loadSettings(config, {}, (path) => readFileSync(path, 'utf8'));
   assert.ok(loaded.ok);
+  return loaded.settings;
+}
+
+async function doctorSays(enabled = true, check = 'rollouts.guard'): Promise<string> {
   const command = { pod: undefined, pre: false, roles: [], as: undefined, output: 'json' } as const;
-  const deps = { settings: loaded.settings, command, inPod: true };
-  return (await examineRollouts(controller, deps)).map(inShort).join();
+  const deps = { settings: settingsFor('default', enabled), command, inPod: true };
+  const findings = await examineRollouts(controller, deps);
+  return findings
+    .filter((one) => one.check === check)
+    .map(inShort)
+    .join('\n');
 }
 
 const inTemplate = (template: object) => ({ spec: { template } });
+const OWNER = { apiVersion: 'v1', kind: 'ConfigMap', name: 'a', uid: 'a' };
 const REFUSED = /^422 the controllers of kubernetes-vault may change only/;
-
-test('the controllers can write the record, but no label', async () => {
-  await until('the record is written', () =>
-    writeRecord(controller, 'default', 'one', signal).then(() => true),
-  );
-  await writeRecord(controller, 'default', 'two', signal);
-  const path = '/api/v1/namespaces/default/configmaps/kubernetes-vault-versions';
-  await assert.rejects(patch(path, { metadata: { labels: { more: 'x' } } }), { detail: REFUSED });
-});
 
 for (const kind of KINDS) {
   test(`in a ${kind}, the controllers can set their annotation, and nothing else`, async () => {
@@ -115,7 +127,6 @@ for (const kind of KINDS) {
     });
     assert.ok(Math.abs(Date.now() - (patched.patchedAt ?? 0)) < 60_000);
     assert.ok(await isGuarded(controller, ownerOf(kind), signal));
-    const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'a', uid: 'a' };
     for (const change of [
       inTemplate({ spec: { containers: [{ name: 'web', image: 'other' }] } }),
       inTemplate({ spec: { serviceAccountName: 'other' } }),
@@ -126,7 +137,7 @@ for (const kind of KINDS) {
       { metadata: { labels: { more: 'x' } } },
       { metadata: { annotations: { more: 'x' } } },
       { metadata: { finalizers: ['example.com/x'] } },
-      { metadata: { ownerReferences: [owner] } },
+      { metadata: { ownerReferences: [OWNER] } },
     ]) {
       await assert.rejects(
         patch(pathOf(kind), change),
@@ -181,6 +192,248 @@ test('the right ends at the watched namespace, and the guard also holds where an
   await kubectl(['delete', 'rolebinding', 'all'], kube.laptop());
 });
 
+const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
+const RECORD = `${CONFIG_MAPS}/${RECORD_CONFIG_MAP}`;
+const ROLES = '/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles';
+const RECORD_ROLE = `${ACCOUNT}.${RELEASE.namespace}-rollouts-record`;
+const write = (text = 'text', namespace = 'default') =>
+  writeRecord(controller, namespace, text, signal);
+const doctorOnRecord = (enabled = true) => doctorSays(enabled, 'rollouts.record');
+const run = (...args: string[]) => kubectl([...args, '--namespace=default'], kube.laptop());
+const edit = (kind: string, name: string, change: object, ...args: string[]) =>
+  run('patch', kind, name, '--type=merge', `--patch=${JSON.stringify(change)}`, ...args);
+const deleteRecord = () => kube.request('DELETE', RECORD);
+const accepted = (attempt: () => Promise<unknown>) =>
+  until('it is accepted', () => attempt().then(() => true));
+const refusalOf = (attempt: () => Promise<unknown>) =>
+  until('it is refused', () =>
+    attempt().then(
+      () => undefined,
+      (error) => asKubeError(error).detail,
+    ),
+  );
+
+async function assertRecorded(watchNamespace: string, namespaces: string[]) {
+  const { watch } = settingsFor(watchNamespace).kubernetes;
+  const expiresAt = Date.now() + 3_600_000;
+  for (const namespace of namespaces)
+    await accepted(() => write(encodeExpiry(expiresAt), namespace));
+  const records = await listRecords({ kube: controller, watch }, Date.now(), signal);
+  assert.deepEqual(
+    [...records],
+    namespaces.map((name) => [name, { expiresAt, workloads: new Map() }]),
+  );
+}
+
+async function assertReadsNothingElse(): Promise<void> {
+  const other = { fieldSelector: 'metadata.name=other' };
+  for (const request of [
+    { path: `${CONFIG_MAPS}/other` },
+    { path: '/api/v1/namespaces/default/secrets' },
+    ...[CONFIG_MAPS, '/api/v1/configmaps'].flatMap((path) =>
+      [
+        {},
+        other,
+        { fieldSelector: `metadata.name!=${RECORD_CONFIG_MAP}` },
+        { watch: 'true' },
+        { watch: 'true', ...other },
+      ].map((query) => ({ path, query })),
+    ),
+  ]) {
+    const read = controller.json({ name: 'read', deadlineMs: 30_000, ...request });
+    await assert.rejects(read, { kind: 'forbidden' }, JSON.stringify(request));
+  }
+  // RBAC refuses the patch before the API server reads the object, whose values an error could otherwise quote.
+  await assert.rejects(patch(`${CONFIG_MAPS}/other`, { data: 1 }), {
+    detail: /^403 .* cannot patch resource/,
+  });
+}
+
+test('with exactly their rule, the controllers create and list the record, and read no other ConfigMap', async () => {
+  const role = await kube.request<KubeObject>('GET', `${ROLES}/${RECORD_ROLE}`);
+  assert.deepEqual(role.rules, [parse(RECORDS_RBAC_RULE)]);
+  await kube.request('POST', CONFIG_MAPS, { metadata: { name: 'other' }, data: { a: 'private' } });
+  assert.match(
+    await doctorOnRecord(),
+    /^ok .*refuses a label, and accepts the record\nok .*no Secret/,
+  );
+  await assert.rejects(kube.request('GET', RECORD), /not found/);
+  await assertRecorded('default', ['default']);
+  await assert.rejects(write('text', 'shop'), { kind: 'forbidden' });
+  await assertReadsNothingElse();
+  await deleteRecord();
+});
+
+test('the guard leaves them one key of the record, and what a tenant has added stays and blocks nothing', async () => {
+  const additions = (value: string) => [
+    { metadata: { labels: { more: value } } },
+    { metadata: { annotations: { more: value } } },
+    { metadata: { finalizers: [`example.com/${value}`] } },
+    { metadata: { ownerReferences: [{ ...OWNER, uid: value }] } },
+    { data: { more: value } },
+    { binaryData: { bytes: btoa(value) } },
+  ];
+  const assertRefused = async () => {
+    for (const change of [...additions('ours'), { immutable: true }] as KubeObject[]) {
+      const metadata = { name: RECORD_CONFIG_MAP, ...change.metadata };
+      const value = { apiVersion: 'v1', kind: 'ConfigMap', ...change, metadata };
+      const applied = controller.json({
+        name: 'apply',
+        method: 'PATCH',
+        path: RECORD,
+        query: { fieldManager: 'test', force: 'true' },
+        body: { contentType: 'application/apply-patch+yaml', value },
+        deadlineMs: 30_000,
+      });
+      await assert.rejects(applied, { detail: REFUSED }, JSON.stringify(change));
+    }
+  };
+  await assertRefused();
+  await write();
+  await assertRefused();
+  for (const change of [...additions('theirs'), { data: { revisions: 'edited' } }]) {
+    await edit('configmap', RECORD_CONFIG_MAP, change);
+  }
+  await assertRefused();
+  await assert.rejects(patch(RECORD, { metadata: { labels: null } }), { detail: REFUSED });
+  await write('ours');
+  assert.partialDeepStrictEqual(await kube.request('GET', RECORD), {
+    metadata: { labels: { more: 'theirs' } },
+    data: { revisions: 'ours', more: 'theirs' },
+  });
+  await edit('configmap', RECORD_CONFIG_MAP, { metadata: { finalizers: null } });
+  await deleteRecord();
+});
+
+test('where another role grants more, the guard holds for all ConfigMaps, and the doctor warns of the reads', async () => {
+  await run('create', 'role', 'more', '--verb=*', '--resource=configmaps,secrets');
+  await run(
+    'create',
+    'rolebinding',
+    'more',
+    '--role=more',
+    `--serviceaccount=${RELEASE.namespace}:${ACCOUNT}`,
+  );
+  await accepted(() => controller.json({ name: 'list', path: CONFIG_MAPS, deadlineMs: 30_000 }));
+  await write();
+  await assert.rejects(patch(`${CONFIG_MAPS}/other`, { data: { revisions: 'x' } }), {
+    detail: REFUSED,
+  });
+  await assert.rejects(patch(RECORD, {}, 'DELETE'), { detail: REFUSED });
+  assert.match(
+    await doctorOnRecord(),
+    /\nwarning .*in namespace default, they may get configmaps, .*get secrets/,
+  );
+  await run('delete', 'rolebinding', 'more');
+  await until('the warning is gone', async () => /\nok /.test(await doctorOnRecord()));
+  await deleteRecord();
+});
+
+/** Waits until the record is refused, and checks the remedy of the Event and of the doctor. */
+async function assertRemedy(remedy: RegExp): Promise<void> {
+  const refusal = await refusalOf(() => write(String(performance.now())));
+  assert.match(remedyForRefusedRecord(refusal), remedy, refusal);
+  assert.match(await doctorOnRecord(), new RegExp(`^warning .* → ${remedy.source}`));
+}
+
+test('the remedy for a missing verb works', async () => {
+  const rule = parse(RECORDS_RBAC_RULE);
+  const grant = (...verbs: string[]) => edit('role', RECORD_ROLE, { rules: [{ ...rule, verbs }] });
+  for (const missing of ['patch', 'create']) {
+    await grant(...rule.verbs.filter((verb: string) => verb !== missing));
+    const right = {
+      verb: missing,
+      resource: 'configmaps',
+      namespace: 'default',
+      name: RECORD_CONFIG_MAP,
+    };
+    await until('the verb is gone', async () => !(await isAllowed(kube, ACCOUNT, right)));
+    await assertRemedy(/give the controllers the rule .*kubernetes-vault-versions/);
+  }
+  await grant('create', 'patch');
+  await until('the doctor misses list', async () =>
+    /^warning .*list on .*rbac.create: false/.test(await doctorOnRecord()),
+  );
+  await grant(...rule.verbs);
+  await until('the doctor is content', async () => /^ok /.test(await doctorOnRecord()));
+});
+
+test('the remedies for a quota, and for a record that a tenant has made immutable, work', async () => {
+  // No controller manager is there to fill in the status.
+  const allow = (configmaps: string) =>
+    edit(
+      'quota',
+      'few',
+      { status: { hard: { configmaps }, used: { configmaps: '1' } } },
+      '--subresource=status',
+    );
+  await run('create', 'quota', 'few', '--hard=configmaps=1');
+  await allow('1');
+  await until('the quota holds', async () => /exceeded quota/.test(await doctorOnRecord()));
+  await assertRemedy(/raise the namespace's quota/);
+  await allow('2');
+  await accepted(write);
+  await run('delete', 'quota', 'few');
+  await edit('configmap', RECORD_CONFIG_MAP, { immutable: true });
+  await assertRemedy(/someone has edited it, so delete/);
+  await deleteRecord();
+  await accepted(write);
+});
+
+const LABEL = "Object{metadata: Object.metadata{labels: {'team': 'a'}}}";
+
+for (const [kind, spec, actions, remedy] of [
+  [
+    'ValidatingAdmissionPolicy',
+    {
+      validations: [
+        { expression: 'has(object.metadata.labels)', message: 'name the team whose quota pays' },
+      ],
+    },
+    { validationActions: ['Deny'] },
+    /exempt the controllers' service account from the policy/,
+  ],
+  [
+    'MutatingAdmissionPolicy',
+    {
+      reinvocationPolicy: 'Never',
+      mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression: LABEL } }],
+    },
+    {},
+    /a mutating webhook or policy adds/,
+  ],
+] as const) {
+  test(`the remedy for a company's ${kind} works, for the record and for a workload`, async () => {
+    const rule = {
+      apiGroups: ['', 'apps'],
+      apiVersions: ['v1'],
+      operations: ['CREATE', 'UPDATE'],
+      resources: ['configmaps', 'deployments'],
+    };
+    const head = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: 'company' } };
+    const items = [
+      { ...head, kind, spec: { ...spec, matchConstraints: { resourceRules: [rule] } } },
+      { ...head, kind: `${kind}Binding`, spec: { ...actions, policyName: 'company' } },
+    ];
+    const list = { apiVersion: 'v1', kind: 'List', items };
+    const roll = () => setAnnotation('Deployment', kind);
+    await asAdministrator(list, 'create');
+    await assertRemedy(remedy);
+    assert.match(remedyForRefusal(await refusalOf(roll), WORKLOADS_RBAC_RULE), remedy);
+    const expression = `request.userInfo.username != 'system:serviceaccount:${RELEASE.namespace}:${ACCOUNT}'`;
+    await edit(kind, 'company', { spec: { matchConditions: [{ name: 'exempt', expression }] } });
+    await accepted(write);
+    await accepted(roll);
+    await asAdministrator(list, 'delete');
+  });
+}
+
+test('with all namespaces, they list the records of all, and still read no other ConfigMap', async () => {
+  await helm.run('upgrade', CHART, '--reuse-values', '--set=watchNamespace=*');
+  await assertRecorded('*', ['default', 'shop']);
+  await assertReadsNothingElse();
+});
+
 test('the doctor proves the guard, and fails without it', async () => {
   assert.match(await doctorSays(), /^skipped rollouts.guard: there is no workload yet/);
   const { metadata, spec } = ourPod({ 'on-change': 'rollout' });
@@ -195,8 +448,20 @@ test('the doctor proves the guard, and fails without it', async () => {
   await kube.request('POST', '/api/v1/namespaces/default/pods', { metadata: own, spec });
   assert.match(await doctorSays(), /^ok .*DaemonSet default\/web, it refuses another .* accepts/);
   assert.equal(await doctorSays(false), '');
+  assert.equal(await doctorOnRecord(false), '');
   await kubectl(['delete', 'validatingadmissionpolicybindings', '--all'], kube.laptop());
   await until('the guard is gone', async () => !(await guarded()));
+  await until(
+    'also for the record',
+    async () => !(await isRecordGuarded(controller, 'default', signal)),
+  );
+  const record = await kube.request('GET', RECORD);
+  assert.match(await doctorOnRecord(), /^failed .*could change anything in the ConfigMap default/);
+  assert.match(
+    await doctorOnRecord(false),
+    /^warning .*rollouts are off, but .* → remove the rule/,
+  );
+  assert.deepEqual(await kube.request('GET', RECORD), record);
   const before = await kube.request('GET', pathOf('DaemonSet'));
   assert.match(await doctorSays(), /^failed .*could change anything/);
   assert.match(
@@ -212,6 +477,14 @@ test("the kustomize component gives the base's service account the right and the
   await asAdministrator({ apiVersion: 'v1', kind: 'List', items }, 'apply');
   const client = await clientOf('kubernetes-vault');
   await until('the guard is enforced', () => guarded(client));
+  const role = items.find(
+    ({ kind, metadata }) => kind === 'Role' && metadata.name === 'kubernetes-vault-pods',
+  );
+  assert.deepEqual(role.rules.at(-1), parse(RECORDS_RBAC_RULE));
+  await until('also for the record', () =>
+    isRecordGuarded(client, role.metadata.namespace, signal),
+  );
+  await writeRecord(client, role.metadata.namespace, 'text', signal);
   client.close();
   controller.close();
 });
