@@ -16,6 +16,7 @@ const INIT_CONTAINER = 'vault-init';
 const IMAGE = 'bench';
 const FIRST_IP = (127 << 24) | (16 << 16);
 const STARTED_AT = '2026-01-01T00:00:00Z';
+const READY = { type: 'Ready', status: 'True', lastTransitionTime: STARTED_AT };
 
 /** Makes pods with names and loopback addresses that are new in this process. */
 export function podSource(): () => BenchPod {
@@ -99,6 +100,8 @@ function status(pod: BenchPod, phase: string, init: object, app: object): string
       podIP: pod.ip,
       podIPs: [{ ip: pod.ip }],
       startTime: STARTED_AT,
+      // The leader pins a revision's versions only when one of its pods is ready.
+      ...(pod.rollout && phase === 'Running' && { conditions: [READY] }),
       initContainerStatuses: [
         { name: INIT_CONTAINER, containerID: containerId(pod), ...common, ...init },
       ],

@@ -1,5 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parse } from 'yaml';
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
+import { RECORDS_RBAC_RULE } from '../../src/rollouts/records-api.ts';
+import { parseRecord, RECORD_CONFIG_MAP, RECORD_KEY } from '../../src/wire/revision-record.ts';
 import { encodeToken } from '../../src/wire/termination.ts';
 import type { SecretVersion } from '../../src/wire/versions.ts';
 import { createAll } from '../../test/support/real/kube-objects.ts';
@@ -36,8 +39,8 @@ export function followedSecrets(size: Size): Scenario {
     title: `Following the secrets of ${many} pods, for rollouts`,
     method:
       `${many} running pods, in Deployments of ${REPLICAS} replicas, each hold two of ${paths} KV secrets. ` +
-      `\`rollouts.interval\` is ${intervalSeconds} s. Once the leader has read every Deployment and path, its CPU ` +
-      'time and all its requests to Vault are measured for two intervals; 10 ms/s is 1% of a core. A proxy counts ' +
+      `\`rollouts.interval\` is ${intervalSeconds} s. Once the leader has read every Deployment and path, ` +
+      'and has recorded their revisions, its CPU time and all its requests to Vault are measured for two intervals; 10 ms/s is 1% of a core. A proxy counts ' +
       'the requests.',
     figures: [
       {
@@ -89,7 +92,10 @@ async function writeSecrets({ vault }: Rig, count: number): Promise<SecretVersio
 }
 
 async function addPods(rig: Rig, lab: Lab, count: number, secrets: readonly SecretVersion[]) {
-  const rules = [{ apiGroups: ['apps'], resources: ['deployments'], verbs: ['get'] }];
+  const rules = [
+    { apiGroups: ['apps'], resources: ['deployments'], verbs: ['get'] },
+    parse(RECORDS_RBAC_RULE),
+  ];
   const subjects = [{ kind: 'Group', name: `system:serviceaccounts:${rig.home.namespace}` }];
   const rbac = { apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name: 'rollouts' } };
   await createAll(rig.api, [
@@ -157,5 +163,15 @@ async function measure(rig: Rig, lab: Lab, subject: Subject, size: Size): Promis
       `the leader has read ${read} paths, and takes ${current} workloads for current`,
     );
   }
+  const pinned = await countPinnedWorkloads(rig);
+  if (pinned !== current) throw new Error(`the record pins ${pinned} of ${current} workloads`);
   return { ...usage, requests: calls.length / seconds };
+}
+
+async function countPinnedWorkloads({ api }: Rig): Promise<number> {
+  const path = `/api/v1/namespaces/${POD_NAMESPACE}/configmaps/${RECORD_CONFIG_MAP}`;
+  const { data } = await api.request<{ data: Record<string, string> }>('GET', path);
+  const workloads = parseRecord(data[RECORD_KEY] ?? '', Date.now())?.workloads.values() ?? [];
+  return [...workloads].filter(([revision]) => revision?.isPinned && revision.versions.length > 0)
+    .length;
 }
