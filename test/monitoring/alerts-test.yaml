@@ -410,6 +410,7 @@ tests:
             exp_annotations:
               summary: 'Workloads stay on an old version of a secret: 1 (stuck)'
               description: >-
-                Their rollout is stuck, or cannot start. `kubernetes-vault status` and the Events of
+                Their rollout is stuck, was undone, or cannot start.
+                `kubernetes-vault status` and the Events of
                 the workloads say why, and what to do.
       - { eval_time: 28m, alertname: KubernetesVaultWorkloadsOutdated }

@@ -1,6 +1,6 @@
-/** The right to patch workloads never exists without its guard, whatever fails while Helm or kubectl is at work. */
+/** The rights to patch workloads and to write the record never exist without their guard, whatever fails while Helm or kubectl is at work. */
 import assert from 'node:assert/strict';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { cpSync, readFileSync, symlinkSync } from 'node:fs';
 import { test } from 'node:test';
 import {
   helmOn,
@@ -114,23 +114,28 @@ async function grantedDuring(steps: () => Promise<void>): Promise<string[]> {
   }
   const objects = new Map<string, KubeObject>();
   const granted = new Set<string>();
-  const isGuardOf = (account: string, { spec }: KubeObject) =>
-    objects
-      .get(`ValidatingAdmissionPolicy ${spec?.policyName}`)
-      ?.spec.matchConditions[0].expression.match(`:${account}["$]`);
+  const isGuardOf = (account: string, resource: string, { spec }: KubeObject) => {
+    const policy = objects.get(`ValidatingAdmissionPolicy ${spec?.policyName}`)?.spec;
+    return (
+      policy?.matchConditions[0].expression.match(`:${account}["$]`) &&
+      policy.matchConstraints.resourceRules[0].resources[0].startsWith(resource)
+    );
+  };
   for (const { type, object } of await changesSince(metadata.resourceVersion)) {
     const key = `${object.kind} ${object.metadata.name}`;
     if (type === 'DELETED') objects.delete(key);
     else objects.set(key, object);
     for (const { roleRef, subjects } of objects.values()) {
       const rules: KubeObject[] = objects.get(`${roleRef?.kind} ${roleRef?.name}`)?.rules ?? [];
-      if (!rules.some(({ resources }) => resources.includes('deployments'))) continue;
-      const [{ name }] = subjects;
-      assert.ok(
-        [...objects.values()].some((one) => isGuardOf(name, one)),
-        `after ${type} ${key}`,
-      );
-      granted.add(`${roleRef.kind} ${name}`);
+      for (const resource of ['deployments', 'configmaps']) {
+        if (!rules.some(({ resources }) => resources.includes(resource))) continue;
+        const [{ name }] = subjects;
+        assert.ok(
+          [...objects.values()].some((one) => isGuardOf(name, resource, one)),
+          `${resource}, after ${type} ${key}`,
+        );
+        granted.add(`${roleRef.kind} ${name}`);
+      }
     }
   }
   return [...granted];
@@ -191,6 +196,54 @@ test('if the guard is refused after its copy was accepted, the copy guards the r
     await upgrade('replicas=2');
   });
   assert.deepEqual(granted, [`Role ${ACCOUNT}`]);
+});
+
+/** The chart with the guard and the right for workloads alone, as 1.0.0-alpha.6 had them. */
+function chartWithoutRecord(): string {
+  const copy = new ScratchFolder('former-chart');
+  cpSync(CHART, copy.path, { recursive: true });
+  for (const [file, part] of [
+    ['files/rollouts/guard.yaml', /---\n# The controllers record.*/s],
+    ['templates/rollouts.yaml', / \(printf "%s-record" \$name\) \$recordRule/],
+  ] as const) {
+    copy.write(file, readFileSync(copy.file(file), 'utf8').replace(part, ''));
+  }
+  return copy.path;
+}
+
+test('an upgrade from a guard that covers only workloads grants the record only behind its own policy', async () => {
+  const limited = helmOn(
+    kube,
+    await installerWho(
+      may([...ROLES, BINDINGS]),
+      may([POLICIES], ['*'], [GUARD, `${GUARD}-first`]),
+    ),
+  );
+  const mayWrite = () =>
+    isAllowed(kube, ACCOUNT, {
+      verb: 'patch',
+      resource: 'configmaps',
+      namespace: 'shop',
+      name: 'kubernetes-vault-versions',
+    });
+  await grantedDuring(async () => {
+    await helm.run(
+      'install',
+      chartWithoutRecord(),
+      '--values',
+      VALUES_FILES.get('token') ?? '',
+      ON,
+    );
+    await assert.rejects(upgrade('replicas=2', limited), /is forbidden/);
+    await assert.rejects(
+      limited.run('upgrade', CHART, '--reuse-values', '--no-hooks'),
+      /is forbidden/,
+    );
+    assert.ok(!(await mayWrite()));
+    await upgrade('replicas=2');
+    await until('the right is there', mayWrite);
+    await helm.run('rollback', '1');
+  });
 });
 
 test('the guard stays if the right cannot be deleted', async () => {

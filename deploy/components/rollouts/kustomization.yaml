@@ -1,4 +1,4 @@
-# Lets the controllers start rollouts, in the namespaces whose pods they watch (Kubernetes 1.33 or later):
+# Lets the controllers start rollouts and record their versions, in the namespaces whose pods they watch (Kubernetes 1.33 or later):
 # docs/guide/rollouts.md. List it after watch-by-regex, and set rollouts.enabled in the configuration.
 # kubectl goes on after an error, and would grant the right even if its guard is refused. So apply the guard first:
 #   kubectl apply -k overlay -l app.kubernetes.io/component=rollouts-guard && kubectl apply -k overlay

@@ -130,7 +130,7 @@ namespaceRoles:
 
 # Rolls out a workload with `vault-on-change: rollout` when one of its secrets changes: docs/guide/rollouts.md.
 rollouts:
-  # Let the controllers set one annotation in the pod templates of such workloads.
+  # Let the controllers set one annotation in the pod templates of such workloads, and write one ConfigMap in their namespaces.
   enabled: false
   # How often the leader asks Vault for the version of each secret. At least 5s.
   interval: 1m

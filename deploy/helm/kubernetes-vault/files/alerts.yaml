@@ -200,7 +200,8 @@ groups:
         annotations:
           summary: 'Workloads stay on an old version of a secret: {{ $value }} ({{ $labels.state }})'
           description: >-
-            Their rollout is stuck, or cannot start. `kubernetes-vault status` and the Events of the
+            Their rollout is stuck, was undone, or cannot start.
+            `kubernetes-vault status` and the Events of the
             workloads say why, and what to do.
 
       - alert: KubernetesVaultCertificateExpiring
