@@ -263,13 +263,37 @@ test('a later pod reads and reports the versions of its revision, unless a line 
     const later = await start(lines, { record, environment });
     assert.deepEqual(later.files, { line: 'two', zero: 'two', template: 'two', named: 'one' });
     assert.deepEqual([later.versions, later.warnings], [first.versions, '']);
-    assert.partialDeepStrictEqual(
-      later.lines.filter(({ msg }) => /keeps/.test(msg)),
-      [{ revision: HASH, versions: { 'secret/shared/kept': 2, 'secret/shared/absent': 0 } }],
-    );
+    const [logged, ...repeated] = later.lines.filter(({ msg }) => /keeps/.test(msg));
+    const versions = { 'secret/shared/kept': 2, 'secret/shared/absent': 0 };
+    assert.partialDeepStrictEqual(logged, { revision: HASH, versions });
+    assert.deepEqual(repeated, []);
   }
   const next = await start(lines, { record, environment: { POD_TEMPLATE_HASH: 'other' } });
   assert.partialDeepStrictEqual(next.files, { line: 'three', absent: 'created' });
+});
+
+test('a Secret from Vault keeps its version', async () => {
+  const { record } = await changedSecret('referenced');
+  const [annotations, volume] = [
+    folder.file('annotations'),
+    folder.file('volumes/kubernetes-vault-env'),
+  ];
+  for (const path of [annotations, volume]) mkdirSync(path, { recursive: true });
+  const env = [{ container: 'web', secret: 'from-vault.referenced', key: 'a' }];
+  const SECRET_REFERENCES = JSON.stringify({
+    folder: 'secret/{namespace}',
+    env,
+    volumes: [],
+    readers: [],
+  });
+  const environment = { SECRET_REFERENCES, ANNOTATIONS_PATH: annotations, POD_NAMESPACE: 'shared' };
+  const pod = await start('', { record, environment });
+  assert.partialDeepStrictEqual(
+    pod.versions,
+    [{ name: 'shared/referenced', version: 1 }],
+    pod.message,
+  );
+  assert.match(readFileSync(join(volume, 'env'), 'utf8'), /='good'/);
 });
 
 test('if the kept version is gone, the latest is read at once, with a warning', async () => {

@@ -14,6 +14,7 @@ import {
   SERVED_WITH_LOGINS,
   workload,
 } from '../../support/inject/pods.ts';
+import { ROLLED_OUT } from '../../support/inject/references.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { pick as pickBy, seededRandom } from '../../support/seeded-random.ts';
@@ -82,6 +83,25 @@ test('with the other logins, too, the API server and `inject` make the same pod'
     assert.deepEqual(byServer, await admitted(await injected(asTheServer, pod), 'unwatched'));
   }
   assert.equal((await warningsOf(...pods)).replace(/.*hides previous definition.*\n/g, ''), '');
+});
+
+test('a pod that rolls out gets the record of versions as from `inject`, and meets the standard `restricted`', async () => {
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+  await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shape-strict', labels } });
+  const asTheServer = parse(policies.replace('"has(request.operation)', '"true'));
+  for (const pod of Object.values(ROLLED_OUT)) {
+    const { spec } = await admitted(pod);
+    assert.equal(spec.volumes.at(-1).configMap.name, 'kubernetes-vault-versions');
+    const { template } = (await injected(asTheServer, workload('Deployment', pod))).spec;
+    assert.deepEqual(spec, (await admitted({ ...pod, spec: template.spec }, 'unwatched')).spec);
+  }
+  const { securityContext } = (await admitted(ROLLED_OUT.role)).spec.initContainers[0];
+  const locked = podAskingFor(
+    { env: ENV, 'on-change': 'rollout' },
+    { containers: [{ ...APP, securityContext }] },
+  );
+  const { volumes } = (await admitted(locked, 'shape-strict')).spec;
+  assert.equal(volumes.at(-1).name, 'kubernetes-vault-versions');
 });
 
 test('a workload that cannot be rolled out is warned of', async () => {

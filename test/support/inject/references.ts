@@ -99,3 +99,16 @@ export const UNSERVED: readonly (readonly [KubeObject, string])[] = [
   [agentPod({}, PASSWORD), "the pod uses the Vault Agent Injector's annotations"],
   [podWith(PASSWORD, { approle: 'web', 'init-container': 'app' }), 'an init container of your own'],
 ];
+
+const ROLLOUT = { 'on-change': 'rollout' };
+
+/** Pods that ask for rollouts, with each login and with a Secret from Vault. */
+export const ROLLED_OUT = {
+  appRole: podAskingFor({ ...ROLLOUT, env: ENV, approle: 'web' }),
+  namespace: podAskingFor(
+    { ...ROLLOUT, env: ENV },
+    { initContainers: [{ ...APP, name: 'migrate' }] },
+  ),
+  role: podAskingFor({ ...ROLLOUT, secrets: 'db = secret/shop/db', role: 'web' }),
+  reference: REFERENCING.rolledOut,
+};

@@ -358,3 +358,29 @@ test('STATE_PATH needs a token, a pinned Vault, and a folder that the app does n
     assert.match(problems({ ...sidecar, STATE_PATH }).join(), /the app could read the token/);
   }
 });
+
+test("the revision comes from either label, and VERSIONS_PATH is ignored with a warning where it can't work", () => {
+  const keeping = {
+    ...PINNED,
+    REPORT_VERSIONS: 'true',
+    VERSIONS_PATH: '/versions',
+    CONTROLLER_REVISION_HASH: 'db-1',
+  };
+  for (const [POD_TEMPLATE_HASH, hash] of [
+    ['', 'db-1'],
+    ['abc', 'abc'],
+  ]) {
+    const { settings, warnings } = good({ ...keeping, POD_TEMPLATE_HASH });
+    assert.deepEqual([settings.revision, warnings], [{ versionsPath: '/versions', hash }, []]);
+  }
+  for (const [change, reason] of [
+    [{ KEEP_RENEWING: 'true' }, 'with a sidecar'],
+    [{ STATE_PATH: '/state' }, 'with a sidecar'],
+    [{ REPORT_VERSIONS: '' }, 'without REPORT_VERSIONS'],
+    [{ CONTROLLER_REVISION_HASH: '' }, 'while POD_TEMPLATE_HASH and'],
+  ] as const) {
+    const { settings, warnings } = good({ ...keeping, ...change });
+    assert.equal(settings.revision, undefined);
+    assert.match(warnings.join(), new RegExp(`^VERSIONS_PATH has no effect ${reason}`));
+  }
+});
