@@ -31,7 +31,7 @@ export function commandsFor(workload: TrackedWorkload): Commands {
  */
 export function undoCommand(owner: Owner, { hash }: Pick<Revision, 'hash'>): string {
   // The hash in the label of a StatefulSet's pod already begins with the StatefulSet's name.
-  const name = owner.kind === 'StatefulSet' ? hash : `${sanitize(owner.name)}-${hash}`;
+  const name = owner.kind === 'StatefulSet' ? hash : `${nameOf(owner)}-${hash}`;
   const [kind, field] =
     owner.kind === 'Deployment'
       ? ['rs', String.raw`.metadata.annotations.deployment\.kubernetes\.io/revision`]
@@ -41,8 +41,13 @@ export function undoCommand(owner: Owner, { hash }: Pick<Revision, 'hash'>): str
   return `kubectl rollout undo ${target(owner)} --to-revision=$(${number})`;
 }
 
-function target({ namespace, kind, name }: Owner): string {
-  return `${sanitize(`${kind.toLowerCase()}/${name}`)} -n ${namespace}`;
+function target(owner: Owner): string {
+  return `${sanitize(owner.kind.toLowerCase())}/${nameOf(owner)} -n ${owner.namespace}`;
+}
+
+/** The name comes from a pod's ownerReferences, where a tenant can put text that a shell would run. */
+function nameOf({ name }: Owner): string {
+  return /^[a-z0-9][a-z0-9.-]*$/.test(name) ? name : 'NAME';
 }
 
 /** Names the version to restore only if a single secret is in question, and if its path needs no quotes in a shell. */

@@ -21,8 +21,8 @@ export interface Condition extends Explanation {
    */
   readonly state: Exclude<Progress['state'], 'current' | 'due'> | 'unfollowed';
   readonly reason: string;
-  /** The new versions that the condition is about, as in its message, or ''. */
-  readonly versions: string;
+  /** What the remedy is about, such as the suspected versions, or ''. A warning with another subject is a new warning. */
+  readonly subject: string;
 }
 
 type Reason =
@@ -197,7 +197,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   const commands = commandsFor(workload);
   const toCondition = (state: Condition['state'], { reason, detail = '' }: Cause, prefix = '') => {
     const [message, remedy] = MESSAGES[reason](detail, commands);
-    return { state, reason, message: prefix + message, remedy, versions: '' };
+    return { state, reason, message: prefix + message, remedy, subject: '' };
   };
   const warnings = [...status.warnings, ...(recordProblem ? [recordProblem] : [])].map((warning) =>
     toCondition('unfollowed', warning),
@@ -207,17 +207,21 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
     const condition = toCondition('stuck', progress, 'the rollout is stuck, because ');
     const isAboutNewPod = progress.reason === 'pod-unready';
     return [
-      isAboutNewPod ? withSuspect(condition, status.comparison, commands) : condition,
+      isAboutNewPod
+        ? withSuspect(condition, status.comparison, commands)
+        : { ...condition, subject: progress.detail ?? '' },
       ...warnings,
     ];
   }
   if ('reason' in progress) {
-    return [toCondition(progress.state, progress, `${changes}, but `), ...warnings];
+    // Whoever corrects a value expects it to roll out, and has to learn that it waits like the one before it.
+    const subject = progress.reason === 'failing-release' ? changes : '';
+    return [{ ...toCondition(progress.state, progress, `${changes}, but `), subject }, ...warnings];
   }
   if (progress.state !== 'current') {
     const message = `the pods are being replaced${changes && `, because ${changes}`}`;
     const remedy = 'follow it with kubectl rollout status';
-    return [{ state: 'rolling', reason: 'rolling', message, remedy, versions: '' }, ...warnings];
+    return [{ state: 'rolling', reason: 'rolling', message, remedy, subject: '' }, ...warnings];
   }
   if (blocker === undefined) return warnings;
   return [
@@ -250,5 +254,5 @@ function withSuspect(
     ? fixSecret
     : 'after a return to the last good release, the secret is tried by itself';
   const remedy = `${stuck.remedy}; ${advice}${undo ? `. To go back at once, run ${undo}` : ''}`;
-  return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, versions };
+  return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, subject: suspect };
 }

@@ -5,7 +5,7 @@
 import type { Revision } from '../wire/revision-record.ts';
 import { displayPath } from '../wire/versions.ts';
 import { compareRevisions, ongoingRollout } from './ongoing-rollout.ts';
-import { currentRevision, presentPods, STUCK_AFTER_MS } from './revisions.ts';
+import { currentRevision, isGood, presentPods, STUCK_AFTER_MS } from './revisions.ts';
 import { isCrashing, isReady, type RolloutPod } from './rollout-pod.ts';
 import { isSameVersion, type LookUp, type PollResult } from './version-poller.ts';
 import {
@@ -76,11 +76,12 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
   // A change that the annotation already lists is never rolled out a second time.
   const newChanges = changes.filter(({ id }) => !annotationLines(versionsAnnotation).includes(id));
   // Only a pod of the current template can make a rollout necessary, because Kubernetes replaces the other pods anyway.
-  // A pod whose init container has not finished has reported no versions, so it counts only if it is crashing.
+  // A pod whose init container has not finished has reported no versions, so it counts only if it is crashing,
+  // and has not crashed on these very changes.
   const needsReplacement = (pod: RolloutPod) =>
     isCurrent(pod) &&
     (pod.initFinishedAt === undefined
-      ? isCrashing(pod, now)
+      ? isCrashing(pod, now) && !(current && hasFailedWith(current, newChanges))
       : findChanges([pod], lookUp, now).length > 0);
   if (newChanges.length === 0 || !pods.some(needsReplacement)) {
     if (ongoing !== undefined) return status(ongoing);
@@ -90,9 +91,12 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
   }
 
   const progress = whyNotDue({ ...workload, pods }, newChanges, lookUp, now) ?? { state: 'due' };
-  // After `kubectl rollout undo`, the first thing to know is that a StatefulSet still keeps its failed pod.
-  const keepsFailedPod = ongoing?.state === 'stuck' && ongoing.reason === 'pod-to-delete';
-  return status(keepsFailedPod && progress.state === 'outdated' ? ongoing : progress);
+  if (ongoing === undefined || progress.state !== 'outdated') return status(progress);
+  // After `kubectl rollout undo`, the first thing to know is that a StatefulSet still keeps its failed pod, or that
+  // the workload has returned to a revision that has never worked, and so has no earlier value to keep.
+  const keepsFailedPod = ongoing.state === 'stuck' && ongoing.reason === 'pod-to-delete';
+  const keepsNoValue = progress.reason === 'held-back' && !current?.isPinned;
+  return status(keepsFailedPod || keepsNoValue ? ongoing : progress);
 }
 
 /** Returns what keeps a rollout of these changes from starting now, if anything does. */
@@ -111,8 +115,13 @@ function whyNotDue(
   const current = currentRevision(revisions, facts);
   if (current !== undefined) {
     const others = revisions.filter(({ release }) => release !== current.release);
-    const isServing = ({ hash }: Revision) =>
-      pods.some((pod) => pod.revision === hash && isReady(pod));
+    // After a reboot or an eviction, the pods of a good revision are about to serve again.
+    const isStarting = (pod: RolloutPod) =>
+      !isCrashing(pod, now) && now < (pod.unreadySince ?? 0) + STUCK_AFTER_MS;
+    const isServing = (one: Revision) =>
+      pods.some(
+        (pod) => pod.revision === one.hash && (isReady(pod) || (isGood(one) && isStarting(pod))),
+      );
     // A revision on top of an unfinished release would be what `kubectl rollout undo` then takes back.
     if (others.some(isServing)) {
       return current.hasFailed
@@ -123,7 +132,9 @@ function whyNotDue(
     const isDown = pods.every(
       ({ unreadySince = Infinity }) => unreadySince + STUCK_AFTER_MS <= now,
     );
-    if (!isDown && revisions.some((one) => hasFailedWith(one, current, changes))) {
+    const wouldRepeat = (one: Revision) =>
+      one !== current && one.release === current.release && hasFailedWith(one, changes);
+    if (!isDown && revisions.some(wouldRepeat)) {
       return { state: 'outdated', reason: 'held-back' };
     }
   }
@@ -138,16 +149,11 @@ function whyNotDue(
   return isBackingOff ? backoff.progress : undefined;
 }
 
-/** Whether a rollout of the changes would only repeat what has failed: the same release with the same versions. */
-function hasFailedWith(earlier: Revision, current: Revision, changes: readonly Change[]): boolean {
+/** Whether the revision has failed, and already had all of these changes. */
+function hasFailedWith({ hasFailed, versions }: Revision, changes: readonly Change[]): boolean {
   const hadChange = ({ secret }: Change) =>
-    earlier.versions.some((one) => one.path === secret?.path && isSameVersion(one, secret));
-  return (
-    earlier !== current &&
-    earlier.hasFailed &&
-    earlier.release === current.release &&
-    changes.every(hadChange)
-  );
+    versions.some((one) => one.path === secret?.path && isSameVersion(one, secret));
+  return hasFailed && changes.every(hadChange);
 }
 
 /** Returns the changes that at least one of the pods does not have, newest first. */

@@ -117,9 +117,8 @@ export class EventReporter {
   }
 }
 
-/** A warning about another version is a new warning, even if it has the same reason. */
-function conditionKey({ state, reason, versions }: Condition): string {
-  return `${state} ${reason} ${versions}`;
+function conditionKey({ state, reason, subject }: Condition): string {
+  return `${state} ${reason} ${subject}`;
 }
 
 /** Leaves the message unchanged if it begins with a Vault path, because paths are case-sensitive. */

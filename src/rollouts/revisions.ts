@@ -94,8 +94,9 @@ export function withVersions(
 function withCurrentLast(
   previous: readonly Revision[],
   podsByHash: ReadonlyMap<string, readonly RolloutPod[]>,
-  { template, release, versionsAnnotation, updatedPods }: WorkloadFacts,
+  facts: WorkloadFacts,
 ): readonly Revision[] {
+  const { template, release, versionsAnnotation } = facts;
   const hasAnnotation = (hash: string) =>
     podsByHash.get(hash)?.[0]?.versionsAnnotation === versionsAnnotation;
   const added = [...podsByHash.keys()]
@@ -115,14 +116,31 @@ function withCurrentLast(
     });
   const all = [...previous, ...added];
   const running = all.filter(({ hash }) => hasAnnotation(hash));
-  const current =
-    running.findLast((one) => one.template === template) ??
-    added.findLast(({ hash }) => hasAnnotation(hash)) ??
-    // An upgrade of the API server can change the digest of an unchanged template, by adding a default.
-    (updatedPods === 'all' ? running.at(-1) : all.findLast((one) => one.template === template));
+  const current = findCurrent({ all, running, added }, facts);
   if (current === undefined) return all;
   const completedAt = current === previous.at(-1) ? current.completedAt : undefined;
   return [...all.filter((one) => one !== current), { ...current, template, release, completedAt }];
+}
+
+/**
+ * Returns the revision that has the workload's template, if any has had a pod.
+ * `running` are those whose pods have the template's annotation, and `added` those that the leader has just found.
+ */
+function findCurrent(
+  { all, running, added }: Record<'all' | 'running' | 'added', readonly Revision[]>,
+  { template, updatedPods }: WorkloadFacts,
+): Revision | undefined {
+  const hasDigest = (one: Revision) => one.template === template;
+  const known = running.findLast(hasDigest) ?? all.findLast(hasDigest);
+  // While no pod has the template, a revision that has just been found is an earlier one.
+  if (updatedPods === 'none' || (known && running.includes(known))) return known;
+  // An upgrade of the API server can change the digest of an unchanged template, by adding a default.
+  if (updatedPods === 'all') return running.at(-1);
+  return (
+    running.findLast((one) => added.includes(one)) ??
+    known ??
+    running.findLast((one) => one.template === '')
+  );
 }
 
 /** A revision has the versions of its newest pod until a pod is ready. From then on, it keeps that pod's versions. */
@@ -231,10 +249,17 @@ function prune(
     differingVersions(one, last).length > 0 &&
     differingVersions(one, latest).length === 0;
   const isOver = !last.hasFailed && (last.completedAt ?? Infinity) + KEEP_REVISIONS_MS <= now;
-  const good = isOver ? undefined : lastGoodRevision(revisions, currentRevision(revisions, facts));
+  const current = currentRevision(revisions, facts);
+  const good = isOver ? undefined : lastGoodRevision(revisions, current);
   const spare = revisions.filter(
     (one) => one !== last && one !== good && !podsByHash.has(one.hash) && !holdsBack(one),
   );
   const dropped = isOver ? spare : spare.slice(0, Math.max(0, revisions.length - MAX_REVISIONS));
-  return revisions.filter((one) => !dropped.includes(one)).slice(-MAX_REVISIONS);
+  const kept = revisions.filter((one) => !dropped.includes(one));
+  // A revision with pods is found again at once, as the newest. Dropping any other would change the record each time.
+  const surplus = kept
+    .filter((one) => one !== current && one !== good)
+    .toReversed()
+    .slice(0, Math.max(0, kept.length - MAX_REVISIONS));
+  return kept.filter((one) => !surplus.includes(one));
 }

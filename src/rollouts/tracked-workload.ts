@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { TokenBucket } from '../base/token-bucket.ts';
 import type { Revision } from '../wire/revision-record.ts';
 import type { Backoff, ObservedWorkload } from './evaluate.ts';
-import { trackRevisions, withVersions } from './revisions.ts';
+import { currentRevision, trackRevisions, withVersions } from './revisions.ts';
 import type { Owner, RolloutPod } from './rollout-pod.ts';
 import type { LookUp } from './version-poller.ts';
 import { type Change, versionsIn } from './versions-annotation.ts';
@@ -28,6 +28,8 @@ const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
 /** The annotation that this leader has set last, and how many times in a row it has had to set that same one. */
 interface LastPatch {
   readonly versionsAnnotation: string;
+  /** The digest of the template that the patch has made. A later release keeps the annotation, but not the digest. */
+  readonly template: string;
   readonly changes: readonly Change[];
   readonly count: number;
 }
@@ -77,8 +79,10 @@ export class TrackedWorkload implements ObservedWorkload {
     const expected = this.revisions.at(-1)?.hash;
     const isUnexpected = ({ uid, revision }: RolloutPod) =>
       expected !== undefined && revision !== expected && !known.has(uid);
-    if (before.symmetricDifference(after).size > 0 || pods.some(isUnexpected))
-      this.fetchedAt = undefined;
+    const hasChanged = before.symmetricDifference(after).size > 0 || pods.some(isUnexpected);
+    // The workload's status may not have counted the first pod of a new revision when it was fetched.
+    const isUnidentified = this.revisions.at(-1)?.template === '';
+    if (hasChanged || isUnidentified) this.fetchedAt = undefined;
     this.pods = pods;
     this.isDirty = true;
   }
@@ -101,7 +105,8 @@ export class TrackedWorkload implements ObservedWorkload {
     const ids = (list: readonly Change[] = []) => list.map(({ id }) => id).join();
     const earlier =
       ids(this.#lastPatch?.changes) === ids(changes) ? (this.#lastPatch?.count ?? 0) : 0;
-    this.#lastPatch = { versionsAnnotation: facts.versionsAnnotation, changes, count: earlier + 1 };
+    const { versionsAnnotation, template } = facts;
+    this.#lastPatch = { versionsAnnotation, template, changes, count: earlier + 1 };
     this.setFacts(facts, now);
   }
 
@@ -127,10 +132,10 @@ export class TrackedWorkload implements ObservedWorkload {
     // An old copy of the workload could name the wrong revision as the current one.
     if (facts === undefined || this.fetchedAt === undefined) return revisions;
     const patch = this.#lastPatch;
-    const isInPlace = patch?.versionsAnnotation === facts.versionsAnnotation;
-    const patchedVersions = isInPlace ? versionsIn(patch.changes) : [];
+    const patchedVersions = patch?.template === facts.template ? versionsIn(patch.changes) : [];
     const tracked = trackRevisions(revisions, { pods, facts, lookUp, patchedVersions, now });
-    if (patch === undefined || isInPlace) return tracked;
+    if (patch === undefined || patch.versionsAnnotation === facts.versionsAnnotation)
+      return tracked;
     return withVersions(tracked, versionsIn(this.#revertedChanges(patch, tracked)));
   }
 
@@ -167,11 +172,14 @@ export class TrackedWorkload implements ObservedWorkload {
     return !this.isDirty && progress.state === 'current' && !hasProblem;
   }
 
-  /** A workload that is up to date and not blocked is fetched only when its template changes. Any other is fetched once per interval. */
+  /** A healthy workload is fetched only when its template changes. Any other is fetched once per interval. */
   needsFetch(now: number, intervalMs: number): boolean {
     if (!isSupportedKind(this.owner)) return false;
     if (this.fetchedAt === undefined) return true;
-    const isHealthy = this.status.progress.state === 'current' && this.blocker === undefined;
+    const { status, blocker, revisions, facts } = this;
+    const isWorking =
+      revisions.length === 0 || currentRevision(revisions, facts)?.hasFailed === false;
+    const isHealthy = status.progress.state === 'current' && blocker === undefined && isWorking;
     return !isHealthy && this.fetchedAt + intervalMs <= now;
   }
 }

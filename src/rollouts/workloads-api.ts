@@ -28,8 +28,8 @@ export interface WorkloadFacts {
   readonly template: string;
   /** A digest of the pod template without the annotations that only start rollouts. */
   readonly release: string;
-  /** How many of the pods have this template, according to the workload's status. */
-  readonly updatedPods: 'none' | 'some' | 'all';
+  /** How many of the pods have this template, according to the workload's status. `unknown` if that counts no pod at all. */
+  readonly updatedPods: 'none' | 'some' | 'all' | 'unknown';
   /** The object that controls the workload, such as `Kafka/main` of an operator. */
   readonly controlledBy: string | undefined;
   /** When one of our controllers set that annotation (ms since the Unix epoch). Undefined if none of them did. */
@@ -185,8 +185,10 @@ function digestsOf({ metadata, spec }: Fields): Pick<WorkloadFacts, 'template' |
 
 function countUpdatedPods(metadata: Fields, status: Fields): WorkloadFacts['updatedPods'] {
   const updated = count(status['updatedReplicas'] ?? status['updatedNumberScheduled']);
+  const total = count(status['replicas'] ?? status['currentNumberScheduled']);
+  if (!total) return 'unknown';
   if (!updated || status['observedGeneration'] !== metadata['generation']) return 'none';
-  return updated === (status['replicas'] ?? status['currentNumberScheduled']) ? 'all' : 'some';
+  return updated === total ? 'all' : 'some';
 }
 
 function findBlockingSetting(spec: Fields, template: Fields): BlockingSetting | undefined {

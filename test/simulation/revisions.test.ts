@@ -411,3 +411,129 @@ test('idle workloads cost the API server one list in five minutes', async () => 
   await world.passes(600);
   assert.deepEqual(world.requests, ['list configmaps', 'list configmaps']);
 });
+
+test('each pod that a StatefulSet does not replace is named as soon as the one before it is deleted', async () => {
+  const { world, web, kv, passes } = await stuckOn('bad', 'StatefulSet');
+  web.spec = { ...web.spec, replicas: 4 };
+  await passes(20);
+  kv.put(API, 'good');
+  for (let failed = 0; failed < 2; failed += 1) {
+    await passes(20);
+    const [, name] = /delete pod (\S+)/.exec(world.events().at(-1) ?? '') ?? assert.fail();
+    web.pods = web.pods.filter((pod) => pod.name !== name);
+  }
+  await passes(60);
+  assert.deepEqual(web.serving(), [...three('good'), 'good']);
+});
+
+test('a reboot of the pods that serve lets no rollout start on top of a failing release', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({ readyAfterMs: 20_000 }, 5);
+  web.deploy('broken');
+  await passes(30);
+  kv.put(API, 'second');
+  await passes(30);
+  web.evict(web.pods[0]);
+  for (const pod of web.pods.filter(({ state }) => state === 'ready')) web.evict(pod);
+  await passes(60);
+  assert.deepEqual([world.patches, world.conditions()], [[], ['outdated failing-release']]);
+  kv.revoked.add('first');
+  await passes(30);
+  assert.equal(world.patches.length, 1);
+});
+
+test('a restart that fails again with a version that was held back is reported as stuck', async () => {
+  const { world, web, passes } = await stuckOn('unusable');
+  web.undo();
+  await passes(30);
+  web.restart();
+  await passes(30);
+  assert.deepEqual([world.patches.length, world.conditions()], [1, ['stuck pod-unready']]);
+});
+
+test('a release whose init container fails on a new version is not said to lack it', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.put(API, 'second');
+  await passes(60);
+  kv.put(API, 'unusable');
+  web.deploy('next');
+  await passes(30);
+  assert.match(world.events().at(-1) ?? '', /Stuck .*The release is new, and \S+ has version 3/);
+});
+
+test('the old pods are not taken for a release whose first pod comes late', async () => {
+  const { world, web, passes } = await aRunningWorkload({}, 5);
+  world.records.clear();
+  web.isOverQuota = true;
+  web.deploy('broken');
+  world.newLeader();
+  await passes(10);
+  web.isOverQuota = false;
+  await passes(30);
+  const { hash, hasFailed } = revisionsOf(world).at(-1) ?? assert.fail();
+  assert.deepEqual([hash, hasFailed], [web.hashOf(web.template), true]);
+});
+
+test('a revision is recognised even if the workload’s status is late to count its first pod', async () => {
+  const { world, web, passes } = await aRunningWorkload();
+  const json = web.json.bind(web);
+  web.json = () => ({ ...json(), status: { replicas: 3 } });
+  web.deploy('broken');
+  await passes(3);
+  web.json = json;
+  await passes(10);
+  assert.equal(revisionsOf(world).at(-1)?.hasFailed, true);
+});
+
+test('the leader notices the undo of a failing release, even if no pod changes', async () => {
+  const { world, web, passes } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
+  web.deploy('broken');
+  await passes(30);
+  web.undo();
+  await passes(10);
+  assert.equal(revisionsOf(world).at(-1)?.hash, web.hashOf(web.template));
+});
+
+test('pods of more revisions than are kept do not make the leader write the record again and again', async () => {
+  const { world, web, passes } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
+  const good = web.hashOf(web.template);
+  web.deploy('broken');
+  await passes(30);
+  web.spec = { ...web.spec, replicas: 20 };
+  web.isOverQuota = true;
+  for (let release = 0; release < 10; release += 1) web.addPod({ release: `broken-${release}` });
+  await passes(30);
+  const record = world.records.get('shop');
+  await passes(60);
+  assert.equal(world.records.get('shop'), record);
+  assert.equal(revisionsOf(world)[0]?.hash, good);
+});
+
+test('an owner’s name that a tenant has made up does not get into a command', async () => {
+  const world = new RolloutWorld(5);
+  world.intercept = ({ name }) => {
+    if (name === 'get a DaemonSet') throw refusalError(name, { code: 403, status: {} });
+  };
+  world.add({ kind: 'DaemonSet', name: 'web$(id)' });
+  await world.passes(20);
+  assert.match(world.events().at(-1) ?? '', /run kubectl rollout restart daemonset\/NAME -n shop /);
+});
+
+test('an undo to a revision that has never worked is not said to keep the earlier value', async () => {
+  const { world, web, kv, passes } = await stuckOn('unusable');
+  kv.put(API, 'unusable');
+  await passes(30);
+  web.undo();
+  await passes(30);
+  assert.deepEqual([world.patches.length, world.conditions()], [2, ['stuck pod-unready']]);
+});
+
+test('whoever corrects a value behind a failing release is told that the correction waits too', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  web.deploy('broken');
+  await passes(30);
+  for (const version of [2, 3]) {
+    kv.put(API, 'good');
+    await passes(30);
+    assert.match(world.events().join(), new RegExp(`version ${version}, but the latest release`));
+  }
+});
