@@ -3,10 +3,12 @@ import { after, before, test } from 'node:test';
 import axe from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { groupPods } from '../../src/status/collect/causes.ts';
+import { listRevisions } from '../../src/status/collect/revisions.ts';
 import type { Status } from '../../src/status/status.ts';
 import { pageOf } from '../support/installation/status.ts';
 import { Program } from '../support/program.ts';
 import { startBrowser } from '../support/real/browser.ts';
+import { API, RolloutWorld } from '../support/rollouts/rollout-world.ts';
 import { aDelivery, aStatus, NOW } from '../support/status.ts';
 
 let browser: Browser;
@@ -138,6 +140,32 @@ test('a stuck rollout is shown with its workload and its remedy', async () => {
     await region('Rollouts', tab).innerText(),
     /1 workload\sThe rollout is stuck.*kv rollback.*shop\/deployment\/web role web · for 5s/s,
   );
+  await tab.close();
+});
+
+test('a failing workload shows its revisions and the way back, as text, also on a narrow screen', async () => {
+  const markup = 'shared/<img src=x onerror=alert(1)>';
+  const world = new RolloutWorld(5);
+  const all = [
+    world.add({ secrets: [markup, API] }),
+    world.add({ name: 'api', secrets: [markup] }),
+  ];
+  await world.passes(20);
+  for (const workload of all) workload.deploy('second');
+  await world.passes(40);
+  world.kv.put(API, 'bad');
+  await world.passes(30);
+  const revisions = listRevisions(world.followed(), () => true);
+  const tab = await open(aStatus('kv-1', 'kv-1', { revisions }));
+  const text = await region('Revisions', tab).innerText();
+  assert.match(
+    text,
+    /deployment\/web The current revision has failed, and only its secrets differ.*0 of 1 pod ready.*api version 2.*last good revision.*rollout undo.*previous release.*rollout undo.*deployment\/api The current revision has worked[^\n]*\s*$/s,
+  );
+  assert.ok(text.includes(markup));
+  assert.equal(await tab.locator('img').count(), 0);
+  await tab.setViewportSize({ width: 360, height: 700 });
+  assert.equal(await tab.evaluate('document.documentElement.scrollWidth'), 360);
   await tab.close();
 });
 

@@ -8,7 +8,7 @@ export function Revisions({ list }: { list: RevisionList }): VNode {
   return (
     <Section
       title="Revisions"
-      note={list.count === 0 && 'No workload is failing or has changed in the last hour.'}
+      note={list.count === 0 && 'No workload is failing or has an earlier revision on record.'}
     >
       {list.workloads.map((workload) => (
         <Workload key={`${workload.namespace}/${workload.name}`} workload={workload} />
