@@ -76,7 +76,10 @@ export function differingVersions(revision: Revision, other: Revision): Recorded
   );
 }
 
-/** Lets all revisions read these versions from now on, for a workload whose template the leader cannot change for long. */
+/**
+ * Gives these versions to every revision that has not failed. Where a tool keeps taking the leader's rollouts back,
+ * that is the only way for new pods to get them.
+ */
 export function withVersions(
   revisions: readonly Revision[],
   versions: readonly RecordedVersion[],
@@ -256,7 +259,8 @@ function prune(
   );
   const dropped = isOver ? spare : spare.slice(0, Math.max(0, revisions.length - MAX_REVISIONS));
   const kept = revisions.filter((one) => !dropped.includes(one));
-  // A revision with pods is found again at once, as the newest. Dropping any other would change the record each time.
+  // If too many revisions have pods, the newest go. A dropped one is found again at once and appended, so dropping
+  // the oldest would change the record each time.
   const surplus = kept
     .filter((one) => one !== current && one !== good)
     .toReversed()

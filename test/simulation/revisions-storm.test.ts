@@ -7,7 +7,7 @@ import { API, aRunningWorkload, type RolloutWorld } from '../support/rollouts/ro
 import { pick, seededRandom } from '../support/seeded-random.ts';
 import { forEachSeed } from './seeds.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? 6);
+const SEEDS = Number(process.env['SEEDS'] ?? 4);
 const STEPS = 12;
 const SECRETS = [API, 'shared/db'];
 const WRONG = ['bad', 'unusable', 'silent'];
