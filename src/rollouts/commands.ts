@@ -7,6 +7,7 @@ import { versionsIn } from './versions-annotation.ts';
 
 export interface Commands {
   readonly restart: string;
+  readonly resume: string;
   /** Returns to the last good revision. Undefined if the leader knows none. */
   readonly undo: string | undefined;
   /** A whole clause that says how to replace a wrong value in Vault. */
@@ -19,6 +20,7 @@ export function commandsFor(workload: TrackedWorkload): Commands {
   const lastGood = workload.status.comparison?.lastGood;
   return {
     restart: `kubectl rollout restart ${target(owner)}`,
+    resume: `kubectl rollout resume ${target(owner)}`,
     undo: lastGood && undoCommand(owner, lastGood),
     fixSecret: `if the value is wrong, write a good one, or run ${rollbackCommand(workload)}`,
     deletePod: (name) => `kubectl delete pod ${name} -n ${owner.namespace}`,

@@ -60,9 +60,9 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'no pod has been replaced for 10 minutes',
     'look for a quota, an admission policy or a pod that does not terminate',
   ],
-  paused: () => [
+  paused: (_, { resume }) => [
     'the Deployment is paused',
-    `run kubectl rollout resume, or ${USE_RESTART_REMEDY}`,
+    `run ${resume}, or ${USE_RESTART_REMEDY}`,
   ],
   recreate: () => [
     'the strategy Recreate would stop all pods at once',

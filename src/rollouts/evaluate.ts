@@ -2,7 +2,7 @@
  * Decides whether one workload needs a rollout, by comparing the secret versions that its pods have reported with
  * the latest versions in Vault. Everything here is a pure function.
  */
-import type { Revision } from '../wire/revision-record.ts';
+import type { RecordedVersion, Revision } from '../wire/revision-record.ts';
 import { displayPath } from '../wire/versions.ts';
 import { compareRevisions, ongoingRollout } from './ongoing-rollout.ts';
 import { currentRevision, isGood, presentPods, STUCK_AFTER_MS } from './revisions.ts';
@@ -53,7 +53,7 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
       ? pod.revision === current.hash
       : mayHavePods && pod.versionsAnnotation === versionsAnnotation;
   const pods = presentPods(workload.pods, isCurrent);
-  const changes = findChanges(pods, lookUp, now);
+  const changes = findChanges(pods, revisions, lookUp, now);
   const comparison = compareRevisions(revisions, current);
   const status = (progress: Progress): WorkloadStatus => ({
     progress,
@@ -82,7 +82,7 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
     isCurrent(pod) &&
     (pod.initFinishedAt === undefined
       ? isCrashing(pod, now) && !(current && hasFailedWith(current, newChanges))
-      : findChanges([pod], lookUp, now).length > 0);
+      : findChanges([pod], revisions, lookUp, now).length > 0);
   if (newChanges.length === 0 || !pods.some(needsReplacement)) {
     if (ongoing !== undefined) return status(ongoing);
     if (changes.length === 0) return status({ state: 'current' });
@@ -157,16 +157,27 @@ function hasFailedWith({ hasFailed, versions }: Revision, changes: readonly Chan
 }
 
 /** Returns the changes that at least one of the pods does not have, newest first. */
-function findChanges(pods: readonly RolloutPod[], lookUp: LookUp, now: number): Change[] {
+function findChanges(
+  pods: readonly RolloutPod[],
+  revisions: readonly Revision[],
+  lookUp: LookUp,
+  now: number,
+): Change[] {
   const changesByPath = new Map<string, Change>();
   let certificateDueAt = Infinity;
-  for (const { grantedVersions, reportSeenAt, initFinishedAt = Infinity, versionReport } of pods) {
+  for (const pod of pods) {
+    const { grantedVersions, reportSeenAt, initFinishedAt = Infinity, versionReport } = pod;
     const replaceAfterMs = (versionReport?.replaceAfterSeconds ?? Infinity) * 1_000;
     certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
     for (const secret of grantedVersions) {
       const latest = lookUp(secret.metadataPath);
-      // If Vault was polled before the report arrived, the pod may have a newer version than the leader knows of.
-      if (latest?.kind !== 'read' || latest.polledAt < reportSeenAt) continue;
+      if (latest?.kind !== 'read') continue;
+      // If Vault was polled before the report arrived, the pod may have a newer version than the leader knows of,
+      // unless it has only kept the older version of its revision.
+      const mayBeAhead =
+        latest.polledAt < reportSeenAt &&
+        !(secret.createdAt < latest.createdAt && isPinnedTo(secret, pod, revisions));
+      if (mayBeAhead) continue;
       // Any difference counts, even a lower number, because versions go back when Vault is restored from a snapshot.
       if (latest.isDeleted || isSameVersion(latest, secret)) continue;
       if (changesByPath.has(secret.metadataPath)) continue;
@@ -176,6 +187,16 @@ function findChanges(pods: readonly RolloutPod[], lookUp: LookUp, now: number): 
   const changes = [...changesByPath.values()];
   if (certificateDueAt <= now) changes.push(certificateChange(certificateDueAt));
   return changes.sort((a, b) => b.time - a.time || (a.id < b.id ? -1 : 1)).slice(0, MAX_CHANGES);
+}
+
+function isPinnedTo(
+  secret: RecordedVersion,
+  { revision }: RolloutPod,
+  revisions: readonly Revision[],
+): boolean {
+  const pinned = revisions.find(({ hash, isPinned }) => hash === revision && isPinned);
+  const version = pinned?.versions.find(({ path }) => path === secret.path);
+  return version !== undefined && isSameVersion(version, secret);
 }
 
 /** Returns at most one warning for each reason. */

@@ -90,6 +90,9 @@ export class TrackedWorkload implements ObservedWorkload {
   setFacts(facts: WorkloadFacts, now: number): void {
     if (this.facts !== undefined && this.facts.template !== facts.template)
       this.templateChangedAt = now;
+    // A workload that was deleted and created again lacks the annotation, although nobody has taken a rollout back.
+    const isAnother = this.facts !== undefined && this.facts.uid !== facts.uid;
+    if (isAnother && this.backoff?.changeIds !== undefined) this.backoff = undefined;
     this.facts = facts;
     this.isDirty = true;
     this.blocker = facts.blockedBy && { reason: facts.blockedBy };

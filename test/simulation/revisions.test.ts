@@ -537,3 +537,35 @@ test('whoever corrects a value behind a failing release is told that the correct
     assert.match(world.events().join(), new RegExp(`version ${version}, but the latest release`));
   }
 });
+
+test('a workload that is deleted and created again soon after a rollout does not wait for the new version', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  kv.put(API, 'second');
+  await passes(60);
+  web.pods = [];
+  await passes(5);
+  web.spec = { ...web.spec, metadata: { uid: 'another' } };
+  web.setTemplate({ release: 'first' });
+  await passes(90);
+  assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
+});
+
+for (const [value, reason] of [
+  ['late', 'held-back'],
+  ['second', 'undone'],
+] as const) {
+  test(`undo of the value "${value}" is no success, although its pods are newer than the last poll`, async () => {
+    const { world, web, kv, passes } = await aRunningWorkload();
+    kv.put(API, value);
+    // The leader has just polled Vault, so the undo is over before the next poll.
+    await passes(215);
+    world.events();
+    web.undo();
+    await passes(10);
+    for (let second = 0; second < 120; second += 1) {
+      assert.deepEqual(world.conditions(), [`outdated ${reason}`]);
+      await passes(1);
+    }
+    assert.doesNotMatch(world.events().join(), /VaultRolloutComplete/);
+  });
+}
