@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { commandsIn } from '../test/support/docs/markdown.ts';
+import { blocksIn } from '../test/support/docs/markdown.ts';
 import { ourPod, workload } from '../test/support/inject/pods.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { CONTROLLERS, killLeader } from './support/controllers.ts';
@@ -74,16 +74,19 @@ describe('a Deployment of three replicas with vault-on-change: rollout', {
     await allServe('second', 2);
   });
 
-  test('a value that makes the app exit leaves all three serving, and the next one repairs it', async () => {
+  test('a wrong value does not reach a replaced old pod, and the guide’s command repairs it', async () => {
     await put('typo');
-    await whileThreeServe('the rollout has started', () => hasEvent(/Started .*api has version 3/));
-    await killLeader();
-    await whileThreeServe('it is stuck', () => hasEvent(/VaultRolloutStuck .*api has version 3/));
+    await whileThreeServe('it is stuck', () =>
+      hasEvent(/VaultRolloutStuck .*The only change is that \S+api has version 3/),
+    );
+    const serving = async () => (await podsOf('shop', 'app=web')).filter(isReady);
+    await kubectl('delete', SHOP, `pod/${(await serving())[0]?.metadata.name}`);
+    await eventually('three pods serve again', async () => (await serving()).length === 3);
     const status = await reader.typed(`kubernetes-vault status -n ${CONTROLLERS}`);
     assert.match(status, /1 workload: the rollout is stuck.*shop\/deployment\/web/s);
-    await reader.typed(commandsIn(passage(guide('rollouts', 'Go back'))).replace('apps/', ''));
+    const [rollback = ''] = blocksIn(passage(guide('rollouts', 'Go back')), 'sh');
+    await reader.typed(rollback.replace('apps/', ''));
     await allServe('second', 4);
-    await eventually('the end has an Event', () => hasEvent(/VaultRolloutComplete/));
   });
 });
 

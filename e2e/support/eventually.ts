@@ -9,10 +9,11 @@ export function eventually<T>(
   what: string,
   probe: () => Promise<T>,
   withinMs = 60_000,
+  pauseMs = PAUSE_MS,
 ): Promise<NonNullable<Exclude<T, false>>> {
   let isFirst = true;
   const unhurried = async () => {
-    if (!isFirst) await sleep(PAUSE_MS);
+    if (!isFirst) await sleep(pauseMs);
     isFirst = false;
     return probe();
   };
