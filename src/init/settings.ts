@@ -224,7 +224,9 @@ function readRevision(
   const versionsPath = reader.text('VERSIONS_PATH');
   if (versionsPath === undefined) return undefined;
   const hash = reader.text('POD_TEMPLATE_HASH') ?? reader.text('CONTROLLER_REVISION_HASH');
-  const ignore = (reason: string) => void reader.warn('VERSIONS_PATH', `has no effect ${reason}`);
+  const ignore = (reason: string): undefined => {
+    reader.warn('VERSIONS_PATH', `has no effect ${reason}`);
+  };
   if (hasSidecar(settings)) return ignore('with a sidecar, which follows the latest versions');
   if (!settings.reportVersions) return ignore('without REPORT_VERSIONS: set that to true');
   if (hash !== undefined) return { versionsPath, hash };

@@ -214,7 +214,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
     ];
   }
   if ('reason' in progress) {
-    // Whoever corrects a value expects it to roll out, and has to learn that it waits like the one before it.
+    // Someone who corrects a value expects it to roll out, and has to learn that it waits too.
     const subject = progress.reason === 'failing-release' ? changes : '';
     return [{ ...toCondition(progress.state, progress, `${changes}, but `), subject }, ...warnings];
   }

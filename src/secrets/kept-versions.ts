@@ -56,7 +56,7 @@ interface KeptSource {
 
 /**
  * Reads the version that the revision keeps. It reads the latest version if the revision keeps none, or if Vault says
- * that the kept one can't be had. An outage is thrown, so that the caller tries the kept version again.
+ * that the kept one is gone or not allowed. An outage is thrown, so that the caller tries the kept version again.
  * @param requested its path is the one to send, with `data/`
  * @throws VaultError, or InitError if the answer cannot become a file
  */

@@ -82,7 +82,7 @@ class Storm {
       this.#do('repair the release', () => web.deploy('last'));
     const expected = [Array(web.spec.replicas).fill('last,last'), web.spec.replicas, ['current']];
     const actual = () => [web.serving(), web.pods.length, world.conditions()];
-    for (let minute = 0; minute < 15 && `${actual()}` !== `${expected}`; minute += 1) {
+    for (let minute = 0; minute < 15 && actual().join() !== expected.join(); minute += 1) {
       await this.#pass(60);
       this.#followAdvice();
       // The kubelet runs an init container again that has failed.
