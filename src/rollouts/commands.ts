@@ -15,6 +15,9 @@ export interface Commands {
   readonly deletePod: (name: string) => string;
 }
 
+/** A path that needs no quotes in a shell. */
+const PLAIN_PATH = /^\w[\w./@-]*$/;
+
 export function commandsFor(workload: TrackedWorkload): Commands {
   const { owner } = workload;
   const lastGood = workload.status.comparison?.lastGood;
@@ -52,7 +55,14 @@ function nameOf({ name }: Owner): string {
   return /^[a-z0-9][a-z0-9.-]*$/.test(name) ? name : 'NAME';
 }
 
-/** Names the version to restore only if a single secret is in question, and if its path needs no quotes in a shell. */
+/** Says how to bring back a secret whose latest version is deleted or destroyed. */
+export function restoreSecret(path: string): string {
+  const name = PLAIN_PATH.test(path) ? path : 'PATH';
+  const version = `$(vault kv metadata get ${name} | awk '$1 == "current_version" { print $2 }')`;
+  return `write it again, or, unless it is destroyed, run vault kv undelete -versions=${version} ${name}`;
+}
+
+/** Names the version to restore only if a single secret is in question. */
 function rollbackCommand({ status, pods }: TrackedWorkload): string {
   const isStuck = status.progress.state === 'stuck';
   const [secret, ...others] = isStuck
@@ -64,7 +74,7 @@ function rollbackCommand({ status, pods }: TrackedWorkload): string {
   const earlier = inUse.find(
     ({ path, version }) => path === secret?.path && version < secret.version,
   );
-  if (earlier === undefined || others.length > 0 || !/^\w[\w./@-]*$/.test(earlier.path))
+  if (earlier === undefined || others.length > 0 || !PLAIN_PATH.test(earlier.path))
     return 'vault kv rollback';
   // Version 0 is an optional secret that did not exist.
   return earlier.version === 0

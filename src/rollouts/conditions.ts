@@ -1,7 +1,7 @@
 /** Turns a workload's status into messages and remedies for Events, the log and the status page. */
 import type { Explanation } from '../delivery/reporters/explain.ts';
 import { RECORD_CONFIG_MAP } from '../wire/revision-record.ts';
-import { type Commands, commandsFor } from './commands.ts';
+import { type Commands, commandsFor, restoreSecret } from './commands.ts';
 import {
   HALT_AFTER_STUCK_NAMESPACES,
   MAX_CONCURRENT_ROLLOUTS,
@@ -122,7 +122,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'needs-deleted': (path) => [
     `new pods could not start, because ${path} is deleted`,
-    'write it again, or run vault kv undelete',
+    restoreSecret(path),
   ],
   'read-again': (_, { restart }) => [
     'the new pods have read another version',
@@ -130,7 +130,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   deleted: (path) => [
     `the latest version of ${path} is deleted or destroyed, and the pods keep the value that they have`,
-    'write it again or run vault kv undelete, before a new pod needs it',
+    `before a new revision needs it, ${restoreSecret(path)}`,
   ],
   lease: (paths) => [`nothing renews the lease of ${paths}`, USE_RESTART_REMEDY],
   'static-role': (paths) => [
@@ -252,7 +252,7 @@ function withSuspect(
     : `The release is new, and ${versions}`;
   const advice = comparison.isSameRelease
     ? fixSecret
-    : 'after a return to the last good release, the secret is tried by itself';
+    : 'after a return to the last good release, the secret is tried by itself, unless it is held back';
   const remedy = `${stuck.remedy}; ${advice}${undo ? `. To go back at once, run ${undo}` : ''}`;
   return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, subject: suspect };
 }

@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '../../src/base/clock.ts';
+import { restoreSecret } from '../../src/rollouts/commands.ts';
 import { grantedVersions } from '../../src/rollouts/granted-paths.ts';
 import { readLatestVersion } from '../../src/rollouts/kv-metadata.ts';
 import { isSameVersion } from '../../src/rollouts/version-poller.ts';
@@ -26,6 +27,7 @@ import { shared } from '../support/installation/shared.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 import { grants } from '../support/rollouts/rollout-world.ts';
 import { realReader } from '../support/secrets/real-reader.ts';
+import { Administrator } from '../support/setup.ts';
 import { until } from '../support/until.ts';
 
 const it = await shared(secretsVault());
@@ -134,6 +136,15 @@ test('a version is gone when it is deleted or destroyed, but not while its delet
   await it.put('shared/key', { a: 'anew' });
   const anew = await latestOf('key');
   assert.deepEqual([anew.version, isSameVersion(anew, first)], [1, false]);
+});
+
+test('the command in the Event brings a deleted secret back', async () => {
+  for (const a of ['one', 'two']) await it.put('shared/restored', { a });
+  await it.vault.request('DELETE', 'secret/data/shared/restored');
+  assert.ok((await latestOf('restored')).isDeleted);
+  const command = restoreSecret('secret/shared/restored').replace(/^.* run /, '');
+  await new Administrator(it.vault).types(command);
+  assert.partialDeepStrictEqual(await latestOf('restored'), { version: 2, isDeleted: false });
 });
 
 test('custom metadata is no new version, and the policy for metadata reads no secret', async () => {

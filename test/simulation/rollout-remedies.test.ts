@@ -1,0 +1,129 @@
+/** Each case causes a warning, does what its remedy says, and expects all pods to end up with the latest value. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { conditionsOf } from '../../src/rollouts/conditions.ts';
+import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
+import { API, aRunningWorkload } from '../support/rollouts/rollout-world.ts';
+
+type Running = Awaited<ReturnType<typeof aRunningWorkload>>;
+
+interface Case {
+  readonly spec?: Partial<WorkloadSpec>;
+  /** Runs before the secret gets the value `second`. */
+  readonly cause?: (running: Running) => unknown;
+  readonly remedy: RegExp;
+  readonly follow: (running: Running) => unknown;
+}
+
+const respecify = (changes: Partial<WorkloadSpec>) => (running: Running) =>
+  Object.assign(running.web.spec, changes);
+const release = (changes: Partial<WorkloadSpec>) => (running: Running) => {
+  respecify(changes)(running);
+  running.web.deploy('corrected');
+};
+const OTHER = 'apps/shop/other';
+
+const CASES: Record<string, Case> = {
+  'no-new-pod': {
+    cause: ({ web }) => Object.assign(web, { isOverQuota: true }),
+    remedy: /look for a quota/,
+    follow: ({ web }) => Object.assign(web, { isOverQuota: false }),
+  },
+  recreate: {
+    spec: { spec: { strategy: { type: 'Recreate' } } },
+    remedy: /use the strategy RollingUpdate/,
+    follow: respecify({ spec: { strategy: { type: 'RollingUpdate' } } }),
+  },
+  partition: {
+    spec: { kind: 'StatefulSet', spec: { updateStrategy: { rollingUpdate: { partition: 1 } } } },
+    remedy: /set the partition to 0/,
+    follow: respecify({ spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
+  },
+  'too-often': {
+    async cause({ world, kv, passes }) {
+      while (!world.conditions().includes('outdated too-often')) {
+        kv.put(API);
+        await passes(25);
+      }
+    },
+    remedy: /run kubectl rollout restart deployment\/web -n shop$/,
+    follow: ({ web }) => web.restart(),
+  },
+  'read-again': {
+    spec: {
+      report: {
+        versions: [{ mount: 'secret/', name: API, version: 7, createdAt: 1, isOptional: false }],
+      },
+    },
+    remedy: /use the same Vault, and run kubectl rollout restart/,
+    follow(running) {
+      respecify({ report: {} })(running);
+      running.web.restart();
+    },
+  },
+  'needs-deleted': {
+    spec: { secrets: [API, OTHER] },
+    cause: ({ kv }) => kv.delete(OTHER),
+    remedy: /^write it again/,
+    follow: ({ kv }) => kv.put(OTHER),
+  },
+  unreadable: {
+    cause: ({ kv }) => kv.denied.add(`secret/metadata/${API}`),
+    remedy: /allow read on that path/,
+    follow: ({ kv }) => kv.denied.clear(),
+  },
+  unversioned: {
+    spec: { report: { unfollowed: [{ reason: 'unversioned', paths: ['old/api'] }], versions: [] } },
+    remedy: /move it to KV version 2/,
+    follow: release({ report: {} }),
+  },
+  'short-lived': {
+    spec: { report: { unfollowed: [{ reason: 'short-lived', paths: ['pki/issue/web'] }] } },
+    remedy: /ask for a longer ttl/,
+    follow: release({ report: { replaceAfterSeconds: 86_400 } }),
+  },
+  'report-cut': {
+    spec: { secrets: [API, ...Array.from({ length: 99 }, (_, at) => `${API}/${at}`)] },
+    remedy: /put the values into fewer secrets/,
+    follow: release({ secrets: [API] }),
+  },
+};
+
+for (const [reason, { spec, cause, remedy, follow }] of Object.entries(CASES)) {
+  test(`the remedy for ${reason} brings the latest value to all pods`, async () => {
+    const running = await aRunningWorkload({ replicas: 2, ...spec }, 5);
+    const { world, web, kv, passes } = running;
+    await cause?.(running);
+    kv.put(API, 'second');
+    await passes(reason === 'no-new-pod' ? 700 : 60);
+    const condition = world
+      .followed()
+      .flatMap(conditionsOf)
+      .find((one) => one.reason === reason);
+    assert.match(condition?.remedy ?? world.conditions().join(), remedy);
+    await follow(running);
+    await passes(60);
+    const values = web.serving().map((value) => value.split(',')[0]);
+    assert.deepEqual([values, world.conditions()], [['second', 'second'], ['current']]);
+  });
+}
+
+test('the remedy for halted lets one workload take the version anyway', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({ secrets: ['shared/db'] }, 5);
+  web.spec = { ...web.spec, spec: { paused: true } };
+  for (const namespace of ['a', 'b', 'c']) world.add({ namespace, secrets: ['shared/db'] });
+  await passes(10);
+  kv.revoked.add('second');
+  kv.put('shared/db', 'second');
+  await passes(60);
+  web.spec = { ...web.spec, spec: {} };
+  kv.revoked.clear();
+  await passes(10);
+  assert.match(
+    world.events().at(-1) ?? '',
+    /to take it anyway, run kubectl rollout restart deployment\/web -n shop$/,
+  );
+  web.restart();
+  await passes(60);
+  assert.deepEqual(web.serving(), ['second', 'second', 'second']);
+});
