@@ -22,6 +22,8 @@ jobs:
     uses: ./.github/workflows/in-debian.yml
     with:
       servers: servers-node
+      # It obtains an older Kubernetes and Helm 3.
+      micromamba: true
       # That step has a job of its own.
       command: make test-long WITHOUT=test-claims
       report: e2e-report-long

@@ -26,7 +26,7 @@ export async function obtainConda(
   }
   const micromamba = pathOfInstalled('micromamba', process.env);
   if (!micromamba) throw new Failure(`micromamba is missing: install it, or ${instead}`);
-  const { build, sha256 } = supply.conda[source.package].x64;
+  const { build, sha256 } = supply.conda[source.pin].x64;
   await step(`Downloading ${name} ${version}: ${takes}`, name, () =>
     placeAtOnce(target, async (content, scratch) => {
       await requireSpace(scratch, server.needsMegabytes, `${name} ${version}`);
@@ -36,7 +36,7 @@ export async function obtainConda(
         '--override-channels',
         '--channel',
         'conda-forge',
-        `${source.package}=${version}=${build}`,
+        `${source.package ?? source.pin}=${version}=${build}`,
       ];
       const { ok, tail } = await run(micromamba, [
         'create',

@@ -44,6 +44,16 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'coredns',
     'helm',
   ],
+  /** For `make e2e-older`: Kubernetes 1.34 and Helm 3, which need micromamba. */
+  older: [
+    'older-kube-apiserver',
+    'older-kube-controller-manager',
+    'older-kube-scheduler',
+    'older-kubelet',
+    'older-kube-proxy',
+    'older-kubectl',
+    'older-helm',
+  ],
   /** For `make e2e` and `make bench`: the Vault Agent Injector, and a shell for its image. */
   peers: ['busybox-static', 'vault-k8s'],
   /** For `make images`. */

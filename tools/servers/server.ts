@@ -12,7 +12,10 @@ export interface WheelSource {
 /** The executable of a package of conda-forge that needs no other package. */
 export interface CondaSource {
   readonly kind: 'conda';
-  readonly package: keyof typeof supply.conda;
+  /** The executable's entry in tools/supply.json. */
+  readonly pin: keyof typeof supply.conda;
+  /** The package's name, if it differs from that of the entry. */
+  readonly package?: string;
   /** The executable's path in the package. */
   readonly member: string;
 }

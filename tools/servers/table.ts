@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import supply from '../supply.json' with { type: 'json' };
 import { goModuleVersion } from './go-module-version.ts';
-import type { DebianSource, GoSource, Server } from './server.ts';
+import type { CondaSource, DebianSource, GoSource, Server } from './server.ts';
 
 const kubernetes = goModuleVersion('kubernetes', 'k8s.io/kubernetes');
 const etcd = goModuleVersion('etcd', 'go.etcd.io/etcd/server/v3');
@@ -81,6 +81,19 @@ function ofPostgres(env: string, name: string): Server {
   });
 }
 
+/** An older version of a program, for `make e2e-older`. Its variable has a prefix: `OLDER_KUBELET`. */
+function ofOlderCluster(name: CondaSource['pin'], condaPackage: string): Server {
+  return {
+    name,
+    version: supply.conda[name].version,
+    env: `OLDER_${name.toUpperCase().replaceAll('-', '_')}`,
+    file: name,
+    takes: 'a few seconds',
+    needsMegabytes: 1_500,
+    source: { kind: 'conda', pin: name, package: condaPackage, member: `bin/${name}` },
+  };
+}
+
 /** Everything that `obtain.ts` can obtain. A new server needs a new row. */
 export const servers = {
   openbao: {
@@ -100,7 +113,7 @@ export const servers = {
     file: 'vault',
     takes: 'about half a minute',
     needsMegabytes: 1_200,
-    source: { kind: 'conda', package: 'vault', member: 'bin/vault' },
+    source: { kind: 'conda', pin: 'vault', member: 'bin/vault' },
   },
   /** For `make test-claims`, which applies the Terraform file that `setup` prints. */
   opentofu: {
@@ -110,7 +123,7 @@ export const servers = {
     file: 'tofu',
     takes: 'about half a minute',
     needsMegabytes: 600,
-    source: { kind: 'conda', package: 'opentofu', member: 'bin/tofu' },
+    source: { kind: 'conda', pin: 'opentofu', member: 'bin/tofu' },
   },
   'terraform-provider-vault': {
     name: 'terraform-provider-vault',
@@ -121,7 +134,7 @@ export const servers = {
     needsMegabytes: 600,
     source: {
       kind: 'conda',
-      package: 'terraform-provider-vault',
+      pin: 'terraform-provider-vault',
       member: `plugins/registry.terraform.io/hashicorp/vault/${provider}/linux_amd64/terraform-provider-vault_v${provider}`,
     },
   },
@@ -156,6 +169,13 @@ export const servers = {
   kubelet: ofKubernetes('kubelet', 'about a minute after kube-apiserver'),
   'kube-proxy': ofKubernetes('kube-proxy', 'about 20 seconds after kube-apiserver'),
   kubectl: ofKubernetes('kubectl', 'about a minute after kube-apiserver'),
+  'older-kube-apiserver': ofOlderCluster('kube-apiserver', 'kubernetes-server'),
+  'older-kube-controller-manager': ofOlderCluster('kube-controller-manager', 'kubernetes-server'),
+  'older-kube-scheduler': ofOlderCluster('kube-scheduler', 'kubernetes-server'),
+  'older-kubelet': ofOlderCluster('kubelet', 'kubernetes-node'),
+  'older-kube-proxy': ofOlderCluster('kube-proxy', 'kubernetes-node'),
+  'older-kubectl': ofOlderCluster('kubectl', 'kubernetes-client'),
+  'older-helm': ofOlderCluster('helm', 'kubernetes-helm'),
   containerd: ofContainerd('containerd'),
   'containerd-shim-runc-v2': { ...ofContainerd('containerd-shim-runc-v2'), env: 'CONTAINERD_SHIM' },
   ctr: ofContainerd('ctr'),
