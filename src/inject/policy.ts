@@ -1,4 +1,4 @@
-import { elements, type Fields, fields, text } from '../base/json.ts';
+import { elements, type Fields, fields, fieldsIn, text } from '../base/json.ts';
 import { evaluate } from './cel.ts';
 import type { Workload } from './workloads.ts';
 
@@ -27,7 +27,7 @@ export interface Policies {
  * variables. Older releases have a single mutating policy for everything, which then appears in all three lists.
  */
 export function policiesIn(objects: readonly unknown[]): Policies {
-  const specs = objects.map((object) => fields(fields(object)['spec']));
+  const specs = objects.map((object) => specOf(fields(object)));
   const mutating = specs.filter((spec) => 'mutations' in spec).flatMap(parsePolicy);
   const validating = specs.filter((spec) => 'validations' in spec).flatMap(parsePolicy);
   const native = mutating.filter(({ variables }) => 'asksUs' in variables && 'patch' in variables);
@@ -37,6 +37,14 @@ export function policiesIn(objects: readonly unknown[]): Policies {
     agent,
     warning: [...native.filter((policy) => agent.includes(policy)), ...validating],
   };
+}
+
+/** With `injection.manual`, the chart stores each policy's spec in this annotation of a policy that has no effect. */
+const STORED_POLICY = 'pod.boostport.com/vault-stored-policy';
+
+function specOf({ metadata, spec }: Fields): Fields {
+  const stored = text(fields(fields(metadata)['annotations'])[STORED_POLICY]);
+  return stored === undefined ? fields(spec) : fieldsIn(stored);
 }
 
 /** Returns an empty list if the policy is not one of ours. */

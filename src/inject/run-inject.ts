@@ -8,6 +8,7 @@ import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
+import { findPolicyApi, POLICY_GROUP } from '../kube/versions.ts';
 import { InputError } from './input-error.ts';
 import { type Manifest, parseManifest } from './manifests.ts';
 import {
@@ -239,16 +240,19 @@ async function loadPolicies(file: string | undefined, deps: InjectDeps): Promise
   );
 }
 
-/** Lists the cluster's admission policies. This fails before Kubernetes 1.36, which introduced the mutating ones. */
+/** Lists the cluster's admission policies. Without the mutating kind, the validating ones may store ours. */
 async function listClusterPolicies({ connect }: InjectDeps): Promise<readonly Fields[]> {
   try {
     const client = connect();
-    const list = (kind: string) => {
-      const path = `/apis/admissionregistration.k8s.io/v1/${kind}admissionpolicies`;
-      return listAll(collectionAt(client, path, fields));
-    };
+    const list = (api: string, kind: string) =>
+      listAll(collectionAt(client, `${POLICY_GROUP}/${api}/${kind}admissionpolicies`, fields));
+    const api = await findPolicyApi(client);
+    if (api === undefined) return await list('v1', 'validating');
     // The validating policies are optional: the mutating ones are enough to add the init container.
-    return [...(await list('mutating')), ...(await list('validating').catch(emptyIfForbidden))];
+    return [
+      ...(await list(api, 'mutating')),
+      ...(await list('v1', 'validating').catch(emptyIfForbidden)),
+    ];
   } catch (error) {
     const problem = `cannot read the policy from the cluster (${messageOf(error)})`;
     throw new InputError(`${problem}. ${POLICY_FILE_ADVICE}`);

@@ -1,3 +1,5 @@
+import type { PolicyApi } from '../kube/versions.ts';
+
 /** Gives namespaces access to paths outside of their folders. */
 export interface Grant {
   /** Exact names. */
@@ -19,6 +21,8 @@ export interface SetupPlan {
     readonly issuer: string;
     /** The keys that verify those tokens, as PEM. */
     readonly keys: readonly string[];
+    /** The version in which it serves MutatingAdmissionPolicies, if it does. */
+    readonly policyApi: PolicyApi | undefined;
   };
   readonly vault: {
     /** Where the script reaches Vault. */

@@ -2,12 +2,19 @@
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { fields, text } from '../base/json.ts';
-import { sanitize } from '../base/sanitize.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { contextCluster } from '../kube/api/kubeconfig.ts';
 import { readSigningKeys } from '../kube/signing-keys.ts';
+import {
+  FIRST_MINOR,
+  findPolicyApi,
+  isTooOldFor,
+  OLDER_CLUSTERS_GUIDE,
+  readVersion,
+} from '../kube/versions.ts';
+import { clusterLimits } from './next-steps.ts';
 import { AccessFileError, loadOptions } from './options/load-options.ts';
 import { type SetupCommand, SetupError, type SetupOptions } from './options/options.ts';
 import { optionWarnings } from './options/rules.ts';
@@ -33,10 +40,11 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
   try {
     const options = loadOptions(command, readFile);
     const vault = findVault(options, variables, readFile);
-    const cluster = await readCluster(deps.connect());
+    const { version, ...cluster } = await readCluster(deps.connect());
     const name = options.cluster ?? shortClusterName(contextCluster(variables) ?? '', cluster.id);
     if (!options.remove) {
       for (const warning of optionWarnings(options)) say(`warning: ${warning}`);
+      for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
       const finding = await checkPodConnection(vault, variables, clock);
       if (finding !== undefined) say(finding);
     }
@@ -56,13 +64,15 @@ function render(plan: SetupPlan, options: SetupOptions): string {
   return options.remove ? removalScript(plan) : setupScript(plan);
 }
 
-async function readCluster(client: KubeClient): Promise<Omit<SetupPlan['cluster'], 'name'>> {
+type ClusterFacts = Omit<SetupPlan['cluster'], 'name'> & { readonly version: string };
+
+async function readCluster(client: KubeClient): Promise<ClusterFacts> {
   const get = async (name: string, path: string) =>
     fields(await client.json({ name, path, deadlineMs: 10_000 }));
-  const version = text((await get('get the version', '/version'))['gitVersion']) ?? '';
-  if (Number(/^v1\.(\d+)/.exec(version)?.[1]) < 36) {
+  const version = await readVersion(client);
+  if (isTooOldFor('setup', version)) {
     throw new SetupError(
-      `the cluster runs Kubernetes ${sanitize(version)}, and namespace roles need 1.36: use named AppRoles, as in docs/guide/vault-access.md`,
+      `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.setup}: use named AppRoles, as in ${OLDER_CLUSTERS_GUIDE}#before-133`,
     );
   }
   const [system, discovery, keys] = await Promise.all([
@@ -75,7 +85,7 @@ async function readCluster(client: KubeClient): Promise<Omit<SetupPlan['cluster'
   if (id === undefined || issuer === undefined || keys.length === 0) {
     throw new Error('the API server names no issuer, no keys, or no UID of kube-system');
   }
-  return { id, issuer, keys };
+  return { id, issuer, keys, version, policyApi: await findPolicyApi(client) };
 }
 
 function explainNoKeys(error: unknown): never {

@@ -4,6 +4,7 @@
  */
 import { ALGORITHMS, IN_CLUSTER } from './issuer.ts';
 import { mountMark, TERRAFORM_SUFFIX } from './marks.ts';
+import { deployAdvice } from './next-steps.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { setupPolicies } from './policies.ts';
 import { type SetupRole, setupRoles } from './roles.ts';
@@ -161,8 +162,12 @@ ${endpoint(roleName(plan, role), role.path, role.settings, `vault_policy.${polic
 /** A `helm_release` in the same module cannot read an output, so the values are a local value too. */
 function values(plan: SetupPlan): string[] {
   const name = terraformName(plan, 'values');
+  const advice = deployAdvice(plan.cluster);
   const all = { ...setupValues(plan, 'terraform'), rollouts: { enabled: hasVersions(plan) } };
   return [
+    ...(advice.length > 0
+      ? [['Install the chart with these values.', ...advice].map((line) => `# ${line}`).join('\n')]
+      : []),
     block('locals', { [name]: call('yamlencode', all) }),
     block(`output "${name}"`, {
       description: 'The values for the chart kubernetes-vault, as YAML.',

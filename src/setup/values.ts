@@ -37,7 +37,12 @@ export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' =
       ...(grants.length > 0 && { grants }),
       ...(managedBy !== 'script' && { managedBy }),
     },
-    injection: { enabled: true, fromVault: true },
+    injection: { ...injectionSwitches(plan), fromVault: true },
     tokens: { keepAlive: true },
   };
+}
+
+/** The chart finds the policies' API version by itself, so that the values stay right when the cluster is upgraded. */
+function injectionSwitches({ cluster }: SetupPlan): { enabled: boolean; manual?: true } {
+  return cluster.policyApi === undefined ? { enabled: false, manual: true } : { enabled: true };
 }

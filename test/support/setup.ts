@@ -17,7 +17,13 @@ import { type TokenIssuer, tokenIssuer } from './vault/service-accounts.ts';
 export function planFor(vault: OpenBao, issuer: TokenIssuer, name = 'prod'): SetupPlan {
   const keys = [issuer.publicKeyPem.trim()];
   return {
-    cluster: { name, id: `uid-of-${name}`, issuer: 'https://kubernetes.default.svc', keys },
+    cluster: {
+      name,
+      id: `uid-of-${name}`,
+      issuer: 'https://kubernetes.default.svc',
+      keys,
+      policyApi: 'v1',
+    },
     vault: { address: vault.addr, addressForPods: 'https://vault.vault:8200', ca: vault.caPem },
     kv: 'secret',
     folder: 'apps',

@@ -16,6 +16,7 @@ const ADDED_LATER: readonly string[] = [
   'injection.fromVault',
   'injection.login',
   'injection.login.audience',
+  'injection.manual',
   'injection.matchingLimits',
   'injection.minRefresh',
   'namespaceRoles',

@@ -165,8 +165,11 @@ tokens:
 
 # Adds the init container to annotated pods, by an admission policy: docs/guide/annotations.md.
 injection:
-  # Create the policies. Needs Kubernetes 1.36.
+  # Create the policies. Needs Kubernetes 1.36, or an older one that serves them as v1beta1: docs/guide/older-clusters.md.
   enabled: false
+  # While enabled is false, store the policies in the cluster for `kubernetes-vault inject`, through which you then pass
+  # each app's manifests. Needs Kubernetes 1.30.
+  manual: false
   # Serve each reference to a Secret named from-vault.NAME from the secret NAME in the namespace's folder
   # (namespaceRoles.folder), without creating a Secret: docs/guide/from-vault.md.
   fromVault: false

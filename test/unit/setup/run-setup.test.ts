@@ -16,11 +16,13 @@ import { tokenIssuer } from '../../support/vault/service-accounts.ts';
 
 const UID = '3f9a1c07-52be-4f0e-9d53-0a6c1f3e7b42';
 const { publicKeyPem } = tokenIssuer();
+const POLICIES = { resources: [{ name: 'mutatingadmissionpolicies' }] };
 const CLUSTER = [
   { gitVersion: 'v1.37.0-eks-1' },
   { metadata: { uid: UID } },
   { issuer: 'https://kubernetes.default.svc.cluster.local' },
   { keys: [createPublicKey(publicKeyPem).export({ format: 'jwk' })] },
+  POLICIES,
 ];
 
 const ca = await createTestCa();
@@ -207,10 +209,41 @@ for (const [args, variables, says] of MISTAKES) {
   });
 }
 
+/** A cluster of this version, with these answers to the discovery of `v1` and of `v1beta1`. */
+const clusterOf = (gitVersion: string, ...groups: unknown[]) => [
+  { gitVersion },
+  ...CLUSTER.slice(1, 4),
+  ...groups,
+];
+const NO_GROUP = new FinalKubeError('notFound', 'list', 'HTTP 404');
+
+test('the values, the notes and the last commands follow what the cluster serves', async () => {
+  const cases = [
+    { cluster: clusterOf('v1.33.4-eks-1', {}, NO_GROUP), manual: true, variables: false },
+    { cluster: clusterOf('v1.34.3', {}, POLICIES), manual: false, variables: false },
+    { cluster: clusterOf('v1.35.0-gke.1', {}, {}), manual: true, variables: true },
+    { cluster: clusterOf('v1.35.0', {}, POLICIES), manual: false, variables: true },
+  ];
+  for (const { cluster, manual, variables } of cases) {
+    for (const output of ['script', 'terraform']) {
+      const environment = { ...FORWARDED, VAULT_CACERT: 'ca.crt' };
+      const { code, script, said } = await setUp([FOR_PODS, '-o', output], environment, cluster);
+      assert.equal(code, 0, said);
+      assert.equal(/enabled *[:=] false\s+manual *[:=] true/.test(script), manual);
+      assert.equal(script.includes('kubernetes-vault inject -f app.yaml'), manual);
+      assert.match(
+        said,
+        manual ? /v1\.3\d\S* serves no mutating/ : /as v1beta1\. Keep that API on/,
+      );
+      assert.equal(/need Kubernetes 1\.35, and this cluster has v1\.3/.test(said), !variables);
+    }
+  }
+});
+
 test('a cluster that is too old, or publishes no keys, gets no script', async () => {
-  const old = await setUp([FOR_PODS], FORWARDED, [{ gitVersion: 'v1.35.4+k3s1' }]);
+  const old = await setUp([FOR_PODS], FORWARDED, [{ gitVersion: 'v1.32.4+k3s1' }]);
   assert.deepEqual([old.code, old.script], [2, '']);
-  assert.match(old.said, /need 1\.36/);
+  assert.match(old.said, /runs Kubernetes v1\.32\.4\+k3s1, and setup needs 1\.33/);
   const notFound = new FinalKubeError('notFound', 'read', 'HTTP 404');
   const closed = await setUp([FOR_PODS], FORWARDED, [...CLUSTER.slice(0, 2), notFound]);
   assert.deepEqual([closed.code, closed.script], [1, '']);

@@ -6,7 +6,13 @@ import { setupTerraform } from '../../../src/setup/terraform.ts';
 import { block, heredoc, interpolated, quoted } from '../../../src/setup/terraform-syntax.ts';
 
 const PLAN: SetupPlan = {
-  cluster: { name: 'prod', id: 'uid', issuer: 'https://kubernetes.default.svc', keys: ['KEY'] },
+  cluster: {
+    name: 'prod',
+    id: 'uid',
+    issuer: 'https://kubernetes.default.svc',
+    keys: ['KEY'],
+    policyApi: 'v1',
+  },
   vault: { address: 'https://127.0.0.1:8200', addressForPods: 'https://vault.vault:8200' },
   kv: 'secret',
   folder: '{namespace}',

@@ -79,7 +79,20 @@
 {{- $skipped := first $object.spec.matchConstraints.namespaceSelector.matchExpressions -}}
 {{- $_ := set $skipped "values" (list "kube-system" $root.Release.Namespace | uniq) -}}
 {{- end -}}
+{{- if hasPrefix "Mutating" $object.kind -}}
+{{- $_ := set $object "apiVersion" (include "kubernetes-vault.policyApi" $root | default "v1" | printf "admissionregistration.k8s.io/%s") -}}
+{{- end -}}
 {{- set $object "metadata" (dict "name" $name "labels" $labels) | toYaml -}}
+{{- end -}}
+
+{{- /* "yes" if the API server or `kubernetes-vault inject` applies the policies. */ -}}
+{{- define "kubernetes-vault.injection.isUsed" -}}
+{{- if or (.Values.injection).enabled (.Values.injection).manual }}yes{{ end -}}
+{{- end -}}
+
+{{- /* The policies are cluster-wide, and their name is in every warning, so it is as short as it can be unique. */ -}}
+{{- define "kubernetes-vault.injection.name" -}}
+{{- list (include "kubernetes-vault.fullname" .) .Release.Namespace | uniq | join "." -}}
 {{- end -}}
 
 {{- /* One regular expression for names, globs and ~REGEX, as the controllers read them: (list patterns regexFormat). */ -}}
@@ -118,7 +131,7 @@
 {{- /* Settings of the controllers that the pods cannot share. */ -}}
 {{- define "kubernetes-vault.problems.injection" -}}
 {{- $problems := list -}}
-{{- if (.Values.injection).enabled -}}
+{{- if include "kubernetes-vault.injection.isUsed" . -}}
 {{- $injection := .Values.injection -}}
 {{- $vault := .Values.config.vault | default dict -}}
 {{- $tls := $vault.tls | default dict -}}

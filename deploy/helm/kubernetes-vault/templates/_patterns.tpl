@@ -4,7 +4,7 @@ JavaScript's regular expressions. The API server uses Go's (RE2), and so does He
 */ -}}
 {{- define "kubernetes-vault.problems.patterns" -}}
 {{- $problems := list -}}
-{{- if (.Values.injection).enabled -}}
+{{- if include "kubernetes-vault.injection.isUsed" . -}}
 {{- $inPolicy := dict "watchNamespace" .Values.watchNamespace -}}
 {{- range $index, $rule := .Values.authorization.rules -}}
 {{- if $rule.roleIds }}{{ $_ := set $inPolicy (printf "authorization.rules[%d].namespaces" $index) $rule.namespaces }}{{ end -}}

@@ -9,6 +9,7 @@
   (include "kubernetes-vault.problems.monitoring" . | fromJsonArray)
   (include "kubernetes-vault.problems.cluster" . | fromJsonArray)
   (include "kubernetes-vault.problems.injection" . | fromJsonArray)
+  (include "kubernetes-vault.problems.versions" . | fromJsonArray)
   (include "kubernetes-vault.problems.rollouts" . | fromJsonArray)
   (include "kubernetes-vault.problems.patterns" . | fromJsonArray)
   (include "kubernetes-vault.problems.others" . | fromJsonArray)

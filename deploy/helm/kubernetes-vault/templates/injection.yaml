@@ -1,7 +1,6 @@
 {{- /* `helm upgrade --reuse-values` of an older release has no `injection`. */ -}}
 {{- if (.Values.injection).enabled -}}
-{{- /* The objects are cluster-wide, and their name is in every warning: as short as it can be unique. */ -}}
-{{- $name := list (include "kubernetes-vault.fullname" .) .Release.Namespace | uniq | join "." -}}
+{{- $name := include "kubernetes-vault.injection.name" . -}}
 {{- range $file := list "policy" "warnings" "bindings" }}
 {{- range $.Files.Get (printf "files/injection/%s.yaml" $file) | splitList "\n---" }}
 ---

@@ -1,0 +1,31 @@
+{{- /*
+Stores the policies for `kubernetes-vault inject`, each in an annotation of a ValidatingAdmissionPolicy that has no binding,
+and so no effect. Only an administrator can create that kind, whereas a tenant could forge a ConfigMap, and so choose
+the image that `inject` adds to other people's pods. An older API server also need not understand the text of an annotation.
+*/ -}}
+{{- if and (.Values.injection).manual (not .Values.injection.enabled) -}}
+{{- $files := dict "own-annotations" "policy" "warnings" "warnings" -}}
+{{- if eq (include "kubernetes-vault.injection.settings" . | fromJson).agentAnnotations "true" -}}
+{{- $_ := set $files "agent-annotations" "agent-annotations/policy" -}}
+{{- end -}}
+{{- range $suffix, $file := $files }}
+{{- $name := printf "%s-inject-%s" (include "kubernetes-vault.injection.name" $) $suffix }}
+{{- $text := $.Files.Get (printf "files/injection/%s.yaml" $file) }}
+{{- $policy := include "kubernetes-vault.injection.object" (list $ $text $name dict) | fromYaml }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name | quote }}
+  labels:
+    {{- include "kubernetes-vault.labels" $ | nindent 4 }}
+  annotations:
+    pod.boostport.com/vault-stored-policy: {{ toRawJson $policy.spec | quote }}
+spec:
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+  validations:
+    - expression: 'true'
+{{- end }}
+{{- end }}

@@ -1,0 +1,58 @@
+/** What each feature needs from Kubernetes, and what a cluster has. docs/guide/older-clusters.md has the same table. */
+import { elements, fields, text } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { KubeClient } from './api/kube-client.ts';
+import { isKubeError } from './api/kube-error.ts';
+
+/** The first minor version of Kubernetes 1 in which each feature works without a feature gate. */
+export const FIRST_MINOR = {
+  sidecars: 29,
+  /** The guard of the rollouts needs this version, and `setup` turns rollouts on. */
+  setup: 33,
+  /** Both the API server and the kubelet need it. */
+  variables: 35,
+  policies: 36,
+} as const;
+
+export type Feature = keyof typeof FIRST_MINOR;
+
+export const OLDER_CLUSTERS_GUIDE = 'docs/guide/older-clusters.md';
+
+/** Whether a version such as `v1.33.4-eks-1a2b3c` is too old for a feature. A version that cannot be read is not. */
+export function isTooOldFor(feature: Feature, version: string | undefined): boolean {
+  return Number(/^v?1\.(\d+)/.exec(version ?? '')?.[1]) < FIRST_MINOR[feature];
+}
+
+const DEADLINE_MS = 10_000;
+
+/** Returns the API server's version, fit for a message. A server that emulates an older version counts as that one. */
+export async function readVersion(client: KubeClient, signal?: AbortSignal): Promise<string> {
+  const request = { name: 'get the version', path: '/version', deadlineMs: DEADLINE_MS };
+  const answer = fields(await client.json({ ...request, ...(signal && { signal }) }));
+  const version = text(answer['gitVersion']) ?? '';
+  const emulated = /^\d+/.exec(text(answer['emulationMinor']) ?? '')?.[0];
+  const isEmulated = emulated !== undefined && !version.startsWith(`v1.${emulated}.`);
+  return isEmulated ? `v1.${emulated}` : sanitize(version);
+}
+
+export const POLICY_GROUP = '/apis/admissionregistration.k8s.io';
+
+export type PolicyApi = 'v1' | 'v1beta1';
+
+/**
+ * Returns the best version in which the API server serves MutatingAdmissionPolicies, if any. The server's own version
+ * does not tell, because 1.34 and 1.35 serve them only if an administrator has switched them on.
+ */
+export async function findPolicyApi(client: KubeClient): Promise<PolicyApi | undefined> {
+  for (const api of ['v1', 'v1beta1'] as const) {
+    const path = `${POLICY_GROUP}/${api}`;
+    const group = await client
+      .json({ name: 'list the kinds of policies', path, deadlineMs: DEADLINE_MS })
+      .catch((error: unknown) => {
+        if (!isKubeError(error) || error.kind !== 'notFound') throw error;
+      });
+    const names = elements(fields(group)['resources']).map((resource) => fields(resource)['name']);
+    if (names.includes('mutatingadmissionpolicies')) return api;
+  }
+  return undefined;
+}
