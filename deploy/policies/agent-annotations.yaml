@@ -129,11 +129,14 @@ spec:
               'readOnly': dyn('subPath' in one)
             })})
           ).flatten()
+    - name: vaultAddress
+      expression: "string(variables.keepsRole ? variables.address : variables.env[?'VAULT_ADDR'].orValue(''))"
+    # include pieces/mesh.yaml
     # podPatch comes after appPatch, because it shifts the positions of the pod's own init containers.
     - name: patch
       expression: |-
         !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
-        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch +
+        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch + variables.meshPatch +
           [{
             '/metadata/annotations/pod.boostport.com~1vault-' + variables.loginMethod: dyn(variables.role),
             // The injector leaves a pod with this status alone.

@@ -9,7 +9,9 @@
 # THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
 # whose names begin with kubernetes-vault, and APP is a container of the pod. [NAME] selects from a list by name.
 # FROM_VAULT is a volume or variable of the pod that names a Secret from-vault.NAME, or one that vault-as-secret defines.
+# MESH is one of the annotations of Istio or Linkerd that `meshKeys` and `meshAdditions` name.
 #   metadata.annotations[pod.boostport.com/vault-init-container]: The name of our first container.
+#   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain our port and Vault's, and Istio's proxy may become a native sidecar.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
 #   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
@@ -208,6 +210,9 @@ spec:
         ] + [['POD_TEMPLATE_HASH', 'pod-template-hash'], ['CONTROLLER_REVISION_HASH', 'controller-revision-hash']].map(pair,
           {'/spec/initContainers/0/env/-': dyn({'name': dyn(pair[0]),
             'valueFrom': dyn({'fieldRef': {'fieldPath': "metadata.labels['" + pair[1] + "']"}})})})
+    - name: vaultAddress
+      expression: string(variables.env[?'VAULT_ADDR'].orValue(''))
+    # include pieces/mesh.yaml
     # The order matters, because an insertion shifts the positions in its list. In a pod with a mistake, the apps stay
     # as they are.
     - name: patch
@@ -216,7 +221,8 @@ spec:
         : !variables.asksUs ? []
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
-          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch
+          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch +
+          variables.meshPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

@@ -17,6 +17,7 @@ import type { DoctorDeps } from './deps.ts';
 import { checkElectionForPod, examineElection } from './election.ts';
 import { about, type Finding } from './finding.ts';
 import { examineKubernetes } from './kubernetes.ts';
+import { checkMesh } from './mesh.ts';
 import { examineNamespaceRoles } from './namespace-roles.ts';
 import {
   checkSteps,
@@ -63,6 +64,7 @@ async function examineSteps(
   }
   return [
     ...checkSteps(found, scope, deps.eligibility, deps.clock.wallClock()),
+    ...(isServed(pod) ? [] : checkMesh(found.json)),
     ...(await examinePodSecrets(deps, found)),
     ...(isServed(pod)
       ? await examinePodToken(deps, found)

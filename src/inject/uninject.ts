@@ -7,6 +7,7 @@ import { elements, type Fields, fields, listOf, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { parseReferences } from '../secrets/references.ts';
 import type { PossibleAdditions } from './policy.ts';
+import { restoreMeshAnnotations } from './restore-mesh-annotations.ts';
 import { restoreReferences } from './restore-references.ts';
 import { annotationsOf } from './workloads.ts';
 
@@ -46,6 +47,7 @@ export function uninject(pod: Fields, additions: PossibleAdditions): UninjectRes
     .flatMap((volume) => listOf(fields(volume['downwardAPI']), 'items'))
     .some(({ path }) => String(path).startsWith(AGENT_PREFIX));
   removeAnnotations(annotationsOf(pod), additions.annotations, usedAgentAnnotations);
+  restoreMeshAnnotations(annotationsOf(pod), variableLines([injected], 'MESH_ADDITIONS'));
 
   const references = parseReferences(variableLines([injected], 'SECRET_REFERENCES').join('\n'));
   if (references !== undefined) restoreReferences(spec, references);

@@ -1,6 +1,8 @@
 import { configSchema, type JsonSchema } from './config-schema.ts';
 
 const PORT = { type: 'integer', minimum: 1, maximum: 65_535 };
+/** Ports and ranges with commas between them. `--set` makes a number of a single port. */
+const PORT_LIST = { ...PORT, type: ['string', 'integer'], pattern: '^([0-9]+([,-][0-9]+)*)?$' };
 const TEXTS = { type: 'object', additionalProperties: { type: 'string' } };
 /** A Kubernetes type, which the API server checks. */
 const OF_KUBERNETES = { type: 'object' };
@@ -65,6 +67,16 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'rollouts.interval': configSchema(['rollouts', 'interval']),
   'rollouts.paths': configSchema(['rollouts', 'paths']),
   'injection.minRefresh': { pattern: '^([0-9]{1,5}[hms]){1,3}$' },
+  'injection.mesh': { enum: ['', 'istio', 'linkerd'] },
+  'injection.meshOptions': {
+    type: 'object',
+    additionalProperties: false,
+    properties: {
+      excludeVault: { type: 'boolean' },
+      defaultInboundPorts: PORT_LIST,
+      defaultOutboundPorts: PORT_LIST,
+    },
+  },
   'injection.matchingLimits': { type: 'object', additionalProperties: POSITIVE_QUANTITY },
   'injection.env': {
     type: 'object',

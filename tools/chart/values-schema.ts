@@ -18,6 +18,8 @@ const ADDED_LATER: readonly string[] = [
   'injection.login.audience',
   'injection.manual',
   'injection.matchingLimits',
+  'injection.mesh',
+  'injection.meshOptions',
   'injection.minRefresh',
   'namespaceRoles',
   'namespaceRoles.grants',

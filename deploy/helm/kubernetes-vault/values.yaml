@@ -188,6 +188,12 @@ injection:
   renew: true
   # The shortest time that a pod can ask for with the annotation vault-refresh.
   minRefresh: 30s
+  # The service mesh of the apps, istio or linkerd. The policies then exclude our container's port and Vault's from it:
+  # docs/guide/clusters.md#service-meshes.
+  mesh: ''
+  # For a mesh that differs from the usual. `excludeVault: false` keeps the traffic to Vault in the mesh.
+  # defaultInboundPorts and defaultOutboundPorts repeat the ports that the mesh's installation excludes, such as '25,3306'.
+  meshOptions: {}
   # The CA certificates with which the pods verify Vault.
   ca:
     # Name of a ConfigMap in each app's namespace, with the key vault.ca.key. Running sidecars follow its changes. The

@@ -30,7 +30,8 @@ const plane = await shared(startControlPlane());
 for (const name of ['shop', 'unwatched', 'kubernetes-vault']) {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
 }
-const settings = 'injection.ca.configMap=vault-ca,injection.clientCertificateSecret=client';
+const settings =
+  'injection.ca.configMap=vault-ca,injection.clientCertificateSecret=client,injection.mesh=istio';
 await helmOn(plane).install('logins', `--set=${settings}`);
 await admissionOn(plane).inEffect('shop');
 
@@ -68,6 +69,7 @@ function added(before: KubeObject[] = [], after: KubeObject[] = []): KubeObject[
   return entries;
 }
 
+const MESH = /^(traffic\.)?sidecar\.istio\.io\/(exclude(In|Out)boundPorts|nativeSidecar)$/;
 const FROM_VAULT = /"(from-vault\.db|defined)"/;
 
 /**
@@ -135,7 +137,7 @@ function changes(before: KubeObject, after: KubeObject): string[] {
     ...ofApps,
     ...ofOurs.map((key) => `OURS.${key}`),
     ...ofVolumes,
-    ...ofAnnotations.map((key) => `metadata.annotations[${key}]`),
+    ...ofAnnotations.map((key) => `metadata.annotations[${MESH.test(key) ? 'MESH' : key}]`),
     ...elsewhere,
   ].filter((path) => !BY_OTHERS.includes(path));
 }

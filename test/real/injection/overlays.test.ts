@@ -64,6 +64,14 @@ test('the component from-vault serves references, and only its absence is warned
   assert.match(without.stderr, /from-vault\.db is not served from Vault/);
 });
 
+test('the component mesh reaches both kinds of pods', async () => {
+  const folder = overlay({ resources: ['settings.yaml', 'mesh.yaml'] }, ['mesh']);
+  copyFileSync(join(DEPLOY, 'components/mesh/settings.yaml'), join(folder, 'mesh.yaml'));
+  for (const init of await initContainers(await rendered(folder))) {
+    assert.match(envOf(init)['MESH_ADDITIONS'] ?? '', /excludeInboundPorts 50000/);
+  }
+});
+
 test('a patch of a setting by its position reaches both kinds of pods', async () => {
   const names =
     'image env roleIds renew caConfigMap caKey clientCertificateSecret resources securityContext';

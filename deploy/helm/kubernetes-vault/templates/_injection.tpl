@@ -45,6 +45,8 @@
   "login" (and $login.mount (dict "mount" $login.mount "audience" (default "" $login.audience) | toRawJson))
   "namespaceRoles" (and $roles.enabled (pick $roles "mount" "loginMount" "audience" "folder" | toRawJson))
   "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
+  "mesh" (default "" $injection.mesh | toRawJson)
+  "meshOptions" (include "kubernetes-vault.injection.texts" $injection.meshOptions)
   "rollouts" ((.Values.rollouts).enabled | default false | toRawJson)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}

@@ -78,6 +78,12 @@ spec:
     # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
     - name: namespaceRoles
       expression: '{}'
+    # The service mesh: 'istio', 'linkerd', or empty.
+    - name: mesh
+      expression: "''"
+    # {'excludeVault': 'false', 'defaultInboundPorts': '9090', 'defaultOutboundPorts': '3306,5432'}. Each key is optional.
+    - name: meshOptions
+      expression: '{}'
     # Whether the policy for the injector's annotations is installed.
     - name: agentAnnotations
       expression: 'true'
