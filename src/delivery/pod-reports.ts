@@ -1,4 +1,5 @@
 import type { Clock } from '../base/clock.ts';
+import { blamesOldKubelet } from '../wire/old-kubelet.ts';
 import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from './delivery.ts';
 import {
   type DelayReason,
@@ -131,6 +132,9 @@ export class PodReports {
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
     if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode });
     if (step.kind !== 'sent' || step.answer !== 'exchanged') return;
+    // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
+    // its termination message, which only the real container can write.
+    if (isExplained && blamesOldKubelet(failure.message)) return;
     // The answer to the push claimed success, but the init container did not succeed. Someone else may have intercepted
     // the token and sent that answer.
     const certainty = 'delivered-but-not-seen-to-finish';

@@ -71,7 +71,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
     return EXIT.spent;
   }
 
-  // The pod is terminating, or its kubelet is too old for native sidecars (`cause` is then an InitError). Revoking the
+  // The pod is terminating, or its kubelet is too old for variables (`cause` is then an InitError). Revoking the
   // token also revokes the leases of its secrets.
   const shouldRevoke = pod.settings.revokeOnExit || cause instanceof InitError;
   sidecar.stop(shouldRevoke ? 'revoked' : 'kept');
@@ -103,6 +103,9 @@ async function writeFiles(
   const token = tokenOf(login);
   let secrets: WrittenSecrets | undefined;
   try {
+    // Any pod can send a push, so the version counts only now that the push has led to a login.
+    const oldKubelet = pod.secrets?.kubeletProblem(login.kubeletVersion);
+    if (oldKubelet !== undefined) throw oldKubelet;
     if (token !== undefined && pod.secrets !== undefined) {
       const writing = pod.secrets.write({ vault, login: token, role }, pod.timeoutAt);
       const result = await Promise.race([writing, stopSignal]);

@@ -25,6 +25,8 @@ export interface Login extends VaultConnection, Disposable {
   readonly loggedInAt: number;
   /** Whether an earlier run of this container saved the token. If so, a running app may be using the token's leases. */
   readonly isResumed?: boolean;
+  /** The version of the node's kubelet, if the controller has pushed it along with the credential. */
+  readonly kubeletVersion?: string | undefined;
   /** Tells the controller that the files are written, if it pushed the credential. */
   reportSuccess(): Promise<void>;
   /** Tells the controller why the files could not be written, if it pushed the credential. */

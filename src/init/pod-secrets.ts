@@ -43,8 +43,11 @@ export interface PodSecrets {
     container: string,
     request: IncomingMessage,
   ) => Promise<string | undefined>;
-  /** Returns an error if a probe's User-Agent shows a kubelet that is too old to give the app its variables. */
-  kubeletProblem(userAgent: string | undefined): InitError | undefined;
+  /**
+   * Returns an error if the kubelet is too old to give the app its variables.
+   * @param version from the controller's push, or the User-Agent of a probe
+   */
+  kubeletProblem(version: string | undefined): InitError | undefined;
 }
 
 /** A Vault to read from, and the token to read with. */

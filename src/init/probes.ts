@@ -120,8 +120,9 @@ function watchKubelet({ clock, log, secrets, settings }: ProbedPod) {
     recordProbe(userAgent: string | undefined): InitError | undefined {
       cancelWarning?.();
       const problem = secrets?.kubeletProblem(userAgent);
-      if (problem === undefined) hasSeenSupportedKubelet = true;
-      else oldKubeletSeen.resolve(problem);
+      if (problem !== undefined) oldKubeletSeen.resolve(problem);
+      // The controller also asks for `/readyz`. It sends no User-Agent, and says nothing about the kubelet.
+      else if (userAgent !== undefined) hasSeenSupportedKubelet = true;
       return problem;
     },
     async waitForUnsupportedVersion(): Promise<InitError> {

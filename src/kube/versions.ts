@@ -1,6 +1,8 @@
 /** What each feature needs from Kubernetes, and what a cluster has. docs/guide/older-clusters.md has the same table. */
+
 import { elements, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { FIRST_KUBELET_WITH_VARIABLES } from '../wire/old-kubelet.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { isKubeError } from './api/kube-error.ts';
 
@@ -10,7 +12,7 @@ export const FIRST_MINOR = {
   /** The guard of the rollouts needs this version, and `setup` turns rollouts on. */
   setup: 33,
   /** Both the API server and the kubelet need it. */
-  variables: 35,
+  variables: FIRST_KUBELET_WITH_VARIABLES,
   policies: 36,
 } as const;
 

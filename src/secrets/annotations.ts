@@ -7,7 +7,6 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../base/sanitize.ts';
 import type { Environment } from '../base/user-text.ts';
-import { InitError } from '../wire/termination.ts';
 import { agentFiles, agentRootOf, templateReader } from './agent-files.ts';
 import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
@@ -85,21 +84,4 @@ function parseAnnotation(
     files: [],
     problems: [`has ${sanitize(unknownReference)}, which is unknown: use ${known}`],
   };
-}
-
-/**
- * Returns an error if the kubelet is older than 1.35. Such a kubelet would silently start the app with empty variables.
- * @param userAgent the User-Agent header of the kubelet's probe, such as `kube-probe/1.34`
- */
-export function checkKubeletVersion(
-  userAgent: string | undefined,
-  origin: 'vault-env' | 'secretKeyRef',
-): InitError | undefined {
-  const minor = Number(/^kube-probe\/1\.(\d{1,2})\b/.exec(userAgent ?? '')?.[1]);
-  // `minor` is NaN if the header is missing or has another format, and the check then passes.
-  if (!(minor < 35)) return undefined;
-  const isAnnotation = origin === 'vault-env';
-  const problem = `${isAnnotation ? origin : 'a secretKeyRef to Vault'} needs kubelet 1.35, and this node has 1.${minor}`;
-  const advice = `upgrade the node, or ${isAnnotation ? 'ask for files with vault-secrets' : 'mount the Secret as a volume'}`;
-  return new InitError('bad-settings', `${problem}: ${advice}`);
 }

@@ -7,7 +7,9 @@ import type {
 } from '../init/pod-secrets.ts';
 import { hasSidecar } from '../init/settings.ts';
 import type { Problem } from '../init/variables.ts';
-import { checkKubeletVersion, KUBELET_ENV_FILE } from './annotations.ts';
+import { oldKubeletProblem } from '../wire/old-kubelet.ts';
+import { InitError } from '../wire/termination.ts';
+import { KUBELET_ENV_FILE } from './annotations.ts';
 import { emptyVariables } from './app-variables.ts';
 import { removeLeftovers } from './file-set.ts';
 import { type KeptVersions, loadKeptVersions } from './kept-versions.ts';
@@ -35,7 +37,10 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   return {
     write: (access, deadlineAt) => writeSecrets(writeDeps, access, deadlineAt),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
-    kubeletProblem: (userAgent) => envFile && checkKubeletVersion(userAgent, origin),
+    kubeletProblem: (version) => {
+      const problem = envFile && oldKubeletProblem(version, origin);
+      return problem === undefined ? undefined : new InitError('bad-settings', problem);
+    },
   };
 }
 

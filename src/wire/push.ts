@@ -20,6 +20,8 @@ export interface Push {
   readonly role?: string | undefined;
   readonly appRoleMount?: string | undefined;
   readonly vaultNamespace?: string | undefined;
+  /** For a pod with variables: the version of its node's kubelet, if the controller may read it. */
+  readonly kubeletVersion?: string | undefined;
 }
 
 /** The original's fields in their order, then new ones, which old init containers ignore. */
@@ -33,6 +35,7 @@ export function encodePush(push: Push): string {
     role: push.role,
     appRoleMount: push.appRoleMount,
     vaultNamespace: push.vaultNamespace,
+    kubeletVersion: push.kubeletVersion,
   });
 }
 
@@ -56,6 +59,7 @@ export function parsePush(body: string): Push {
     role: fields.optionalText('role'),
     appRoleMount: fields.optionalText('appRoleMount'),
     vaultNamespace: fields.optionalText('vaultNamespace'),
+    kubeletVersion: fields.optionalText('kubeletVersion'),
   };
 }
 

@@ -1,5 +1,7 @@
 import type { Term } from '../../base/term.ts';
 import type { ControllerSettings } from '../../config/settings.ts';
+import { OldKubeletMonitor } from '../../freshness/old-kubelets.ts';
+import { kubeletVersions } from '../../kube/kubelet-versions.ts';
 import type { PodEvent } from '../../kube/pod-facts.ts';
 import { type ReadinessCheck, startHealthServer } from '../../telemetry/health.ts';
 import { type ControllerContext, createControllerContext } from './context.ts';
@@ -42,11 +44,13 @@ export async function startController(
   starting.use(await serveMetrics({ ...context, vault: vault.client }));
   const reporting = starting.use(startReporting(context));
 
-  const delivery = createDelivery(context, vault, reporting.report);
+  const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
+  const delivery = createDelivery(context, vault, reporting.report, kubeletVersionOf);
   const tokens = starting.use(keepTokensAlive(context, vault));
   const freshness = starting.use(monitorFreshness(context, tokens, reporting.write));
   const rollouts = starting.use(startRollouts(context, vault, reporting.write));
-  const workers = [delivery, tokens, freshness, rollouts];
+  const oldKubelets = starting.use(new OldKubeletMonitor(kubeletVersionOf, reporting.write));
+  const workers = [delivery, tokens, freshness, oldKubelets, rollouts];
   const onTerm = (term: Term) => {
     for (const worker of workers) worker?.lead(term);
   };

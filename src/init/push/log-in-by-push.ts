@@ -110,6 +110,7 @@ function loginFromPush(
     role: sanitize(push.role ?? target.role ?? 'of the pod'),
     accessors: accessorLogFields(credential, push),
     loggedInAt: pod.clock.now(),
+    kubeletVersion: push.kubeletVersion,
     reportSuccess: () => answer('exchanged', ''),
     reportFailure: (reason) => answer('write-failed', reason),
     [Symbol.dispose]: () => target.release(),

@@ -91,9 +91,28 @@ test('a kubelet before 1.35 starts no app with variables, and the token is revok
   await using container = await containerOf(shopPod({ env: line }));
   await serve(container);
   assert.equal(await probe(container, '/readyz', old), 503);
+  // The controller's probe has no User-Agent, and must not pass for a newer kubelet.
+  await probe(container, '/readyz');
   assert.equal(await container.ended(), 1);
   assert.ok(container.says(/^vault-env needs kubelet 1.35, and this node has 1.34/));
   assert.equal(await it.tokens(), tokens);
+});
+
+test('without a sidecar, the push names the old kubelet, and only a pod with variables fails', async () => {
+  const line = 'A = secret/shop/db#key';
+  for (const [annotations, kubeletVersion, exitCode] of [
+    [{ secrets: line }, 'v1.34.3', 0],
+    [{ env: line }, 'v1.35.0', 0],
+    [{ env: line }, 'v1.34.3-eks-1', 1],
+  ] as const) {
+    const tokens = await it.tokens();
+    await using container = await containerOf(shopPod({ ...annotations, renew: 'false' }));
+    await container.push({ ...(await it.approle.push('shop')), kubeletVersion });
+    assert.equal(await container.ended(), exitCode);
+    if (exitCode === 0) continue;
+    assert.ok(container.says(/^vault-env needs kubelet 1.35, and this node has 1.34/));
+    assert.equal(await it.tokens(), tokens);
+  }
 });
 
 test("the sidecar forwards the app's liveness probes, also while it waits for a push", async () => {

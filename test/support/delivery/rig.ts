@@ -108,7 +108,8 @@ export class Rig {
       onReport?.(one);
     };
     const policy = { stateFor: async () => 'not-installed' as const };
-    const deps = { vault, pusher, policy, report, random, clock: this.clock };
+    const kubeletVersionOf = async () => undefined;
+    const deps = { vault, pusher, kubeletVersionOf, policy, report, random, clock: this.clock };
     const eligibility = { authorization, namespaceRoles, allowLoopback: false };
     this.controller = new DeliveryController({ ...deps, ...eligibility });
   }

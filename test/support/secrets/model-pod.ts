@@ -141,7 +141,9 @@ export class ModelPod implements Disposable {
   }
 
   async #probe(): Promise<void> {
-    const get = (path: string) => (this.#end ? this.sidecar.get(path) : { status: 502, body: '' });
+    const headers = { 'user-agent': 'kube-probe/1.37' };
+    const get = (path: string) =>
+      this.#end ? this.sidecar.get(path, headers) : { status: 502, body: '' };
     if (this.#spec.restarts && this.variables !== undefined) {
       this.#livenessFailures =
         (await get('/livez/app')).status < 400 ? 0 : this.#livenessFailures + 1;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { oldKubeletProblem } from '../../../src/wire/old-kubelet.ts';
 import { answered, leading, minted, type Rig, WEB } from '../../support/delivery/rig.ts';
 
 function alarms(rig: Rig): string[] {
@@ -82,6 +83,17 @@ test('S23 an init container that answered exchanged and then fails is reported',
   await hangs.advance(30_000);
   await hangs.ends('probe', { kind: 'listening' });
   assert.deepEqual(alarms(hangs), ['delivered-but-not-seen-to-finish']);
+});
+
+test('S23 a sidecar that answered exchanged and then refuses its old kubelet is not reported', async () => {
+  const rig = await answered('exchanged');
+  const problem = oldKubeletProblem('kube-probe/1.34', 'vault-env') ?? assert.fail();
+  await rig.sees(WEB.ended(1).saying('bad-settings', problem));
+  assert.deepEqual(alarms(rig), []);
+  assert.equal(rig.reports('init-failed')[0]?.detail, problem);
+  const other = await answered('exchanged');
+  await other.sees(WEB.ended(1).saying('bad-settings', 'TIMEOUT is no duration'));
+  assert.deepEqual(alarms(other), ['delivered-but-not-seen-to-finish']);
 });
 
 test("S23 an init container that answered done, or is the original's, and then fails is not reported", async () => {

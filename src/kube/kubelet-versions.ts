@@ -1,0 +1,75 @@
+/** Finds out which kubelet sets a pod's variables. Neither the pod's status nor the downward API names its version. */
+import type { Clock } from '../base/clock.ts';
+import { elements, type Fields, fields, text } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { VariableOrigin } from '../wire/old-kubelet.ts';
+import type { KubeClient } from './api/kube-client.ts';
+import { isKubeError } from './api/kube-error.ts';
+
+/** A pod's app gets variables from Vault, which the kubelet of this node has to read from a file. */
+export interface VariablesOnNode {
+  readonly node: string;
+  readonly origin: VariableOrigin;
+}
+
+/** The volumes in which the admission policy keeps a file of variables. */
+const ORIGIN_BY_VOLUME = new Map<unknown, VariableOrigin>([
+  ['kubernetes-vault', 'vault-env'],
+  ['kubernetes-vault-env', 'secretKeyRef'],
+]);
+
+/** Returns undefined for a pod that has no variables from Vault, or no node yet. */
+export function variablesOnNode(spec: Fields): VariablesOnNode | undefined {
+  const node = text(spec['nodeName']);
+  if (node === undefined) return undefined;
+  for (const container of [spec['containers'], spec['initContainers']].flatMap(elements)) {
+    for (const variable of elements(fields(container)['env'])) {
+      const { volumeName } = fields(fields(fields(variable)['valueFrom'])['fileKeyRef']);
+      const origin = ORIGIN_BY_VOLUME.get(volumeName);
+      if (origin !== undefined) return { node, origin };
+    }
+  }
+  return undefined;
+}
+
+/** Resolves with a version such as `v1.34.3`, or with undefined if it cannot be had. It never rejects. */
+export type KubeletVersionOf = (node: string) => Promise<string | undefined>;
+
+/** A node can be upgraded in place, so its version is read again after this time. */
+const KEEP_MS = 60_000;
+/** A pod's credential waits for the answer, so a slow API server must not hold it up for long. */
+const DEADLINE_MS = 2_000;
+
+/** Asks about each node at most once a minute, also after a failure, such as the lack of the right to list nodes. */
+export function kubeletVersions(client: Pick<KubeClient, 'json'>, clock: Clock): KubeletVersionOf {
+  /** By the node's name, the oldest first. */
+  const known = new Map<string, { version: Promise<string | undefined>; expiresAt: number }>();
+  return (node) => {
+    for (const [name, { expiresAt }] of known) {
+      if (expiresAt > clock.now()) break;
+      known.delete(name);
+    }
+    const entry = known.get(node) ?? {
+      version: readKubeletVersion(client, node),
+      expiresAt: clock.now() + KEEP_MS,
+    };
+    known.set(node, entry);
+    return entry.version;
+  };
+}
+
+/** This lists a single node, because the controllers have the right `list` for the doctor's sake, but not `get`. */
+async function readKubeletVersion(
+  client: Pick<KubeClient, 'json'>,
+  node: string,
+): Promise<string | undefined> {
+  const query = { fieldSelector: `metadata.name=${node}`, resourceVersion: '0' };
+  const list = await client
+    .json({ name: 'list nodes', path: '/api/v1/nodes', query, deadlineMs: DEADLINE_MS })
+    .catch((error: unknown) => {
+      if (!isKubeError(error)) throw error;
+    });
+  const [found] = elements(fields(list)['items']);
+  const version = text(fields(fields(fields(found)['status'])['nodeInfo'])['kubeletVersion']);
+  return version && sanitize(version);
+}
