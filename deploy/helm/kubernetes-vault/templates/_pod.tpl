@@ -156,3 +156,8 @@
 {{- end -}}
 {{- toYaml $constraints -}}
 {{- end -}}
+
+{{- /* Not empty with Helm 3. Some of its builds have a version that semverCompare refuses, such as v3.15+unreleased. */ -}}
+{{- define "kubernetes-vault.isHelm3" -}}
+{{- if hasPrefix "v3" .Capabilities.HelmVersion.Version }}true{{ end -}}
+{{- end -}}

@@ -12,7 +12,8 @@ metadata:
     {{- include "kubernetes-vault.commonLabels" . | nindent 4 }}
   annotations:
     helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- /* Helm 3 prints the report only with --logs, which it reads after it has deleted the pods of successful hooks. */}}
+    helm.sh/hook-delete-policy: before-hook-creation{{ if not (include "kubernetes-vault.isHelm3" .) }},hook-succeeded{{ end }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   restartPolicy: Never
