@@ -22,6 +22,8 @@ E2E_STATE=FOLDER      the folder for the cluster's files (default: in TMPDIR); n
 `;
 
 const TESTS = join(import.meta.dirname, '..', '*.test.ts');
+/** These need older programs, which `make e2e-older` chooses. */
+const OLDER_TESTS = join(import.meta.dirname, '..', 'older-*');
 const REPORTER = `--test-reporter=${join(import.meta.dirname, '../../tools/file-times.ts')}`;
 const another = anotherCluster();
 
@@ -81,7 +83,7 @@ async function test(files: readonly string[]): Promise<number> {
 
 async function testOn(files: readonly string[]): Promise<number> {
   await loadAll([]);
-  const chosen = files.length > 0 ? files : globSync(TESTS);
+  const chosen = files.length > 0 ? files : globSync(TESTS, { exclude: [OLDER_TESTS] });
   return run([process.execPath, '--test', '--test-concurrency=1', REPORTER, ...chosen]);
 }
 

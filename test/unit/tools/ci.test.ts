@@ -41,6 +41,11 @@ test('`make test-long` obtains Vault 2, and runs the claims on it', () => {
   assert.ok(filesIn(onVault.join()).includes('test/integration/setup/claims.test.ts'));
 });
 
+test('only `make test-long` obtains the older cluster', () => {
+  assert.match(long, /obtain\.ts .*\bolder\b/);
+  assert.doesNotMatch(ci, /(obtain|path-of)\.ts .*\bolder\b/);
+});
+
 test('no test on real servers is run by both', () => {
   const twice = inLong.filter((file) => /^(test\/real|e2e)\//.test(file) && inCi.includes(file));
   assert.deepEqual(twice, []);
