@@ -15,6 +15,8 @@ export interface DoctorCommand {
   readonly roles: readonly string[];
   /** The service account (`NAME` or `NAMESPACE/NAME`) or user to impersonate. */
   readonly as: string | undefined;
+  /** A file with the output of `kubectl get`, or `-` for standard input. Without it, the API server is asked. */
+  readonly networkPolicies?: string;
   readonly output: 'table' | 'json';
 }
 

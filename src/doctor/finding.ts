@@ -1,5 +1,6 @@
 /** What the doctor finds, and how it is printed. */
 import { styleText } from 'node:util';
+import { stringify } from 'yaml';
 
 /** The result of one check. Programs read `check` and `subject`, so they must not change. */
 export type Finding = Named & (Good | Bad);
@@ -9,6 +10,8 @@ interface Named {
   readonly check: string;
   /** A role or a pod, if the check has several findings. */
   readonly subject?: string;
+  /** Kubernetes objects that the remedy says to apply. */
+  readonly manifests?: readonly object[];
 }
 
 interface Good {
@@ -77,7 +80,17 @@ export function renderTable(
     return [first, `${' '.repeat(width + 4)}→ ${finding.remedy}`];
   });
   const all = headline === undefined ? lines : [headline, '', ...lines];
-  return `${[...all, '', summary(findings)].join('\n')}\n`;
+  return `${[...all, '', ...applyCommand(findings), summary(findings)].join('\n')}\n`;
+}
+
+/** The lines of a command that applies the findings' manifests. They are not indented, so that they can be pasted. */
+function applyCommand(findings: readonly Finding[]): string[] {
+  // kubectl reads YAML 1.1, in which a label's value such as `yes` needs quotes.
+  const documents = findings
+    .flatMap(({ manifests = [] }) => manifests)
+    .map((manifest) => stringify(manifest, { version: '1.1', aliasDuplicateObjects: false }));
+  if (documents.length === 0) return [];
+  return ["kubectl apply -f - <<'EOF'", `${documents.join('---\n')}EOF`, ''];
 }
 
 function summary(findings: readonly Finding[]): string {

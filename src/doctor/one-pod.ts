@@ -19,6 +19,7 @@ import { about, type Finding } from './finding.ts';
 import { examineKubernetes } from './kubernetes.ts';
 import { checkMesh } from './mesh.ts';
 import { examineNamespaceRoles } from './namespace-roles.ts';
+import { examineNetwork, type PortSeen } from './network/examine-network.ts';
 import {
   checkSteps,
   eligibilityIfRunning,
@@ -47,14 +48,14 @@ export async function examinePod(deps: DoctorDeps, name: PodName): Promise<Findi
   return [
     ...findings,
     exists,
-    ...(await examineSteps(deps, clients.controller, found)),
+    ...(await examineSteps(deps, clients, found)),
     await examineLastEvent(clients.own, found.pod, deps.clock.wallClock()),
   ];
 }
 
 async function examineSteps(
   deps: DoctorDeps,
-  client: KubeClient,
+  { controller: client, own }: { readonly controller: KubeClient; readonly own: KubeClient },
   found: FoundPod,
 ): Promise<Finding[]> {
   const { pod } = found;
@@ -68,7 +69,10 @@ async function examineSteps(
     ...(await examinePodSecrets(deps, found)),
     ...(isServed(pod)
       ? await examinePodToken(deps, found)
-      : await examineDelivery(deps, client, found)),
+      : [
+          ...(await examineDelivery(deps, client, found)),
+          ...(await examineConnections(deps, own, found)),
+        ]),
   ];
 }
 
@@ -106,7 +110,7 @@ function isServed({ initState }: PodFacts): boolean {
 }
 
 /**
- * Checks everything from Vault to the pod's port. Vault comes before the election, because a
+ * Checks everything from Vault to the leader. Vault comes before the election, because a
  * controller without a Vault token cannot become the leader. A pod that logs in by itself needs none of this.
  */
 async function examineDelivery(
@@ -130,26 +134,57 @@ async function examineDelivery(
     findings.push(await examineAppRole(vault.client, mount, role, roles));
   }
   const election = await examineElection(client, settings.kubernetes, clock);
-  return [...findings, checkElectionForPod(election), await examinePort(deps, found)];
+  return [...findings, checkElectionForPod(election)];
 }
 
-async function examinePort(deps: DoctorDeps, { pod, json }: FoundPod): Promise<Finding> {
+/** The policies come before the port, so that the report's first line names the cause of a silent port. */
+async function examineConnections(
+  deps: DoctorDeps,
+  client: KubeClient,
+  found: FoundPod,
+): Promise<Finding[]> {
+  const { pod } = found;
+  if (pod.vaultRole !== undefined) {
+    return await examineNetwork(deps, client, found, { port: undefined, seen: 'unknown' });
+  }
+  const [finding, probe] = await examinePort(deps, found);
+  const eligible = eligibilityIfRunning(pod, deps.eligibility);
+  if (eligible.kind !== 'eligible') return [finding];
+  const push = { port: eligible.pod.port, seen: deps.inPod ? portSeen(probe) : 'unknown' } as const;
+  return [...(await examineNetwork(deps, client, found, push)), finding];
+}
+
+function portSeen(probe: TlsProbe | undefined): PortSeen {
+  if (probe === undefined) return 'unknown';
+  if (probe.kind !== 'no-connection') return 'answers';
+  // A refusal can come from a plugin that rejects connections, but mostly nothing listens yet.
+  return probe.problem === 'refused' ? 'unknown' : 'silent';
+}
+
+async function examinePort(
+  deps: DoctorDeps,
+  { pod, json }: FoundPod,
+): Promise<[Finding, TlsProbe?]> {
   const { eligibility, inPod, clock } = deps;
   const it = about('pod.port');
   const [ip] = pod.ips;
-  if (pod.initState.kind !== 'running') return it.skipped('its init container is not running');
+  if (pod.initState.kind !== 'running') return [it.skipped('its init container is not running')];
   if (ip === undefined || unfitPodIp(ip, eligibility.allowLoopback) !== undefined) {
-    return it.skipped('it has no usable IP');
+    return [it.skipped('it has no usable IP')];
   }
   const eligible = eligibilityIfRunning(pod, eligibility);
-  if (eligible.kind !== 'eligible') return it.skipped('the controller would not connect to it');
+  if (eligible.kind !== 'eligible') return [it.skipped('the controller would not connect to it')];
   const target = { ip, port: eligible.pod.port };
-  const port = checkPort(target, await tlsProbe(target, clock), inPod);
-  if (port.result !== 'ok' || nativeSidecar(json, pod.initContainer)) return port;
+  const probe = await tlsProbe(target, clock);
+  const port = checkPort(target, probe, inPod);
+  if (port.result !== 'ok' || nativeSidecar(json, pod.initContainer)) return [port, probe];
   // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
   const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
   const keepsRenewing = ready.kind === 'answered' && ready.body === 'ok';
-  return keepsRenewing ? ineligibleFinding(it, 'sidecar-not-native', pod.initContainer) : port;
+  return [
+    keepsRenewing ? ineligibleFinding(it, 'sidecar-not-native', pod.initContainer) : port,
+    probe,
+  ];
 }
 
 const PORT_REMEDY: Readonly<Partial<Record<ConnectionProblem, string>>> = {
@@ -157,7 +192,8 @@ const PORT_REMEDY: Readonly<Partial<Record<ConnectionProblem, string>>> = {
   'no-route': "check the pod network between this machine and the pod's node",
   refused:
     'check its log: it is not listening there (yet); LISTEN_PORT and the annotation must agree',
-  timeout: 'check network policies between the controller and the pod, and the pod network',
+  timeout:
+    'check network policies between the controller and the pod (see pod.network), and the pod network',
   reset: 'check service meshes, proxies and network policies in front of the pod',
   'not-tls':
     'point the annotations at the init container that runs kubernetes-vault-init, and its port',

@@ -61,16 +61,19 @@ interface DoctorOptions {
   readonly pre?: boolean;
   readonly role?: readonly string[];
   readonly as?: string;
+  readonly networkPolicies?: string;
   readonly output?: OutputFormat;
 }
 
 function addDoctor(program: Command, choose: Choose): void {
   const examine = (command: Command, pod?: DoctorCommand['pod']) => {
-    const { pre = false, role, as, output = 'table' } = command.optsWithGlobals<DoctorOptions>();
+    const given = command.optsWithGlobals<DoctorOptions>();
+    const { pre = false, role, as, networkPolicies, output = 'table' } = given;
     if (pod && (pre || role)) {
       command.error('error: --pre and --role cannot be used with doctor pod');
     }
-    choose({ kind: 'doctor', options: { pod, pre, roles: role ?? [], as, output } });
+    const input = networkPolicies === undefined ? {} : { networkPolicies };
+    choose({ kind: 'doctor', options: { pod, pre, roles: role ?? [], as, output, ...input } });
   };
   const early = 'check before installing, when the service account and pods do not exist yet';
   const doctor = withDoctorOptions(program.command('doctor'))
@@ -85,6 +88,10 @@ function addDoctor(program: Command, choose: Choose): void {
   withDoctorOptions(doctor.command('pod'))
     .description('follow one pod through every step to its credential')
     .argument('<namespace/name>', 'the pod', parsePod)
+    .option(
+      '--network-policies <file>',
+      'the output of "kubectl get networkpolicies,namespaces,services -A -o json", or - for standard input',
+    )
     .action((pod, _, command) => examine(command, pod));
 }
 
