@@ -41,6 +41,15 @@ for (const plugin of PLUGINS) {
   });
 }
 
+test('with limits on outgoing connections, the controllers still reach each other', async () => {
+  const egress = [{ ports: [{ port: 6443 }] }];
+  const { policies, controller } = await installed({ controllers: { egress } });
+  for (const port of [45_680, 8_080]) {
+    assert.ok(reaches(policies, controller, controller, { port }), `${port}`);
+    assert.ok(!reaches(policies, controller, stranger, { port }), `${port}`);
+  }
+});
+
 test('the doctor of helm test can connect to the same addresses as the controllers, and to no others', async () => {
   const egress = [{ ports: [{ port: 6443 }] }];
   const { policies, controller, doctor } = await installed({ controllers: { egress } });

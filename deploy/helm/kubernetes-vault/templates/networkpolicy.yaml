@@ -43,6 +43,11 @@ spec:
   {{- with .egress }}
   egress:
     {{- toYaml . | nindent 4 }}
+    # The other controllers, whose ingress rules decide about the ports.
+    - to:
+        - podSelector:
+            matchLabels:
+              {{- include "kubernetes-vault.selectorLabels" $ | nindent 14 }}
   {{- end }}
 {{- end }}
 {{- end }}

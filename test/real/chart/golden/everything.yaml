@@ -47,6 +47,12 @@ spec:
   egress:
     - ports:
       - port: 443
+    # The other controllers, whose ingress rules decide about the ports.
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: "vault-controller"
+              app.kubernetes.io/instance: "kv"
 ---
 # Source: kubernetes-vault/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
