@@ -21,6 +21,8 @@ export interface ReportDeps {
  * alarm, because on a busy node a healthy init container needs seconds to start listening.
  */
 const FAILED_CONNECTIONS_BEFORE_REPORT = 9;
+/** If a NetworkPolicy drops the packets, each connection takes seconds to fail, so the time counts too. */
+const FAILING_MS_BEFORE_REPORT = 5_000;
 /** A change of leader takes less time than this. */
 const MAX_TAKEOVER_MS = 15_000;
 /** The leader writes one Event in this interval, and queues at most `EVENT_QUEUE_LENGTH` of them (docs/adr/0007). */
@@ -96,7 +98,8 @@ export class PodReports {
     if (!this.#leadership.isLeading()) return;
     if (
       reason.kind === 'not-listening' &&
-      delivery.failedConnections < FAILED_CONNECTIONS_BEFORE_REPORT
+      delivery.failedConnections < FAILED_CONNECTIONS_BEFORE_REPORT &&
+      this.#clock.now() - delivery.failingSince < FAILING_MS_BEFORE_REPORT
     )
       return;
     // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.

@@ -46,6 +46,17 @@ test('S13 a container that does not listen is reported once, after about five se
   );
 });
 
+test('a port whose connections time out is reported after three of them, not after nine', async () => {
+  const rig = await minted();
+  const reported: number[] = [];
+  for (let attempt = 0; attempt < 3; attempt += 1) {
+    await rig.advance(3_000);
+    await refusedPauses(rig, 1);
+    reported.push(rig.reports('waiting').length);
+  }
+  assert.deepEqual(reported, [0, 0, 1]);
+});
+
 test('S11 the same token is pushed until shortly before it expires, and then destroyed', async () => {
   const rig = await leading([WEB]);
   const token = await rig.mints(WEB);
