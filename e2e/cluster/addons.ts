@@ -1,15 +1,14 @@
 import { KUBELET_CLIENT } from './credentials.ts';
-import { ADDRESSES } from './layout.ts';
+import { ADDRESSES, DNS_POD_PORT } from './layout.ts';
 import { COREDNS } from './node-images.ts';
 
 const NAMESPACE = 'kube-system';
 const NAME = 'coredns';
-const DNS_PORT = 1053;
 const RBAC = { apiVersion: 'rbac.authorization.k8s.io/v1' } as const;
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const labels = { 'k8s-app': 'kube-dns' };
 
-const COREFILE = `.:${DNS_PORT} {
+const COREFILE = `.:${DNS_POD_PORT} {
     errors
     health :8080
     ready :8181
@@ -98,7 +97,7 @@ function dnsService() {
     name: `dns-${protocol.toLowerCase()}`,
     protocol,
     port: 53,
-    targetPort: DNS_PORT,
+    targetPort: DNS_POD_PORT,
   });
   return {
     apiVersion: 'v1',

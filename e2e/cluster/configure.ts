@@ -23,7 +23,7 @@ export function writeConfiguration(): void {
 /**
  * Each pod has its own link to the node, instead of a common bridge. So all traffic between pods passes the
  * node's packet filter, which kube-proxy needs for Services, and a Service sees the address of the calling
- * pod. This does not enforce NetworkPolicies.
+ * pod. `network-policies.ts` enforces NetworkPolicies in that filter.
  */
 function podNetwork() {
   const ipam = {

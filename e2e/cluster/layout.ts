@@ -11,6 +11,8 @@ export const ADDRESSES = {
   dns: '10.96.0.10',
 } as const;
 
+/** The DNS Service leads from port 53 to this one, as on OpenShift it leads to 5353. */
+export const DNS_POD_PORT = 1053;
 export const NODE_NAME = 'node-1';
 export const API_SERVER = `https://${ADDRESSES.node}:6443`;
 /**
