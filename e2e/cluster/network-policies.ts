@@ -46,7 +46,8 @@ export async function enforceNetworkPolicies(): Promise<Enforcer> {
         watch.stdout.destroy();
         watch.kill();
       }
-      await last.finally(() => execute('nft', ['-f', '-'], { input: REMOVE_TABLE }));
+      await last;
+      await execute('nft', ['-f', '-'], { input: REMOVE_TABLE });
     },
   };
 }
@@ -153,7 +154,7 @@ function portMatches(
   });
 }
 
-function isSelected(selector: KubeObject | undefined, { metadata }: KubeObject): boolean {
+function isSelected(selector: KubeObject, { metadata }: KubeObject): boolean {
   const labels = new Map(Object.entries(metadata.labels ?? {}));
   const holds = ({ key, operator, values }: KubeObject) => {
     const isPositive = operator === 'In' || operator === 'Exists';

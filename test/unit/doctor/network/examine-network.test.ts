@@ -110,13 +110,17 @@ test('the report and the JSON have the same policy, with quotes where kubectl ne
 
 test('input that is empty, no JSON, too long or missing is not taken for a cluster without policies', async () => {
   const file = join(new ScratchFolder('policies').path, 'list.json');
-  assert.match(String(await readList(file)), /ENOENT/);
+  const problem = async () => {
+    const list = await readList(file);
+    return list instanceof Error ? list.message : 'none';
+  };
+  assert.match(await problem(), /ENOENT/);
   for (const [content, says] of [
     ['', /it is empty/],
     ['items: []', /not a list in JSON/],
     [' '.repeat(2 ** 24 + 1), /more than 16 MiB/],
   ] as const) {
     writeFileSync(file, content);
-    assert.match(String(await readList(file)), says);
+    assert.match(await problem(), says);
   }
 });
