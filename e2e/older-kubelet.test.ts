@@ -92,6 +92,10 @@ describe('variables on a kubelet of 1.34, under a newer API server', () => {
     await reader.typed(UPGRADE);
     await restartControllers();
     await warningOf(running, 'VaultSecretFailed', USE_FILES);
+    const doctor = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
+    await assert.rejects(reader.typed(`${doctor} pod shop/${running.metadata.name}`), {
+      stdout: /pod\.kubelet .*this node has 1\.34/s,
+    });
   });
 
   test('none of this is taken for a theft', async () => {

@@ -8,9 +8,11 @@ import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
 import { podScope } from '../kube/follow-pods.ts';
 import { isStartedSidecar } from '../kube/init-facts.ts';
+import { kubeletVersions } from '../kube/kubelet-versions.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { PolicyProbe } from '../kube/policy-probe.ts';
 import { decodePodWithTokenClaim } from '../tokens/claim.ts';
+import { oldKubeletProblem } from '../wire/old-kubelet.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { askApiServer } from './api-server.ts';
 import type { DoctorDeps } from './deps.ts';
@@ -66,6 +68,7 @@ async function examineSteps(
   return [
     ...checkSteps(found, scope, deps.eligibility, deps.clock.wallClock()),
     ...(isServed(pod) ? [] : checkMesh(found.json)),
+    ...(await examineKubelet(deps, client, pod)),
     ...(await examinePodSecrets(deps, found)),
     ...(isServed(pod)
       ? await examinePodToken(deps, found)
@@ -74,6 +77,19 @@ async function examineSteps(
           ...(await examineConnections(deps, own, found)),
         ]),
   ];
+}
+
+/** There is a finding only if the pod has variables from Vault, and its node's kubelet is known to be too old for them. */
+async function examineKubelet(
+  { clock }: DoctorDeps,
+  client: KubeClient,
+  { variables }: PodFacts,
+): Promise<Finding[]> {
+  if (variables === undefined) return [];
+  const version = await kubeletVersions(client, clock)(variables.node);
+  const problem = oldKubeletProblem(version, variables.origin);
+  if (problem === undefined) return [];
+  return [about('pod.kubelet').failed('its app cannot get the variables from Vault', problem)];
 }
 
 /** Lists the pod instead of getting it: the controller has no permission to get pods. */
