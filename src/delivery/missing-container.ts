@@ -5,6 +5,7 @@ import { ANNOTATION, type PodFacts } from '../kube/pod-facts.ts';
 import type { PolicyProbe, PolicyState } from '../kube/policy-probe.ts';
 import { SEARCH_LIMITS, type UnservedReference } from '../kube/unserved-reference.ts';
 import type { UnservedRequest } from '../kube/unserved-request.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../kube/versions.ts';
 import type { Ineligible } from './eligibility.ts';
 
 /**
@@ -55,6 +56,7 @@ async function findCause(
 
 const REPLACE_POD_REMEDY = 'replace the pod';
 const RUN_INJECT_REMEDY = 'pass its manifest through kubernetes-vault inject';
+const BETA_COMPONENT = '(before Kubernetes 1.36, also v1beta1)';
 
 /** `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
 type Wording = readonly [why: string, remedy: string];
@@ -66,15 +68,15 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   'not-in-effect': [
     'because the admission policy is not in effect in its namespace',
-    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, check that the policy covers this namespace, and ${REPLACE_POD_REMEDY}`,
+    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, check that the policy covers this namespace, and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.36, the API server also needs the feature gate MutatingAdmissionPolicy`,
   ],
   'not-installed': [
     'because the admission policy is not installed',
-    `set injection.enabled in the chart, add the component injection to the overlay, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    `set injection.enabled in the chart, add the component injection to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
   ],
   unsupported: [
     'because the admission policy needs Kubernetes 1.36, and this cluster is older',
-    `${RUN_INJECT_REMEDY} (docs/guide/annotations.md#older-clusters), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
+    `${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
   ],
   'namespace-excluded': [
     "because the admission policy never changes pods in kube-system or in the controllers' namespace",
@@ -115,11 +117,11 @@ export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>
   ],
   'not-installed': [
     MISSING_CAUSES['not-installed'][0],
-    `set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    `set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
   ],
   unsupported: [
     MISSING_CAUSES.unsupported[0],
-    `${RUN_INJECT_REMEDY} with injection.fromVault set (docs/guide/annotations.md#older-clusters), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
+    `${RUN_INJECT_REMEDY}, with injection.manual and injection.fromVault set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
   ],
   'namespace-excluded': [
     MISSING_CAUSES['namespace-excluded'][0],

@@ -12,6 +12,7 @@ import { asKubeError, isKubeError, type KubeError } from '../kube/api/kube-error
 import type { KubeAccess } from '../kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../kube/api/kubeconfig-user.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
+import { isTooOldFor } from '../kube/versions.ts';
 import { about, type Finding } from './finding.ts';
 import {
   checkCertificate,
@@ -100,7 +101,7 @@ function checkVersion(origin: string, status: number, body: string): Finding {
 export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
   if (client === undefined) return [];
   const server = await askApiServer(client, { name: 'get the version', path: '/version' });
-  if (isKubeError(server) || isTooOld(server['gitVersion'])) return [];
+  if (isKubeError(server) || isTooOldFor('variables', text(server['gitVersion']))) return [];
   const all = collectionAt(client, '/api/v1/nodes', (node) => ({
     name: text(fields(fields(node)['metadata'])['name']),
     version: text(fields(fields(fields(node)['status'])['nodeInfo'])['kubeletVersion']),
@@ -108,7 +109,7 @@ export async function examineKubelets(client: KubeClient | undefined): Promise<F
   const nodes = await listAll(all).catch(asKubeError);
   if (isKubeError(nodes) || nodes.length === 0) return [];
   const it = about('kubernetes.kubelets');
-  const old = nodes.filter(({ version }) => isTooOld(version));
+  const old = nodes.filter(({ version }) => isTooOldFor('variables', version));
   if (old.length === 0) return [it.ok('all of them support variables from Vault')];
   const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));
   const reason = `${old.length} of ${nodes.length} do not support variables from Vault (vault-env, or a secretKeyRef that we serve): ${names}`;
@@ -118,8 +119,4 @@ export async function examineKubelets(client: KubeClient | undefined): Promise<F
       'upgrade these nodes to 1.35, or ask for files, with vault-secrets or a secret volume',
     ),
   ];
-}
-
-function isTooOld(version: unknown): boolean {
-  return Number(/^v1\.(\d+)/.exec(text(version) ?? '')?.[1]) < 35;
 }

@@ -4,6 +4,7 @@ import { isKubeError, isNamespaceTerminating, type KubeError } from '../kube/api
 import { EVENTS_RBAC_RULE } from '../kube/events/events-api.ts';
 import { ANNOTATION } from '../kube/pod-facts.ts';
 import type { PolicyProbe, PolicyState } from '../kube/policy-probe.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../kube/versions.ts';
 import { about, type Finding } from './finding.ts';
 
 const it = about('injection');
@@ -43,12 +44,12 @@ function checkState(state: PolicyState | KubeError, namespace: string): Finding 
   if (state === 'unsupported') {
     return it.failed(
       'the admission policy needs Kubernetes 1.36, and this cluster is older, so new pods start without their secrets',
-      'turn injection.enabled off, and pass manifests through kubernetes-vault inject',
+      `set injection.enabled=false and injection.manual=true in the chart, and pass manifests through kubernetes-vault inject: ${OLDER_CLUSTERS_GUIDE}`,
     );
   }
   return it.failed(
     `the admission policy is not in effect in ${namespace}, so new pods start without their secrets`,
-    'apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, and check that the policy covers this namespace',
+    'apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, and check that the policy covers this namespace. Before Kubernetes 1.36, the API server also needs the feature gate MutatingAdmissionPolicy',
   );
 }
 

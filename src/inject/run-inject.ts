@@ -6,9 +6,15 @@
 import { messageOf } from '../base/errors.ts';
 import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
-import { isKubeError } from '../kube/api/kube-error.ts';
+import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
-import { findPolicyApi, POLICY_GROUP } from '../kube/versions.ts';
+import {
+  findPolicyApi,
+  isTooOldFor,
+  OLDER_CLUSTERS_GUIDE,
+  POLICY_GROUP,
+  readVersion,
+} from '../kube/versions.ts';
 import { InputError } from './input-error.ts';
 import { type Manifest, parseManifest } from './manifests.ts';
 import {
@@ -23,6 +29,7 @@ import {
 import { type ConfigMaps, usesConfigMaps } from './predict-failures.ts';
 import { migrationReport } from './report.ts';
 import { dropEmptyProbes, uninject } from './uninject.ts';
+import { needsOf, unmetNeeds } from './version-limits.ts';
 import { findWorkloads, listApps, type Workload } from './workloads.ts';
 
 export interface InjectCommand {
@@ -32,6 +39,8 @@ export interface InjectCommand {
   readonly policy?: string;
   /** The namespace of objects that do not name one. For a report on a cluster, it is the namespace to report on. */
   readonly namespace?: string;
+  /** The version of the cluster that the manifests are for. Without it, the cluster is asked. */
+  readonly kubeVersion?: string;
   /** Also handles pods that have the Vault Agent Injector's annotations. */
   readonly agentAnnotations?: boolean;
   /** Prints the migration report instead of manifests. */
@@ -44,6 +53,8 @@ interface InjectDeps {
   readonly read: (file: string) => Promise<string>;
   /** Connects to the cluster. It is called only if needed, so that `inject` also works without one. */
   readonly connect: () => KubeClient;
+  /** Returns the version of the kubeconfig's cluster, or undefined if that does not tell it at once. */
+  readonly versionInKubeconfig: () => Promise<string | undefined>;
   /** Returns the namespace that kubectl would use. It is called only if needed. */
   readonly currentNamespace: () => string;
   readonly print: (text: string) => void;
@@ -60,6 +71,8 @@ const AGENT_REQUEST_ANNOTATION = 'vault.hashicorp.com/agent-inject';
 
 const POLICY_FILE_ADVICE =
   'Save the output of `helm template` with your values and injection.enabled=true, and name that file with --policy';
+const OTHER_CLUSTER_ADVICE =
+  'that is the cluster of your kubeconfig. If the manifests are for another one, name its version with --kube-version';
 const NAMESPACE_NOT_WATCHED =
   'no controller watches its namespace: name the right one with --namespace, or add it to watchNamespace';
 const NO_AGENT_POLICY =
@@ -103,17 +116,38 @@ async function injectManifests(
   );
   for (const message of misplaced) warn(`${message}, so nothing is added there`);
   const errors: string[] = [];
+  const injected: Workload[] = [];
   for (const workload of workloads) {
     const diagnostics = reinject(workload, policies, agentAnnotations);
+    if (diagnostics.patch.length > 0) injected.push(workload);
     errors.push(...diagnostics.errors.map((error) => `${workload.title}: ${error}`));
     for (const warning of diagnostics.warnings) warn(`${workload.title}: ${warning}`);
   }
+  errors.push(...(await versionErrors(injected, command, deps)));
   if (errors.length > 0) throw new InputError(errors.join('\n'));
   return manifests.map((manifest) => manifest.print()).join('');
 }
 
+/** Names what the cluster is too old for. It is asked for its version only if some pod depends on that. */
+async function versionErrors(
+  injected: readonly Workload[],
+  { kubeVersion, policy }: InjectCommand,
+  deps: InjectDeps,
+): Promise<string[]> {
+  const apps = injected.map(({ title, pod }) => ({ title, needs: needsOf(pod) }));
+  if (apps.every(({ needs }) => needs.length === 0)) return [];
+  const version =
+    kubeVersion ??
+    (await (policy === undefined ? readVersion(deps.connect()) : deps.versionInKubeconfig()));
+  const errors = apps.flatMap(({ title, needs }) =>
+    unmetNeeds(needs, version).map((error) => `${title}: ${error}`),
+  );
+  const isGuessed = kubeVersion === undefined && policy !== undefined;
+  return errors.length > 0 && isGuessed ? [...errors, OTHER_CLUSTER_ADVICE] : errors;
+}
+
 /** Removes what an earlier run has added to the pod, and adds what the current policies add. */
-function reinject(workload: Workload, policies: Policies, agentAnnotations: boolean): Diagnostics {
+function reinject(workload: Workload, policies: Policies, agentAnnotations: boolean): Admission {
   const previousRun = uninject(workload.pod, possibleAdditions(policies));
   // An app that has moved off the injector must not go back to it only because someone forgot --agent-annotations.
   if (
@@ -121,8 +155,8 @@ function reinject(workload: Workload, policies: Policies, agentAnnotations: bool
     policyForNamespace(policies.agent, workload.namespace) === undefined
   ) {
     return {
+      ...UNCHANGED,
       errors: [policies.agent.length > 0 ? NAMESPACE_NOT_WATCHED : NO_AGENT_POLICY],
-      warnings: [],
     };
   }
   const hasAgentLabel = agentAnnotations || previousRun?.usedAgentAnnotations === true;
@@ -133,16 +167,14 @@ function reinject(workload: Workload, policies: Policies, agentAnnotations: bool
   return {
     errors: [...previousRun.errors, ...admission.errors],
     warnings: [...previousRun.warnings, ...admission.warnings],
+    patch: admission.patch,
   };
 }
 
-interface Diagnostics {
+interface Admission {
   /** If there is any error, no manifest is printed. */
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
-}
-
-interface Admission extends Diagnostics {
   readonly patch: readonly Fields[];
 }
 
@@ -231,32 +263,47 @@ function defaultNamespace(command: InjectCommand, deps: InjectDeps): () => strin
 }
 
 async function loadPolicies(file: string | undefined, deps: InjectDeps): Promise<Policies> {
-  const objects =
-    file === undefined ? await listClusterPolicies(deps) : await readObjects([file], deps);
-  const policies = policiesIn(objects);
+  if (file === undefined) return await loadClusterPolicies(deps);
+  const policies = policiesIn(await readObjects([file], deps));
   if (policies.native.length > 0) return policies;
-  throw new InputError(
-    `${file ?? 'the cluster'} has no kubernetes-vault policy. ${POLICY_FILE_ADVICE}`,
-  );
+  throw new InputError(`${file} has no kubernetes-vault policy. ${POLICY_FILE_ADVICE}`);
 }
 
-/** Lists the cluster's admission policies. Without the mutating kind, the validating ones may store ours. */
-async function listClusterPolicies({ connect }: InjectDeps): Promise<readonly Fields[]> {
+async function loadClusterPolicies({ connect }: InjectDeps): Promise<Policies> {
+  let version: string;
   try {
     const client = connect();
-    const list = (api: string, kind: string) =>
-      listAll(collectionAt(client, `${POLICY_GROUP}/${api}/${kind}admissionpolicies`, fields));
-    const api = await findPolicyApi(client);
-    if (api === undefined) return await list('v1', 'validating');
-    // The validating policies are optional: the mutating ones are enough to add the init container.
-    return [
-      ...(await list(api, 'mutating')),
-      ...(await list('v1', 'validating').catch(emptyIfForbidden)),
-    ];
+    version = await readVersion(client);
+    const policies = policiesIn(
+      isTooOldFor('storedPolicies', version) ? [] : await listPolicies(client),
+    );
+    if (policies.native.length > 0) return policies;
   } catch (error) {
     const problem = `cannot read the policy from the cluster (${messageOf(error)})`;
     throw new InputError(`${problem}. ${POLICY_FILE_ADVICE}`);
   }
+  const advice = isTooOldFor('storedPolicies', version)
+    ? POLICY_FILE_ADVICE
+    : `Set injection.manual=true in the chart, or name a file with --policy: ${OLDER_CLUSTERS_GUIDE}`;
+  throw new InputError(
+    `the cluster (Kubernetes ${version}) has no kubernetes-vault policy. ${advice}`,
+  );
+}
+
+/** Lists the cluster's admission policies. With `injection.manual`, the validating ones store all of ours. */
+async function listPolicies(client: KubeClient): Promise<readonly Fields[]> {
+  const list = (api: string, kind: string) =>
+    listAll(collectionAt(client, `${POLICY_GROUP}/${api}/${kind}admissionpolicies`, fields));
+  const api = await findPolicyApi(client);
+  // Either kind can be enough to add the init container, so the user needs the right to list only one.
+  const mutating = api === undefined ? [] : await list(api, 'mutating').catch(asKubeError);
+  const validating = await list('v1', 'validating').catch(asKubeError);
+  const objects = [mutating, validating].flatMap((found) =>
+    isKubeError(found) ? emptyIfForbidden(found) : found,
+  );
+  const refusal = [mutating, validating].find(isKubeError);
+  if (refusal !== undefined && policiesIn(objects).native.length === 0) throw refusal;
+  return objects;
 }
 
 async function readObjects(files: readonly string[], deps: InjectDeps): Promise<Fields[]> {

@@ -18,21 +18,28 @@ const ORIGIN_BY_VOLUME = new Map<unknown, VariableOrigin>([
   ['kubernetes-vault-env', 'secretKeyRef'],
 ]);
 
-/** Returns undefined for a pod that has no variables from Vault, or no node yet. */
-export function variablesOnNode(spec: Fields): VariablesOnNode | undefined {
-  const node = text(spec['nodeName']);
-  if (node === undefined) return undefined;
+/** Returns the ways in which the containers of a pod spec have asked for variables from Vault. */
+export function variableOrigins(spec: Fields): Set<VariableOrigin> {
+  const origins = new Set<VariableOrigin>();
   for (const container of [spec['containers'], spec['initContainers']].flatMap(elements)) {
     for (const variable of elements(fields(container)['env'])) {
       const { volumeName } = fields(fields(fields(variable)['valueFrom'])['fileKeyRef']);
       const origin = ORIGIN_BY_VOLUME.get(volumeName);
-      if (origin !== undefined) return { node, origin };
+      if (origin !== undefined) origins.add(origin);
     }
   }
-  return undefined;
+  return origins;
 }
 
-/** Resolves with a version such as `v1.34.3`, or with undefined if it cannot be had. It never rejects. */
+/** Returns undefined for a pod that has no variables from Vault, or no node yet. */
+export function variablesOnNode(spec: Fields): VariablesOnNode | undefined {
+  const node = text(spec['nodeName']);
+  if (node === undefined) return undefined;
+  const [origin] = variableOrigins(spec);
+  return origin && { node, origin };
+}
+
+/** Resolves with a version such as `v1.34.3`, or with undefined if the API server does not tell it. It never rejects. */
 export type KubeletVersionOf = (node: string) => Promise<string | undefined>;
 
 /** A node can be upgraded in place, so its version is read again after this time. */

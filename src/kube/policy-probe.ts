@@ -4,13 +4,14 @@
  */
 
 import { type Clock, pause } from '../base/clock.ts';
-import { elements, type Fields, fields } from '../base/json.ts';
+import { type Fields, fields } from '../base/json.ts';
 import { type Environment, parseBoolean } from '../base/user-text.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, type KubeError } from './api/kube-error.ts';
 import { RecentMap } from './events/event-queue.ts';
 import { AS_SECRET, type UnservedReference } from './unserved-reference.ts';
 import type { RequestAnnotation } from './unserved-request.ts';
+import { findPolicyApi } from './versions.ts';
 
 /** What the policy would do now for a new pod of a namespace. */
 export type PolicyState =
@@ -19,7 +20,7 @@ export type PolicyState =
   | 'login-off'
   /** The namespace is kube-system or the controllers' own. */
   | 'namespace-excluded'
-  /** The API server has no MutatingAdmissionPolicy. */
+  /** The API server is too old for our MutatingAdmissionPolicies, or does not serve that kind. */
   | 'unsupported'
   | 'not-installed'
   /** The installation includes the policy, but it does not answer. */
@@ -95,7 +96,7 @@ export class PolicyProbe {
       const message = await dryRun(client, namespace, annotations);
       if (message === 'served') return 'serves';
       if (message === 'not served') return 'login-off';
-      if (!(await hasMutatingPolicies(client))) return 'unsupported';
+      if ((await findPolicyApi(client)) === undefined) return 'unsupported';
       if (clock.now() >= this.#loadedBy)
         return this.isInstalled ? 'not-in-effect' : 'not-installed';
       await pause(clock, RETRY_MS);
@@ -122,16 +123,4 @@ async function dryRun(
     deadlineMs: DEADLINE_MS,
   });
   return fields(event)['message'];
-}
-
-async function hasMutatingPolicies(client: KubeClient): Promise<boolean> {
-  const path = '/apis/admissionregistration.k8s.io/v1';
-  const group = await client.json({
-    name: 'list the kinds of policies',
-    path,
-    deadlineMs: DEADLINE_MS,
-  });
-  return elements(fields(group)['resources']).some(
-    (resource) => fields(resource)['name'] === 'mutatingadmissionpolicies',
-  );
 }

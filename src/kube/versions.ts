@@ -9,10 +9,14 @@ import { isKubeError } from './api/kube-error.ts';
 /** The first minor version of Kubernetes 1 in which each feature works without a feature gate. */
 export const FIRST_MINOR = {
   sidecars: 29,
-  /** The guard of the rollouts needs this version, and `setup` turns rollouts on. */
-  setup: 33,
+  /** With `injection.manual`, the chart stores the policies for `inject` in ValidatingAdmissionPolicies. */
+  storedPolicies: 30,
+  /** Their guard needs this version. So does `setup`, which turns them on. */
+  rollouts: 33,
   /** Both the API server and the kubelet need it. */
   variables: FIRST_KUBELET_WITH_VARIABLES,
+  /** 1.34 can serve the beta API too, but lacks functions of CEL that our policies use, such as flatten and sort. */
+  betaPolicies: 35,
   policies: 36,
 } as const;
 
@@ -28,9 +32,10 @@ export function isTooOldFor(feature: Feature, version: string | undefined): bool
 const DEADLINE_MS = 10_000;
 
 /** Returns the API server's version, fit for a message. A server that emulates an older version counts as that one. */
-export async function readVersion(client: KubeClient, signal?: AbortSignal): Promise<string> {
-  const request = { name: 'get the version', path: '/version', deadlineMs: DEADLINE_MS };
-  const answer = fields(await client.json({ ...request, ...(signal && { signal }) }));
+export async function readVersion(client: KubeClient, deadlineMs = DEADLINE_MS): Promise<string> {
+  const answer = fields(
+    await client.json({ name: 'get the version', path: '/version', deadlineMs }),
+  );
   const version = text(answer['gitVersion']) ?? '';
   const emulated = /^\d+/.exec(text(answer['emulationMinor']) ?? '')?.[0];
   const isEmulated = emulated !== undefined && !version.startsWith(`v1.${emulated}.`);
@@ -42,19 +47,23 @@ export const POLICY_GROUP = '/apis/admissionregistration.k8s.io';
 export type PolicyApi = 'v1' | 'v1beta1';
 
 /**
- * Returns the best version in which the API server serves MutatingAdmissionPolicies, if any. The server's own version
- * does not tell, because 1.34 and 1.35 serve them only if an administrator has switched them on.
+ * Returns the best API version in which the server takes our MutatingAdmissionPolicies, if any. The server's own version
+ * does not tell, because 1.35 serves them only if an administrator has switched them on.
  */
 export async function findPolicyApi(client: KubeClient): Promise<PolicyApi | undefined> {
-  for (const api of ['v1', 'v1beta1'] as const) {
-    const path = `${POLICY_GROUP}/${api}`;
-    const group = await client
-      .json({ name: 'list the kinds of policies', path, deadlineMs: DEADLINE_MS })
-      .catch((error: unknown) => {
-        if (!isKubeError(error) || error.kind !== 'notFound') throw error;
-      });
-    const names = elements(fields(group)['resources']).map((resource) => fields(resource)['name']);
-    if (names.includes('mutatingadmissionpolicies')) return api;
-  }
-  return undefined;
+  if (await servesPolicies(client, 'v1')) return 'v1';
+  if (!(await servesPolicies(client, 'v1beta1'))) return undefined;
+  return isTooOldFor('betaPolicies', await readVersion(client)) ? undefined : 'v1beta1';
+}
+
+async function servesPolicies(client: KubeClient, api: PolicyApi): Promise<boolean> {
+  const path = `${POLICY_GROUP}/${api}`;
+  const group = await client
+    .json({ name: 'list the kinds of policies', path, deadlineMs: DEADLINE_MS })
+    .catch((error: unknown) => {
+      if (!isKubeError(error) || error.kind !== 'notFound') throw error;
+    });
+  return elements(fields(group)['resources']).some(
+    (resource) => fields(resource)['name'] === 'mutatingadmissionpolicies',
+  );
 }

@@ -12,7 +12,7 @@ export function clusterLimits(version: string, policyApi: PolicyApi | undefined)
   const limits: string[] = [];
   if (policyApi === undefined) {
     limits.push(
-      `Kubernetes ${version} serves no mutating admission policies here (1.${FIRST_MINOR.policies} always does), so pass each app through kubernetes-vault inject: ${OLDER_CLUSTERS_GUIDE}`,
+      `Kubernetes ${version} cannot run our admission policies (they need 1.${FIRST_MINOR.policies}, or 1.${FIRST_MINOR.betaPolicies} with their beta API), so pass each app through kubernetes-vault inject: ${OLDER_CLUSTERS_GUIDE}`,
     );
   }
   if (policyApi === 'v1beta1') {

@@ -21,7 +21,7 @@ export interface SetupPlan {
     readonly issuer: string;
     /** The keys that verify those tokens, as PEM. */
     readonly keys: readonly string[];
-    /** The version in which it serves MutatingAdmissionPolicies, if it does. */
+    /** The version in which it takes our MutatingAdmissionPolicies, if it does. */
     readonly policyApi: PolicyApi | undefined;
   };
   readonly vault: {

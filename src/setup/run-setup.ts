@@ -70,9 +70,9 @@ async function readCluster(client: KubeClient): Promise<ClusterFacts> {
   const get = async (name: string, path: string) =>
     fields(await client.json({ name, path, deadlineMs: 10_000 }));
   const version = await readVersion(client);
-  if (isTooOldFor('setup', version)) {
+  if (isTooOldFor('rollouts', version)) {
     throw new SetupError(
-      `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.setup}: use named AppRoles, as in ${OLDER_CLUSTERS_GUIDE}#before-133`,
+      `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.rollouts}: use named AppRoles and inject, as in ${OLDER_CLUSTERS_GUIDE}#before-133`,
     );
   }
   const [system, discovery, keys] = await Promise.all([

@@ -165,7 +165,7 @@ tokens:
 
 # Adds the init container to annotated pods, by an admission policy: docs/guide/annotations.md.
 injection:
-  # Create the policies. Needs Kubernetes 1.36, or an older one that serves them as v1beta1: docs/guide/older-clusters.md.
+  # Create the policies. Needs Kubernetes 1.36, or 1.35 with their beta API: docs/guide/older-clusters.md.
   enabled: false
   # While enabled is false, store the policies in the cluster for `kubernetes-vault inject`, through which you then pass
   # each app's manifests. Needs Kubernetes 1.30.

@@ -19,6 +19,7 @@ import {
   type KubeClient,
   patientKubeClient,
 } from '../../kube/api/kube-client.ts';
+import { versionInKubeconfig } from '../../kube/kubeconfig-version.ts';
 import type { SetupCommand } from '../../setup/options/options.ts';
 import { runSetup } from '../../setup/run-setup.ts';
 
@@ -35,6 +36,7 @@ export async function inject(command: InjectCommand): Promise<number> {
       return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
     },
     connect: () => connect(clients),
+    versionInKubeconfig: () => versionInKubeconfig(env, systemClock),
     currentNamespace: () => currentNamespace(env),
     print: (text) => stdout.write(text),
     complain: (text) => stderr.write(text),

@@ -141,6 +141,11 @@ function addInject(program: Command, choose: Choose): void {
       '--policy <file>',
       "output of `helm template` or kustomize (default: the cluster's policy)",
     )
+    .option(
+      '--kube-version <version>',
+      "refuse what this Kubernetes is too old for (default: the cluster's version)",
+      parseKubeVersion,
+    )
     .option('--agent-annotations', 'also serve the annotations of the Vault Agent Injector')
     .option(
       '--report',
@@ -158,7 +163,7 @@ function addInject(program: Command, choose: Choose): void {
 const INJECT_NOTES = `
 A manifest that was injected before is brought up to date. All other text stays as it is.
 
-Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, or a manifest has a mistake`;
+Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, or a manifest has a mistake or needs a newer cluster`;
 
 function parseOutput(text: string): OutputFormat {
   if (text === 'table' || text === 'json') return text;
@@ -183,6 +188,11 @@ function parsePod(text: string): NonNullable<DoctorCommand['pod']> {
 function parseNamespace(text: string): string {
   if (KUBERNETES_NAME.test(text)) return text;
   throw new InvalidArgumentError('Not a valid namespace name.');
+}
+
+function parseKubeVersion(text: string): string {
+  if (/^v?1\.\d+[\w.+-]*$/.test(text)) return text;
+  throw new InvalidArgumentError('Write it as 1.34, or as v1.34.3.');
 }
 
 function parseAuthPath(text: string): string {

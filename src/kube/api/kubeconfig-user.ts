@@ -42,10 +42,12 @@ export function pemOf({ values, directory }: KubeconfigEntry, key: string): stri
   return path && readTextSync(resolve(directory, path));
 }
 
+export type PluginRunner = Pick<LoginPlugins, 'exec' | 'providerToken'>;
+
 export async function loginOf(
   user: KubeconfigEntry,
   cluster: KubeconfigEntry,
-  plugins: LoginPlugins,
+  plugins: PluginRunner,
 ): Promise<Login> {
   const { values, directory } = user;
   const provider = fields(fields(values['auth-provider'])['config']);

@@ -12,8 +12,8 @@ import { parseBoolean, readTextSync } from '../../base/user-text.ts';
 import {
   type KubeconfigEntry,
   KubeconfigError,
-  type LoginPlugins,
   loginOf,
+  type PluginRunner,
   pemOf,
 } from './kubeconfig-user.ts';
 
@@ -61,7 +61,7 @@ function ofContext(environment: NodeJS.ProcessEnv, key: string): string | undefi
  */
 export async function readKubeconfig(
   environment: NodeJS.ProcessEnv,
-  plugins: LoginPlugins,
+  plugins: PluginRunner,
 ): Promise<KubeAccess> {
   const { cluster, user } = currentEntries(pathsOf(environment));
   const server = URL.parse(text(cluster.values['server']) ?? '');

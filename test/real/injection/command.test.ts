@@ -1,6 +1,8 @@
 /** `inject` as a program, without a cluster. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
@@ -72,4 +74,22 @@ test('--auth-path names the mount of the report', async () => {
     inject(stringify(agentPod()), '--report', '-f', '-', '--auth-path', mount);
   assert.match(await report('auth/test/'), /^move auth\/test\/role\/web /m);
   await assert.rejects(report('auth/../kv'), /Write it as auth\/kubernetes/);
+});
+
+test('with --policy, a cluster that hangs is given up, and no login plugin runs', async () => {
+  await using server = createServer((socket) => socket.resume());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const cluster = { server: `https://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  const exec = { command: '/usr/bin/touch', args: [folder.file('logged-in')] };
+  const kubeconfig = {
+    'current-context': 'c',
+    contexts: [{ name: 'c', context: { cluster: 'k', user: 'u' } }],
+    clusters: [{ name: 'k', cluster }],
+    users: [{ name: 'u', user: { exec } }],
+  };
+  folder.write('kubeconfig', stringify(kubeconfig));
+  let connections = 0;
+  server.on('connection', () => (connections += 1));
+  assert.match(await inject(stringify(SERVED.variables)), /fileKeyRef/);
+  assert.deepEqual([connections, existsSync(folder.file('logged-in'))], [1, false]);
 });

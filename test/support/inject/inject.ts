@@ -33,6 +33,7 @@ export async function inject(
       connect() {
         throw new Error('there is no cluster');
       },
+      versionInKubeconfig: async () => undefined,
       currentNamespace: () => 'default',
       print: (text) => stdout.push(text),
       complain: (text) => stderr.push(text),

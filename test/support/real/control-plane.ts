@@ -21,6 +21,14 @@ const TEST_FLAGS = [
   '--etcd-db-metric-poll-interval=0',
 ];
 
+/** A kube-apiserver, with the flags that decide which APIs it serves. */
+export interface ApiServer {
+  readonly program: 'kube-apiserver' | 'older-kube-apiserver';
+  readonly flags: readonly string[];
+}
+
+const USUAL: ApiServer = { program: 'kube-apiserver', flags: [] };
+
 /** The settings of a control plane. */
 export interface ControlPlaneOptions {
   /** The IP address that kube-apiserver binds to; 127.0.0.1 by default. */
@@ -29,6 +37,8 @@ export interface ControlPlaneOptions {
   readonly auditLeasesOf?: string;
   /** Record each request of this namespace's service accounts: see `auditFile`. */
   readonly auditAccountsOf?: string;
+  /** Another version of kube-apiserver than the usual one. */
+  readonly apiServer?: ApiServer;
 }
 
 /**
@@ -57,7 +67,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
   ];
   const access = { address, port, caPem: ca.caPem, adminToken };
   const plane = new ControlPlane(access, folder, etcd, flags);
-  await plane.startApiServer();
+  await plane.replaceApiServer(options.apiServer ?? USUAL);
   return plane;
 }
 
@@ -65,6 +75,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
 export class ControlPlane extends Plane {
   readonly #etcd: Etcd;
   readonly #flags: readonly string[];
+  #version = USUAL;
   #apiServer: ServerProcess | undefined;
 
   constructor(access: PlaneAccess, folder: ScratchFolder, etcd: Etcd, flags: readonly string[]) {
@@ -90,7 +101,20 @@ export class ControlPlane extends Plane {
       await this.request('GET', '/api/v1/namespaces/kube-system');
       await this.request('GET', '/api/v1/namespaces/default');
     };
-    this.#apiServer = await ServerProcess.start('kube-apiserver', this.#flags, this.folder, probe);
+    const { program, flags } = this.#version;
+    this.#apiServer = await ServerProcess.start(
+      program,
+      [...this.#flags, ...flags],
+      this.folder,
+      probe,
+    );
+  }
+
+  /** Starts another kube-apiserver on the same data, as an upgrade of the cluster does. */
+  async replaceApiServer(version: ApiServer): Promise<void> {
+    await this.killApiServer();
+    this.#version = version;
+    await this.startApiServer();
   }
 
   async killApiServer(): Promise<void> {

@@ -214,13 +214,14 @@ const clusterOf = (gitVersion: string, ...groups: unknown[]) => [
   { gitVersion },
   ...CLUSTER.slice(1, 4),
   ...groups,
+  { gitVersion },
 ];
 const NO_GROUP = new FinalKubeError('notFound', 'list', 'HTTP 404');
 
 test('the values, the notes and the last commands follow what the cluster serves', async () => {
   const cases = [
     { cluster: clusterOf('v1.33.4-eks-1', {}, NO_GROUP), manual: true, variables: false },
-    { cluster: clusterOf('v1.34.3', {}, POLICIES), manual: false, variables: false },
+    { cluster: clusterOf('v1.34.3', {}, POLICIES), manual: true, variables: false },
     { cluster: clusterOf('v1.35.0-gke.1', {}, {}), manual: true, variables: true },
     { cluster: clusterOf('v1.35.0', {}, POLICIES), manual: false, variables: true },
   ];
@@ -231,10 +232,7 @@ test('the values, the notes and the last commands follow what the cluster serves
       assert.equal(code, 0, said);
       assert.equal(/enabled *[:=] false\s+manual *[:=] true/.test(script), manual);
       assert.equal(script.includes('kubernetes-vault inject -f app.yaml'), manual);
-      assert.match(
-        said,
-        manual ? /v1\.3\d\S* serves no mutating/ : /as v1beta1\. Keep that API on/,
-      );
+      assert.match(said, manual ? /v1\.3\d\S* cannot run our/ : /as v1beta1\. Keep that API on/);
       assert.equal(/need Kubernetes 1\.35, and this cluster has v1\.3/.test(said), !variables);
     }
   }

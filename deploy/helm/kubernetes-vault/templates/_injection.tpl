@@ -81,10 +81,18 @@
 {{- $skipped := first $object.spec.matchConstraints.namespaceSelector.matchExpressions -}}
 {{- $_ := set $skipped "values" (list "kube-system" $root.Release.Namespace | uniq) -}}
 {{- end -}}
+{{- $metadata := dict "name" $name "labels" $labels -}}
+{{- $api := include "kubernetes-vault.policyApi" $root | default "v1" -}}
 {{- if hasPrefix "Mutating" $object.kind -}}
-{{- $_ := set $object "apiVersion" (include "kubernetes-vault.policyApi" $root | default "v1" | printf "admissionregistration.k8s.io/%s") -}}
+{{- $_ := set $object "apiVersion" (printf "admissionregistration.k8s.io/%s" $api) -}}
 {{- end -}}
-{{- set $object "metadata" (dict "name" $name "labels" $labels) | toYaml -}}
+{{- if and (eq $object.kind "MutatingAdmissionPolicy") $root.Values.injection.enabled -}}
+{{- /* Helm 3 leaves an annotation in place when it takes an object over, so the note has to be overwritten. */ -}}
+{{- if or (eq $api "v1beta1") (include "kubernetes-vault.installedPolicyApi" $root) -}}
+{{- $_ := set $metadata "annotations" (dict "pod.boostport.com/vault-policy-api" $api) -}}
+{{- end -}}
+{{- end -}}
+{{- set $object "metadata" $metadata | toYaml -}}
 {{- end -}}
 
 {{- /* "yes" if the API server or `kubernetes-vault inject` applies the policies. */ -}}

@@ -1,6 +1,6 @@
-{{- if and .Values.rbac.create (.Values.injection).enabled (include "kubernetes-vault.hasControllers" .) -}}
+{{- if and .Values.rbac.create (include "kubernetes-vault.injection.isUsed" .) (include "kubernetes-vault.hasControllers" .) -}}
 {{- $name := printf "%s:%s-nodes" .Release.Namespace (include "kubernetes-vault.fullname" .) -}}
-# Lets the doctor name the nodes whose kubelet is too old for variables.
+# Lets the controllers and the doctor find the nodes whose kubelet is too old for variables.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
