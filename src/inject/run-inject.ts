@@ -17,6 +17,7 @@ import {
 } from '../kube/versions.ts';
 import { InputError } from './input-error.ts';
 import { type Manifest, parseManifest } from './manifests.ts';
+import { meshOrderWarnings } from './mesh-order.ts';
 import {
   type App,
   applyPatch,
@@ -122,6 +123,9 @@ async function injectManifests(
     if (diagnostics.patch.length > 0) injected.push(workload);
     errors.push(...diagnostics.errors.map((error) => `${workload.title}: ${error}`));
     for (const warning of diagnostics.warnings) warn(`${workload.title}: ${warning}`);
+  }
+  for (const { title, pod } of injected) {
+    for (const warning of meshOrderWarnings(pod)) warn(`${title}: ${warning}`);
   }
   errors.push(...(await versionErrors(injected, command, deps)));
   if (errors.length > 0) throw new InputError(errors.join('\n'));

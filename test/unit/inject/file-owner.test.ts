@@ -13,7 +13,9 @@ const APP_USER = specWith({ app: user(4100) });
 async function outcomeOf(pod: KubeObject, by = policy) {
   const { stdout, stderr } = await inject(by, pod, { agentAnnotations: true });
   const warnings = stderr.match(/(?<=^warning: Pod shop\/web: ).*/gm) ?? [];
-  return { ids: idsOf(parse(stdout)), warnings };
+  // Only `inject` warns about the order of a mesh's containers, and these cases are shared with the API server's test.
+  const aboutFiles = warnings.filter((one) => !one.startsWith("it already has the mesh's"));
+  return { ids: idsOf(parse(stdout)), warnings: aboutFiles };
 }
 
 for (const [name, { pod, ids, warnings = [] }] of Object.entries(FILE_OWNERS)) {

@@ -1,8 +1,9 @@
 /** What the policies add for a service mesh, and how a later run of `inject` takes it back. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { injected, policyWith } from '../../support/inject/inject.ts';
+import { inject, injected, policyWith } from '../../support/inject/inject.ts';
 import { agentPod, ENV, LOGINS, ourPod, podAskingFor } from '../../support/inject/pods.ts';
 import { REFERENCING } from '../../support/inject/references.ts';
 import { rolePod } from '../../support/inject/role-pods.ts';
@@ -129,4 +130,31 @@ test('a port that the author adds between two runs stays, while ours follows the
   assert.partialDeepStrictEqual(await meshAnnotations(moved, edited), {
     [SKIP_OUT]: '4567,4568,25,8300',
   });
+});
+
+test("inject warns if the mesh's own command has run first, since our container then starts before the proxy", async () => {
+  for (const [policies, setup, command] of [
+    [istio, 'istio-init', 'istioctl kube-inject'],
+    [istio, 'istio-validation', 'istioctl kube-inject'],
+    [none, 'istio-init', 'istioctl kube-inject'],
+    [linkerd, 'linkerd-init', 'linkerd inject --manual'],
+    [linkerd, 'linkerd-network-validator', 'linkerd inject --manual'],
+  ] as const) {
+    for (const pod of [SIDECAR, await injected(policies, SIDECAR)]) {
+      const initContainers = [{ name: setup, image: 'mesh' }, ...(pod.spec.initContainers ?? [])];
+      const meshed = { ...pod, spec: { ...pod.spec, initContainers } };
+      const { code, stdout, stderr } = await inject(policies, meshed);
+      assert.equal(code, 0);
+      assert.equal(parse(stdout).spec.initContainers[0].name, 'kubernetes-vault');
+      assert.match(stderr, new RegExp(`^warning: .*${setup}.*and then through ${command}\n$`));
+      const unrelated = { ...meshed, metadata: { name: 'other' } };
+      assert.doesNotMatch((await inject(policies, unrelated)).stderr, /mesh/);
+    }
+  }
+});
+
+test("a container that only holds settings for Istio's webhook causes no warning", async () => {
+  const containers = [...SIDECAR.spec.containers, { name: 'istio-proxy', image: 'auto' }];
+  const { stderr } = await inject(istio, { ...SIDECAR, spec: { ...SIDECAR.spec, containers } });
+  assert.equal(stderr, '');
 });
