@@ -3,7 +3,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-  - target: { kind: MutatingAdmissionPolicy(Binding)?, name: kubernetes-vault.* }
+  - target: { kind: 'MutatingAdmissionPolicy(Binding)?', name: 'kubernetes-vault.*' }
     patch: |-
       - op: replace
         path: /apiVersion

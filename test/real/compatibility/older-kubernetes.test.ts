@@ -168,7 +168,12 @@ for (const helm of ['helm', 'older-helm'] as const) {
     const remedy = /no longer serves.*`(kubectl .*)`, and run helm upgrade --install/.exec(
       refusal,
     )?.[1];
-    await user.types(`${remedy ?? assert.fail(refusal)}; ${INSTALL}`);
+    assert.match(refusal, /with Helm 3, add --force/);
+    const force = helm === 'older-helm' ? '--force' : '';
+    const change = '--set injection.mesh=linkerd';
+    await user.types(`${remedy ?? assert.fail(refusal)}; ${INSTALL} ${force} ${change}`);
+    const policy = await user.types('kubectl get mutatingadmissionpolicy -o yaml');
+    assert.match(policy, /expression: \W*linkerd\W*\n +name: mesh\n/);
     assert.doesNotMatch(await user.types(INSTALL), /v1beta1/);
     await assertServed(plane, FILES, VARIABLES, VOLUME);
   });

@@ -32,7 +32,7 @@ v1beta1
 {{- $problems = append $problems (printf "injection.enabled: needs Kubernetes 1.36, or 1.35 with the beta API of the mutating admission policies, and this cluster (%s) is neither; set injection.enabled=false and injection.manual=true, and pass each app through kubernetes-vault inject: docs/guide/older-clusters.md" $version) -}}
 {{- else if and $injection.enabled .Release.IsUpgrade (not (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1beta1/MutatingAdmissionPolicy")) -}}
 {{- if eq (include "kubernetes-vault.installedPolicyApi" .) "v1beta1" -}}
-{{- $problems = append $problems (printf "injection.enabled: the release has its policies as v1beta1, which this cluster (%s) no longer serves, so Helm cannot upgrade it. The policies still work. Keep your values, delete the release's history with `kubectl -n %s delete secret -l owner=helm,name=%s`, and run helm upgrade --install, which takes the objects over: docs/guide/older-clusters.md#upgrade-the-cluster" $version .Release.Namespace .Release.Name) -}}
+{{- $problems = append $problems (printf "injection.enabled: the release has its policies as v1beta1, which this cluster (%s) no longer serves, so Helm cannot upgrade it. The policies still work. Keep your values, delete the release's history with `kubectl -n %s delete secret -l owner=helm,name=%s`, and run helm upgrade --install (with Helm 3, add --force), which takes the objects over: docs/guide/older-clusters.md#upgrade-the-cluster" $version .Release.Namespace .Release.Name) -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $problems -}}
