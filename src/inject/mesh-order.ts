@@ -1,4 +1,4 @@
-import { type Fields, fields, listOf } from '../base/json.ts';
+import { type Fields, fields, listOf, text } from '../base/json.ts';
 
 /**
  * The init containers that show that a mesh has been added to a manifest, with the command that adds each. The proxy
@@ -19,7 +19,7 @@ export function meshOrderWarnings(pod: Fields): string[] {
   return listOf(fields(pod['spec']), 'initContainers').flatMap(({ name }) => {
     const command = COMMAND_BY_CONTAINER.get(name);
     if (command === undefined) return [];
-    const problem = `it already has the mesh's container ${name}, so our container starts before the proxy, and the mesh may not exclude its ports`;
+    const problem = `it already has the mesh's container ${text(name)}, so our container starts before the proxy, and the mesh may not exclude its ports`;
     return [
       `${problem}: pass the original manifest through inject first, and then through ${command}`,
     ];
