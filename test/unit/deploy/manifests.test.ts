@@ -38,7 +38,7 @@ test('every heading that the values link to exists', () => {
   const pages = [...values.matchAll(/(docs\/guide\/[a-z-]+\.md)(#([a-z-]+))?/g)];
   assert.notEqual(pages.length, 0);
   for (const [, page = '', , anchor] of pages) {
-    const heading = new RegExp(`^#+ \`?${anchor ?? '.*'}\`?$`, 'im');
+    const heading = new RegExp(`^#+ \`?${anchor?.replaceAll('-', '[ -]') ?? '.*'}\`?$`, 'im');
     assert.match(read(page), heading, `${page} ${anchor}`);
   }
 });
