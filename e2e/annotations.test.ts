@@ -30,8 +30,8 @@ import {
   uninstall,
 } from './support/shop.ts';
 
-const FIRST_APP = guide('vault-access', 'The first app');
-const MOVE = 'docs/guide/agent-injector.md';
+const FIRST_APP = guide('how-to/named-approles', 'The first app');
+const MOVE = 'docs/how-to/from-agent-injector.md';
 const PASSWORD = 'two\nlines with "quotes", $(HOME) and \\';
 
 const reader = new Reader();
@@ -125,7 +125,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
 
   test('`inject` serves an app as the guide says', async () => {
     reader.writes('web.yaml', manifestOf(shownIn(FIRST_APP)));
-    await reader.types(guide('annotations', 'Older clusters'));
+    await reader.types(guide('how-to/inject', 'Older clusters'));
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, PASSWORD);
   });
 

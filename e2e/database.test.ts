@@ -1,4 +1,4 @@
-/** docs/guide/database.md as it is typed, on the installation by `setup` and a real PostgreSQL. */
+/** docs/how-to/database.md as it is typed, on the installation by `setup` and a real PostgreSQL. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -32,7 +32,7 @@ import {
 } from './support/shop.ts';
 import { endContainer } from './support/users.ts';
 
-const EACH_POD = guide('database', 'A user for each pod');
+const EACH_POD = guide('how-to/database', 'A user for each pod');
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -67,7 +67,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
   test('with the rules for all namespaces, the guide’s app gets a user that can log in', async () => {
     const { mount } = parse(await reader.typed('cat values.yaml')).namespaceRoles;
-    const rules = commandsIn(passage(guide('database', 'Let namespaces use the engine')));
+    const rules = commandsIn(passage(guide('how-to/database', 'Let namespaces use the engine')));
     await reader.typed(rules.replace('=prod', `=${mount.replace(/-pods$/, '')}`));
     await reader.types(EACH_POD);
     await logIn(await environmentOf(await readyPod()));
@@ -117,7 +117,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
     const livenessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
     reader.writes('web.yaml', manifestOf(shownIn(EACH_POD), { livenessProbe }));
-    await reader.types(guide('database', 'One fixed user'));
+    await reader.types(guide('how-to/database', 'One fixed user'));
     const pod = await readyPod();
     const first = await environmentOf(pod);
     await logIn(first);

@@ -54,8 +54,8 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
 
   test('S32 the chart passes its test and serves an app, with an outside Vault that has a private CA', async () => {
     await install(reader);
-    await reader.types(guide('vault-access', 'The first app'));
-    const [doctor = ''] = commandsIn(passage({ page: 'docs/guide/production.md' })).split('\n');
+    await reader.types(guide('how-to/named-approles', 'The first app'));
+    const [doctor = ''] = commandsIn(passage({ page: 'docs/start/production.md' })).split('\n');
     assert.match(await reader.typed(doctor), /\b0 failed/);
   });
 
@@ -68,27 +68,30 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     await eventually('the pod has its Event', async () =>
       cause.test(await kubectl('events', SHOP, `--for=pod/${POD}`)),
     );
-    const block = commandsIn(passage(guide('troubleshooting', 'Three commands')));
+    const block = commandsIn(passage(guide('how-to/troubleshooting', 'Three commands')));
     const [name, events, doctor, log] = block.split('\n');
     for (const command of [events, `! ${doctor}`, log]) {
       assert.match(await reader.typed(`${name}\n${command}`), cause);
     }
     reader.exports({ pod: POD });
-    assert.match(await reader.types(guide('troubleshooting', 'A pod waits')), /condition met/);
+    assert.match(
+      await reader.types(guide('how-to/troubleshooting', 'A pod waits')),
+      /condition met/,
+    );
   });
 
   test('S41 of three replicas, another one serves when the leader is deleted', async () => {
     await readyControllers(3, SELECTOR);
     const first = await leader(SELECTOR);
-    await reader.types(guide('high-availability', 'Three replicas'));
+    await reader.types(guide('explanation/elections', 'Three replicas'));
     assert.notEqual((await leader(SELECTOR)).metadata.uid, first.metadata.uid);
-    await reader.types(guide('high-availability', 'Who leads'));
+    await reader.types(guide('explanation/elections', 'Who leads'));
     await newPodIsServed();
     await readyControllers(3, SELECTOR);
   });
 
   test('without the operator, Prometheus scrapes all controllers and has the alerts', async () => {
-    reader.saves(guide('metrics', 'Without the operator'));
+    reader.saves(guide('how-to/monitoring', 'Without the operator'));
     await startPrometheus();
     const api = '/api/v1/namespaces/monitoring/pods/prometheus:9090/proxy/api/v1';
     const ask = async (path: string) =>
@@ -104,7 +107,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   test('the operator gets the same alerts, and a ServiceMonitor for the controllers’ port', async () => {
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
     await kubectl('wait', '--for=condition=Established', 'crd', '--all');
-    await reader.types(guide('metrics', 'With the Prometheus Operator'));
+    await reader.types(guide('how-to/monitoring', 'With the Prometheus Operator'));
     const specOf = async (kind: string, labels = 'release=prometheus') =>
       (await kubectlJson<KubeObject>('get', kind, '-n', CONTROLLERS, '-l', labels)).items[0].spec;
     assert.deepEqual(await specOf('prometheusrules'), parse(passage({ page: ALERTS })));
@@ -119,7 +122,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     assert.equal(await runningVersion(), FORMER_VERSION);
     await newPodIsServed();
     let isUpgraded = false;
-    const upgrade = reader.types(guide('upgrading', 'With the chart')).finally(() => {
+    const upgrade = reader.types(guide('how-to/upgrading', 'With the chart')).finally(() => {
       isUpgraded = true;
     });
     for (let isLast = false; !isLast; ) {
@@ -128,19 +131,19 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     }
     await upgrade;
     assert.equal(await runningVersion(), version());
-    await reader.types(guide('upgrading', 'Roll back'));
+    await reader.types(guide('how-to/upgrading', 'Roll back'));
     assert.equal(await runningVersion(), FORMER_VERSION);
     await newPodIsServed();
   });
 
   test('the controllers switch to Raft and to an AppRole of their own, and keep serving', async () => {
-    const login = guide('vault-access', 'An AppRole of their own');
+    const login = guide('how-to/named-approles', 'An AppRole of their own');
     const { auth } = shownIn(login).vault;
     auth.approle.roleId = /[\da-f-]{36}/.exec(await reader.types(login))?.[0];
     const values = parse(await reader.typed('cat values.yaml'));
     values.vault.auth = auth;
     reader.writes('values.yaml', stringify(values));
-    await reader.types(guide('raft', 'Switch to Raft'));
+    await reader.types(guide('how-to/raft', 'Switch to Raft'));
     await readyControllers(3, SELECTOR);
     await threeMembers(reader);
     await newPodIsServed();
@@ -148,7 +151,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
 
   test('an uninstall leaves nothing behind', async () => {
     await Promise.all([
-      reader.types(guide('upgrading', 'Uninstall')),
+      reader.types(guide('how-to/upgrading', 'Uninstall')),
       deleteNamespaces('shop', 'monitoring'),
     ]);
     await removeMonitoring();
@@ -163,7 +166,7 @@ async function newPodIsServed(): Promise<void> {
 
 /** The pod in the init container's guide. */
 async function createPod(): Promise<void> {
-  const pod = shownIn({ page: 'docs/guide/init-container.md' });
+  const pod = shownIn({ page: 'docs/how-to/own-init-container.md' });
   const own: Readonly<Record<string, string>> = {
     VAULT_ADDR: vault.addr,
     VAULT_ROLE_ID: await reader.typed('vault read -field=role_id auth/approle/role/web/role-id'),

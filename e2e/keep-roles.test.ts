@@ -32,7 +32,7 @@ import {
   uninstall,
 } from './support/shop.ts';
 
-const section = (heading: string) => guide('agent-injector', heading);
+const section = (heading: string) => guide('how-to/from-agent-injector', heading);
 const DB = 'secret/data/shop/web/db';
 const PASSWORD = `{{ with secret "${DB}" }}{{ .Data.data.password }}{{ end }}`;
 

@@ -99,7 +99,7 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
       enforcer = await enforceNetworkPolicies();
       vault = await existingVault(reader);
       assert.match(await installBySetup(reader), /\D0 failed/);
-      await reader.types(guide('install', 'The first app'));
+      await reader.types(guide('start/first-app', 'The first app'));
       web = await readyPod();
     }),
   );
@@ -167,7 +167,7 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
   });
 
   test('the guide’s extraIngress lets the controllers through a chart’s own policy', async () => {
-    const [values = ''] = blocksIn(passage({ page: 'docs/guide/from-vault.md' }), 'yaml').filter(
+    const [values = ''] = blocksIn(passage({ page: 'docs/how-to/charts.md' }), 'yaml').filter(
       (block) => block.includes('extraIngress'),
     );
     await enforce(chartsPolicy('guided', parse(values).primary.networkPolicy.extraIngress));
@@ -183,7 +183,10 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
   });
 
   test('the guide’s networkPolicy.apps closes port 50000 to all but the controllers', async () => {
-    reader.writes('apps.yaml', stringify(shownIn(guide('helm', 'Network policies'))));
+    reader.writes(
+      'apps.yaml',
+      stringify(shownIn(guide('how-to/network-policies', 'Network policies'))),
+    );
     await reader.typed(`kubectl create namespace web\n${UPGRADE} -f apps.yaml`);
     await enforcer.sync();
     const { status } = await startPod('guarded');
@@ -219,7 +222,7 @@ describe('with NetworkPolicies, the quick start', ON_OUR_NODE, () => {
   });
 
   test('works with the guide’s limits on the controllers’ outgoing connections', async () => {
-    const limits = shownIn(guide('clusters', 'Limit outgoing connections'));
+    const limits = shownIn(guide('how-to/network-policies', 'Limit outgoing connections'));
     // The guide says to add the port of the cluster's DNS pods.
     limits.spec.egress[0].ports.push({ port: DNS_POD_PORT, protocol: 'UDP' });
     await enforce(limits);

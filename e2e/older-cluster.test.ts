@@ -46,7 +46,7 @@ describe('on Kubernetes 1.34, with Helm 3', () => {
   });
 
   test("the guide's commands lead to the first secret, and show the doctor's report", async () => {
-    const printed = await reader.types(guide('older-clusters', 'Install'));
+    const printed = await reader.types(guide('how-to/older-clusters', 'Install'));
     assert.match(printed, /\D0 failed/);
     assert.equal(await inApp(await readyPod(), fileIn('db-password')), 'example');
   });
@@ -81,14 +81,17 @@ describe('on Kubernetes 1.34, with Helm 3', () => {
     await app.put('typo');
     await app.event(/VaultRolloutStuck .*api has version 3/);
     await app.serves('second', 1, 1);
-    const [undo = ''] = blocksIn(passage(guide('rollouts', 'Go back')), 'sh');
+    const [undo = ''] = blocksIn(passage(guide('how-to/rollouts', 'Go back')), 'sh');
     await reader.typed(undo.replace('/shop/', '/orchard/'));
     await app.serves('second');
     assert.equal(await app.generation(), 4);
   });
 
   test("a chart gets its secret through the post-renderer, with the guide's escape for a template", async () => {
-    const [values = ''] = blocksIn(passage(guide('secrets', 'In the values of a chart')), 'yaml');
+    const [values = ''] = blocksIn(
+      passage(guide('reference/lines-and-templates', 'In the values of a chart')),
+      'yaml',
+    );
     await reader.typed('mkdir -p web-chart/templates');
     reader.writes('web-chart/Chart.yaml', '{ apiVersion: v2, name: web, version: 1.0.0 }');
     reader.writes('web-chart/values.yaml', values);
@@ -102,7 +105,9 @@ metadata:
   annotations: {{- tpl (toYaml .Values.podAnnotations) . | nindent 4 }}
 spec: { containers: [${JSON.stringify(IDLE_APP)}] }`,
     );
-    const recipe = commandsIn(passage(guide('annotations', 'As a post-renderer of Helm 3')));
+    const recipe = commandsIn(
+      passage(guide('reference/annotations', 'As a post-renderer of Helm 3')),
+    );
     await reader.typed(recipe.replace('helm template', 'helm install'));
     const [charted] = await readyPods('shop', 'app=charted', 1);
     const url = await inApp(charted ?? assert.fail(), fileIn('db-url'));

@@ -60,7 +60,7 @@ test('S41 the Raft leader’s pod is deleted by force, another one serves, and t
 });
 
 test('the doctor finds nothing wrong before and after an upgrade, as the guide says', async () => {
-  const page = 'docs/guide/upgrading.md';
+  const page = 'docs/how-to/upgrading.md';
   const said = await reader.types({ page, heading: 'With the manifests' });
   assert.equal(said.match(/^0 failed, /gm)?.length, 2, said);
 });

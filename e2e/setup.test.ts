@@ -1,4 +1,4 @@
-/** docs/guide/install.md as it is typed, from a Vault that has nothing but a KV engine. */
+/** docs/start/install.md as it is typed, from a Vault that has nothing but a KV engine. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -30,7 +30,7 @@ import {
 } from './support/shop.ts';
 import { deleteNamespaces, restart, rolledOut } from './support/users.ts';
 
-const FIRST_APP = guide('install', 'The first app');
+const FIRST_APP = guide('start/first-app', 'The first app');
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -96,7 +96,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   });
 
   test('the first app gets more variables and a file, as the guide to the annotations says', async () => {
-    const annotated = guide('annotations', 'Annotate the pod template');
+    const annotated = guide('reference/annotations', 'Annotate the pod template');
     const web = shownIn(FIRST_APP);
     Object.assign(web.spec.template.metadata, shownIn(annotated).spec.template.metadata);
     reader.writes('web.yaml', stringify(web));
@@ -151,7 +151,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   test('Vault’s CA is replaced as the guide says', async () => {
     const ca = await createTestCa('the next CA');
     reader.writes('new-ca.crt', ca.caPem);
-    await reader.types(guide('install', "Replace Vault's CA"));
+    await reader.types(guide('how-to/vault-connection', "Replace Vault's CA"));
     await rolledOut('shop', 'deployment/web');
     await vault.takeCertificateOf(ca);
     await eventually('Vault has its new certificate', () =>

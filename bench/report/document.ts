@@ -42,7 +42,7 @@ export function scenarioOf(text: string): string | undefined {
 const INTRODUCTION = `# Benchmarks: the full report
 
 \`make bench\` runs against real servers (OpenBao, etcd, kube-apiserver) and a real node, then writes this report and
-[the headline figures](../docs/benchmarks.md). Only a complete run on a clean commit writes these two pages. The command below
+[the headline figures](../docs/explanation/benchmarks.md). Only a complete run on a clean commit writes these two pages. The command below
 a section repeats that measurement alone, and prints the result.
 
 - **The floor** is the baseline, unless a section names another: [a hundred lines](floor.ts) that watch pods, create

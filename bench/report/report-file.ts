@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { summary } from './summary.ts';
 
 export const FULL_REPORT = 'bench/README.md';
-export const SUMMARY = 'docs/benchmarks.md';
+export const SUMMARY = 'docs/explanation/benchmarks.md';
 /** Takes the report of every run, unless the command line names another file. Git ignores it. */
 export const LAST_RUN = '.cache/bench.md';
 

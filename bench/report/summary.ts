@@ -58,7 +58,7 @@ export function summary(report: string): string {
   return `# Benchmarks
 
 These are medians, measured on ${machine('cores')} ${machine('processor')} cores that Kubernetes ${machine('kube-apiserver')}, OpenBao ${machine('OpenBao')} and the
-controllers all had to share. \`make bench\` writes this page along with [the full report](../bench/README.md), which has the
+controllers all had to share. \`make bench\` writes this page along with [the full report](../../bench/README.md), which has the
 methods, the spread between runs, and the targets met and missed. The speed of a shared machine varies severalfold, so
 the ratios within a row say more than the absolute times.
 

@@ -28,7 +28,7 @@ metadata:
   labels:
     app: kubernetes-vault
 spec:
-  # One is the leader, and the others are standbys: docs/guide/high-availability.md.
+  # One is the leader, and the others are standbys: docs/explanation/elections.md.
   replicas: 3
   # A new controller is ready to lead before an old one is stopped.
   strategy:

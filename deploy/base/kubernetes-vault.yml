@@ -1,4 +1,4 @@
-# The controller's configuration. docs/guide/configuration.md lists all keys.
+# The controller's configuration. docs/reference/configuration.md lists all keys.
 vault:
   addr: https://vault.vault:8200
   tokenFile: /var/run/secrets/kubernetes-vault/token

@@ -1,6 +1,6 @@
 # An app that finds its secrets in files, and knows nothing of Vault. The init image runs as a native sidecar
 # (Kubernetes 1.29 or later) and renews them. It runs in the namespace of the quick start: kubectl apply -f FILE.
-# For a Vault over https, add VAULT_CACERT and its volume, as docs/guide/init-container.md shows.
+# For a Vault over https, add VAULT_CACERT and its volume, as docs/how-to/own-init-container.md shows.
 # What it has beside an ordinary init container is marked with numbers.
 apiVersion: apps/v1
 kind: Deployment
@@ -48,7 +48,7 @@ spec:
             # Only this container mounts the volume in which it keeps its token and leases across a restart.
             - name: STATE_PATH
               value: /var/run/kubernetes-vault/state
-            # 2. A line for each file: docs/guide/secrets.md.
+            # 2. A line for each file: docs/reference/lines-and-templates.md.
             - name: VAULT_SECRETS
               value: |
                 greeting = secret/data/sample-app#greeting

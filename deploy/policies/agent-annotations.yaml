@@ -1,5 +1,5 @@
 # Adds the init container to pods with the annotations of the Vault Agent Injector, in the namespaces that have the
-# label below: docs/guide/agent-injector.md. A pod that asks for something unsupported is left to the injector.
+# label below: docs/how-to/from-agent-injector.md. A pod that asks for something unsupported is left to the injector.
 #
 # It adds the same container and volumes as the policy for our own annotations, but as the injector does: the pod
 # chooses the folder and the user, who may be root, and the apps can write to the folder. No expression may fail.

@@ -1,5 +1,5 @@
 # Adds the init container to new pods that have the annotations pod.boostport.com/vault-*, or name a Secret from-vault.NAME.
-# docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
+# docs/reference/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
 # The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect,
 # which it answers in that Event's message. It calls no server, and refuses no pod: a pod with a mistake gets an
@@ -117,7 +117,7 @@ spec:
           ? dyn({'mount': variables.namespaceRoles.loginMount, 'audience': variables.namespaceRoles.audience})
           : dyn(variables.loginMethod == 'role' ? variables.login : {})
     # include pieces/restart-probes.yaml
-    # The init container's variables: docs/guide/init-container.md. Those that are empty are left out.
+    # The init container's variables: docs/how-to/own-init-container.md. Those that are empty are left out.
     - name: initEnv
       expression: |-
         {

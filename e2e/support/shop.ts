@@ -52,7 +52,7 @@ export const SERVING_APP = {
 };
 
 export function guide(name: string, heading: string): Passage {
-  return { page: `docs/guide/${name}.md`, heading };
+  return { page: `docs/${name}.md`, heading };
 }
 
 /** The first YAML of a passage. */
@@ -100,9 +100,9 @@ export async function pushImages(reader: Reader): Promise<void> {
 export async function install(reader: Reader): Promise<void> {
   await pushImages(reader);
   for (const heading of ['The AppRoles', 'Policies', 'A token by login']) {
-    await reader.types(guide('vault-access', heading));
+    await reader.types(guide('how-to/named-approles', heading));
   }
-  const chart = commandsIn(passage(guide('vault-access', 'The chart')));
+  const chart = commandsIn(passage(guide('how-to/named-approles', 'The chart')));
   assert.match(await reader.typed(`exec 2>&1\n${chart}`), /\D0 failed/);
 }
 
@@ -116,7 +116,7 @@ export async function installWithPolicy(reader: Reader): Promise<void> {
 /** Follows install.md up to the first app, and returns what the commands print. */
 export async function installBySetup(reader: Reader, flags = ''): Promise<string> {
   await pushImages(reader);
-  const commands = commandsIn(passage(guide('install', 'Prepare Vault, and install')));
+  const commands = commandsIn(passage(guide('start/install', 'Prepare Vault, and install')));
   return await reader.typed(`exec 2>&1\n${commands.replace(' > setup.sh', ` ${flags}$&`)}`);
 }
 

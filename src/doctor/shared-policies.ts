@@ -147,7 +147,7 @@ function givesAccess({ path, capabilities }: Access): boolean {
 function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engines): string {
   const grant = asGrant(rule, engines);
   if (grant === undefined) {
-    return 'no grant can give this. Move the rule to the policy of a role for one app: docs/guide/logins.md#a-role-for-one-app';
+    return 'no grant can give this. Move the rule to the policy of a role for one app: docs/explanation/logins.md#a-role-for-one-app';
   }
   return `add this to the grants in the access file (setup -f), with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles)}, restart their pods, and remove the rule`;
 }

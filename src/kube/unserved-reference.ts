@@ -1,6 +1,6 @@
 /**
  * Finds a reference to a Secret from Vault that is still in a pod's spec. The admission policy rewrites each one that it
- * serves: docs/guide/from-vault.md.
+ * serves: docs/how-to/charts.md.
  */
 
 import { shortened } from '../base/bounded.ts';

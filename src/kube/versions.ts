@@ -1,4 +1,4 @@
-/** What each feature needs from Kubernetes, and what a cluster has. docs/guide/older-clusters.md has the same table. */
+/** What each feature needs from Kubernetes, and what a cluster has. docs/how-to/older-clusters.md has the same table. */
 
 import { elements, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
@@ -22,7 +22,7 @@ export const FIRST_MINOR = {
 
 export type Feature = keyof typeof FIRST_MINOR;
 
-export const OLDER_CLUSTERS_GUIDE = 'docs/guide/older-clusters.md';
+export const OLDER_CLUSTERS_GUIDE = 'docs/how-to/older-clusters.md';
 
 /** Whether a version such as `v1.33.4-eks-1a2b3c` is too old for a feature. A version that cannot be read is not. */
 export function isTooOldFor(feature: Feature, version: string | undefined): boolean {

@@ -94,7 +94,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   unguarded: () => [
     'the controllers patch nothing while no admission policy limits them to one annotation',
-    'install the guard (docs/guide/rollouts.md), and run kubernetes-vault doctor',
+    'install the guard (docs/how-to/rollouts.md), and run kubernetes-vault doctor',
   ],
   'held-back': (_, { restart, fixSecret }) => [
     'its rollout failed and was undone, so the workload keeps the earlier value',

@@ -3,7 +3,7 @@ import { RECORD_CONFIG_MAP } from '../wire/revision-record.ts';
 import { RECORDS_RBAC_RULE } from './records-api.ts';
 import { GUARD_DENIAL_PREFIX } from './workloads-api.ts';
 
-export const GUARD_GUIDE = 'docs/guide/rollouts.md#the-guard';
+export const GUARD_GUIDE = 'docs/explanation/rollouts.md#the-guard';
 
 /** @param error the `detail` of a KubeError, which is cut at 200 characters, so long names can push out the verb */
 export function isRbacRefusal(error: string): boolean {

@@ -18,7 +18,7 @@ ${preamble(plan)}`;
 function checks(plan: SetupPlan): string {
   const { accounts, pods, ownRoleId, ownFolder, controllers } = namesInVault(plan.cluster.name);
   const forTerraform =
-    'Remove the resources there. See docs/guide/terraform.md for what to check first.';
+    'Remove the resources there. See docs/how-to/terraform.md for what to check first.';
   return sh`# 1. Change nothing if a right is missing, if the mounts are not this cluster's, or if pods still have tokens.
 require_rights 'sys/auth read' 'sys/policies/acl/ list' 'sys/leases/lookup/auth/${pods}/login/ list sudo' \
   'sys/auth/${accounts} delete sudo' 'sys/auth/${pods} delete sudo' \

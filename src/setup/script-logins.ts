@@ -52,7 +52,7 @@ compare_role() {
       bound_claims_type:* | bound_subject:\"system:serviceaccount:*:${CONTROLLERS_ACCOUNT}\") ;;
       token_period:* | *_ttl:[1-9]* | *_uses:[1-9]*) continue ;;
       secret_id_*) stop "Nothing was changed, because $2 has no limit in $name, and a grant would reach all its secret_ids." \
-        'Remove the role as docs/guide/upgrading.md says under "Remove a role". The script then creates it again.' ;;
+        'Remove the role as docs/how-to/upgrading.md says under "Remove a role". The script then creates it again.' ;;
       *) would_undo "$2 has $name $found, and kubernetes-vault needs $wanted." "$2" \
         "{$(joined "$(lines "$repeated" | grep -v "^\"$name\"")" "\"$name\": $wanted")}" ;;
     esac

@@ -59,7 +59,7 @@ require_rights() {
       }
       if (lacks) print "  path \"" $1 "\" { capabilities = [" all "] }" }')
   [ -z "$missing" ] || stop 'Nothing was changed, because your token lacks some of these rights:' "$missing" \
-    'docs/guide/setup-script.md has the smallest policy that suffices.'
+    'docs/how-to/setup-script.md has the smallest policy that suffices.'
 }`;
 }
 

@@ -48,7 +48,7 @@ export function setupTerraform(plan: SetupPlan, { imports }: TerraformOptions = 
 function introduction({ cluster }: SetupPlan): string {
   return `# Prepares Vault for kubernetes-vault in the cluster ${cluster.name}, with the provider hashicorp/vault.
 # Don't edit this file. Print it again with: kubernetes-vault setup --output terraform
-# Destroying the auth mounts revokes the tokens and leases of all pods at once. See docs/guide/terraform.md.`;
+# Destroying the auth mounts revokes the tokens and leases of all pods at once. See docs/how-to/terraform.md.`;
 }
 
 /** Everything else depends on the mounts. So nothing is written if a check fails, or if their paths are taken. */

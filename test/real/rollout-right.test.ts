@@ -263,7 +263,7 @@ test('the guard stays if the right cannot be deleted', async () => {
   });
 });
 
-const page = readFileSync(new URL('../../docs/guide/rollouts.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/how-to/rollouts.md', import.meta.url), 'utf8');
 const [applyOverlay = '', applyRendered = '', deleteOverlay = ''] = blocksIn(
   sectionOf(page, 'With kubectl'),
   'sh',

@@ -1,4 +1,4 @@
-/** Generates the example of docs/guide/admission-policy.md, by running the policy on a pod. */
+/** Generates the example of docs/reference/admission-policy.md, by running the policy on a pod. */
 import { Document, isMap, isPair, isScalar, isSeq, parse, visit } from 'yaml';
 import type { Fields } from '../../src/base/json.ts';
 import { applyPatch, evaluatePolicy, policiesIn } from '../../src/inject/policy.ts';

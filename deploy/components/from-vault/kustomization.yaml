@@ -1,4 +1,4 @@
-# Serves the Secrets from-vault.NAME from Vault: docs/guide/from-vault.md. Your overlay lists it after the component
+# Serves the Secrets from-vault.NAME from Vault: docs/how-to/charts.md. Your overlay lists it after the component
 # injection, and a copy of settings.yaml, under another name, among its resources.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -1,4 +1,4 @@
-# Adds the init container to annotated pods (Kubernetes 1.36 or later): docs/guide/annotations.md. Your overlay lists
+# Adds the init container to annotated pods (Kubernetes 1.36 or later): docs/reference/annotations.md. Your overlay lists
 # a copy of settings.yaml among its resources.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -1,4 +1,4 @@
-# For Kubernetes 1.35, if it serves the mutating admission policies as v1beta1: docs/guide/older-clusters.md.
+# For Kubernetes 1.35, if it serves the mutating admission policies as v1beta1: docs/how-to/older-clusters.md.
 # Your overlay lists it after the component injection. Remove it once the cluster has 1.36.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -1,4 +1,4 @@
-# All values of the chart with their defaults. docs/guide/helm.md has examples for common tasks.
+# All values of the chart with their defaults. docs/reference/chart.md has examples for common tasks.
 # You must set vault.addr, watchNamespace, and one of the logins in vault.auth. `kubernetes-vault setup` writes them for you.
 
 # Values that a parent chart shares with its subcharts.
@@ -52,7 +52,7 @@ initImage:
 # Secrets for pulling the images: [{name: registry}].
 imagePullSecrets: []
 
-# How the controllers connect and log in to Vault: docs/guide/vault-access.md.
+# How the controllers connect and log in to Vault: docs/how-to/named-approles.md.
 vault:
   # Address of Vault. The pods use it, too, so it must work in their namespaces: https://vault.vault:8200. Required.
   addr: ''
@@ -95,7 +95,7 @@ vault:
     pem: ''
   # The name in Vault's certificate, if that is not the host of addr. The policy gives it to the pods, too.
   tlsServerName: ''
-  # For a Vault that requires client certificates. The pods need one of their own: docs/guide/vault-access.md.
+  # For a Vault that requires client certificates. The pods need one of their own: docs/how-to/named-approles.md.
   clientCertificate:
     # A Secret of type kubernetes.io/tls in the namespace of the release. A changed one is used without a restart.
     existingSecret: ''
@@ -104,7 +104,7 @@ vault:
 # match any part of the name: use ~^team-. One namespace needs only a Role, and the others a ClusterRole. Required.
 watchNamespace: ''
 
-# Every namespace gets its own AppRole and folder, so an app names only its secrets: docs/guide/logins.md. Needs
+# Every namespace gets its own AppRole and folder, so an app names only its secrets: docs/explanation/logins.md. Needs
 # the mounts and policies that `kubernetes-vault setup` makes in Vault.
 namespaceRoles:
   # The controllers create the role of a namespace for its first pod.
@@ -119,7 +119,7 @@ namespaceRoles:
   # Written as for `vault kv get`.
   folder: secret/apps
   # The grants that `setup` has made in Vault: [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts follow their
-  # secrets, and the doctor checks them. This value itself gives no access: docs/guide/your-vault.md.
+  # secrets, and the doctor checks them. This value itself gives no access: docs/how-to/layouts.md.
   grants: []
   # How the output of `setup` is applied to Vault: script or terraform. Remedies name that way.
   managedBy: script
@@ -128,7 +128,7 @@ namespaceRoles:
   # Audience of the service account token for that login.
   audience: kubernetes-vault
 
-# Rolls out a workload with `vault-on-change: rollout` when one of its secrets changes: docs/guide/rollouts.md.
+# Rolls out a workload with `vault-on-change: rollout` when one of its secrets changes: docs/how-to/rollouts.md.
 rollouts:
   # Let the controllers set one annotation in the pod templates of such workloads, and write one ConfigMap in their namespaces.
   enabled: false
@@ -137,7 +137,7 @@ rollouts:
   # What a namespace may follow besides its folder and grants: [{namespaces: [shop], prefixes: [secret/shop]}].
   paths: []
 
-# Which pods can get which named AppRoles: docs/guide/configuration.md#authorization.
+# Which pods can get which named AppRoles: docs/reference/configuration.md#authorization.
 authorization:
   # A pod gets a credential only if a rule allows it. Without rules, no pod does.
   #   rules:
@@ -152,32 +152,32 @@ authorization:
   # AppRoles.
   allowAll: false
 
-# The status page: docs/guide/status.md.
+# The status page: docs/how-to/status.md.
 status:
   # On the pod's loopback address only. 0 turns the page off.
   port: 9180
 
-# The tokens of the pods: docs/guide/token-life.md.
+# The tokens of the pods: docs/explanation/tokens.md.
 tokens:
   # Renew each token while its pod lives, and revoke it afterwards. Recommended. Needs three more rules in the
   # controller's policy.
   keepAlive: false
 
-# Adds the init container to annotated pods, by an admission policy: docs/guide/annotations.md.
+# Adds the init container to annotated pods, by an admission policy: docs/reference/annotations.md.
 injection:
-  # Create the policies. Needs Kubernetes 1.36, or 1.35 with their beta API: docs/guide/older-clusters.md.
+  # Create the policies. Needs Kubernetes 1.36, or 1.35 with their beta API: docs/how-to/older-clusters.md.
   enabled: false
   # While enabled is false, store the policies in the cluster for `kubernetes-vault inject`, through which you then pass
   # each app's manifests. Needs Kubernetes 1.30.
   manual: false
   # Serve each reference to a Secret named from-vault.NAME from the secret NAME in the namespace's folder
-  # (namespaceRoles.folder), without creating a Secret: docs/guide/from-vault.md.
+  # (namespaceRoles.folder), without creating a Secret: docs/how-to/charts.md.
   fromVault: false
   # Also create the policy that serves the annotations of the Vault Agent Injector, in the namespaces that have the label
-  # pod.boostport.com/vault-agent-annotations=enabled: docs/guide/agent-injector.md.
+  # pod.boostport.com/vault-agent-annotations=enabled: docs/how-to/from-agent-injector.md.
   agentAnnotations: true
   # Lets pods log in with a role of Vault's Kubernetes or JWT auth method, by the annotation vault-role, and apps of the
-  # Vault Agent Injector keep their roles: docs/guide/logins.md. In namespaces with the label for the injector's
+  # Vault Agent Injector keep their roles: docs/explanation/logins.md. In namespaces with the label for the injector's
   # annotations, this also moves the apps that have no entry in roleIds.
   login:
     # Mount path of the auth method, below auth/, such as kubernetes. Empty turns this login off.
@@ -189,7 +189,7 @@ injection:
   # The shortest time that a pod can ask for with the annotation vault-refresh.
   minRefresh: 30s
   # The service mesh of the apps, istio or linkerd. The policies then exclude our container's port and Vault's from it:
-  # docs/guide/clusters.md#service-meshes.
+  # docs/how-to/meshes.md#service-meshes.
   mesh: ''
   # For a mesh that differs from the usual. `excludeVault: false` keeps the traffic to Vault in the mesh.
   # defaultInboundPorts and defaultOutboundPorts repeat the ports that the mesh's installation excludes, such as '25,3306'.
@@ -204,7 +204,7 @@ injection:
     pem: ''
   # For a Vault that requires client certificates: a Secret of type kubernetes.io/tls in each app's namespace.
   clientCertificateSecret: ''
-  # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/guide/init-container.md.
+  # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/how-to/own-init-container.md.
   env: {}
   # CPU and memory of the init container.
   resources:
@@ -245,7 +245,7 @@ injection:
       # The default profile of the container runtime.
       type: RuntimeDefault
 
-# Other keys of the controllers' configuration, as in docs/guide/configuration.md:
+# Other keys of the controllers' configuration, as in docs/reference/configuration.md:
 #   config:
 #     vault:
 #       wrappingTTL: 90s
@@ -272,7 +272,7 @@ serviceAccount:
 # Port on which the standbys notice at once that the leader has stopped.
 peerPort: 45680
 
-# How the controllers elect their leader: docs/guide/raft.md. lease: by a Lease at the API server. raft:
+# How the controllers elect their leader: docs/how-to/raft.md. lease: by a Lease at the API server. raft:
 # among themselves, and the elected leader then also takes the Lease.
 election: lease
 # Settings for election: raft.
@@ -296,7 +296,7 @@ health:
   # Port for /healthz and /readyz.
   port: 8080
 
-# Metrics: docs/guide/metrics.md.
+# Metrics: docs/how-to/monitoring.md.
 metrics:
   # Port for /metrics.
   port: 9102
@@ -384,7 +384,7 @@ networkPolicy:
             kubernetes.io/metadata.name: monitoring
         podSelector: {}
     # Where the controllers can connect to, as in `egress` of a NetworkPolicy. The default is everywhere.
-    # They can always connect to each other. docs/guide/clusters.md has an example.
+    # They can always connect to each other. docs/how-to/special-clusters.md has an example.
     egress: []
   # For the namespaces of apps: only the controllers can connect to the port of the init containers. The namespaces must
   # exist. Without `ports`, the policy uses port ranges. Some network plugins ignore those, and then only the most common
@@ -471,7 +471,7 @@ readinessProbe:
   timeoutSeconds: 5
 # Seconds that a controller has to stop. Pushes in flight can take 5 s.
 terminationGracePeriodSeconds: 15
-# Name of a PriorityClass. On GKE, system-cluster-critical needs a quota: docs/guide/clusters.md.
+# Name of a PriorityClass. On GKE, system-cluster-critical needs a quota: docs/how-to/special-clusters.md.
 priorityClassName: ''
 # Labels of the nodes that can run controllers. Your labels are added to the default.
 nodeSelector:

@@ -1,5 +1,5 @@
 # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
-# its QoS class. docs/guide/annotations.md#resources has the rules as a table. For a security review, only the result
+# its QoS class. docs/reference/annotations.md#resources has the rules as a table. For a security review, only the result
 # matters: `initResources` holds nothing but the requests and limits of our own container.
 - name: podLevel
   expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"

@@ -79,7 +79,7 @@ Examples:
   kubernetes-vault setup -f access.yaml --output terraform > kubernetes-vault.tf
   kubernetes-vault setup -f access.yaml --remove > remove.sh
 
-An access file (docs/guide/your-vault.md):
+An access file (docs/how-to/layouts.md):
   folder: '{namespace}'
   namespaces: [shop, billing]
   grants:

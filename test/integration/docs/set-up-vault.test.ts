@@ -9,7 +9,7 @@ import { startOpenBao } from '../../support/real/openbao.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const page = readFileSync(join(ROOT, 'docs/guide/vault-access.md'), 'utf8');
+const page = readFileSync(join(ROOT, 'docs/how-to/named-approles.md'), 'utf8');
 
 const vault = await shared(startOpenBao());
 

@@ -9,7 +9,7 @@ import { blocksIn } from '../../support/docs/markdown.ts';
 import { envOf } from '../../support/inject/inject.ts';
 import { startInstallation } from '../../support/installation/installation.ts';
 
-const GUIDE = new URL('../../../docs/guide/init-container.md', import.meta.url);
+const GUIDE = new URL('../../../docs/how-to/own-init-container.md', import.meta.url);
 const CREDENTIALS = '/var/run/secrets/boostport.com';
 
 test('the app of the pod in the init container’s guide gets a token from a Vault with a private CA', async () => {

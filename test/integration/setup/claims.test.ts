@@ -1,4 +1,4 @@
-/** What docs/guide/security.md promises for namespace roles, in a Vault that the real script has set up. */
+/** What docs/explanation/security.md promises for namespace roles, in a Vault that the real script has set up. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -313,13 +313,13 @@ test('the controllers can neither read a role_id nor delete a role', async () =>
   await assert.rejects(vault.requestAs(controller, 'DELETE', `${ROLES}/shop`), DENIED);
 });
 
-function follow(heading: string, guide = 'logins') {
-  const page = readFileSync(new URL(`../../../docs/guide/${guide}.md`, import.meta.url), 'utf8');
+function follow(heading: string, guide = 'explanation/logins') {
+  const page = readFileSync(new URL(`../../../docs/${guide}.md`, import.meta.url), 'utf8');
   return administrator.types(commandsIn(sectionOf(page, heading)));
 }
 
 test('with the guide’s rule for other engines, shop gets shop.orders, and not shop-eu.orders', async () => {
-  await follow('Let namespaces use the engine', 'database');
+  await follow('Let namespaces use the engine', 'how-to/database');
   const paths = ['database/creds/shop.orders', 'database/creds/shop-eu.orders', secretOf('shop')];
   const { client_token: token } = await podOf('shop');
   const { data } = await write(token, 'sys/capabilities-self', { paths });

@@ -1,4 +1,4 @@
-/** What docs/guide/security.md promises for layouts and grants, in a Vault that the real script has set up. */
+/** What docs/explanation/security.md promises for layouts and grants, in a Vault that the real script has set up. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SetupPlan } from '../../../src/setup/plan.ts';

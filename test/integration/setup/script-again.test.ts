@@ -26,7 +26,7 @@ const planOf = (name: string, changes: Partial<SetupPlan> = {}) => ({
   ...planFor(vault, cluster, name),
   ...changes,
 });
-const page = readFileSync(new URL('../../../docs/guide/setup-script.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/how-to/setup-script.md', import.meta.url), 'utf8');
 const guide = (heading: string, name: string) =>
   sectionOf(page, heading).replaceAll('prod-', `${name}-`);
 const mail = [{ namespaces: ['shop'], read: ['secret/shared/mail'], write: [] }];

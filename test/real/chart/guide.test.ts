@@ -7,10 +7,16 @@ import { type KubeObject, VALUES_FILES } from '../../support/chart/rendered-char
 import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
-const read = (name: string) => readFileSync(`docs/guide/${name}.md`, 'utf8');
+const read = (name: string) => readFileSync(`docs/${name}.md`, 'utf8');
 const folder = new ScratchFolder('chart-guide');
 
-const pages = [read('helm'), read('vault-access'), sectionOf(read('metrics'), 'https')];
+const pages = [
+  read('reference/chart'),
+  read('how-to/network-policies'),
+  read('how-to/named-approles'),
+  read('how-to/vault-connection'),
+  sectionOf(read('how-to/monitoring'), 'https'),
+];
 const isManifest = (text: string) => 'apiVersion' in parse(text);
 const blocks = pages.flatMap((page) => blocksIn(page, 'yaml')).filter((text) => !isManifest(text));
 
@@ -32,7 +38,9 @@ test('the guide shows helm’s real message', async () => {
   const { stderr } = await helm('template', 'kv', CHART, ...token);
   const withoutSpaces = (said: string) => said.replaceAll(/[ \t]+$/gm, '').trim();
   assert.ok(
-    withoutSpaces(stderr).startsWith(withoutSpaces(blocksIn(read('helm'), 'text')[0] ?? 'none')),
+    withoutSpaces(stderr).startsWith(
+      withoutSpaces(blocksIn(read('reference/chart'), 'text')[0] ?? 'none'),
+    ),
     stderr,
   );
 });

@@ -11,7 +11,7 @@ export interface SetUp {
   readonly roleId: string;
 }
 
-const GUIDE = new URL('../../../docs/guide/migrating.md', import.meta.url);
+const GUIDE = new URL('../../../docs/how-to/from-go-program.md', import.meta.url);
 const BLOCK = /```yaml\n([^`]*kind: RoleBinding\n[^`]*)```/;
 const MADE_BY_SETUP = '00000000-0000-0000-0000-000000000000';
 
@@ -39,9 +39,9 @@ export function podOf(objects: readonly KubeObject[], deployment: string) {
   return { namespace: metadata.namespace, template: spec.template, container, environment };
 }
 
-/** The objects that docs/guide/migrating.md adds to the original's, for an installation in this namespace. */
+/** The objects that docs/how-to/from-go-program.md adds to the original's, for an installation in this namespace. */
 export function rulesOfTheGuide(namespace: string): KubeObject[] {
   const block = BLOCK.exec(readFileSync(GUIDE, 'utf8'))?.[1];
-  if (block === undefined) throw new Error('docs/guide/migrating.md shows no rules');
+  if (block === undefined) throw new Error('docs/how-to/from-go-program.md shows no rules');
   return objectsIn(block.replaceAll('namespace: default', `namespace: ${namespace}`));
 }

@@ -65,7 +65,10 @@ async function started(image: string): Promise<Leader> {
 
 /** The commands in a section of the guide. */
 function commandsOf(heading: string): string[] {
-  const guide = readFileSync(new URL('../../../docs/guide/migrating.md', import.meta.url), 'utf8');
+  const guide = readFileSync(
+    new URL('../../../docs/how-to/from-go-program.md', import.meta.url),
+    'utf8',
+  );
   const [block = ''] = blocksIn(sectionOf(guide, heading), 'sh');
   return block.trim().split('\n');
 }

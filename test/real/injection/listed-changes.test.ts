@@ -1,4 +1,4 @@
-/** Holds the main policy to the list of changes in its header, which docs/guide/admission-policy.md repeats. */
+/** Holds the main policy to the list of changes in its header, which docs/reference/admission-policy.md repeats. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -30,7 +30,7 @@ const KUBECTL = `kubectl() {
   esac
 }`;
 
-const GUIDE = new URL('../../../docs/guide/quick-start.md', import.meta.url);
+const GUIDE = new URL('../../../docs/start/quick-start.md', import.meta.url);
 
 /**
  * Real servers after the commands that set up an overlay, run in a copy of deploy/.

@@ -33,9 +33,9 @@ async function made(name: string, checkout: string, prefix = ''): Promise<string
   return content;
 }
 
-/** The file in docs/guide/release.md with that name in its first line. */
+/** The file in docs/how-to/air-gapped.md with that name in its first line. */
 function fileOfTheGuide(name: string): string {
-  const guide = readFileSync(join(CHECKOUT, 'docs/guide/release.md'), 'utf8');
+  const guide = readFileSync(join(CHECKOUT, 'docs/how-to/air-gapped.md'), 'utf8');
   const found = blocksIn(guide, 'yaml').find((block) => block.startsWith(`# ${name}\n`));
   assert.ok(found, name);
   return found;

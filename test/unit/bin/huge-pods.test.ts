@@ -18,7 +18,7 @@ import { aPod } from '../../support/kube/pods.ts';
 import { bytesHeldBy } from '../../support/live-bytes.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 
-/** The figure in docs/guide/security.md. */
+/** The figure in docs/explanation/security.md. */
 const MOST_BYTES = 32 * 1_024;
 const HUGE = 200_000;
 

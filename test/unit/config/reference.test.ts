@@ -10,7 +10,10 @@ import {
 import { load, problemsOf } from '../../support/config/load.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 
-const page = readFileSync(new URL('../../../docs/guide/configuration.md', import.meta.url), 'utf8');
+const page = readFileSync(
+  new URL('../../../docs/reference/configuration.md', import.meta.url),
+  'utf8',
+);
 const environment = { VAULT_TOKEN: 't', KUBERNETES_NAMESPACE: 'vault' };
 const ca = await createTestCa();
 const own = await ca.issue('own', ['own']);

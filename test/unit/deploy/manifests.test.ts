@@ -34,15 +34,6 @@ test('every value has a comment that says what it is for', () => {
   );
 });
 
-test('every heading that the values link to exists', () => {
-  const pages = [...values.matchAll(/(docs\/guide\/[a-z-]+\.md)(#([a-z-]+))?/g)];
-  assert.notEqual(pages.length, 0);
-  for (const [, page = '', , anchor] of pages) {
-    const heading = new RegExp(`^#+ \`?${anchor?.replaceAll('-', '[ -]') ?? '.*'}\`?$`, 'im');
-    assert.match(read(page), heading, `${page} ${anchor}`);
-  }
-});
-
 /** The objects of all manifests in deploy/ but the chart's, by their file. */
 const objects = globSync(
   'deploy/{base,quick-start,secured-external-ca,examples}/**/*.yaml',

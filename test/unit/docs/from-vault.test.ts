@@ -12,9 +12,9 @@ import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { aPod } from '../../support/secrets/started-pod.ts';
 
 const read = (name: string) =>
-  readFileSync(new URL(`../../../docs/guide/${name}.md`, import.meta.url), 'utf8');
-const page = read('from-vault');
-const operators = read('external-secrets');
+  readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8');
+const page = read('how-to/charts') + read('reference/from-vault');
+const operators = read('how-to/from-external-secrets');
 
 const AS_SECRET = 'pod.boostport.com/vault-as-secret';
 const policy = policyWith({ ...LOGINS, fromVault: 'secret/apps/{namespace}' });

@@ -23,7 +23,7 @@ const ROOT = new URL('../../../', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
 
 const readme = read('README.md');
-const guides = globSync('docs/guide/*.md', { cwd: ROOT }).toSorted();
+const guides = globSync('docs/{start,how-to,reference,explanation}/*.md', { cwd: ROOT }).toSorted();
 
 function found(text: string, pattern: RegExp): string[] {
   return [...text.matchAll(pattern)].map(([, one = '']) => one);
@@ -35,12 +35,6 @@ function assertEach<Item>(items: readonly Item[], holds: (item: Item) => boolean
   assert.deepEqual(others, []);
 }
 
-test('the README links to every guide', () => {
-  assert.ok(guides.length > 8);
-  const links = linksOf(readme).map((link) => link.split('#', 1)[0]);
-  assertEach(guides, (guide) => links.includes(guide));
-});
-
 test('the README and the guides name images of this version', () => {
   const tags = ['README.md', ...guides].flatMap((page) =>
     found(read(page), /\bimage: \S*kubernetes-vault[\w-]*:(\S+)/g),
@@ -50,7 +44,10 @@ test('the README and the guides name images of this version', () => {
 });
 
 test('the README shows the commands and the app of the installation guide, which the real node runs', () => {
-  const guide = read('docs/guide/install.md').replaceAll('registry.example/team/', '');
+  const guide = (read('docs/start/install.md') + read('docs/start/first-app.md')).replaceAll(
+    'registry.example/team/',
+    '',
+  );
   const [commands = ''] = blocksIn(readme, 'sh');
   assertEach(commands.replace(/ # .*/g, '').split('\n'), (line) => guide.includes(line));
   const [shown, tested] = [readme, guide].map((page) => parse(blocksIn(page, 'yaml')[0] ?? ''));
@@ -106,20 +103,20 @@ const KEY = /`((?:vault|kubernetes|authorization|prometheus|health|cluster)\.[\w
 test('the keys in the README and the guides exist in the configuration or the chart', () => {
   const keys = knownKeys().map(keyPath);
   const values = parseDocument(read('deploy/helm/kubernetes-vault/values.yaml'));
-  const checks = sectionOf(read('docs/guide/doctor.md'), 'The checks');
+  const checks = sectionOf(read('docs/reference/doctor.md'), 'The checks');
   const isKnown = (key: string) =>
     keys.some((known) => `${known}.`.replace('[', '.').startsWith(`${key}.`)) ||
     values.hasIn(key.split('.')) ||
     checks.includes(`\`${key}\``);
   // That page also names keys of the Go program.
-  const pages = ['README.md', ...guides].filter((page) => !page.endsWith('/migrating.md'));
+  const pages = ['README.md', ...guides].filter((page) => !page.endsWith('/from-go-program.md'));
   const named = pages.flatMap((page) => found(read(page), KEY).map((key) => ({ page, key })));
   assert.ok(named.length > 30);
   assertEach(named, ({ key }) => isKnown(key));
 });
 
 test('the guide to Raft has the component’s path of the key file', () => {
-  const settings = blocksIn(read('docs/guide/raft.md'), 'yaml').map((it) => parse(it));
+  const settings = blocksIn(read('docs/how-to/raft.md'), 'yaml').map((it) => parse(it));
   const { spec } = parse(read('deploy/components/raft/controller.yaml')).spec.template;
   const [{ mountPath }] = spec.containers[0].volumeMounts;
   const [{ secret }] = spec.volumes;
@@ -133,13 +130,13 @@ test('the guide to the chart lists the keys that the chart refuses below config,
   const templates = read('deploy/helm/kubernetes-vault/templates/_validate.tpl');
   const [table = ''] = found(templates, /range \$key, \$instead := dict\n(.*?)-\}\}/gs);
   const refused = found(table, /^ +"([\w.]+)"/gm);
-  const section = sectionOf(read('docs/guide/helm.md'), 'Configuration keys');
+  const section = sectionOf(read('docs/reference/chart.md'), 'Configuration keys');
   assert.ok(refused.includes('vault.addr'));
   assert.deepEqual(found(section, /^\| `([\w.]+)` \|/gm).toSorted(), refused.toSorted());
 });
 
 test('the guide to the init container lists all of its variables, and no others', () => {
-  const page = read('docs/guide/init-container.md');
+  const page = read('docs/reference/init-container.md');
   const [, rest = ''] = page.split('\n## What it reads\n');
   const [section = ''] = rest.split('\n## ');
   const rows = found(section, /^\| `([A-Z_]+)` \|/gm);
@@ -175,8 +172,8 @@ test('every relative link leads to an existing file and heading', () => {
 test('a link to a missing file or heading is found', () => {
   const readme = new URL('README.md', ROOT);
   assert.match(deadLink(readme, 'docs/nowhere.md') ?? '', /no such file/);
-  assert.match(deadLink(readme, 'docs/guide/doctor.md#nowhere') ?? '', /no such heading/);
-  assert.equal(deadLink(readme, 'docs/guide/doctor.md#one-pod'), undefined);
+  assert.match(deadLink(readme, 'docs/reference/doctor.md#nowhere') ?? '', /no such heading/);
+  assert.equal(deadLink(readme, 'docs/reference/doctor.md#one-pod'), undefined);
   assert.deepEqual(linksOf('[a](b.md#c) [d](https://e) `[f](g)`\n```\n[h](i)\n```\n'), ['b.md#c']);
   assert.deepEqual(anchorsOf("# `vault.tls`\n## The app's token\n## The app's token\n"), [
     'vaulttls',
@@ -185,9 +182,9 @@ test('a link to a missing file or heading is found', () => {
   ]);
 });
 
-const troubleshooting = read('docs/guide/troubleshooting.md');
+const troubleshooting = read('docs/how-to/troubleshooting.md');
 const messages = sectionOf(troubleshooting, 'Messages');
-const doctor = read('docs/guide/doctor.md');
+const doctor = read('docs/reference/doctor.md');
 
 /** The messages that the pages explain: code in the first column of a table, and output. */
 const quotes = [

@@ -11,7 +11,7 @@ import {
   type Expression,
 } from '../../support/telemetry/monitoring-files.ts';
 
-const page = readFileSync(new URL('../../../docs/guide/metrics.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
 const metrics = listedMetrics();
 
 test('the guide lists the existing metrics (else run make generate)', () => {

@@ -12,7 +12,7 @@ function read(path: string): string {
   return readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 }
 
-const page = read('docs/guide/secrets.md');
+const page = read('docs/reference/lines-and-templates.md');
 
 test('every line in the guide is valid', () => {
   const lines = [...page.matchAll(/^\| `(\S+ (?:\[.*\] )?= .*?)` \|/gm)].map(([, line]) => line);

@@ -159,7 +159,9 @@ for (const [text, says] of MISTAKES) {
   });
 }
 
-const page = read('docs/guide/your-vault.md');
+const page = ['how-to/layouts', 'how-to/shared-secrets', 'reference/setup']
+  .map((name) => read(`docs/${name}.md`))
+  .join('');
 
 test('setup and the JSON schema accept the files of the guide, and the schema refuses mistakes', () => {
   const schema = fromJSONSchema(JSON.parse(read('docs/access.schema.json')));

@@ -7,7 +7,7 @@ metadata:
   labels:
     {{- include "kubernetes-vault.labels" . | nindent 4 }}
 spec:
-  # One is the leader, and the others are standbys: docs/guide/high-availability.md.
+  # One is the leader, and the others are standbys: docs/explanation/elections.md.
   replicas: {{ .Values.replicas }}
   {{- with .Values.updateStrategy }}
   strategy:

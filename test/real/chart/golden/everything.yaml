@@ -306,7 +306,7 @@ metadata:
     helm.sh/chart: kubernetes-vault-VERSION
     team: security
 spec:
-  # One is the leader, and the others are standbys: docs/guide/high-availability.md.
+  # One is the leader, and the others are standbys: docs/explanation/elections.md.
   replicas: 5
   strategy:
     type: Recreate

@@ -269,7 +269,7 @@ metadata:
     app.kubernetes.io/version: VERSION
     helm.sh/chart: kubernetes-vault-VERSION
 spec:
-  # One is the leader, and the others are standbys: docs/guide/high-availability.md.
+  # One is the leader, and the others are standbys: docs/explanation/elections.md.
   replicas: 3
   strategy:
     rollingUpdate:

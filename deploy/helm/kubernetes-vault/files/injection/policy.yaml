@@ -1,7 +1,7 @@
 # Written by `make generate` from deploy/policies/own-annotations.yaml and its pieces. Change those.
 #
 # Adds the init container to new pods that have the annotations pod.boostport.com/vault-*, or name a Secret from-vault.NAME.
-# docs/guide/admission-policy.md shows a pod before and after, and is the place to begin a review.
+# docs/reference/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
 # The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect,
 # which it answers in that Event's message. It calls no server, and refuses no pod: a pod with a mistake gets an
@@ -180,7 +180,7 @@ spec:
       expression: has(request.operation)
 
     # ---- 3. SECRETS THAT COME FROM VAULT
-    # A reference is a place where the pod names a Secret that we serve from Vault: docs/guide/from-vault.md. Each reference
+    # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
     # is pointed at a volume in memory, and the init container gets a description of what to write there.
     #
     # A setting: the folder in Vault that holds the secrets for the names from-vault.NAME, such as 'secret/apps/{namespace}'.
@@ -620,7 +620,7 @@ spec:
             string(app.container.spec.?ports.orValue([]).filter(port, port.?name.orValue('') == string(app.action.port))
               .map(port, port.containerPort)[?0].orValue(app.action.port)) +
             (has(app.probe.httpGet) ? ' ' + app.action.?path.orValue('/') : ''))).join('\n')
-    # The init container's variables: docs/guide/init-container.md. Those that are empty are left out.
+    # The init container's variables: docs/how-to/own-init-container.md. Those that are empty are left out.
     - name: initEnv
       expression: |-
         {
@@ -662,7 +662,7 @@ spec:
           .transformMapEntry(i, key, {key: variables.ourAnnotations[key]})
 
     # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
-    # its QoS class. docs/guide/annotations.md#resources has the rules as a table. For a security review, only the result
+    # its QoS class. docs/reference/annotations.md#resources has the rules as a table. For a security review, only the result
     # matters: `initResources` holds nothing but the requests and limits of our own container.
     - name: podLevel
       expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
@@ -862,7 +862,7 @@ spec:
             'valueFrom': dyn({'fieldRef': {'fieldPath': "metadata.labels['" + pair[1] + "']"}})})})
     - name: vaultAddress
       expression: string(variables.env[?'VAULT_ADDR'].orValue(''))
-    # The annotations that keep a service mesh out of our container's way: docs/guide/clusters.md. The mesh's injector is a
+    # The annotations that keep a service mesh out of our container's way: docs/how-to/special-clusters.md. The mesh's injector is a
     # webhook, so it runs after this policy and sees them. Without the setting `mesh`, only `meshPatch` is evaluated.
     - name: meshKeys
       expression: |-

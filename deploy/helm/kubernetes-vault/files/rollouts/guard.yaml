@@ -1,5 +1,5 @@
 # The right to patch a workload is the right to run anything in its namespace. This policy leaves the controllers one
-# annotation of it: docs/guide/rollouts.md. The label and the sync wave let kubectl and Argo CD apply it before the right.
+# annotation of it: docs/how-to/rollouts.md. The label and the sync wave let kubectl and Argo CD apply it before the right.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,7 +1,7 @@
 # Written by `make generate` from deploy/policies/agent-annotations.yaml and its pieces. Change those.
 #
 # Adds the init container to pods with the annotations of the Vault Agent Injector, in the namespaces that have the
-# label below: docs/guide/agent-injector.md. A pod that asks for something unsupported is left to the injector.
+# label below: docs/how-to/from-agent-injector.md. A pod that asks for something unsupported is left to the injector.
 #
 # It adds the same container and volumes as the policy for our own annotations, but as the injector does: the pod
 # chooses the folder and the user, who may be root, and the apps can write to the folder. No expression may fail.
@@ -506,7 +506,7 @@ spec:
             key.substring(size('agent-')) + (key.endsWith('mem') ? 'ory' : key.endsWith('cpu') ? '' : '-storage'): variables.agent[key]})
 
     # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
-    # its QoS class. docs/guide/annotations.md#resources has the rules as a table. For a security review, only the result
+    # its QoS class. docs/reference/annotations.md#resources has the rules as a table. For a security review, only the result
     # matters: `initResources` holds nothing but the requests and limits of our own container.
     - name: podLevel
       expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
@@ -680,7 +680,7 @@ spec:
           ).flatten()
     - name: vaultAddress
       expression: "string(variables.keepsRole ? variables.address : variables.env[?'VAULT_ADDR'].orValue(''))"
-    # The annotations that keep a service mesh out of our container's way: docs/guide/clusters.md. The mesh's injector is a
+    # The annotations that keep a service mesh out of our container's way: docs/how-to/special-clusters.md. The mesh's injector is a
     # webhook, so it runs after this policy and sees them. Without the setting `mesh`, only `meshPatch` is evaluated.
     - name: meshKeys
       expression: |-

@@ -126,7 +126,7 @@ spec:
     - name: definesEmptyDefaults
       expression: has(request.operation)
 
-    # A reference is a place where the pod names a Secret that we serve from Vault: docs/guide/from-vault.md. Each reference
+    # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
     # is pointed at a volume in memory, and the init container gets a description of what to write there.
     #
     # A setting: the folder in Vault that holds the secrets for the names from-vault.NAME, such as 'secret/apps/{namespace}'.

@@ -1,0 +1,51 @@
+/** Every address of a page that something outside the manual names must lead somewhere. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { deadLink, linksOf } from '../../support/docs/links.ts';
+import { sectionOf } from '../../support/docs/markdown.ts';
+
+const ROOT = new URL('../../../', import.meta.url);
+const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
+const filesIn = (...patterns: string[]) => globSync(patterns, { cwd: ROOT });
+const deadAmong = (addresses: readonly string[]) =>
+  addresses.flatMap((address) => deadLink(ROOT, address) ?? []);
+
+/** What the programs, the chart and the manifests of released versions print. The list never shrinks. */
+const RELEASED = `
+  adr/0006-init-container.md adr/0011-images.md adr/0012-deployment.md adr/0018-native-sidecar.md
+  guide/agent-injector.md guide/annotations.md guide/clusters.md guide/configuration.md#authorization guide/helm.md
+  guide/high-availability.md guide/init-container.md guide/logins.md guide/metrics.md guide/raft.md guide/rollouts.md
+  guide/secrets.md guide/status.md guide/token-life.md guide/vault-access.md guide/vault-connection.md`;
+
+test('the addresses that released versions print still lead somewhere', () => {
+  const addresses = RELEASED.trim().split(/\s+/);
+  assert.deepEqual(deadAmong(addresses.map((address) => `docs/${address}`)), []);
+});
+
+test('the programs, the chart and the manifests name current pages and headings', () => {
+  const addresses = filesIn('{src,tools,quick-start}/**/*.ts', 'deploy/**/*.{yaml,yml,tpl,txt,hcl}')
+    .filter((file) => !file.includes('node_modules'))
+    .flatMap((file) => read(file).match(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? []);
+  assert.ok(addresses.length > 50);
+  assert.deepEqual(deadAmong(addresses), []);
+  assert.deepEqual(
+    addresses.filter((address) => address.startsWith('docs/guide/')),
+    [],
+  );
+});
+
+test('the contents list every page once', () => {
+  const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md');
+  const listed = linksOf(read('docs/README.md')).map((link) => `docs/${link}`);
+  assert.deepEqual(listed.toSorted(), pages.toSorted());
+});
+
+// Most of those tests run only at night, so a renamed heading would otherwise go unnoticed until then.
+test('the sections that the end-to-end tests type exist', () => {
+  const named = filesIn('e2e/**/*.ts').flatMap((file) => [
+    ...read(file).matchAll(/\bguide\(\s*'([\w/-]+)',\s*(['"])(.*?)\2/g),
+  ]);
+  assert.ok(named.length > 20);
+  for (const [, page, , heading = ''] of named) sectionOf(read(`docs/${page}.md`), heading);
+});
