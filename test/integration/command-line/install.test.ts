@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { version } from '../../../src/base/version.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+
+const ROOT = join(import.meta.dirname, '..', '..', '..');
+const PATH = `${dirname(process.execPath)}:/usr/bin:/bin`;
+
+/** A built checkout that can be deleted, and a home folder to install into. */
+function aLaptop() {
+  const scratch = new ScratchFolder('install').path;
+  const [checkout, home] = [join(scratch, 'checkout'), join(scratch, 'my home')];
+  for (const path of ['Makefile', 'tools/install', 'dist']) {
+    cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
+  }
+  const make = (args: readonly string[], path = PATH) =>
+    spawnSync('make', ['--old-file=build', ...args], {
+      cwd: checkout,
+      env: { HOME: home, PATH: path },
+      encoding: 'utf8',
+    });
+  return { checkout, home, make, program: join(home, '.local/bin/kubernetes-vault') };
+}
+
+test('the installed program works without the checkout', () => {
+  const { checkout, make, program } = aLaptop();
+  const { stdout } = make(['install']);
+  assert.ok(stdout.includes(`Installed kubernetes-vault ${version()} as ${program}\n`), stdout);
+  assert.ok(stdout.includes(`export PATH="${dirname(program)}:$PATH"`), stdout);
+  rmSync(checkout, { recursive: true });
+  // This command needs the part that is loaded on demand.
+  const args = ['inject', '--policy', 'missing.yaml'];
+  const { stderr } = spawnSync(program, args, { env: { PATH }, encoding: 'utf8' });
+  assert.match(stderr, /^error: .*missing\.yaml/);
+});
+
+test('a second run replaces the first, and uninstall leaves nothing', () => {
+  const { home, make } = aLaptop();
+  make(['install', 'PREFIX=~/tools']);
+  const old = join(home, 'tools/lib/kubernetes-vault/kubernetes-vault.old.mjs');
+  writeFileSync(old, '');
+  const again = make(['install', 'PREFIX=~/tools'], `${home}/tools/bin:${PATH}`);
+  assert.equal(again.status, 0, again.stderr);
+  assert.doesNotMatch(again.stdout, /PATH/);
+  assert.equal(existsSync(old), false);
+  assert.match(make(['uninstall']).stdout, /is not installed in/);
+  assert.match(make(['uninstall', 'PREFIX=~/tools']).stdout, /^Removed/);
+  assert.deepEqual(readdirSync(join(home, 'tools'), { recursive: true }).sort(), ['bin', 'lib']);
+});
+
+test("it refuses a folder that it cannot write to, and leaves another's program alone", () => {
+  const { make, program } = aLaptop();
+  mkdirSync(dirname(program), { recursive: true });
+  writeFileSync(program, '');
+  assert.match(make(['install', `PREFIX=${program}`]).stderr, /^Cannot write to .*PREFIX=/);
+  assert.match(make(['install']).stderr, /does not come from make install/);
+  make(['uninstall']);
+  assert.ok(existsSync(program));
+});
