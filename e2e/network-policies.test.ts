@@ -185,7 +185,7 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
   test('the guide’s networkPolicy.apps closes port 50000 to all but the controllers', async () => {
     reader.writes(
       'apps.yaml',
-      stringify(shownIn(guide('how-to/network-policies', 'Network policies'))),
+      stringify(shownIn(guide('how-to/network-policies', "Protect the init container's port"))),
     );
     await reader.typed(`kubectl create namespace web\n${UPGRADE} -f apps.yaml`);
     await enforcer.sync();

@@ -106,7 +106,7 @@ metadata:
 spec: { containers: [${JSON.stringify(IDLE_APP)}] }`,
     );
     const recipe = commandsIn(
-      passage(guide('reference/annotations', 'As a post-renderer of Helm 3')),
+      passage(guide('how-to/inject', 'As a post-renderer of Helm 3')),
     );
     await reader.typed(recipe.replace('helm template', 'helm install'));
     const [charted] = await readyPods('shop', 'app=charted', 1);
