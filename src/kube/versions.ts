@@ -1,4 +1,4 @@
-/** What each feature needs from Kubernetes, and what a cluster has. docs/how-to/older-clusters.md has the same table. */
+/** What each feature needs from Kubernetes, and what a cluster has. docs/reference/versions-and-limits.md has the same table. */
 
 import { elements, fields, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';

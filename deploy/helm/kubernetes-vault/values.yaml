@@ -189,7 +189,7 @@ injection:
   # The shortest time that a pod can ask for with the annotation vault-refresh.
   minRefresh: 30s
   # The service mesh of the apps, istio or linkerd. The policies then exclude our container's port and Vault's from it:
-  # docs/how-to/meshes.md#service-meshes.
+  # docs/how-to/meshes.md.
   mesh: ''
   # For a mesh that differs from the usual. `excludeVault: false` keeps the traffic to Vault in the mesh.
   # defaultInboundPorts and defaultOutboundPorts repeat the ports that the mesh's installation excludes, such as '25,3306'.
@@ -384,7 +384,7 @@ networkPolicy:
             kubernetes.io/metadata.name: monitoring
         podSelector: {}
     # Where the controllers can connect to, as in `egress` of a NetworkPolicy. The default is everywhere.
-    # They can always connect to each other. docs/how-to/special-clusters.md has an example.
+    # They can always connect to each other. docs/how-to/network-policies.md has an example.
     egress: []
   # For the namespaces of apps: only the controllers can connect to the port of the init containers. The namespaces must
   # exist. Without `ports`, the policy uses port ranges. Some network plugins ignore those, and then only the most common
