@@ -69,6 +69,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     const { mount } = parse(await reader.typed('cat values.yaml')).namespaceRoles;
     const rules = commandsIn(passage(guide('how-to/database', 'Let namespaces use the engine')));
     await reader.typed(rules.replace('=prod', `=${mount.replace(/-pods$/, '')}`));
+    await reader.types(guide('how-to/database', 'Connect Vault to the database'));
     await reader.types(EACH_POD);
     await logIn(await environmentOf(await readyPod()));
   });

@@ -6,12 +6,12 @@
 # init container that fails with the explanation.
 # It grants nothing: the controllers and Vault decide whether a pod may have the role that it asks for.
 #
-# THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. OURS is one of our containers,
-# whose names begin with kubernetes-vault, and APP is a container of the pod. [NAME] selects from a list by name.
+# THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. INIT is the init container or the
+# sidecar, whose names begin with kubernetes-vault. APP is a container of the pod. [NAME] selects from a list by name.
 # FROM_VAULT is a volume or variable of the pod that names a Secret from-vault.NAME, or one that vault-as-secret defines.
 # MESH is one of the annotations of Istio or Linkerd that `meshKeys` and `meshAdditions` name.
-#   metadata.annotations[pod.boostport.com/vault-init-container]: The name of our first container.
-#   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain our port and Vault's, and Istio's proxy may become a native sidecar.
+#   metadata.annotations[pod.boostport.com/vault-init-container]: The name of the init container.
+#   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain the init container's port and Vault's, and Istio's proxy may become a native sidecar.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
 #   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
@@ -22,24 +22,24 @@
 #   spec.volumes[kubernetes-vault-env].emptyDir: A volume in memory for the variables that replace a secretKeyRef.
 #   spec.volumes[kubernetes-vault-versions].configMap: With vault-on-change: rollout, the versions of secrets that each revision keeps.
 #   spec.volumes[FROM_VAULT]: It keeps its name, and becomes an emptyDir in memory.
-#   OURS.image: The image of the settings. The pod can't choose the image, the command or the arguments.
-#   OURS.env: The variables of the settings, and what the pod asks for.
-#   OURS.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
-#   OURS.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
-#   OURS.securityContext: That of the settings, which by default has no privileges and a read-only root.
-#   OURS.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. A pod can't make it 0.
-#   OURS.securityContext.runAsGroup: An app's group if a private file needs it.
-#   OURS.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
-#   OURS.restartPolicy: Always, if the container stays as a sidecar.
-#   OURS.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
-#   OURS.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
+#   INIT.image: The image of the settings. The pod can't choose the image, the command or the arguments.
+#   INIT.env: The variables of the settings, and what the pod asks for.
+#   INIT.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
+#   INIT.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
+#   INIT.securityContext: That of the settings, which by default has no privileges and a read-only root.
+#   INIT.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. A pod can't make it 0.
+#   INIT.securityContext.runAsGroup: An app's group if a private file needs it.
+#   INIT.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
+#   INIT.restartPolicy: Always, if the container stays as a sidecar.
+#   INIT.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
+#   INIT.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
 #   APP.env: New entries: the variables of vault-env, and an empty default before each required variable from Vault.
 #   APP.env[FROM_VAULT]: Its secretKeyRef becomes a fileKeyRef, in the same place.
 #   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is.
 #   APP.livenessProbe: With vault-on-change: restart, it asks the sidecar, which forwards it to the app. Its timeout and threshold may rise, and an app without one gets one.
 #
-# HOW TO READ IT. Each variable uses only those above it. Part 7 builds our containers and volumes. The JSON patch is
+# HOW TO READ IT. Each variable uses only those above it. Part 7 builds the added containers and volumes. The JSON patch is
 # part 8 and the end of part 3. All other parts only read the pod.
 # No expression may fail, because the API server would then refuse the pod.
 # CEL has three quirks. The values of a list or map must have one type, so mixed values are wrapped in dyn(). There are
@@ -93,7 +93,7 @@ spec:
     # ---- 6. MISTAKES
     # include pieces/own-problems.yaml
 
-    # ---- 7. OUR CONTAINERS AND VOLUMES
+    # ---- 7. THE ADDED CONTAINERS AND VOLUMES
     # The annotations that the init container reads, each from a file of the same name.
     - name: projectedAnnotations
       expression: |-

@@ -38,31 +38,34 @@ const SETTINGS = {
 /** The explanation of each added line, by a text that the line contains. The first match counts. */
 const EXPLANATIONS: readonly (readonly [string, string])[] = [
   ['vault-init-container:', 'Marks the pod as served, and names the container to the controllers.'],
-  ['fileKeyRef', 'The kubelet reads the value from a file that our container has written.'],
+  ['fileKeyRef', 'The kubelet reads the value from a file that the init container has written.'],
   ['{ name: DB_PASSWORD }', 'A default, because the kubelet would skip an empty value.'],
   ['readOnly: true', "The app's secret files."],
-  ['- name: kubernetes-vault', "Our container, which runs before the pod's own init containers."],
+  ['- name: kubernetes-vault', "The init container. It runs before the pod's own ones."],
   ['image:', "From the chart's values. A pod can't choose another."],
   ['valueFrom: { fieldRef', 'Fields of the pod that the annotations can use, as in $(POD_NAME).'],
-  ['VAULT_ADDR', 'The only Vault from which it accepts a credential.'],
-  ['ANNOTATIONS_PATH', 'Where it reads which secrets the pod asks for.'],
-  ['KEEPS_EMPTY_VALUES', 'Tells it that the variables have the empty default.'],
-  ['KEEP_RENEWING', 'Tells it to stay, renew the token and keep the files current.'],
-  ['STATE_PATH', 'Where it keeps its token, so that it can resume after a restart.'],
-  ['VAULT_APPROLE_MOUNT', "The auth mount of the namespaces' roles."],
+  ['VAULT_ADDR', 'The only Vault from which the init container accepts a credential.'],
+  ['ANNOTATIONS_PATH', 'Where the init container reads which secrets the pod asks for.'],
+  ['KEEPS_EMPTY_VALUES', 'Says that the variables have an empty default.'],
+  ['KEEP_RENEWING', 'Keeps the container running, to renew the token and update the files.'],
+  ['STATE_PATH', 'Where the sidecar keeps its token, to resume after a restart.'],
+  ['VAULT_APPROLE_MOUNT', 'The auth mount of the namespace roles.'],
   ['VAULT_KV_FOLDER', "Where the namespaces' secrets are. It is used for advice in errors."],
-  ['VAULT_LOGIN_MOUNT', "The auth mount at which it presents the service account's token."],
+  [
+    'VAULT_LOGIN_MOUNT',
+    "The auth mount at which the init container presents the service account's token.",
+  ],
   ['VAULT_LOGIN_TOKEN_FILE', 'That token.'],
   ['VAULT_ROLE_ID_LOGIN', "The role for that login, which can read only the namespace's role_id."],
   ['containerPort', "Receives the controller's push over TLS, and the kubelet's probes."],
   ['resources:', "From the chart's values, fitted to the pod's QoS class."],
   ['runAsNonRoot', 'This line and the next four meet the Pod Security Standard "restricted".'],
   ['allowPrivilegeEscalation', 'No setuid programs.'],
-  ['readOnlyRootFilesystem', 'It writes only to its volumes.'],
+  ['readOnlyRootFilesystem', 'The init container writes only to its volumes.'],
   ['capabilities', 'No capabilities.'],
   ['seccompProfile', "The runtime's default filter for system calls."],
   ['runAsUser', "The app's user, because only the owner can read a file with the mode 0400."],
-  ['mountPath: /var/run/secrets', 'It writes the secrets here.'],
+  ['mountPath: /var/run/secrets', 'The init container writes the secrets here.'],
   ['mountPath: /var/run/kubernetes-vault', 'The policy mounts these volumes into no app.'],
   ['restartPolicy', 'Makes the container a sidecar.'],
   ['readinessProbe', "The answers to this probe carry the sidecar's warnings."],
@@ -78,7 +81,7 @@ export function withAdmittedPod(page: string): string {
   const policy = policyFrom('own-annotations.yaml');
   const before: Fields = parse(EXAMPLE);
   const rows = listedChanges(policy).map(({ path, text }) => `| \`${path}\` | ${text} |`);
-  const table = ['| field | what the policy writes |', '|---|---|', ...rows].join('\n');
+  const table = ['| Field | What the policy writes |', '|---|---|', ...rows].join('\n');
   const diff = explainedDiff(linesOf(before), linesOf(admit(before, policy)));
   const withTable = replacePart(page, 'changes', table);
   return replacePart(withTable, 'example', ['```diff', ...diff, '```'].join('\n'));

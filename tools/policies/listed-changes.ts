@@ -1,5 +1,5 @@
 export interface ListedChange {
-  /** A field of a pod, such as `OURS.securityContext.runAsUser`. */
+  /** A field of a pod, such as `INIT.securityContext.runAsUser`. */
   readonly path: string;
   readonly text: string;
 }

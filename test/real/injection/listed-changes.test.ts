@@ -19,10 +19,10 @@ const LISTED = listedChanges(policy).map(({ path }) => path);
 
 /** Not the work of this policy: the API server's defaults and its token, and the note of the policy for warnings. */
 const BY_OTHERS = [
-  'OURS.name',
-  'OURS.imagePullPolicy',
-  'OURS.terminationMessagePath',
-  'OURS.terminationMessagePolicy',
+  'INIT.name',
+  'INIT.imagePullPolicy',
+  'INIT.terminationMessagePath',
+  'INIT.terminationMessagePolicy',
   'metadata.annotations[pod.boostport.com/warnings]',
 ];
 
@@ -135,7 +135,7 @@ function changes(before: KubeObject, after: KubeObject): string[] {
   );
   return [
     ...ofApps,
-    ...ofOurs.map((key) => `OURS.${key}`),
+    ...ofOurs.map((key) => `INIT.${key}`),
     ...ofVolumes,
     ...ofAnnotations.map((key) => `metadata.annotations[${MESH.test(key) ? 'MESH' : key}]`),
     ...elsewhere,

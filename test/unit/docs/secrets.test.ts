@@ -24,7 +24,7 @@ test('every line in the guide is valid', () => {
 });
 
 test('the guide shows the real output of the check', () => {
-  const { text } = checkSecrets({ VAULT_SECRETS: 'db.json = database/creds/shop' });
+  const { text } = checkSecrets({ VAULT_SECRETS: 'db.json = database/creds/shop.web' });
   assert.ok(blocksIn(page, 'text').includes(text), text);
 });
 
