@@ -3,10 +3,11 @@ import { setFlagsFromString } from 'node:v8';
 import { systemClock } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { createLog, type Logger } from '../base/logger.ts';
-import { readTextSync } from '../base/user-text.ts';
+import { type Environment, readTextSync } from '../base/user-text.ts';
 import { version } from '../base/version.ts';
 import { type LoadedSettings, loadSettings } from '../config/load-settings.ts';
 import { formatProblems } from '../config/problem.ts';
+import { withChoice } from '../kube/api/kubeconfig.ts';
 import { standardOutput } from '../telemetry/standard-output.ts';
 import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
 import { loadRaft } from './controller/election.ts';
@@ -14,42 +15,54 @@ import { startController } from './controller/start-controller.ts';
 
 const EXIT = { stopped: 0, failed: 1, badConfiguration: 2 } as const;
 
-const variables = process.env;
 const print = (text: string) => process.stdout.write(text);
 const complain = (text: string) => process.stderr.write(text);
 const onDemand = () => import('./command-line/on-demand.ts');
 
-const inputs = { environment: variables, version: version(), readFile: readTextSync };
+const inputs = { environment: process.env, version: version(), readFile: readTextSync };
 process.exitCode = await carryOut(parseCommandLine(process.argv.slice(2), inputs));
 
 /** The other commands are loaded on demand, so the controller does not need memory for them. */
 async function carryOut(command: CommandLine): Promise<number> {
+  const { choice } = command;
+  const variables = choice ? withChoice(process.env, choice) : process.env;
+  const problem = choice && (await onDemand()).choiceProblem(command, variables);
+  if (problem) {
+    complain(`kubernetes-vault: ${problem}\n`);
+    return EXIT.badConfiguration;
+  }
   switch (command.kind) {
     case 'exit':
       (command.code === EXIT.stopped ? print : complain)(command.output);
       return command.code;
-    case 'doctor': {
-      const { runDoctor } = await onDemand();
-      const isTerminal = Boolean(process.stdout.isTTY);
-      return runDoctor(command.options, command, { variables, isTerminal, print, complain });
-    }
+    case 'completion':
+      print((await onDemand()).COMPLETION_SCRIPTS[command.shell]);
+      return 0;
+    case 'complete':
+      print((await onDemand()).complete(command, variables));
+      return 0;
+    case 'doctor':
+      return (await onDemand()).doctor(command, variables);
     case 'inject':
-      return (await onDemand()).inject(command.options);
+      return (await onDemand()).inject(command.options, variables);
     case 'setup':
-      return (await onDemand()).setup(command.options);
+      return (await onDemand()).setup(command.options, variables);
     case 'status':
-      return (await onDemand()).runStatus(command.options);
+      return (await onDemand()).runStatus({ ...command.options, ...choice });
     case 'members': {
       const { runMembers } = await loadRaft();
       const environment = { variables, clock: systemClock, print, complain };
       return runMembers({ ...command, ...command.options }, environment);
     }
     case 'run':
-      return run(command);
+      return run(command, variables);
   }
 }
 
-async function run(command: Extract<CommandLine, { kind: 'run' }>): Promise<number> {
+async function run(
+  command: Extract<CommandLine, { kind: 'run' }>,
+  variables: Environment,
+): Promise<number> {
   const loaded = loadSettings(command.configText, variables, readTextSync);
   if (!loaded.ok) {
     complain(formatProblems(command.configName, loaded.problems));

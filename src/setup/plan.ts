@@ -1,3 +1,4 @@
+import type { KubeconfigChoice } from '../kube/api/kubeconfig.ts';
 import type { PolicyApi } from '../kube/versions.ts';
 
 /** Gives namespaces access to paths outside of their folders. */
@@ -23,6 +24,8 @@ export interface SetupPlan {
     readonly keys: readonly string[];
     /** The version in which it takes our MutatingAdmissionPolicies, if it does. */
     readonly policyApi: PolicyApi | undefined;
+    /** How the user has named it, for the commands that the script prints. This alone can hold any character. */
+    readonly choice?: KubeconfigChoice;
   };
   readonly vault: {
     /** Where the script reaches Vault. */

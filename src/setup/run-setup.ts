@@ -5,7 +5,7 @@ import { fields, text } from '../base/json.ts';
 import type { Environment, ReadFile } from '../base/user-text.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { isKubeError } from '../kube/api/kube-error.ts';
-import { contextCluster } from '../kube/api/kubeconfig.ts';
+import { choiceIn, contextCluster } from '../kube/api/kubeconfig.ts';
 import { readSigningKeys } from '../kube/signing-keys.ts';
 import {
   FIRST_MINOR,
@@ -48,7 +48,8 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
       const finding = await checkPodConnection(vault, variables, clock);
       if (finding !== undefined) say(finding);
     }
-    print(render({ ...options, cluster: { ...cluster, name }, vault }, options));
+    const choice = choiceIn(variables);
+    print(render({ ...options, cluster: { ...cluster, name, choice }, vault }, options));
     return 0;
   } catch (error) {
     // Editors and CI systems find FILE:LINE only at the start of a line.

@@ -1,8 +1,9 @@
 /** The script's steps for the chart's values. They end with the commands that apply them. */
 import { stringify } from 'yaml';
+import { choiceFlags, withChoiceInCommands } from '../kube/api/kubeconfig-choice.ts';
 import { deployAdvice } from './next-steps.ts';
 import { CONTROLLERS_ROLE, namesInVault, type SetupPlan } from './plan.ts';
-import { sh } from './shell.ts';
+import { quoted, sh } from './shell.ts';
 import { setupValues } from './values.ts';
 
 /** Holds what has to override a values.yaml that the script must not rewrite. */
@@ -31,7 +32,11 @@ export function writeValues(plan: SetupPlan): string {
     folder: values.namespaceRoles.folder,
     grants: plan.grants ?? [],
   };
-  const advice = deployAdvice(plan.cluster).map((line) => `\necho '${line}'`);
+  const { choice = {} } = plan.cluster;
+  const advice = deployAdvice(plan.cluster).map(
+    (line) => `\necho ${quoted(withChoiceInCommands(line, choice))}`,
+  );
+  const helmFlags = choiceFlags(choice, '--kube-context');
   const role = `auth/${accounts}/role/${CONTROLLERS_ROLE}`;
   return sh`# The chart's values. An edited values.yaml is left as it is, and ${OVERRIDES} overrides it.
 values() {
@@ -80,5 +85,5 @@ if grep -Eq '^[^#]*(approles"?:|allowAll"?: *true)' values.yaml; then
       '  vault write ${role} role_type=jwt token_policies=${controllers},kubernetes-vault'
 fi
 echo 'Vault is ready. Install or upgrade the chart with:'
-echo "  helm upgrade --install kubernetes-vault deploy/helm/kubernetes-vault -n ${plan.namespace} --create-namespace $files"${advice.join('')}`;
+echo "  helm upgrade --install kubernetes-vault deploy/helm/kubernetes-vault -n ${plan.namespace} --create-namespace $files"${helmFlags && quoted(helmFlags)}${advice.join('')}`;
 }

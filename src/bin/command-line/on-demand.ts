@@ -6,8 +6,10 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import { patience } from '../../base/patience.ts';
-import { decodeText, decodeUnicode } from '../../base/user-text.ts';
+import { decodeText, decodeUnicode, type Environment } from '../../base/user-text.ts';
+import { runDoctor } from '../../doctor/run-doctor.ts';
 import { type InjectCommand, runInject } from '../../inject/run-inject.ts';
 import {
   currentNamespace,
@@ -19,37 +21,68 @@ import {
   type KubeClient,
   patientKubeClient,
 } from '../../kube/api/kube-client.ts';
+import { choiceIn } from '../../kube/api/kubeconfig.ts';
+import { checkChoice, withChoiceInCommands } from '../../kube/api/kubeconfig-choice.ts';
 import { versionInKubeconfig } from '../../kube/kubeconfig-version.ts';
 import type { SetupCommand } from '../../setup/options/options.ts';
 import { runSetup } from '../../setup/run-setup.ts';
+import type { CommandLine } from './parse.ts';
 
-export { runDoctor } from '../../doctor/run-doctor.ts';
+export { complete } from './complete.ts';
+export { COMPLETION_SCRIPTS } from './completion-scripts.ts';
 export { runStatus } from './status.ts';
 
+/** Says what is wrong with `--context` or `--kubeconfig`, if anything is. */
+export function choiceProblem({ kind }: CommandLine, variables: Environment): string | undefined {
+  try {
+    checkChoice(choiceIn(variables), variables, kind === 'status');
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** Runs `kubernetes-vault doctor` on this machine, and returns the exit code. */
+export function doctor(
+  command: Extract<CommandLine, { kind: 'doctor' }>,
+  variables: Environment,
+): Promise<number> {
+  const { stdout, stderr } = process;
+  const { options } = command;
+  return runDoctor(options, command, {
+    variables,
+    isTerminal: Boolean(stdout.isTTY),
+    print: (text) => stdout.write(withChoiceInCommands(text, choiceIn(variables), options.output)),
+    complain: (text) => stderr.write(text),
+  });
+}
+
 /** Runs `kubernetes-vault inject` on this machine, and returns the exit code. */
-export async function inject(command: InjectCommand): Promise<number> {
-  const { env, stdin, stdout, stderr } = process;
+export async function inject(command: InjectCommand, variables: Environment): Promise<number> {
+  const { stdin, stdout, stderr } = process;
   using clients = new DisposableStack();
   return await runInject(command, {
     async read(file) {
       if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
       return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
     },
-    connect: () => connect(clients),
-    versionInKubeconfig: () => versionInKubeconfig(env, systemClock),
-    currentNamespace: () => currentNamespace(env),
-    print: (text) => stdout.write(text),
+    connect: () => connect(clients, variables),
+    versionInKubeconfig: () => versionInKubeconfig(variables, systemClock),
+    currentNamespace: () => currentNamespace(variables),
+    // A manifest must stay as it is, even if it has a command in it.
+    print: (text) =>
+      stdout.write(command.report ? withChoiceInCommands(text, choiceIn(variables)) : text),
     complain: (text) => stderr.write(text),
   });
 }
 
 /** Runs `kubernetes-vault setup` on this machine, and returns the exit code. */
-export async function setup(command: SetupCommand): Promise<number> {
+export async function setup(command: SetupCommand, variables: Environment): Promise<number> {
   using clients = new DisposableStack();
   return await runSetup(command, {
-    variables: process.env,
+    variables,
     readFile: readSmallFile,
-    connect: () => connect(clients),
+    connect: () => connect(clients, variables),
     clock: systemClock,
     print: (text) => process.stdout.write(text),
     complain: (text) => process.stderr.write(text),
@@ -71,8 +104,8 @@ function readSmallFile(path: string): string {
   throw new RangeError('is larger than 1 MiB');
 }
 
-function connect(clients: DisposableStack): KubeClient {
-  const credentials = findCredentials(process.env, serviceAccountDir(process.env), systemClock);
+function connect(clients: DisposableStack, variables: Environment): KubeClient {
+  const credentials = findCredentials(variables, serviceAccountDir(variables), systemClock);
   const client = clients.adopt(createKubeClient(credentials, systemClock), (one) => one.close());
   const progress = (line: string) => process.stderr.write(`kubernetes-vault: ${line}\n`);
   return patientKubeClient(client, patience('the API server', systemClock, progress));

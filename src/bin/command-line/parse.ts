@@ -1,18 +1,24 @@
-import { Command, CommanderError, InvalidArgumentError } from 'commander';
+import { resolve } from 'node:path';
+import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { codeOf } from '../../base/errors.ts';
 import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import type { Environment, ReadFile } from '../../base/user-text.ts';
 import { whyUnreadable } from '../../config/files.ts';
+import type { KubeconfigChoice } from '../../kube/api/kubeconfig.ts';
+import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 import { addSubcommands, type Subcommand } from './subcommands.ts';
 
 /** Print `output`, to standard error if the code is 2, and exit. */
 type Exit = { readonly kind: 'exit'; readonly code: 0 | 2; readonly output: string };
 type Chosen = Subcommand | Exit | { readonly kind: 'run'; readonly logLevel: LogLevel };
-type WithoutConfig = Extract<Chosen, { kind: 'exit' | 'inject' | 'setup' | 'status' }>;
+type WithConfig = Extract<Chosen, { kind: 'run' | 'doctor' | 'members' }>;
 
 /** What to do, with the text of the configuration. */
-export type CommandLine = WithoutConfig | (Exclude<Chosen, WithoutConfig> & ConfigSource);
+export type CommandLine = (Exclude<Chosen, WithConfig> | (WithConfig & ConfigSource)) & {
+  /** Only if one of its flags is given. */
+  readonly choice?: KubeconfigChoice;
+};
 
 interface ConfigSource {
   /** The path of the file, or the name of the variable. */
@@ -28,56 +34,92 @@ interface Inputs {
 
 /** @param args without the paths of Node and of the script */
 export function parseCommandLine(args: readonly string[], inputs: Inputs): CommandLine {
-  const program = new Command('kubernetes-vault');
-  const chosen = parse(program, args, inputs.version);
+  const { chosen, flags } = parse(args, inputs.version);
   const { kind } = chosen;
-  if (kind === 'exit' || kind === 'inject' || kind === 'setup' || kind === 'status') return chosen;
-  // The program takes its own options wherever they are, also after a subcommand.
-  const source = findConfig(program.opts<{ config?: string }>().config, inputs);
-  if (typeof source !== 'string') return { ...chosen, ...source };
-  return { kind: 'exit', code: 2, output: `kubernetes-vault: ${source}\n` };
+  if (kind === 'exit' || kind === 'completion' || kind === 'complete') return chosen;
+  const { config, context, kubeconfig } = flags;
+  // The commands that are printed with this path may be run in another folder.
+  const choice = { context, kubeconfig: kubeconfig && resolve(kubeconfig) };
+  const cluster = context || kubeconfig ? { choice } : {};
+  if (kind === 'inject' || kind === 'setup' || kind === 'status') return { ...chosen, ...cluster };
+  if (kind === 'members' && cluster.choice) {
+    return refusal("members reads no kubeconfig: run it in a controller's pod, with kubectl exec");
+  }
+  const source = findConfig(config, inputs);
+  return typeof source === 'string' ? refusal(source) : { ...chosen, ...cluster, ...source };
 }
 
-function parse(program: Command, args: readonly string[], version: string): Chosen {
+function refusal(reason: string): Exit {
+  return { kind: 'exit', code: 2, output: `kubernetes-vault: ${reason}\n` };
+}
+
+/** The program takes its own options wherever they are, also after a subcommand. */
+type ProgramFlags = KubeconfigChoice & { readonly config?: string };
+
+function parse(args: readonly string[], version: string): { chosen: Chosen; flags: ProgramFlags } {
   const printed: string[] = [];
-  const print = (text: string) => printed.push(text);
   let chosen: Chosen = { kind: 'exit', code: 0, output: '' };
-  program.configureOutput({ writeOut: print, writeErr: print }).exitOverride();
-  describeCommands(program, version, (command) => {
+  const choose = (command: Chosen) => {
     chosen = command;
-  });
+  };
+  const program = defineProgram(version, choose, (text) => printed.push(text));
   try {
     program.parse(inOurNotation(args, program), { from: 'user' });
-    return chosen;
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    return { kind: 'exit', code: error.exitCode === 0 ? 0 : 2, output: printed.join('') };
+    chosen = { kind: 'exit', code: error.exitCode === 0 ? 0 : 2, output: printed.join('') };
   }
+  return { chosen, flags: program.opts<ProgramFlags>() };
 }
 
-/** Subcommands inherit the settings that the program has when they are added. */
-function describeCommands(program: Command, version: string, choose: (chosen: Chosen) => void) {
-  program
-    .description('Gives every annotated pod its own Vault credential.')
+/** Every command and flag. The help, the completion and docs/reference/commands.md all follow from this. */
+export function defineProgram(
+  version: string,
+  choose: (chosen: Chosen) => void,
+  print: (text: string) => void = () => {},
+): Command {
+  const logLevel = new Option('--log-level <level>', 'how much the controller logs');
+  // Subcommands inherit the settings that the program has when they are added.
+  const program = new Command('kubernetes-vault')
+    .configureOutput({ writeOut: print, writeErr: print })
+    .exitOverride()
+    .description(
+      'Gives every annotated pod its own Vault credential. Without a command, it runs the controller.',
+    )
     .option('--config <file>', 'configuration file (default: kubernetes-vault.yml)')
-    .option('--log-level <level>', LOG_LEVELS.join(', '), parseLogLevel, 'debug')
+    .addOption(logLevel.choices(LOG_LEVELS).argParser(parseLogLevel).default('debug'));
+  withKubeconfigFlags(program)
     .version(version, '--version', 'print the version')
     .helpOption('-h, --help', 'print this help')
     .helpCommand(false)
     .showHelpAfterError('(see kubernetes-vault --help)')
     .addHelpText('after', ABOUT);
+  addSubcommands(program, choose);
   program
     .command('version')
     .description('print the version')
+    .addHelpText('after', '\nExample:\n  kubernetes-vault version')
     .action(() => choose({ kind: 'exit', code: 0, output: `${version}\n` }));
-  addSubcommands(program, choose);
-  program.allowExcessArguments().action(({ logLevel }: { logLevel: LogLevel }) => {
-    refuseUnknownCommand(program);
-    choose({ kind: 'run', logLevel });
+  // Commander's own help command cannot reach a command of two words.
+  program
+    .command('help')
+    .description('print the help of a command')
+    .argument('[command...]')
+    .addHelpText('after', '\nExample:\n  kubernetes-vault help doctor pod')
+    .action((names: string[]) => names.reduce(findCommand, program).help());
+  return program.allowExcessArguments().action((options: { logLevel: LogLevel }) => {
+    const [unknown] = program.args;
+    if (unknown !== undefined) refuseCommand(program, unknown);
+    choose({ kind: 'run', logLevel: options.logLevel });
   });
 }
 
 const ABOUT = `
+Examples:
+  kubernetes-vault help setup
+  kubernetes-vault --context prod status
+  kubernetes-vault --config kubernetes-vault.yml --log-level info
+
 Environment:
   KUBERNETES_VAULT_LOCAL_CONFIG  the configuration itself, instead of a file
   and every variable that the configuration names
@@ -90,13 +132,15 @@ function parseLogLevel(text: string): LogLevel {
   throw new InvalidArgumentError(`Expected one of ${LOG_LEVELS.join(', ')}.`);
 }
 
-function refuseUnknownCommand(program: Command): void {
-  const [unknown] = program.args;
-  if (unknown === undefined) return;
-  const names = program.commands.map((command) => command.name());
+function findCommand(parent: Command, name: string): Command {
+  return parent.commands.find((command) => command.name() === name) ?? refuseCommand(parent, name);
+}
+
+function refuseCommand(parent: Command, unknown: string): never {
+  const names = parent.commands.map((command) => command.name());
   const meant = /[./]/.test(unknown) ? `--config ${unknown}` : nearestName(unknown, names);
   const hint = meant === undefined ? '' : `\n(Did you mean ${meant}?)`;
-  program.error(`error: unknown command '${unknown}'${hint}`);
+  return parent.error(`error: unknown command '${unknown}'${hint}`);
 }
 
 /**

@@ -14,12 +14,12 @@ import {
   type SetupCommand,
 } from '../../setup/options/options.ts';
 import { parseServerName } from '../../wire/vault-address.ts';
+import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 
 export function addSetup(program: Command, choose: (options: SetupCommand) => void): void {
   const { kv, folder, namespace, output } = DEFAULT_OPTIONS;
   const format = new Option('-o, --output <format>', `what to print (default: ${output})`);
-  program
-    .command('setup')
+  withKubeconfigFlags(program.command('setup'))
     .description(
       "print a script that prepares Vault for this cluster and writes the chart's values",
     )
@@ -74,12 +74,13 @@ and changes nothing. A flag replaces the file's key of the same name.
 
 Examples:
   kubernetes-vault setup > setup.sh && sh setup.sh
+  kubernetes-vault setup --context prod --registry registry.example.com/platform > setup.sh
   kubernetes-vault setup --folder 'teams/{namespace}/prod' --namespaces shop,billing > setup.sh
   kubernetes-vault setup -f access.yaml > setup.sh && sh setup.sh --dry-run
   kubernetes-vault setup -f access.yaml --output terraform > kubernetes-vault.tf
   kubernetes-vault setup -f access.yaml --remove > remove.sh
 
-An access file (docs/how-to/layouts.md):
+An access file (docs/reference/setup.md):
   folder: '{namespace}'
   namespaces: [shop, billing]
   grants:

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock as clock, pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
+import { withChoiceInCommands } from '../../kube/api/kubeconfig-choice.ts';
 import { clusterStatus, type StatusSource, statusAt } from '../../status/command/cluster.ts';
 import { type PodChoice, PortForwards } from '../../status/command/port-forwards.ts';
 import { renderStatus } from '../../status/command/terminal.ts';
@@ -35,7 +36,9 @@ export async function runStatus(command: StatusCommand): Promise<never> {
   const given = command.url?.map(
     (url): StatusSource => ({ name: url, read: (filter) => statusAt(url, filter, clock) }),
   );
-  const read = clusterStatus(async () => given ?? (await forwards.openForwards()), clock);
+  const ask = clusterStatus(async () => given ?? (await forwards.openForwards()), clock);
+  const read: ReadStatus = async (filter) =>
+    JSON.parse(withChoiceInCommands(JSON.stringify(await ask(filter)), command, 'json'));
   try {
     if (stderr.isTTY) stderr.write('Asking the controllers…\n');
     const first = await read(command.filter ?? '');

@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
 import { parsePort } from '../../config/schema/value-types.ts';
 import type { DoctorCommand } from '../../doctor/deps.ts';
@@ -6,40 +6,49 @@ import type { InjectCommand } from '../../inject/run-inject.ts';
 import type { SetupCommand } from '../../setup/options/options.ts';
 import { parseRoleName } from '../../wire/role-name.ts';
 import { parseAuthMount } from '../../wire/vault-address.ts';
+import type { CompletionRequest } from './complete.ts';
+import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 import { addSetup } from './setup-flags.ts';
 import type { StatusCommand } from './status.ts';
 
 type OutputFormat = 'table' | 'json';
+
+const SHELLS = ['bash', 'zsh', 'fish'] as const;
+export type Shell = (typeof SHELLS)[number];
 
 export type Subcommand =
   | { readonly kind: 'setup'; readonly options: SetupCommand }
   | { readonly kind: 'status'; readonly options: StatusCommand }
   | { readonly kind: 'doctor'; readonly options: DoctorCommand }
   | { readonly kind: 'members'; readonly options: { readonly output: OutputFormat } }
-  | { readonly kind: 'inject'; readonly options: InjectCommand };
+  | { readonly kind: 'inject'; readonly options: InjectCommand }
+  | { readonly kind: 'completion'; readonly shell: Shell }
+  | ({ readonly kind: 'complete' } & CompletionRequest);
 
 type Choose = (command: Subcommand) => void;
 
 export function addSubcommands(program: Command, choose: Choose): void {
   addSetup(program, (options) => choose({ kind: 'setup', options }));
-  for (const add of [addStatus, addDoctor, addMembers, addInject]) add(program, choose);
+  for (const add of [addStatus, addDoctor, addInject, addMembers, addCompletion])
+    add(program, choose);
 }
 
 const CONFIG = ['--config <file>', "the controller's configuration file"] as const;
-const OUTPUT = ['-o, --output <format>', 'table or json (default: table)', parseOutput] as const;
+const outputOption = () =>
+  new Option('-o, --output <format>', 'what to print (default: table)')
+    .choices(['table', 'json'])
+    .argParser(parseOutput);
 
 function addStatus(program: Command, choose: Choose): void {
   const web = new Option('--web', 'open the status page (BROWSER=none: only print its address)');
-  program
-    .command('status')
+  withKubeconfigFlags(program.command('status'))
     .description(
       'show who leads, which pods are waiting and why, what failed, and what expires soon',
     )
     .option('-w, --watch', 'keep updating; with json, print one line each time')
     .addOption(web.conflicts(['watch', 'output']))
-    .option(...OUTPUT)
+    .addOption(outputOption())
     .option('--filter <words>', 'only these pods: any text, namespace:NAME, role:NAME or pod:NAME')
-    .option('--context <name>', 'context of the kubeconfig')
     .option(
       '-n, --namespace <name>',
       "the controllers' namespace (default: find it)",
@@ -55,7 +64,12 @@ function addStatus(program: Command, choose: Choose): void {
 const STATUS_NOTES = `
 It needs kubectl, and permission to list the controllers' pods and to port-forward to them.
 
-Exit codes: 0 the leader responded; 1 it did not; 2 the command line is wrong`;
+Examples:
+  kubernetes-vault status
+  kubernetes-vault status --watch --filter namespace:shop
+  kubernetes-vault status --context prod --web
+
+Exit codes: 0 the leader responded; 1 the leader did not respond; 2 the command line is wrong`;
 
 interface DoctorOptions {
   readonly pre?: boolean;
@@ -84,48 +98,68 @@ function addDoctor(program: Command, choose: Choose): void {
       'also check this AppRole, even if no pod is waiting for it; can be repeated',
       parseRoles,
     )
+    .addHelpText('after', DOCTOR_NOTES)
     .action((_, command) => examine(command));
   withDoctorOptions(doctor.command('pod'))
     .description('follow one pod through every step to its credential')
     .argument('<namespace/name>', 'the pod', parsePod)
     .option(
       '--network-policies <file>',
-      'the output of "kubectl get networkpolicies,namespaces,services -A -o json", or - for standard input',
+      'the output of `kubectl get networkpolicies,namespaces,services -A -o json`, or - for standard input',
     )
+    .addHelpText('after', DOCTOR_POD_NOTES)
     .action((pod, _, command) => examine(command, pod));
 }
 
 /** Options of both commands. They have no defaults: a default of `doctor` would override a value given to `doctor pod`. */
 function withDoctorOptions(command: Command): Command {
-  return command
+  return withKubeconfigFlags(command)
     .option(...CONFIG)
     .option('--as <account>', 'impersonate this service account (NAME or NAMESPACE/NAME) or user')
-    .option(...OUTPUT)
-    .addHelpText('after', DOCTOR_EXIT_CODES);
+    .addOption(outputOption());
 }
 
 const DOCTOR_EXIT_CODES = `
-Exit codes: 0 nothing has failed; 1 something has; 2 the command line or the configuration is wrong`;
+Exit codes: 0 no check has failed; 1 something has failed; 2 the command line or the configuration is wrong`;
+
+const IN_CONTROLLER =
+  'kubectl -n kubernetes-vault exec service/kubernetes-vault -- kubernetes-vault';
+
+const DOCTOR_NOTES = `
+It needs the controller's configuration and its login to Vault, so it is easiest to run in a controller's pod.
+
+Examples:
+  ${IN_CONTROLLER} doctor
+  kubernetes-vault doctor --pre --context prod --config kubernetes-vault.yml
+${DOCTOR_EXIT_CODES}`;
+
+const DOCTOR_POD_NOTES = `
+Examples:
+  ${IN_CONTROLLER} doctor pod shop/web-0
+  kubernetes-vault doctor pod shop/web-0 --context prod --config kubernetes-vault.yml
+${DOCTOR_EXIT_CODES}`;
 
 function addMembers(program: Command, choose: Choose): void {
   program
     .command('members')
-    .description('with election: raft, list the controllers as seen from this pod')
+    .description('with the Raft election, list the controllers as seen from this pod')
     .option(...CONFIG)
-    .option(...OUTPUT)
-    .addHelpText('after', MEMBERS_EXIT_CODES)
+    .addOption(outputOption())
+    .addHelpText('after', MEMBERS_NOTES)
     .action(({ output = 'table' }: { output?: OutputFormat }) =>
       choose({ kind: 'members', options: { output } }),
     );
 }
 
-const MEMBERS_EXIT_CODES = `
-Exit codes: 0 they are listed; 1 there is no list; 2 the command line or the configuration is wrong`;
+const MEMBERS_NOTES = `
+Example:
+  ${IN_CONTROLLER} members
+
+Exit codes: 0 the members are listed; 1 there is no list; 2 the command line or the configuration is wrong`;
 
 function addInject(program: Command, choose: Choose): void {
   const collect = (file: string, before: readonly string[] = []) => [...before, file];
-  program
-    .command('inject')
+  withKubeconfigFlags(program.command('inject'))
     .description('add the init container to annotated manifests, as the admission policy does')
     .option(
       '-f, --filename <file>',
@@ -163,7 +197,33 @@ function addInject(program: Command, choose: Choose): void {
 const INJECT_NOTES = `
 A manifest that was injected before is brought up to date. All other text stays as it is.
 
+Examples:
+  kubernetes-vault inject -f app.yaml | kubectl apply -f -
+  kubernetes-vault inject -f app.yaml --policy chart.yaml --kube-version 1.34 > injected.yaml
+  kubernetes-vault inject --report --namespace shop
+
 Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, or a manifest has a mistake or needs a newer cluster`;
+
+function addCompletion(program: Command, choose: Choose): void {
+  program
+    .command('completion')
+    .description('print the script that completes commands in bash, zsh or fish')
+    .addArgument(new Argument('<shell>', 'your shell').choices(SHELLS))
+    .addHelpText('after', COMPLETION_NOTES)
+    .action((shell: Shell) => choose({ kind: 'completion', shell }));
+  // The scripts call this for each Tab.
+  program
+    .command('__complete <line> [replaced]', { hidden: true })
+    .action((line: string, replaced?: string) =>
+      choose({ kind: 'complete', program, line, replaced }),
+    );
+}
+
+const COMPLETION_NOTES = `
+Examples:
+  eval "$(kubernetes-vault completion bash)"   # in ~/.bashrc
+  eval "$(kubernetes-vault completion zsh)"    # in ~/.zshrc
+  kubernetes-vault completion fish | source    # in ~/.config/fish/config.fish`;
 
 function parseOutput(text: string): OutputFormat {
   if (text === 'table' || text === 'json') return text;

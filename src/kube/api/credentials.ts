@@ -55,7 +55,7 @@ export function findCredentials(
   if (usesServiceAccount(environment)) {
     return cached(clock, () => readServiceAccount(environment, directory));
   }
-  if (!environment['KUBECONFIG'] && !environment['HOME']) {
+  if (!environment['KUBECONFIG'] && !environment['HOME'] && !hasKubeconfig(environment)) {
     throw new Error(
       'cannot find the API server: none of KUBERNETES_SERVICE_HOST (in a pod), KUBECONFIG and HOME is set',
     );

@@ -31,10 +31,30 @@ export interface KubeAccess {
   readonly headers: Readonly<Record<string, string | string[]>>;
 }
 
+/** The flags `--context` and `--kubeconfig`. As for kubectl, an empty one counts as not given. */
+export interface KubeconfigChoice {
+  readonly context?: string | undefined;
+  readonly kubeconfig?: string | undefined;
+}
+
+/** A symbol, so that no variable can set it, and no child process inherits it. */
+const CHOICE = Symbol('kubeconfig choice');
+type WithChoice = NodeJS.ProcessEnv & { readonly [CHOICE]?: KubeconfigChoice };
+
+/** The choice travels with `KUBECONFIG` and `HOME`, so whatever reads the kubeconfig obeys it. */
+export function withChoice(environment: NodeJS.ProcessEnv, choice: KubeconfigChoice): WithChoice {
+  return { ...environment, [CHOICE]: choice };
+}
+
+export function choiceIn(environment: WithChoice): KubeconfigChoice {
+  return environment[CHOICE] ?? {};
+}
+
 /** Whether a kubeconfig selects a context. A broken one counts, so that its error is reported. */
 export function hasKubeconfig(environment: NodeJS.ProcessEnv): boolean {
+  if (choiceIn(environment).kubeconfig) return true;
   try {
-    return currentContext(pathsOf(environment).filter(existsSync).map(readConfig)) !== undefined;
+    return currentContext(readConfigs(environment), environment) !== undefined;
   } catch {
     return true;
   }
@@ -51,8 +71,14 @@ export function contextCluster(environment: NodeJS.ProcessEnv): string | undefin
 }
 
 function ofContext(environment: NodeJS.ProcessEnv, key: string): string | undefined {
-  const configs = pathsOf(environment).filter(existsSync).map(readConfig);
-  return text(named(configs, 'context', currentContext(configs))?.values[key]);
+  const configs = readConfigs(environment);
+  return text(named(configs, 'context', currentContext(configs, environment))?.values[key]);
+}
+
+/** Throws as `contextNamespace` does. */
+export function contextNames(environment: NodeJS.ProcessEnv): string[] {
+  const contexts = readConfigs(environment).flatMap(({ values }) => elements(values['contexts']));
+  return [...new Set(contexts.flatMap((context) => text(fields(context)['name']) ?? []))].sort();
 }
 
 /**
@@ -63,7 +89,7 @@ export async function readKubeconfig(
   environment: NodeJS.ProcessEnv,
   plugins: PluginRunner,
 ): Promise<KubeAccess> {
-  const { cluster, user } = currentEntries(pathsOf(environment));
+  const { cluster, user } = currentEntries(environment);
   const server = URL.parse(text(cluster.values['server']) ?? '');
   if (server === null || !/^https?:$/.test(server.protocol)) {
     throw new KubeconfigError(
@@ -94,9 +120,16 @@ export async function readKubeconfig(
   };
 }
 
-function pathsOf({ KUBECONFIG = '', HOME }: NodeJS.ProcessEnv): string[] {
+function pathsOf(environment: NodeJS.ProcessEnv): string[] {
+  const { kubeconfig } = choiceIn(environment);
+  if (kubeconfig) return [kubeconfig];
+  const { KUBECONFIG = '', HOME } = environment;
   const named = KUBECONFIG.split(delimiter).filter((path) => path !== '');
   return named.length === 0 && HOME ? [join(HOME, '.kube', 'config')] : named;
+}
+
+function readConfigs(environment: NodeJS.ProcessEnv): KubeconfigEntry[] {
+  return pathsOf(environment).filter(existsSync).map(readConfig);
 }
 
 function readConfig(path: string): KubeconfigEntry {
@@ -116,19 +149,27 @@ function readConfig(path: string): KubeconfigEntry {
   }
 }
 
-function currentContext(configs: readonly KubeconfigEntry[]): unknown {
-  return configs.map(({ values }) => values['current-context']).find(Boolean);
+function currentContext(
+  configs: readonly KubeconfigEntry[],
+  environment: NodeJS.ProcessEnv,
+): unknown {
+  return (
+    choiceIn(environment).context ||
+    configs.map(({ values }) => values['current-context']).find(Boolean)
+  );
 }
 
-function currentEntries(paths: readonly string[]): {
+function currentEntries(environment: NodeJS.ProcessEnv): {
   cluster: KubeconfigEntry;
   user: KubeconfigEntry;
 } {
-  const configs = paths.filter(existsSync).map(readConfig);
+  const configs = readConfigs(environment);
   if (configs.length === 0) {
-    throw new Error(`there is no kubeconfig: '${paths.join("' or '")}' does not exist`);
+    throw new Error(
+      `there is no kubeconfig: '${pathsOf(environment).join("' or '")}' does not exist`,
+    );
   }
-  const context = named(configs, 'context', currentContext(configs))?.values ?? {};
+  const context = named(configs, 'context', currentContext(configs, environment))?.values ?? {};
   const cluster = named(configs, 'cluster', context['cluster']);
   if (cluster === undefined) {
     throw new KubeconfigError(

@@ -2,11 +2,11 @@ import { execFile, spawn } from 'node:child_process';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { elements, fields, fieldsIn, text } from '../../base/json.ts';
+import type { KubeconfigChoice } from '../../kube/api/kubeconfig.ts';
 import { type StatusSource, statusAt } from './cluster.ts';
 
 /** Which pods are the controllers. */
-export interface PodChoice {
-  readonly context?: string | undefined;
+export interface PodChoice extends KubeconfigChoice {
   /** By default all, or that of the kubeconfig if the user may not list all. */
   readonly namespace?: string | undefined;
   readonly selector: string;
@@ -45,7 +45,9 @@ export class PortForwards implements Disposable {
   constructor(choice: PodChoice, clock: Clock) {
     this.#choice = choice;
     this.#clock = clock;
-    this.#flags = choice.context === undefined ? [] : [`--context=${choice.context}`];
+    this.#flags = (['kubeconfig', 'context'] as const).flatMap((name) =>
+      choice[name] ? [`--${name}=${choice[name]}`] : [],
+    );
     this.#namespace = choice.namespace;
   }
 

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { createPublicKey } from 'node:crypto';
+import { once } from 'node:events';
+import { chmodSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { tokenIssuer } from '../../support/vault/service-accounts.ts';
+
+const ROOT = join(import.meta.dirname, '..', '..', '..');
+
+/** One answer serves every request. Only the cluster below /prod gives it. */
+const ANSWER = JSON.stringify({
+  gitVersion: 'v1.33.1',
+  metadata: { uid: '1' },
+  issuer: 'https://issuer',
+  keys: [createPublicKey(tokenIssuer().publicKeyPem).export({ format: 'jwk' })],
+});
+const server = createServer(({ url }, response) =>
+  url?.startsWith('/prod/') ? response.end(ANSWER) : response.writeHead(403).end('{}'),
+);
+await once(server.listen(0, '127.0.0.1'), 'listening');
+after(() => server.close());
+const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+const folder = new ScratchFolder('context');
+const kubeconfig = folder.write(
+  'kubeconfig',
+  `current-context: test
+contexts:
+  - { name: test, context: { cluster: test } }
+  - { name: prod, context: { cluster: blue, namespace: shop } }
+clusters:
+  - { name: test, cluster: { server: '${url}/test' } }
+  - { name: blue, cluster: { server: '${url}/prod' } }`,
+);
+const PROD = ['--kubeconfig', kubeconfig, '--context', 'prod'];
+
+function run(...args: string[]) {
+  const env = { PATH: folder.path, VAULT_ADDR: url };
+  return new Promise<{ code: unknown; printed: string }>((resolve) => {
+    execFile(
+      process.execPath,
+      [join(ROOT, 'dist/command.mjs'), ...args],
+      { env },
+      (error, ...texts) => resolve({ code: error?.code ?? 0, printed: texts.join('') }),
+    );
+  });
+}
+
+test('an unknown context names the known ones, and a missing kubeconfig is not passed over', async () => {
+  assert.deepEqual(await run('--context', 'prd', 'setup', '--kubeconfig', kubeconfig), {
+    code: 2,
+    printed:
+      "kubernetes-vault: there is no context 'prd'. The kubeconfig has these:\n  prod\n  test\n",
+  });
+  assert.deepEqual(await run('inject', '--kubeconfig', '/missing'), {
+    code: 2,
+    printed: "kubernetes-vault: the kubeconfig '/missing' does not exist\n",
+  });
+});
+
+test("setup asks the context's cluster, and takes its name", async () => {
+  const { code, printed } = await run('setup', '--remove', ...PROD);
+  assert.equal(code, 0, printed);
+  assert.match(printed, /\bblue-pods\b/);
+});
+
+test("inject uses the context's namespace, and checks the version of its cluster", async () => {
+  const annotations = {
+    'pod.boostport.com/vault-approle': 'web',
+    'pod.boostport.com/vault-role-id': 'web-id',
+    'pod.boostport.com/vault-env': 'A = secret/a#b',
+  };
+  const spec = { containers: [{ name: 'web', image: 'web' }] };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', annotations }, spec };
+  const policy = join(ROOT, 'deploy/helm/kubernetes-vault/files/injection/policy.yaml');
+  const file = folder.write('pod.json', JSON.stringify(pod));
+  const { printed } = await run(...PROD, 'inject', '-f', file, '--policy', policy);
+  assert.match(printed, /shop\/web: .*v1\.33\.1/);
+});
+
+test('status passes both flags to kubectl', async () => {
+  chmodSync(folder.write('kubectl', '#!/bin/sh\necho "$@" >&2; exit 1'), 0o755);
+  const { printed } = await run(...PROD, 'status');
+  assert.ok(printed.includes(`get pods --kubeconfig=${kubeconfig} --context=prod `), printed);
+});
+
+test("the doctor asks the context's cluster, and names it in the commands of its remedies", async () => {
+  const config = folder.write(
+    'config.yml',
+    `vault: { addr: '${url}', token: t }
+kubernetes: { watchNamespace: shop, serviceNamespace: kv, service: kv }
+authorization: { rules: [] }`,
+  );
+  const { printed } = await run('doctor', '--config', config, '-o', 'json', ...PROD);
+  assert.ok(printed.includes('v1.33.1'), printed);
+  assert.ok(printed.includes(`kubectl ${PROD.join(' ')} `), printed);
+});

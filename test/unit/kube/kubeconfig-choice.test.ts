@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import { withChoiceInCommands } from '../../../src/kube/api/kubeconfig-choice.ts';
+import { writeValues } from '../../../src/setup/script-values.ts';
+
+// @ stands for the place of the flags.
+for (const expected of [
+  'check its log: kubectl@ logs -n shop web-0',
+  'kubectl@ rollout undo deployment/web --to-revision=$(kubectl@ get replicaset web-1)',
+  'for details, run: kubernetes-vault@ doctor pod shop/web-0',
+  'kubectl@ -n kv exec service/kubernetes-vault -- kubernetes-vault doctor pod shop/web-0',
+  'If a tool deploys with kubectl replace, use apply',
+  'its description is "kubernetes-vault setup: cluster 1"',
+]) {
+  test(`the context is added as in: ${expected}`, () => {
+    assert.equal(
+      withChoiceInCommands(expected.replaceAll('@', ''), { context: 'prod' }),
+      expected.replaceAll('@', ' --context prod'),
+    );
+  });
+}
+
+const ODD = { context: `Bob's "$&"`, kubeconfig: '/my files/config' };
+const QUOTED = String.raw`'Bob'\''s "$&"'`;
+
+test('JSON stays valid, whatever the context is called', () => {
+  assert.equal(
+    JSON.parse(withChoiceInCommands('"kubectl get pods"', ODD, 'json')),
+    `kubectl --kubeconfig '/my files/config' --context ${QUOTED} get pods`,
+  );
+});
+
+test("setup's script passes the choice on to helm, inject and kubectl", () => {
+  const script = writeValues({
+    cluster: { name: 'prod', id: '1', issuer: '', keys: [], policyApi: undefined, choice: ODD },
+    vault: { address: 'https://vault', addressForPods: 'https://vault' },
+    kv: 'secret',
+    folder: 'apps',
+    namespace: 'kv',
+  });
+  const input = script.slice(script.indexOf("echo 'Vault is ready."));
+  const printed = execFileSync('sh', { input, encoding: 'utf8' });
+  const file = "--kubeconfig '/my files/config'";
+  assert.ok(printed.includes(`${file} --kube-context ${QUOTED}\n`), printed);
+  assert.ok(printed.includes(`kubernetes-vault ${file} --context ${QUOTED} inject`), printed);
+  assert.ok(printed.includes(`kubectl ${file} --context ${QUOTED} apply`), printed);
+});
