@@ -4,6 +4,7 @@ import { summary } from '../../bench/report/summary.ts';
 import { version } from '../../src/base/version.ts';
 import { writeValuesSchema } from '../chart/write-values-schema.ts';
 import { withAdmittedPod } from '../docs/admitted-pod.ts';
+import { withCommands } from '../docs/commands.ts';
 import { withGeneratedParts } from '../docs/configuration.ts';
 import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
@@ -11,6 +12,7 @@ import { withSteps } from '../docs/quick-start-steps.ts';
 import { withTests } from '../docs/scenario-table.ts';
 import { policyFrom } from '../policies/assemble.ts';
 import { ACCESS_SCHEMA_FILE, accessSchema } from './access-schema.ts';
+import { CONFIGURATION_SCHEMA_FILE, configurationSchema } from './configuration-schema.ts';
 import { QUICK_START_POLICIES } from './quick-start-policies.ts';
 import { withChartVersion, withImageTags, withLockVersion } from './version.ts';
 
@@ -49,6 +51,8 @@ export const GENERATORS: readonly Generator[] = [
     rewrite: () => writeValuesSchema(read(`${CHART}/values.yaml`)),
   },
   { files: ACCESS_SCHEMA_FILE, rewrite: accessSchema },
+  { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },
+  { files: 'docs/reference/commands.md', rewrite: withCommands },
   { files: 'docs/reference/configuration.md', rewrite: withGeneratedParts },
   { files: 'docs/reference/metrics.md', rewrite: withMetricsTable },
   ...QUICK_START_POLICIES,
