@@ -3,7 +3,7 @@ version: 2
 updates:
   # This includes Node.js (tools/pinned-node).
   - package-ecosystem: npm
-    directory: /
+    directories: [/, /tools/site]
     schedule:
       interval: weekly
     # Compromised releases are usually withdrawn within days. Security updates do not wait.

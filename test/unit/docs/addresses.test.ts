@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { deadLink, linksOf } from '../../support/docs/links.ts';
+import { deadLink, linksOf } from '../../../tools/docs/links.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
 
 const ROOT = new URL('../../../', import.meta.url);

@@ -7,6 +7,7 @@ import { keyPath } from '../../../src/config/problem.ts';
 import { knownKeys } from '../../../src/config/schema/configuration.ts';
 import { USAGE } from '../../../src/init/usage.ts';
 import { describeProblem } from '../../../src/wire/secret-problem.ts';
+import { anchorsOf, deadLink, linksOf } from '../../../tools/docs/links.ts';
 import {
   readScenarios,
   scenarioIds,
@@ -14,7 +15,6 @@ import {
   withTests,
 } from '../../../tools/docs/scenario-table.ts';
 import { ELLIPSIS, eventTexts } from '../../support/docs/event-texts.ts';
-import { anchorsOf, deadLink, linksOf } from '../../support/docs/links.ts';
 import { blocksIn, linesIn, sectionOf } from '../../support/docs/markdown.ts';
 import { sources, spokenText } from '../../support/docs/source-text.ts';
 import { alertExpressions } from '../../support/telemetry/monitoring-files.ts';

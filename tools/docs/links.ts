@@ -19,7 +19,7 @@ export function anchorsOf(page: string): string[] {
   });
 }
 
-function slugOf(heading: string): string {
+export function slugOf(heading: string): string {
   const text = heading.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1').replaceAll('`', '');
   const kept = text.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '');
   return kept.trim().replace(/\s/g, '-');

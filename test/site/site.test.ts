@@ -1,0 +1,95 @@
+/** The site that `make docs` has built, in a browser. */
+import assert from 'node:assert/strict';
+import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { execute } from '../support/execute.ts';
+import { startBrowser } from '../support/real/browser.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const SITE = join(ROOT, 'dist/site');
+const ORIGIN = 'http://127.0.0.1';
+const manual = globSync('docs/{start,how-to,reference,explanation}/*.md', { cwd: ROOT });
+const fileOf = (path: string) => join(SITE, path.replace(/\/$/, '/index.html'));
+
+const browser = await startBrowser();
+after(() => browser.close());
+
+/** Opens a window that gets the site's files without a server. */
+async function windowOf(width: number) {
+  const page = await browser.newPage({ baseURL: ORIGIN, viewport: { width, height: 800 } });
+  const problems: string[] = [];
+  page.on('pageerror', (error) => problems.push(error.message));
+  await page.route('**', (route) => {
+    const { origin, pathname, href } = new URL(route.request().url());
+    if (origin === ORIGIN && existsSync(fileOf(pathname))) {
+      return route.fulfill({ path: fileOf(pathname) });
+    }
+    problems.push(`not on the site: ${href}`);
+    return route.abort();
+  });
+  return { page, problems };
+}
+
+test('every link of every page leads to a file of the site, and to a heading in it', () => {
+  const pages = globSync('**/*.html', { cwd: SITE });
+  assert.ok(pages.length > manual.length);
+  const dead = pages.flatMap((page) =>
+    [...readFileSync(join(SITE, page), 'utf8').matchAll(/<a [^>]*href="([^"]+)"/g)]
+      .map(([, href = '']) => new URL(href, `${ORIGIN}/${page}`))
+      .filter(({ origin }) => origin === ORIGIN)
+      .filter(({ pathname, hash }) => {
+        if (!existsSync(fileOf(pathname))) return true;
+        const id = `id="${decodeURIComponent(hash.slice(1))}"`;
+        return hash !== '' && !readFileSync(fileOf(pathname), 'utf8').includes(id);
+      })
+      .map(({ href }) => `${page}: ${href}`),
+  );
+  assert.deepEqual(dead, []);
+});
+
+test('on a phone, no page of the manual is wider than the screen, and none loads anything from elsewhere', async () => {
+  const { page, problems } = await windowOf(390);
+  for (const path of ['index.md', ...manual]) {
+    await page.goto(path.replace(/md$/, 'html'));
+    const width = await page.evaluate('document.documentElement.scrollWidth');
+    if (Number(width) > 390) problems.push(`${path} is ${String(width)} pixels wide`);
+  }
+  assert.deepEqual(problems, []);
+});
+
+test('the navigation has every page of the manual', async () => {
+  const { page } = await windowOf(1400);
+  await page.goto('/');
+  assert.equal(await page.locator('.VPSidebar a[href^="/docs/"]').count(), manual.length);
+});
+
+for (const [query, wanted] of [
+  ['VaultSecretFailed', 'troubleshooting'],
+  ['vault-on-change', 'annotations'],
+  ['istio', 'meshes'],
+] as const) {
+  test(`a search for ${query} finds ${wanted}, and only pages of the manual`, async () => {
+    const { page } = await windowOf(1400);
+    await page.goto('/', { waitUntil: 'networkidle' });
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('searchbox').fill(query);
+    await page.locator(`a.result[href*="/${wanted}.html"]`).first().waitFor();
+    assert.equal(await page.locator('a.result:not([href^="/docs/"])').count(), 0);
+  });
+}
+
+test('a template in a line of text is shown as it is written', async () => {
+  const { page } = await windowOf(1400);
+  await page.goto('/docs/reference/lines-and-templates.html');
+  assert.ok((await page.locator('main :not(pre) > code', { hasText: '{{' }).count()) > 0);
+});
+
+test('a link to a missing heading fails the build', async (t) => {
+  const planted = join(ROOT, 'docs/a-planted-page.md');
+  writeFileSync(planted, '# Planted\n\n[Install](start/install.md#no-such-heading)\n');
+  t.after(() => rmSync(planted));
+  await assert.rejects(execute('make', ['docs'], { cwd: ROOT }), {
+    stderr: /a-planted-page\.md has a dead link to \S+#no-such-heading: there is no such heading/,
+  });
+});

@@ -1,0 +1,2 @@
+// biome-ignore lint/style/noDefaultExport: VitePress looks for it here.
+export { site as default } from '../site.ts';
