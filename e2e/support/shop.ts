@@ -96,10 +96,10 @@ export async function pushImages(reader: Reader): Promise<void> {
   reader.exports({ REGISTRY });
 }
 
-/** Follows vault-access.md up to the first app. */
+/** Follows named-approles.md up to the first app. */
 export async function install(reader: Reader): Promise<void> {
   await pushImages(reader);
-  for (const heading of ['The AppRoles', 'Policies', 'A token by login']) {
+  for (const heading of ['The AppRoles', "The controllers' policy", "The controllers' login"]) {
     await reader.types(guide('how-to/named-approles', heading));
   }
   const chart = commandsIn(passage(guide('how-to/named-approles', 'The chart')));

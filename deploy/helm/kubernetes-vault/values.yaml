@@ -95,7 +95,7 @@ vault:
     pem: ''
   # The name in Vault's certificate, if that is not the host of addr. The policy gives it to the pods, too.
   tlsServerName: ''
-  # For a Vault that requires client certificates. The pods need one of their own: docs/how-to/named-approles.md.
+  # For a Vault that requires client certificates. The pods need one of their own: docs/how-to/vault-connection.md.
   clientCertificate:
     # A Secret of type kubernetes.io/tls in the namespace of the release. A changed one is used without a restart.
     existingSecret: ''
@@ -119,7 +119,7 @@ namespaceRoles:
   # Written as for `vault kv get`.
   folder: secret/apps
   # The grants that `setup` has made in Vault: [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts follow their
-  # secrets, and the doctor checks them. This value itself gives no access: docs/how-to/layouts.md.
+  # secrets, and the doctor checks them. This value itself gives no access: docs/how-to/shared-secrets.md.
   grants: []
   # How the output of `setup` is applied to Vault: script or terraform. Remedies name that way.
   managedBy: script

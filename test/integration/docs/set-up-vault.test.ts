@@ -29,7 +29,7 @@ async function run(commands: string, token = vault.rootToken): Promise<string> {
 }
 
 test('with the commands that set up Vault, the controllers’ token can only create wrapped secret_ids of one AppRole', async () => {
-  for (const heading of ['The AppRoles', 'Policies', 'Role lockout']) {
+  for (const heading of ['The AppRoles', "The controllers' policy", 'Role lockout']) {
     await run(commandsIn(sectionOf(page, heading)));
   }
   const given = commandsIn(sectionOf(page, 'A token that is given'));

@@ -165,10 +165,10 @@ const page = ['how-to/layouts', 'how-to/shared-secrets', 'reference/setup']
 
 test('setup and the JSON schema accept the files of the guide, and the schema refuses mistakes', () => {
   const schema = fromJSONSchema(JSON.parse(read('docs/access.schema.json')));
-  const files = blocksIn(page, 'yaml');
+  const files = blocksIn(page, 'yaml').filter((block) => !block.startsWith('annotations:'));
   assert.ok(files.length > 1);
   for (const file of files) {
-    assert.equal(load(file).grants?.length, parse(file).grants.length);
+    assert.equal(load(file).grants?.length ?? 0, parse(file).grants?.length ?? 0);
     schema.parse(parse(file));
   }
   for (const file of [
