@@ -59,7 +59,7 @@ function table(title: string, keys: readonly DocumentedKey[]): string {
     return meaning === '' ? own : [row([name], 'section', meaning), ...own];
   });
   const heading = title === '' ? 'Other keys' : `\`${title}\`\n\n${docAt(top).meaning}`;
-  return `### ${heading}\n\n| key | value (default) | meaning |\n|---|---|---|\n${rows.join('\n')}\n`;
+  return `### ${heading}\n\n| Key | Value (default) | Meaning |\n|---|---|---|\n${rows.join('\n')}\n`;
 }
 
 function value({ type, default: otherwise }: KeyDoc): string {

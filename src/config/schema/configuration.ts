@@ -32,30 +32,37 @@ import {
   word,
 } from './value-types.ts';
 
-const KUBERNETES_LOGIN = group('Logs in with the service account.', {
-  role: key(vaultPath, {
-    title: 'text',
-    description: 'Role of the auth method.',
-    example: 'kubernetes-vault',
-  }),
-  mount: withDefault(authMount, 'kubernetes', { description: 'Path under `auth/`.' }),
-  tokenFile: key(z.optional(file), {
-    description: 'Use a projected token if the role has an audience.',
-    example: '/var/run/secrets/vault/token',
-    otherwise: 'the one that Kubernetes mounts',
-  }),
-});
+const KUBERNETES_LOGIN = group(
+  'Logs in with the service account, at a Kubernetes or JWT auth method.',
+  {
+    role: key(vaultPath, {
+      title: 'text',
+      description: "The controllers' role at that auth method.",
+      example: 'kubernetes-vault',
+    }),
+    mount: withDefault(authMount, 'kubernetes', {
+      description: "The auth method's path below `auth/`.",
+    }),
+    tokenFile: key(z.optional(file), {
+      description: 'The service account token. Use a projected token if the role has an audience.',
+      example: '/var/run/secrets/vault/token',
+      otherwise: 'the one that Kubernetes mounts',
+    }),
+  },
+);
 
 const APPROLE_LOGIN = group('Logs in with an AppRole.', {
   roleId: key(textLine, {
-    description: 'The role_id.',
+    description: "The role_id of the controllers' AppRole.",
     example: '675a50e7-cfe0-be76-e35f-49ec009731ea',
   }),
   secretIdFile: key(file, {
-    description: 'The secret_id, which must be reusable or regularly replaced.',
+    description: 'A file with the secret_id, which must be reusable or regularly replaced.',
     example: '/var/run/secrets/vault/secret-id',
   }),
-  mount: withDefault(authMount, 'approle', { description: 'Path under `auth/`.' }),
+  mount: withDefault(authMount, 'approle', {
+    description: "The auth method's path below `auth/`.",
+  }),
 });
 
 /** One of these methods may be set. */
@@ -67,83 +74,91 @@ const VAULT_AUTH = section('', {
 const METADATA = ['namespace', 'serviceAccount', 'pod'] as const;
 const FINGERPRINT = '3f'.repeat(32);
 
-const VAULT_TLS = section("Defaults to the system's CAs.", {
-  caCert: key(z.optional(file), {
-    description: "Vault's CAs.",
-    example: '/kubernetes-vault/ca.crt',
-  }),
-  vaultCABackends: key(z._default(list(vaultPath, 'root-ca'), []), {
-    title: 'list of mounts',
-    description: 'PKI mounts to fetch them from. `caCert` is safer.',
-    example: '[root-ca]',
-  }),
-  caSHA256: key(z._default(list(fingerprint, `"${FINGERPRINT}"`), []), {
-    title: 'list of fingerprints',
-    description: 'Pins the certificates those mounts may return.',
-    example: `["${FINGERPRINT}"]`,
-  }),
-  serverName: key(z.optional(hostName), {
-    description: "The name in Vault's certificate, if that is not the host of `addr`.",
-    example: 'vault.example.com',
-  }),
-  clientCert: key(z.optional(file), {
-    description: 'Client certificate with its intermediates. Needs `clientKey`.',
-    example: '/kubernetes-vault/client/tls.crt',
-  }),
-  clientKey: key(z.optional(file), {
-    description: 'Its private key.',
-    example: '/kubernetes-vault/client/tls.key',
-  }),
-});
+const VAULT_TLS = section(
+  "How to verify Vault. Without this section, the system's CAs are trusted.",
+  {
+    caCert: key(z.optional(file), {
+      description: "The CAs that verify Vault's certificate.",
+      example: '/kubernetes-vault/ca.crt',
+    }),
+    vaultCABackends: key(z._default(list(vaultPath, 'root-ca'), []), {
+      title: 'list of mounts',
+      description: 'PKI mounts from which to fetch those CAs. `caCert` is safer.',
+      example: '[root-ca]',
+    }),
+    caSHA256: key(z._default(list(fingerprint, `"${FINGERPRINT}"`), []), {
+      title: 'list of fingerprints',
+      description: 'The only certificates that are accepted from `vaultCABackends`.',
+      example: `["${FINGERPRINT}"]`,
+    }),
+    serverName: key(z.optional(hostName), {
+      description: "The name in Vault's certificate, if that is not the host of `addr`.",
+      example: 'vault.example.com',
+    }),
+    clientCert: key(z.optional(file), {
+      description: 'A client certificate for Vault, with its intermediates. Needs `clientKey`.',
+      example: '/kubernetes-vault/client/tls.crt',
+    }),
+    clientKey: key(z.optional(file), {
+      description: 'The private key of `clientCert`.',
+      example: '/kubernetes-vault/client/tls.key',
+    }),
+  },
+);
 
 export const DEFAULT_APPROLE_MOUNT = 'approle';
 
-const VAULT = section('The connection to Vault, and what the controller requests.', {
-  addr: key(vaultAddress, {
-    description: "Vault's address, which must also work from the pods.",
-    example: 'https://vault.default:8200',
-  }),
-  token: key(z.optional(secret), {
-    description:
-      "The controller's token: write `$VAULT_TOKEN`, not the token itself. This, `tokenFile` or `auth` is required.",
-    example: '$VAULT_TOKEN',
-  }),
-  tokenFile: key(z.optional(file), {
-    description: 'The token, reloaded when it changes.',
-    example: '/var/run/secrets/vault/token',
-  }),
-  auth: VAULT_AUTH,
-  skipTokenRoleNameValidation: toggle('Accepts tokens created without a token role.'),
-  namespace: key(z.optional(vaultPath), {
-    title: 'path',
-    description: 'Vault namespace for the token and AppRoles.',
-    example: 'team-a',
-  }),
-  appRoleMount: withDefault(authMount, DEFAULT_APPROLE_MOUNT, {
-    description: "Where the apps' AppRoles are mounted.",
-  }),
-  wrappingTTL: withDefault(durationOfAtLeast(1), '60s', {
-    description: 'Lifetime of a wrapping token.',
-    example: '90s',
-  }),
-  secretIdMetadata: key(z._default(list(word(METADATA), 'namespace'), []), {
-    title: `list of ${METADATA.map((name) => `\`${name}\``).join(', ')}`,
-    description:
-      'Tags secret_ids for the audit log. Varying values halve the login rate, and are unsafe in templated policies.',
-    example: '[namespace, pod]',
-  }),
-  bindToPodIP: withDefault(word(['off', 'secret-id', 'token']), 'off', {
-    description:
-      "Binds the secret_id, or its token too, to the pod's addresses, which Vault must see.",
-    example: 'secret-id',
-  }),
-  tls: VAULT_TLS,
-});
+const VAULT = section(
+  'The connection to Vault. One of `auth`, `tokenFile` and `token` is required. Prefer `auth`.',
+  {
+    addr: key(vaultAddress, {
+      description: "Vault's address, which must also work from the pods.",
+      example: 'https://vault.default:8200',
+    }),
+    token: key(z.optional(secret), {
+      description:
+        'A stored token for the controllers. Write `$VAULT_TOKEN`, not the token itself.',
+      example: '$VAULT_TOKEN',
+    }),
+    tokenFile: key(z.optional(file), {
+      description: 'A file with a stored token. It is read again when it changes.',
+      example: '/var/run/secrets/vault/token',
+    }),
+    auth: VAULT_AUTH,
+    skipTokenRoleNameValidation: toggle(
+      'Accepts a stored token that was created without a token role.',
+    ),
+    namespace: key(z.optional(vaultPath), {
+      title: 'path',
+      description: "The Vault namespace of the controllers' token and the AppRoles.",
+      example: 'team-a',
+    }),
+    appRoleMount: withDefault(authMount, DEFAULT_APPROLE_MOUNT, {
+      description: 'The mount of the named AppRoles.',
+    }),
+    wrappingTTL: withDefault(durationOfAtLeast(1), '60s', {
+      description: 'How long the wrapping token in a push is valid.',
+      example: '90s',
+    }),
+    secretIdMetadata: key(z._default(list(word(METADATA), 'namespace'), []), {
+      title: `list of ${METADATA.map((name) => `\`${name}\``).join(', ')}`,
+      description:
+        'Tags secret_ids for the audit log. Tags that differ between pods halve the login rate, and are unsafe in templated Vault policies.',
+      example: '[namespace, pod]',
+    }),
+    bindToPodIP: withDefault(word(['off', 'secret-id', 'token']), 'off', {
+      description:
+        "Limits the secret_id, or its token too, to the pod's IP addresses. Vault must see those addresses.",
+      example: 'secret-id',
+    }),
+    tls: VAULT_TLS,
+  },
+);
 
 const KUBERNETES = section('Which pods are served, and how the controllers find each other.', {
   watchNamespace: key(list(watchedNamespace, 'default', { atLeast: 1 }), {
     title: 'names or `~REGEX`',
-    description: 'Namespaces to serve: `shop`, `[shop, "team-*"]`, `"*"` or `~^prod-`.',
+    description: 'The namespaces to serve, such as `shop`, `[shop, "team-*"]`, `"*"` or `~^prod-`.',
     example: 'default',
   }),
   podSelector: key(z.optional(labelSelector), {
@@ -152,7 +167,7 @@ const KUBERNETES = section('Which pods are served, and how the controllers find 
     otherwise: 'all pods',
   }),
   serviceNamespace: key(kubernetesName, {
-    description: 'Namespace of `service` and of the Lease.',
+    description: 'The namespace of `service` and of the Lease.',
     example: '$KUBERNETES_NAMESPACE',
   }),
   service: key(kubernetesName, {
@@ -165,18 +180,18 @@ const KUBERNETES = section('Which pods are served, and how the controllers find 
 const RULE = section('', {
   approles: key(list(approlePattern, '"web-*"', { atLeast: 1 }), {
     title: 'list of globs',
-    description: 'Allowed AppRoles, with `*` and `?` as wildcards.',
+    description: 'The named AppRoles that the rule allows, with `*` and `?` as wildcards.',
     example: '[web, "web-*"]',
   }),
   namespaces: key(list(namespacePattern, '"team-*"', { atLeast: 1 }), {
     title: 'list of globs or `~REGEX`',
-    description: 'Allowed namespaces.',
+    description: 'The namespaces whose pods may use those AppRoles.',
     example: '[shop, "team-*", "~shop-(eu|us)"]',
   }),
   serviceAccounts: key(z.optional(list(serviceAccountPattern, '"web-*"', { atLeast: 1 })), {
     title: 'list of globs',
     description:
-      'Guards against mistakes only, since pods can pick any service account in their namespace.',
+      'The allowed service accounts. This only prevents mistakes, since a pod can use any account in its namespace.',
     example: '["web-*"]',
     otherwise: 'all',
   }),
@@ -184,11 +199,11 @@ const RULE = section('', {
 });
 
 const AUTHORIZATION = group(
-  'Without this section, every watched pod may request every AppRole. The chart and manifests start with no rules instead.',
+  'Which pods may use which named AppRoles. Without this section, every watched pod may use every one. The chart and the manifests start with an empty list of rules.',
   {
     rules: key(z.array(RULE), {
       title: 'list of rules',
-      description: 'A pod must match one rule completely. `[]` refuses every pod.',
+      description: 'A pod must match one rule completely. `[]` allows no named AppRole.',
       example: '[{approles: [web], namespaces: [shop]}]',
     }),
   },
@@ -202,12 +217,13 @@ const GRANT = section('', {
   }),
   read: key(z._default(list(grantedPath, 'secret/shared/mail'), []), {
     title: 'list of paths',
-    description: 'What they may read, without `data/`. A final `/*` means a folder.',
+    description:
+      'The paths that those namespaces may read, without `data/`. A final `/*` means a folder.',
     example: '[secret/shared/mail]',
   }),
   write: key(z._default(list(grantedPath, 'pki/issue/shop'), []), {
     title: 'list of paths',
-    description: 'What they may request with arguments.',
+    description: 'The paths that those namespaces may request with arguments.',
     example: '[pki/issue/shop]',
   }),
 });
@@ -216,36 +232,38 @@ const NAMESPACE_ROLES = group(
   'With this section, every namespace has its own AppRole, which the controllers create for its first pod. `authorization` does not apply to these roles.',
   {
     mount: key(authMount, {
-      description: 'An AppRole mount for this purpose alone.',
+      description: 'An AppRole mount that holds only the namespace roles.',
       example: 'pods',
     }),
     policy: withDefault(policyName, 'own-folder', {
-      description: 'The policy that each new role gets.',
+      description: 'The Vault policy that each new role gets.',
     }),
     folder: withDefault(folderLayout, 'secret/apps', {
       description:
-        'A namespace reads below `FOLDER/NAMESPACE/`, or below a path with `{namespace}` in it. Written as for `vault kv get`.',
+        "The parent of the namespaces' folders, or a path with `{namespace}` in it. Write it as for `vault kv get`.",
     }),
     loginMount: withDefault(authMount, 'accounts', {
-      description: 'The JWT mount at which pods log in to read their role_id. For `doctor`.',
+      description:
+        'The JWT mount at which pods log in to read their role_id. The doctor checks it.',
     }),
     audience: withDefault(textLine, 'kubernetes-vault', {
-      description: 'The audience of their service account tokens. For `doctor`.',
+      description: "The audience of the pods' service account tokens. The doctor checks it.",
     }),
     namespaces: key(z.prefault(list(namespacePattern, '"team-*"'), '*'), {
       title: 'list of globs or `~REGEX`',
-      description: "The namespaces that get a role. The controllers' own never does.",
+      description: "The namespaces that get a role. The controllers' namespace never gets one.",
       example: '[shop, "team-*"]',
       otherwise: 'all',
     }),
     grants: key(z._default(z.array(GRANT), []), {
       title: 'list of grants',
       description:
-        'The grants that `setup` has made in Vault. Rollouts follow their secrets, and `doctor` checks them. This key itself gives no access.',
+        'The grants that `setup` has made in Vault, for rollouts and the doctor. This key itself gives no access.',
       example: '[{namespaces: [shop], read: [secret/shared/mail]}]',
     }),
     managedBy: withDefault(word(['script', 'terraform']), 'script', {
-      description: 'How the output of `setup` is applied to Vault. Remedies name that way.',
+      description:
+        'How you apply the output of `setup` to Vault. The advice in messages depends on it.',
       example: 'terraform',
     }),
   },
@@ -259,7 +277,7 @@ const ROLLOUT_PATHS = section('', {
   }),
   prefixes: key(list(vaultPath, 'secret/shop', { atLeast: 1 }), {
     title: 'list of paths',
-    description: 'Their workloads may follow the secrets below these paths.',
+    description: 'Secrets below these paths may start rollouts in those namespaces.',
     example: '[secret/shop]',
   }),
 });
@@ -271,27 +289,28 @@ const ROLLOUTS = section('Rolls out workloads with `vault-on-change: rollout`.',
   }),
   paths: key(z._default(z.array(ROLLOUT_PATHS), []), {
     title: 'list of entries',
-    description: 'What a namespace may follow besides its folder and grants in `namespaceRoles`.',
+    description:
+      "Further secrets that may start rollouts, besides a namespace's folder and grants.",
     example: '[{namespaces: [shop], prefixes: [secret/shop]}]',
   }),
 });
 
 const PROMETHEUS_TLS = section('Enables https, with a certificate from Vault or files.', {
   vaultCertBackend: key(z.optional(vaultPath), {
-    description: 'PKI mount that issues the certificate. Needs `vaultCertRole`.',
+    description: 'The PKI mount that issues the certificate. Needs `vaultCertRole`.',
     example: 'intermediate-ca',
   }),
   vaultCertRole: key(z.optional(vaultPath), {
     title: 'text',
-    description: 'Its PKI role.',
+    description: 'The PKI role that issues the certificate.',
     example: 'kubernetes-vault',
   }),
   certFile: key(z.optional(file), {
-    description: 'Certificate with its intermediates. Needs `certKey`.',
+    description: 'The certificate, with its intermediates. Needs `certKey`.',
     example: '/kubernetes-vault/tls.crt',
   }),
   certKey: key(z.optional(file), {
-    description: 'Its private key.',
+    description: 'The private key of `certFile`.',
     example: '/kubernetes-vault/tls.key',
   }),
   vaultCABackends: key(z._default(list(vaultPath, 'clients-ca'), []), {
@@ -300,19 +319,19 @@ const PROMETHEUS_TLS = section('Enables https, with a certificate from Vault or 
     example: '[clients-ca]',
   }),
   caCert: key(z.optional(file), {
-    description: 'Requires them from these CAs instead.',
+    description: 'Requires client certificates from these CAs instead.',
     example: '/kubernetes-vault/clients.crt',
   }),
 });
 
 const PROMETHEUS = section('Where the metrics are served (`/metrics`).', {
   address: key(z.optional(ipAddress), {
-    description: 'Address to listen on.',
+    description: 'The address to listen on.',
     example: '127.0.0.1',
     otherwise: 'all',
   }),
   port: key(z.optional(port), {
-    description: 'Port to listen on.',
+    description: 'The port to listen on.',
     example: '9090',
     otherwise: '80, with `tls` 443',
   }),
@@ -324,14 +343,15 @@ export const DEFAULT_RAFT_PORT = 45_679;
 
 const CLUSTER = section('Only for `election: raft`: how the controllers communicate.', {
   keyFile: key(z.optional(file), {
-    description: 'Shared keys, one per line. Required for Raft.',
+    description:
+      'A file with the keys that the controllers share, one per line. Required for Raft.',
     example: '/kubernetes-vault/cluster/keys',
   }),
   insecure: toggle('For tests only: without keys, anyone can influence the election.'),
   gossipPort: withDefault(port, DEFAULT_GOSSIP_PORT, {
-    description: 'Port for gossip (UDP and TCP), the same for all controllers.',
+    description: 'The port for gossip (UDP and TCP), the same for all controllers.',
   }),
-  raftPort: withDefault(port, DEFAULT_RAFT_PORT, { description: 'Port for Raft (TCP).' }),
+  raftPort: withDefault(port, DEFAULT_RAFT_PORT, { description: 'The port for Raft (TCP).' }),
 });
 
 export const DEFAULT_HEALTH_PORT = 8_080;
@@ -340,20 +360,22 @@ export const DEFAULT_PEER_PORT = 45_680;
 
 const HEALTH = section('', {
   port: withDefault(port, DEFAULT_HEALTH_PORT, {
-    description: 'Serves `/healthz` and `/readyz` over http on all addresses.',
+    description: 'The port of `/healthz` and `/readyz`, over http on all addresses.',
     example: '8081',
   }),
 });
 
 const STATUS = section('', {
   port: withDefault(portOrOff, DEFAULT_STATUS_PORT, {
-    description: 'Port of the status page, on 127.0.0.1 only. 0 turns it off.',
+    description: 'The port of the status page, on 127.0.0.1 only. 0 turns it off.',
     example: '9181',
   }),
 });
 
 const TOKENS = section('', {
-  keepAlive: toggle('Renews and revokes pod tokens. Needs three extra policy rules.'),
+  keepAlive: toggle(
+    'Renews and revokes the tokens of pods without a sidecar. Needs three more rules in the Vault policy.',
+  ),
 });
 
 /** The whole configuration. In its input, every single value is text. */
@@ -373,11 +395,11 @@ export const SCHEMA = section('', {
   }),
   cluster: CLUSTER,
   peerPort: withDefault(port, DEFAULT_PEER_PORT, {
-    description: 'Lets standbys notice a lost leader immediately.',
+    description: 'The port through which a standby notices at once that the leader is gone.',
   }),
   raftDir: withDefault(textLine, '/var/lib/kubernetes-vault/', {
     title: 'directory',
-    description: "This controller's own Raft data.",
+    description: 'Where this controller keeps its Raft data.',
   }),
 });
 
