@@ -166,7 +166,7 @@ async function newPodIsServed(): Promise<void> {
 
 /** The pod in the init container's guide. */
 async function createPod(): Promise<void> {
-  const pod = shownIn({ page: 'docs/how-to/own-init-container.md' });
+  const pod = shownIn({ page: 'docs/how-to/own-init-container.md', heading: 'A named AppRole' });
   const own: Readonly<Record<string, string>> = {
     VAULT_ADDR: vault.addr,
     VAULT_ROLE_ID: await reader.typed('vault read -field=role_id auth/approle/role/web/role-id'),

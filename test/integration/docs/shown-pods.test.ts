@@ -4,16 +4,24 @@ import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { describeCredential } from '../../../src/sample/describe-credential.ts';
+import { AUDIENCES, namesInVault } from '../../../src/setup/plan.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { blocksIn } from '../../support/docs/markdown.ts';
+import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
 import { envOf } from '../../support/inject/inject.ts';
 import { startInstallation } from '../../support/installation/installation.ts';
+import { creationRule, mintRules } from '../../support/installation/namespace-roles.ts';
+import { addToPolicy } from '../../support/real/provision-vault.ts';
+import { namespaceRolesOn } from '../../support/vault/service-accounts.ts';
 
 const GUIDE = new URL('../../../docs/how-to/own-init-container.md', import.meta.url);
 const CREDENTIALS = '/var/run/secrets/boostport.com';
 
+function podIn(heading: string): KubeObject {
+  return parse(blocksIn(sectionOf(readFileSync(GUIDE, 'utf8'), heading), 'yaml')[0] ?? '');
+}
+
 test('the app of the pod in the init container’s guide gets a token from a Vault with a private CA', async () => {
-  const manifest: KubeObject = parse(blocksIn(readFileSync(GUIDE, 'utf8'), 'yaml')[0] ?? '');
+  const manifest = podIn('A named AppRole');
   const { initContainers, containers, volumes } = manifest.spec;
   const volumeAt = (path: string, [{ volumeMounts }]: KubeObject): KubeObject => {
     const mount = volumeMounts.find(({ mountPath }: KubeObject) => mountPath === path);
@@ -35,4 +43,38 @@ test('the app of the pod in the init container’s guide gets a token from a Vau
   await pod.served();
   const read = (name: string) => (existsSync(join(pod.folder, name)) ? pod.file(name) : undefined);
   assert.match(describeCredential(read), /^Found Vault token/);
+});
+
+test('the pod with a namespace role uses the names that setup creates, and gets its secret', async () => {
+  const manifest = podIn('The namespace role');
+  const variables = envOf(manifest.spec.initContainers[0]);
+  const { accounts, pods } = namesInVault('prod');
+  const { projected } = manifest.spec.volumes.find((volume: KubeObject) => volume.projected);
+  const { audience } = projected.sources[0].serviceAccountToken;
+  assert.deepEqual(
+    [variables['VAULT_LOGIN_MOUNT'], variables['VAULT_APPROLE_MOUNT'], audience],
+    [accounts, pods, AUDIENCES.pods],
+  );
+
+  await using home = await startInstallation({ tls: true });
+  const { vault } = home.servers;
+  const issuer = await namespaceRolesOn(vault);
+  const role = 'auth/pods/role/shop';
+  await addToPolicy(vault, `${creationRule(role)}\n${mintRules(role)}`);
+  await vault.request('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await vault.request('POST', 'secret/data/apps/shop/db', { data: { password: 'example' } });
+  await home.controller({ namespaceRoles: { mount: 'pods' } });
+  // The mounts of this Vault have no cluster's name in front, and no kubelet provides the volumes.
+  const pod = await home.createPodFrom(manifest, {
+    ...variables,
+    POD_NAMESPACE: 'shop',
+    VAULT_ADDR: vault.addr,
+    VAULT_CACERT: vault.caFile,
+    VAULT_LOGIN_MOUNT: 'accounts',
+    VAULT_APPROLE_MOUNT: 'pods',
+    VAULT_LOGIN_TOKEN_FILE: home.write('shop.jwt', issuer.token({ namespace: 'shop' })),
+  });
+  await pod.start();
+  await pod.served();
+  assert.equal(pod.file('db-password'), 'example');
 });

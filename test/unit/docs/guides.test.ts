@@ -137,7 +137,7 @@ test('the guide to the chart lists the keys that the chart refuses below config,
 
 test('the guide to the init container lists all of its variables, and no others', () => {
   const page = read('docs/reference/init-container.md');
-  const [, rest = ''] = page.split('\n## What it reads\n');
+  const [, rest = ''] = page.split('\n## Variables\n');
   const [section = ''] = rest.split('\n## ');
   const rows = found(section, /^\| `([A-Z_]+)` \|/gm);
   const variables = found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm);
