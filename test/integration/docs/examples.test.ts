@@ -6,8 +6,10 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { describe, test } from 'node:test';
+import { parse } from 'yaml';
 import type { SecretRequest } from '../../../src/secrets/request.ts';
 import { loadOptions } from '../../../src/setup/options/load-options.ts';
+import { DEFAULT_OPTIONS, type SetupOptions } from '../../../src/setup/options/options.ts';
 import type { SetupPlan } from '../../../src/setup/plan.ts';
 import { accessFilesIn, examplesIn, requestsOf } from '../../support/docs/examples.ts';
 import { shared } from '../../support/installation/shared.ts';
@@ -31,7 +33,12 @@ interface Answer {
 }
 
 const ROOT = new URL('../../../', import.meta.url);
-const PAGES = ['README.md', 'docs/{start,how-to,reference,explanation}/*.md'];
+const pages = globSync(['README.md', 'docs/{start,how-to,reference,explanation}/*.md'], {
+  cwd: ROOT,
+})
+  .toSorted()
+  .map((file) => ({ file, page: readFileSync(new URL(file, ROOT), 'utf8') }))
+  .filter(({ page }) => examplesIn(page).length > 0);
 
 const vault = await shared(startOpenBao());
 const client = new AdminClient(`${vault.addr}/v1/`, {});
@@ -87,11 +94,12 @@ async function logIn(cluster: string, namespace: string): Promise<string> {
     .client_token;
 }
 
-/** Runs the real script for an access file. Each file gets a cluster of its own in the one Vault. */
-const setUp = once(async (accessFile, index) => {
-  const name = `cluster${index}`;
+const optionsOf = (accessFile: string) =>
+  loadOptions({ filename: 'access.yaml' }, () => accessFile);
+
+/** Runs the real script, for a cluster of this name in the one Vault. */
+async function install(name: string, options: SetupOptions) {
   const { cluster, vault: connection } = planFor(vault, issuer, name);
-  const options = loadOptions({ filename: 'access.yaml' }, () => accessFile);
   const plan = { ...options, cluster, vault: connection };
   await enableEngines(plan);
   await new Administrator(vault).setsUp(plan);
@@ -109,6 +117,33 @@ const setUp = once(async (accessFile, index) => {
       return data['capabilities']?.includes(args === undefined ? 'read' : 'update') ?? false;
     },
   };
+}
+
+/** The script takes seconds. So the files that have only grants share one run, in which each has its own namespaces. */
+const grantFiles = [...new Set(pages.flatMap(({ page }) => accessFilesIn(page)))].filter(
+  (accessFile) => Object.keys(parse(accessFile)).join() === 'grants',
+);
+const standIn = (namespace: string, accessFile: string) =>
+  `${namespace}-of-file-${grantFiles.indexOf(accessFile)}`;
+const plain = await install('prod', {
+  ...DEFAULT_OPTIONS,
+  grants: grantFiles.flatMap((accessFile) =>
+    (optionsOf(accessFile).grants ?? []).map((grant) => ({
+      ...grant,
+      namespaces: grant.namespaces.map((namespace) => standIn(namespace, accessFile)),
+    })),
+  ),
+});
+
+const setUpWith = once(async (accessFile, index): Promise<typeof plain> => {
+  if (!grantFiles.includes(accessFile))
+    return await install(`other${index}`, optionsOf(accessFile));
+  return {
+    ...plain,
+    allows: async (namespace, request) =>
+      (await plain.allows(namespace, request)) ||
+      (await plain.allows(standIn(namespace, accessFile), request)),
+  };
 });
 
 /** Lists the paths that Vault denies after a plain `setup`, and also with each access file of the page. */
@@ -116,8 +151,8 @@ async function deniedIn(page: string): Promise<string[]> {
   const denied: string[] = [];
   for (const example of examplesIn(page).filter(({ code }) => !NAMES_ANOTHER_ROLE.test(code))) {
     let paths: string[] = [];
-    for (const accessFile of ['grants: []', ...accessFilesIn(page)]) {
-      const installation = await setUp(accessFile);
+    for (const accessFile of [undefined, ...accessFilesIn(page)]) {
+      const installation = accessFile === undefined ? plain : await setUpWith(accessFile);
       paths = [];
       for (const request of requestsOf(example, installation.folderOf(example.namespace))) {
         if (!(await installation.allows(example.namespace, request))) paths.push(request.path);
@@ -130,9 +165,7 @@ async function deniedIn(page: string): Promise<string[]> {
 }
 
 describe('the examples work after setup', { concurrency: true }, () => {
-  for (const file of globSync(PAGES, { cwd: ROOT }).toSorted()) {
-    const page = readFileSync(new URL(file, ROOT), 'utf8');
-    if (examplesIn(page).length === 0) continue;
+  for (const { file, page } of pages) {
     test(file, async () => {
       for (const example of examplesIn(page)) requestsOf(example, 'secret/apps/shop');
       if (!PAGES_OF_OTHER_LOGINS.includes(basename(file)))
@@ -156,6 +189,13 @@ test('a path outside the folder is noticed in each form of an example', async ()
     'billing may not use secret/apps/shop/g',
     'shop may not use pki/issue/e',
     ...['a', 'b', 'd', 'data/c', 'f'].map((name) => `shop may not use secret/${name}`),
+  ]);
+});
+
+test('a grant counts only on the page that shows it', async () => {
+  assert.ok(grantFiles.some((accessFile) => accessFile.includes('database/creds/shop.web')));
+  assert.deepEqual(await deniedIn('`db.json = database/creds/shop.web`'), [
+    'shop may not use database/creds/shop.web',
   ]);
 });
 
