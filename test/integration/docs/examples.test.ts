@@ -183,12 +183,14 @@ test('a path outside the folder is noticed in each form of an example', async ()
     fenced('yaml', 'data:\n  e.conf: |\n    {{ with pkiCert "pki/issue/e" "a=b" }}{{ end }}'),
     fenced('sh', "VAULT_SECRETS='f = secret/f' kubernetes-vault-init check"),
     fenced('yaml', 'namespace: billing\nvault-as-secret: g/ = secret/apps/shop/g'),
+    fenced('yaml', '- { name: VAULT_SECRETS, value: "j = secret/j" }'),
+    fenced('sh', "kubectl run web --annotations='pod.boostport.com/vault-secrets=k = secret/k'"),
     '`h = secret/apps/shop/h` and `from-vault.i` are in the folder.',
   ].join('\n');
   assert.deepEqual((await deniedIn(page)).toSorted(), [
     'billing may not use secret/apps/shop/g',
     'shop may not use pki/issue/e',
-    ...['a', 'b', 'd', 'data/c', 'f'].map((name) => `shop may not use secret/${name}`),
+    ...['a', 'b', 'd', 'data/c', 'f', 'j', 'k'].map((name) => `shop may not use secret/${name}`),
   ]);
 });
 

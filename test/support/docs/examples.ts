@@ -22,6 +22,9 @@ const OTHER_LANGUAGES = ['text', 'json', 'hcl', 'terraform', 'mermaid'];
 /** Matches a line without its annotation, as in a table. A placeholder in capitals, such as `A = PATH`, does not match. */
 const LOOSE_LINE =
   /^[\w./-]+(?:, \w+)* (?:\[.*?\] )?= (?:[a-z][\w-]*\/|.*\{\{.*\b(?:secret|pkiCert) ")/;
+/** Finds a line in a command or in flow style, as in `VAULT_SECRETS='LINE'`, `'…/vault-env=LINE'` and `value: "LINE"`. */
+const IN_QUOTES =
+  /\b(?:VAULT_SECRETS=['"]|value: ['"]|vault-[a-z-]+(?:"?: ?['"]|=['"]?))(.+?)['"](?:[\s,}]|$)/;
 const READS_SECRET = /\{\{[^}]*\b(?:secret|pkiCert) "[a-z]/;
 const PLACEHOLDER = /\bPATH\b|…/;
 
@@ -60,8 +63,7 @@ function valuesIn(code: string): Found[] {
 /** Finds lines and templates in a table or a shell command, and in any other place where no YAML key announces them. */
 function looseLinesIn(code: string): Found[] {
   return code.split('\n').flatMap((line): Found[] => {
-    const [, quoted] =
-      /\b(?:VAULT_SECRETS|vault-[a-z-]+"?)[=:] ?['"](.+?)['"](?:[\s,}]|$)/.exec(line) ?? [];
+    const [, quoted] = IN_QUOTES.exec(line) ?? [];
     const text = quoted ?? line.replace(/^\s*(?:value: |\S*vault-[a-z-]+: )?/, '');
     if (LOOSE_LINE.test(text))
       return [{ kind: /^\w+, |^[A-Z_]+ /.test(text) ? 'variables' : 'files', text }];
