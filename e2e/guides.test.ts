@@ -55,7 +55,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   test('S32 the chart passes its test and serves an app, with an outside Vault that has a private CA', async () => {
     await install(reader);
     await reader.types(guide('how-to/named-approles', 'The first app'));
-    const [doctor = ''] = commandsIn(passage({ page: 'docs/start/production.md' })).split('\n');
+    const doctor = commandsIn(passage(guide('start/production', 'The checklist')));
     assert.match(await reader.typed(doctor), /\b0 failed/);
   });
 

@@ -84,7 +84,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     await reader.typed('sed s/shop/shop-eu/ web.yaml > eu.yaml');
     const commands = commandsIn(passage(FIRST_APP))
       .replaceAll('shop', 'shop-eu')
-      .replace('web.yaml', 'eu.yaml')
+      .replaceAll('web.yaml', 'eu.yaml')
       .replace('=example', '=another-one');
     assert.match(await reader.typed(commands), /DB_PASSWORD: +11 characters/);
 

@@ -1,0 +1,114 @@
+/** The three pages of docs/start, typed in their order. Each test goes on where the one before it has ended. */
+
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { definitionOf, OPERATOR_KINDS } from '../test/support/chart/chart-cluster.ts';
+import { blocksIn } from '../test/support/docs/markdown.ts';
+import type { OpenBao } from '../test/support/real/openbao.ts';
+import { reportIfFailed } from './support/diagnostics.ts';
+import { applyObjects, kubectl } from './support/kubectl.ts';
+import { isOwnCluster } from './support/own-cluster.ts';
+import { passage, Reader } from './support/reader.ts';
+import {
+  environmentOf,
+  existingVault,
+  guide,
+  installBySetup,
+  readyPod,
+  uninstall,
+} from './support/shop.ts';
+
+const reader = new Reader();
+afterEach(reportIfFailed);
+let vault: OpenBao;
+
+/** The pages wait in loops without an end, as a person can. */
+const PATIENCE = { timeout: 420_000 };
+
+/** Types the blocks of a section, except those that match `without`, and returns what they print. */
+async function type(page: string, heading: string, without?: RegExp): Promise<string> {
+  const section = guide(`start/${page}`, heading);
+  reader.saves(section);
+  const blocks = blocksIn(passage(section), 'sh').filter((block) => !without?.test(block));
+  const printed = await reader.typed(`exec 2>&1\n${blocks.join('')}`);
+  console.log(`#### ${heading}\n${printed}`); // DEBUG
+  return printed;
+}
+
+async function password(): Promise<string> {
+  return (await environmentOf(await readyPod())).DB_PASSWORD;
+}
+
+describe('the three start pages', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
+  before(async () => {
+    vault = await existingVault(reader);
+    await vault.request('DELETE', 'sys/mounts/secret');
+    await applyObjects(...OPERATOR_KINDS.map(definitionOf));
+  });
+  after(async () => {
+    await uninstall(reader);
+    const definitions = OPERATOR_KINDS.map((kind) => `crd/${definitionOf(kind).metadata.name}`);
+    await kubectl('delete', 'priorityclass/kubernetes-vault', ...definitions, '--ignore-not-found');
+    await vault[Symbol.asyncDispose]();
+  });
+
+  // The node has its images already, and the reader has the command line and a token.
+  test('install: from a Vault without a KV engine to a doctor without failures', async () => {
+    await type('install', 'Vault has no KV engine at `secret/`');
+    assert.match(
+      await type('install', 'Connect to Vault and the cluster', /export/),
+      /^secret\/ +kv/m,
+    );
+    const printed = await installBySetup(reader);
+    console.log(printed); // DEBUG
+    assert.match(printed, /\D0 failed/);
+  });
+
+  test('an app gets a variable and a file, and a chart its Secret', PATIENCE, async () => {
+    assert.match(await type('first-app', 'The first app'), /DB_PASSWORD: +7 characters/);
+    await type('first-app', 'If your registry needs a login');
+    assert.match(await type('first-app', 'Add a file'), /^api-key$/m);
+    assert.match(await type('first-app', 'Give a chart its Secret'), /^password\nusername$/m);
+  });
+
+  test('a changed secret rolls out', PATIENCE, async () => {
+    await type('first-app', 'Roll out a changed secret');
+    assert.equal(await password(), 'a-better-password');
+  });
+
+  test('a wrong value stops at one pod, and is taken back', PATIENCE, async () => {
+    const printed = await type('first-app', 'Take a wrong value back');
+    assert.match(printed, /The only change is that secret\/apps\/shop\/db has version 3/);
+    assert.equal(await password(), 'a-better-password');
+  });
+
+  test(
+    'a pod in Init names its missing secret, and starts once that exists',
+    PATIENCE,
+    async () => {
+      const printed = await type('first-app', 'When a pod stays in `Init`', /docker-registry/);
+      assert.match(
+        printed,
+        /VaultSecretFailed.*Vault has no secret at secret\/data\/apps\/shop\/mail/,
+      );
+      await type('first-app', 'Clean up');
+    },
+  );
+
+  test(
+    'production: the settings survive an upgrade, and a new pod is served',
+    PATIENCE,
+    async () => {
+      await type('production', 'Keep the controllers running');
+      await type('production', 'Network');
+      await type('production', 'Turn on alerts');
+      await type('production', 'Decide who may read what');
+      await type('production', 'Upgrade', /git pull/);
+      assert.match(await type('production', 'The checklist'), /\b0 failed/);
+      await kubectl('get', '-n', 'shop', 'networkpolicy/kubernetes-vault-50000');
+      await kubectl('get', '-n', 'kubernetes-vault', 'prometheusrule/kubernetes-vault');
+      await kubectl('rollout', 'restart', '-n', 'shop', 'deployment/web');
+      assert.equal(await password(), 'a-better-password');
+    },
+  );
+});
