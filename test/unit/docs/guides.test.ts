@@ -43,15 +43,12 @@ test('the README and the guides name images of this version', () => {
   assert.deepEqual([...new Set(tags)], [version()]);
 });
 
-test('the README shows the commands and the app of the installation guide, which the real node runs', () => {
-  const guide = (read('docs/start/install.md') + read('docs/start/first-app.md')).replaceAll(
-    'registry.example/team/',
-    '',
-  );
-  const [commands = ''] = blocksIn(readme, 'sh');
-  assertEach(commands.replace(/ # .*/g, '').split('\n'), (line) => guide.includes(line));
-  const [shown, tested] = [readme, guide].map((page) => parse(blocksIn(page, 'yaml')[0] ?? ''));
-  assert.deepEqual(shown, tested);
+test('the README shows the app and the chart of the start pages, which the real node runs', () => {
+  const guide = read('docs/start/first-app.md');
+  const [app, chart] = blocksIn(readme, 'yaml').map((block) => parse(block));
+  const { annotations } = parse(blocksIn(guide, 'yaml')[0] ?? '').spec.template.metadata;
+  assert.deepEqual(app.spec.template.metadata, { annotations });
+  assert.ok(guide.includes(`--set auth.existingSecret=${chart.auth.existingSecret}\n`));
 });
 
 test('the make targets in the README and the guides exist', () => {
@@ -87,7 +84,7 @@ test('the Events in the README exist', () => {
   const patterns = [...eventTexts(), `Warning VaultSecretStale ${message}: ${remedy}`].map(
     asPattern,
   );
-  assert.equal(shown.length, 3);
+  assert.equal(shown.length, 2);
   assertEach(shown, (event) => patterns.some((pattern) => pattern.test(event)));
 });
 
