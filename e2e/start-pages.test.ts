@@ -30,9 +30,7 @@ async function type(page: string, heading: string, without?: RegExp): Promise<st
   const section = guide(`start/${page}`, heading);
   reader.saves(section);
   const blocks = blocksIn(passage(section), 'sh').filter((block) => !without?.test(block));
-  const printed = await reader.typed(`exec 2>&1\n${blocks.join('')}`);
-  console.log(`#### ${heading}\n${printed}`); // DEBUG
-  return printed;
+  return await reader.typed(`exec 2>&1\n${blocks.join('')}`);
 }
 
 async function password(): Promise<string> {
@@ -59,9 +57,7 @@ describe('the three start pages', { skip: !isOwnCluster() && 'runs Vault on the 
       await type('install', 'Connect to Vault and the cluster', /export/),
       /^secret\/ +kv/m,
     );
-    const printed = await installBySetup(reader);
-    console.log(printed); // DEBUG
-    assert.match(printed, /\D0 failed/);
+    assert.match(await installBySetup(reader), /\D0 failed/);
   });
 
   test('an app gets a variable and a file, and a chart its Secret', PATIENCE, async () => {
