@@ -75,7 +75,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     }
     reader.exports({ pod: POD });
     assert.match(
-      await reader.types(guide('how-to/troubleshooting', 'A pod waits')),
+      await reader.types(guide('how-to/troubleshooting', 'With a named AppRole')),
       /condition met/,
     );
   });

@@ -15,6 +15,6 @@ export function withMetricsTable(page: string): string {
     const kind = labels.length === 0 ? type : `${type} (${labels.join(', ')})`;
     return `| \`${name}\` | ${kind} | ${help.replaceAll('|', '\\|')} |`;
   });
-  const table = ['| name | type (labels) | meaning |', '|---|---|---|', ...rows];
+  const table = ['| Name | Type (labels) | Meaning |', '|---|---|---|', ...rows];
   return replacePart(page, 'metrics', `${table.join('\n')}\n`);
 }

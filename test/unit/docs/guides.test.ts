@@ -17,7 +17,6 @@ import {
 import { ELLIPSIS, eventTexts } from '../../support/docs/event-texts.ts';
 import { blocksIn, linesIn, sectionOf } from '../../support/docs/markdown.ts';
 import { sources, spokenText } from '../../support/docs/source-text.ts';
-import { alertExpressions } from '../../support/telemetry/monitoring-files.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
@@ -180,13 +179,12 @@ test('a link to a missing file or heading is found', () => {
 });
 
 const troubleshooting = read('docs/how-to/troubleshooting.md');
-const messages = sectionOf(troubleshooting, 'Messages');
 const doctor = read('docs/reference/doctor.md');
 
 /** The messages that the pages explain: code in the first column of a table, and output. */
 const quotes = [
-  ...found(messages, /^\| (`.*?`) \|/gm).flatMap((cell) => found(cell, /`([^`]+)`/g)),
-  ...linesIn(troubleshooting, 'text'),
+  ...found(troubleshooting, /^\| (`[^|]*) \|/gm).flatMap((cell) => found(cell, /`([^`]+)`/g)),
+  ...linesIn(sectionOf(troubleshooting, 'A controller is not ready'), 'text'),
 ];
 
 /** The readiness checks are made where their types are imported. */
@@ -210,12 +208,6 @@ test('the guide of the doctor explains every check', () => {
   }
   const table = sectionOf(doctor, 'The checks');
   assertEach(findings, (name) => table.includes(`\`${name}\``));
-});
-
-test('the page explains every alert', () => {
-  const alerts = alertExpressions().map(({ name }) => name);
-  const table = sectionOf(troubleshooting, 'Alerts');
-  assertEach(alerts, (name) => table.includes(`\`${name}\``));
 });
 
 /** The parts of a quote that are the same in each case, in lower case. */

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { RISKS } from '../../../src/tokens/accessors.ts';
+import { PROBLEM_REASONS } from '../../../src/wire/secret-problem.ts';
+import { sectionOf } from '../../support/docs/markdown.ts';
+import { sources } from '../../support/docs/source-text.ts';
+import { monitoringFile } from '../../support/telemetry/monitoring-files.ts';
+
+const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+const events = read('docs/reference/events.md');
+
+function found(text: string, pattern: RegExp): string[] {
+  return [...new Set([...text.matchAll(pattern)].map(([, one = '']) => one))].toSorted();
+}
+
+/** The names in the first column of the tables. */
+function firstColumn(text: string): string[] {
+  return found(found(text, /^\| (`.*?) \|/gm).join(), /`([^`]+)`/g);
+}
+
+test('the reference lists every Event reason in the source with its type, and no others', () => {
+  const source = [...sources('src/**/*.ts').values()].join('\n');
+  const normal = found(source, /'Normal',\s+(?:reason: )?'(Vault\w+)'/g);
+  const written = found(source, /'(Vault[A-Z]\w+)'/g).map(
+    (reason) => `\`${reason}\` | ${normal.includes(reason) ? 'Normal' : 'Warning'}`,
+  );
+  assert.ok(written.length > 10);
+  assert.deepEqual(found(events, /^\| (`Vault\w+` \| \w+) \|/gm), written.toSorted());
+});
+
+const leadersReasons = found(read('src/freshness/problems.ts'), /'((?:secret|token)-[a-z-]+)'/g);
+const staleReasons = [...PROBLEM_REASONS, ...Object.keys(RISKS), ...leadersReasons].toSorted();
+
+test('the reference lists every reason for a stale secret, and no others', () => {
+  const tables = ['Reported by the pod', 'Found by the leader'].map((it) => sectionOf(events, it));
+  assert.deepEqual(firstColumn(tables.join('\n')), staleReasons);
+});
+
+test('every reason for a stale secret has a remedy', () => {
+  const section = sectionOf(read('docs/how-to/troubleshooting.md'), 'A secret is stale');
+  assert.deepEqual(firstColumn(section), staleReasons);
+});
+
+interface AlertRules {
+  readonly groups: readonly { rules: readonly { alert: string; labels: { severity: string } }[] }[];
+}
+
+test('the reference lists every alert with its severity, and no others', () => {
+  const { groups }: AlertRules = parse(readFileSync(monitoringFile('alerts.yaml'), 'utf8'));
+  const alerts = groups.flatMap(({ rules }) =>
+    rules.map(({ alert, labels }) => `\`${alert}\` | ${labels.severity}`),
+  );
+  const section = sectionOf(read('docs/reference/metrics.md'), 'Alerts');
+  assert.deepEqual(found(section, /^\| (`\w+` \| \w+) \|/gm), alerts.toSorted());
+});
