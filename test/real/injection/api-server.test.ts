@@ -121,6 +121,12 @@ test('with the CA in the policy, a pod needs no ConfigMap', async () => {
   assert.deepEqual([VAULT_CACERT, KEEP_RENEWING, volumes.length], [undefined, undefined, 2]);
 });
 
+test('an unquoted false in injection.env reaches the pod', async () => {
+  const items = await renderedObjects('injection-pem');
+  const { stdout } = await inject({ kind: 'List', items }, SERVED.token);
+  assert.equal(envOf(parse(stdout).spec.initContainers[0]).WRITE_TOKEN, 'false');
+});
+
 test('other pods, other namespaces and pod templates stay as they are', async () => {
   const pods = [...Object.values(UNTOUCHED), ...LEFT_TO_THE_INJECTOR.map(([pod]) => pod)];
   for (const pod of pods) {

@@ -10,7 +10,7 @@
   "VAULT_APPROLE_MOUNT" $vault.appRoleMount
   "VAULT_TLS_SERVER_NAME" .Values.vault.tlsServerName
   "VAULT_CACERT_BYTES" $pem) -}}
-{{- if $value }}{{ $_ := set $env $name (toString $value) }}{{ end -}}
+{{- if or $value (kindIs "bool" $value) }}{{ $_ := set $env $name (toString $value) }}{{ end -}}
 {{- end -}}
 {{- $roleIds := list -}}
 {{- range .Values.authorization.rules -}}

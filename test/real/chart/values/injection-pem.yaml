@@ -11,3 +11,4 @@ injection:
   agentAnnotations: false
   renew: false
   ca: { pem: "first line\nsecond line\n" }
+  env: { WRITE_TOKEN: false }
