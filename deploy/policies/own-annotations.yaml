@@ -117,7 +117,7 @@ spec:
           ? dyn({'mount': variables.namespaceRoles.loginMount, 'audience': variables.namespaceRoles.audience})
           : dyn(variables.loginMethod == 'role' ? variables.login : {})
     # include pieces/restart-probes.yaml
-    # The init container's variables: docs/how-to/own-init-container.md. Those that are empty are left out.
+    # The init container's variables: docs/reference/init-container.md. Those that are empty are left out.
     - name: initEnv
       expression: |-
         {

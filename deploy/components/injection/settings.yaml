@@ -12,7 +12,7 @@ data:
     request.namespace in ['default']
   image: |-
     'kubernetes-vault-init:1.0.0-alpha.6'
-  # Variables of the init container: docs/how-to/own-init-container.md.
+  # Variables of the init container: docs/reference/init-container.md.
   env: |-
     {'VAULT_ADDR': 'https://vault.vault:8200'}
   # `namespaces` is a regular expression for those that the authorization rules allow the role. Write it in RE2,

@@ -204,7 +204,7 @@ injection:
     pem: ''
   # For a Vault that requires client certificates: a Secret of type kubernetes.io/tls in each app's namespace.
   clientCertificateSecret: ''
-  # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/how-to/own-init-container.md.
+  # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/reference/init-container.md.
   env: {}
   # CPU and memory of the init container.
   resources:

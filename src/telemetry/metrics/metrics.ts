@@ -1,6 +1,6 @@
 import { exposition, type Metric, type MetricKit, metricKit } from './metric-kit.ts';
 
-/** All metrics. docs/how-to/monitoring.md lists them. */
+/** All metrics. docs/reference/metrics.md lists them. */
 export interface Metrics {
   readonly delivery: ReturnType<typeof deliveryCounts> & ReturnType<typeof waitMetrics>;
   readonly credentials: ReturnType<typeof credentialMetrics>;

@@ -1,4 +1,4 @@
-# Prometheus rules with the alerts about kubernetes-vault. docs/how-to/monitoring.md explains the metrics.
+# Prometheus rules with the alerts about kubernetes-vault. docs/reference/metrics.md explains the metrics.
 groups:
   - name: kubernetes-vault
     rules:

@@ -620,7 +620,7 @@ spec:
             string(app.container.spec.?ports.orValue([]).filter(port, port.?name.orValue('') == string(app.action.port))
               .map(port, port.containerPort)[?0].orValue(app.action.port)) +
             (has(app.probe.httpGet) ? ' ' + app.action.?path.orValue('/') : ''))).join('\n')
-    # The init container's variables: docs/how-to/own-init-container.md. Those that are empty are left out.
+    # The init container's variables: docs/reference/init-container.md. Those that are empty are left out.
     - name: initEnv
       expression: |-
         {
