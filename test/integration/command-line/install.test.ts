@@ -48,7 +48,10 @@ test('a second run replaces the first, and uninstall leaves nothing', () => {
   assert.equal(existsSync(old), false);
   assert.match(make(['uninstall']).stdout, /is not installed in/);
   assert.match(make(['uninstall', 'PREFIX=~/tools']).stdout, /^Removed/);
-  assert.deepEqual(readdirSync(join(home, 'tools'), { recursive: true }).sort(), ['bin', 'lib']);
+  assert.deepEqual(readdirSync(join(home, 'tools'), { recursive: true, encoding: 'utf8' }).sort(), [
+    'bin',
+    'lib',
+  ]);
 });
 
 test("it refuses a folder that it cannot write to, and leaves another's program alone", () => {
