@@ -24,6 +24,10 @@ export class FairQueue<Pod extends Ticket = Ticket> {
   readonly #allLanes = new Map<string, Map<string, Lane<Pod>>>();
   readonly #parkedRoles = new Set<string>();
 
+  get isEmpty(): boolean {
+    return this.#allLanes.size === 0;
+  }
+
   add(pod: Pod): void {
     const { namespace, role, uid } = pod;
     const lane = getOrCreateInnerMap(getOrCreateInnerMap(this.#allLanes, role), namespace).set(

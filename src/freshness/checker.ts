@@ -1,11 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { inBackground } from '../base/background.ts';
 import { type Clock, every } from '../base/clock.ts';
+import { type WakeTimer, wakeTimer } from '../base/driver.ts';
 import type { Term } from '../base/term.ts';
 import type { PushTarget } from '../delivery/pusher.ts';
 import { EventReporter, type EventReporterDeps } from './event-reporter.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import {
+  canExpire,
   needsAction,
   type PodProblem,
   problemsWithoutSidecar,
@@ -50,6 +52,8 @@ export interface Findings {
 
 /** Pods without a sidecar are evaluated this often, because their secrets expire without any event. */
 const RESYNC_MS = 15_000;
+/** The limits for polls and Events are per second. */
+const TICK_MS = 1_000;
 
 /**
  * Polls the sidecars, and keeps a list of the problems of all running pods, for as long as this controller is the
@@ -63,6 +67,7 @@ export class Checker implements Disposable {
   readonly #stop = this.#cleanup.adopt(new AbortController(), (stop) => stop.abort());
   readonly #schedule = new PollSchedule();
   readonly #events: EventReporter;
+  readonly #ticker: WakeTimer;
   /** An answer is kept while the sidecar restarts or is unresponsive, because neither of those solves its problems. */
   readonly #lastAnswers = new Map<string, SidecarAnswer>();
   readonly #podsWithProblems = new Map<string, PodWithProblems>();
@@ -70,7 +75,7 @@ export class Checker implements Disposable {
   /** Holds only the latest poll of each sidecar. The answer to an earlier poll is ignored. */
   readonly #pollsInFlight = new Map<string, Promise<unknown>>();
   /** True until every sidecar has been polled once. */
-  #isFirstPass = true;
+  #isFirstPass: boolean;
 
   constructor(deps: CheckerDeps, pods: ReadonlyMap<string, RunningPod | 'unknown'>, term: Term) {
     const { clock, followWarnings } = deps;
@@ -78,19 +83,21 @@ export class Checker implements Disposable {
     this.#pods = pods;
     setMaxListeners(0, this.#stop.signal);
     this.#events = new EventReporter(deps);
+    const tickWhileLeading = () => {
+      if (term.isValid(clock.now())) this.#tick();
+      this.#planTick();
+    };
+    this.#ticker = this.#cleanup.adopt(wakeTimer(clock, tickWhileLeading), (timer) => timer.stop());
     for (const pod of pods.values()) {
       if (pod === 'unknown') continue;
       this.update(pod, undefined);
       if (pod.kind === 'sidecar' && !pod.isReady) this.#schedule.pollSoon(pod);
     }
-    const tickWhileLeading = () => {
-      if (term.isValid(clock.now())) this.#tick();
-    };
+    this.#isFirstPass = this.#schedule.notYetPolled > 0;
     const onWarning = (uid: string) => {
       const pod = this.#podWithSidecar(uid);
       if (pod !== undefined) this.#schedule.pollSoon(pod);
     };
-    this.#cleanup.use(every(clock, 1_000, tickWhileLeading));
     this.#cleanup.use(every(clock, RESYNC_MS, () => this.#resync()));
     this.#cleanup.use(inBackground((signal) => followWarnings(onWarning, signal)));
   }
@@ -103,6 +110,7 @@ export class Checker implements Disposable {
       if (old !== undefined && old.role !== pod.role) this.#schedule.remove(old);
       if (old?.role !== pod.role) this.#schedule.add(pod);
       if (old !== undefined && needsUrgentPoll(pod, old)) this.#schedule.pollSoon(pod);
+      this.#planTick();
     }
     this.#evaluate(pod);
   }
@@ -129,6 +137,12 @@ export class Checker implements Disposable {
 
   [Symbol.dispose](): void {
     this.#cleanup.dispose();
+  }
+
+  /** Without sidecars or Events there are no ticks, because waking up is most of what an idle process costs. */
+  #planTick(): void {
+    if (this.#schedule.isEmpty && !this.#events.hasQueuedEvents) return;
+    this.#ticker.set(this.#deps.clock.now() + TICK_MS);
   }
 
   #tick(): void {
@@ -167,7 +181,9 @@ export class Checker implements Disposable {
 
   #resync(): void {
     for (const pod of this.#pods.values()) {
-      if (pod !== 'unknown' && pod.kind === 'no-sidecar') this.#evaluate(pod);
+      if (pod === 'unknown' || pod.kind === 'sidecar') continue;
+      // A problem that stays the same is evaluated too, so that its warning is repeated.
+      if (canExpire(pod) || this.#podsWithProblems.has(pod.uid)) this.#evaluate(pod);
     }
   }
 
@@ -192,6 +208,7 @@ export class Checker implements Disposable {
     if (problems.length === 0) this.#podsWithProblems.delete(pod.uid);
     else this.#podsWithProblems.set(pod.uid, { pod, problems });
     this.#events.update(pod, problems, clock.now());
+    this.#planTick();
   }
 
   #podWithSidecar(uid: string): PodWithSidecar | undefined {

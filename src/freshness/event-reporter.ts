@@ -42,6 +42,10 @@ export class EventReporter {
     this.#deps = deps;
   }
 
+  get hasQueuedEvents(): boolean {
+    return !this.#highPriority.isEmpty || !this.#lowPriority.isEmpty;
+  }
+
   /** Replaces the pod's problems. Call it periodically even if they are unchanged, so that warnings are repeated. */
   update(identity: PodIdentity, allProblems: readonly PodProblem[], now: number): void {
     const { uid, namespace, name, role } = identity;

@@ -24,6 +24,10 @@ export class PollSchedule {
     return this.#notYetPolled.size;
   }
 
+  get isEmpty(): boolean {
+    return this.#unhealthy.size + this.#healthy.size + this.#notYetPolled.size === 0;
+  }
+
   /** The time of the least recent poll (ms, monotonic), or Infinity if no sidecar has been polled. */
   get oldestPollAt(): number {
     const [unhealthy = Infinity] = this.#unhealthy.values();

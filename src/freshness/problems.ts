@@ -149,6 +149,11 @@ export function problemsWithoutSidecar(
   return [overdueRenewal(expiresAt, now, { reason: renewal.risk, message, remedy }), ...problems];
 }
 
+/** If this is false, the result of `problemsWithoutSidecar` does not change as time passes. */
+export function canExpire({ token }: PodWithoutSidecar): boolean {
+  return token.secretTtlSeconds !== undefined || (token.use !== 'none' && token.ttlSeconds > 0);
+}
+
 function toPodProblem({ reason, names: allNames, time }: SecretProblem): PodProblem {
   const names = fitNames(allNames, MAX_NAMES_BYTES);
   return {

@@ -199,6 +199,30 @@ test('a pod without a sidecar gets an Event at its start about an expiring secre
   }
 });
 
+test('the leader wakes up every second only while there are sidecars to poll', async () => {
+  const { rig } = await leading([], 15);
+  const msAsleep = () => (rig.clock.nextWake() ?? Infinity) - rig.clock.now();
+  assert.equal(msAsleep(), 15_000);
+  rig.sees(WEB);
+  assert.notEqual(rig.monitor.findings()?.checkedAt, undefined);
+  await rig.passes(1);
+  assert.deepEqual([rig.questions, msAsleep()], [[ipOf(0)], 1_000]);
+  rig.lists([]);
+  await rig.passes(14);
+  assert.equal(msAsleep(), 15_000);
+});
+
+test('a pod with nothing that expires is evaluated only once', async (context) => {
+  const message = encodeToken({ accessor: 'a', ttlSeconds: 3_600, use: 'none' });
+  const pod = aPod().annotated('web').withInitRunning().withInitEnded(0, message).running();
+  const rig = new FreshnessRig([pod]);
+  rig.leads();
+  // Each evaluation reads the time of day.
+  const { mock } = context.mock.method(rig.clock, 'wallClock');
+  await rig.passes(60);
+  assert.equal(mock.callCount(), 0);
+});
+
 test('an app that may be renewing its own token is shown, but gets no Event and no sample', async () => {
   const message = encodeToken({ accessor: 'a', ttlSeconds: 3_600 });
   const pod = aPod().annotated('web').withInitRunning().withInitEnded(0, message).running();
