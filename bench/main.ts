@@ -119,7 +119,8 @@ function announce(scenarios: readonly Scenario[], subjects: Subjects, options: O
   const secondsOf = (scenario: Scenario) => {
     const { floor, ours } = subjects;
     const programs = [scenario.withoutFloor ? undefined : floor, ours].filter(Boolean).length;
-    return scenario.runSeconds * runsOf(scenario, options) * programs;
+    const allRuns = scenario.runSeconds * runsOf(scenario, options) * programs;
+    return (scenario.prepareSeconds ?? 0) + allRuns;
   };
   const seconds = scenarios.reduce(
     (sum, scenario) => Math.max(sum, scenario.backgroundSeconds ?? 0) + secondsOf(scenario),

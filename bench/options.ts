@@ -26,14 +26,13 @@ export const USAGE = `Measures the controller and the init container on real ser
 Usage: tools/node bench/main.ts [OPTION ...]
 A complete run on a clean commit also replaces ${FULL_REPORT} and ${SUMMARY}.
 With --only, --runs, --quick, --subject or --beside, a run is not complete.
-  --only NAME,...   only these scenarios (init, init-cpu, trickle, burst1000, burst5000, namespace-roles,
-                    idle, idle50000, sidecars, rollouts, status-page, token-life, keep-alive, failover,
-                    failover-raft, admission, node, peers)
-  --runs N          runs of each scenario and program (default 3, 10 of failover and failover-raft)
+  --only NAME,...   only these scenarios (peers, init, burst1000, idle, idle50000, sidecars, rollouts,
+                    admission, keep-alive, failover, failover-raft, token-life)
+  --runs N          runs of each scenario and program (default 3, or 1 of those that watch a steady state)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours
   --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
-                    (init, trickle, the bursts and the idle scenarios)
+                    (init, the burst and the idle scenarios)
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
   --out FILE        the file for the report (default ${LAST_RUN})
   --help            this text`;

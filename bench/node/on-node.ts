@@ -20,27 +20,21 @@ export type NodeProcess = Remote<WaveOrder, WaveResult>;
 /** @throws Failure in one line, saying what to do, where there can be no cluster */
 export function requireNode(): void {
   requirements();
-  requireImages();
-}
-
-/** @throws Failure in one line, saying what to do */
-export function requireImages(): void {
   if (builtArchives().length === 0) throw new Failure('there are no images: run `make images`');
 }
 
 /**
  * Brings up a cluster of one node for this alone, which goes with it.
- * @param peers the archives of their images, if they are measured, too
+ * @param peers the archives of the Injector's images
  */
-export async function startOnNode(peers: readonly string[] = []): Promise<NodeProcess> {
+export async function startOnNode(peers: readonly string[]): Promise<NodeProcess> {
   process.env['E2E_STATE'] ??= join(tmpdir(), 'kubernetes-vault-bench');
   await using undo = new AsyncDisposableStack();
   undo.defer(takeDown);
   await bringUp(false);
   for (const archive of [...builtArchives(), ...peers]) await load(archive);
   const process_ = fileURLToPath(new URL('process.ts', import.meta.url));
-  const options = peers.length > 0 ? ['peers'] : [];
-  const command = commandOnNode([process.execPath, process_, ...options]);
+  const command = commandOnNode([process.execPath, process_]);
   const remote: NodeProcess = undo.use(
     await startRemote<WaveOrder, WaveResult>({ name: 'the process on the node', ...command }),
   );

@@ -1,39 +1,19 @@
 import { PAUSE } from '../../e2e/cluster/node-images.ts';
-import { byAgent, byInjector, byUs } from './peers/pods.ts';
+import { byInjector, byUs } from './peers/pods.ts';
 
 /**
- * Which pods are started: the sample app's, whose init container waits for a credential; the same
- * without annotations, init container and volume, also without our admission policy in the cluster;
- * these with the volume; and with an init container
- * that ends at once besides. The last five find a secret in a file: from our init container, our sidecar, our init
- * container with rollouts, from Vault Agent as an init container, and from the Vault Agent Injector.
+ * Which pods are started. The first three find a secret in a file: from the sidecar, from the init container with
+ * rollouts, and from the Vault Agent Injector. The floor has an init container that exits at once.
  */
-export type PodKind =
-  | 'served'
-  | 'plain'
-  | 'no-policy'
-  | 'with-volume'
-  | 'with-init'
-  | 'secret'
-  | 'sidecar'
-  | 'rollout'
-  | 'agent'
-  | 'injector';
+export type PodKind = 'sidecar' | 'rollout' | 'injector' | 'floor';
 
 /** What is read of the quick start's Deployment. */
 export interface Template {
-  readonly metadata: { readonly annotations: Readonly<Record<string, string>> };
   readonly spec: {
-    readonly initContainers: readonly [InitContainer];
+    readonly initContainers: readonly [object];
     readonly containers: readonly [object];
-    readonly volumes: readonly object[];
     readonly securityContext: object;
   };
-}
-
-export interface InitContainer {
-  readonly env: readonly object[];
-  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
 }
 
 /** What the pods of a kind have of their own. */
@@ -74,26 +54,15 @@ export function podOf(kind: PodKind, name: string, template: Template): object {
   };
 }
 
-function ownOf(kind: PodKind, { metadata, spec }: Template, bareApp: object): Own {
-  const { annotations } = metadata;
+function ownOf(kind: PodKind, { spec }: Template, bareApp: object): Own {
   const [init] = spec.initContainers;
   const bare = { initContainers: [], containers: [bareApp], volumes: [] };
   switch (kind) {
-    case 'served':
-      return { annotations };
-    case 'with-init':
+    case 'floor':
       return { spec: { initContainers: [{ ...init, ...ENDS_AT_ONCE }] } };
-    case 'with-volume':
-      return { spec: { initContainers: [] } };
-    case 'plain':
-    case 'no-policy':
-      return { spec: bare };
-    case 'secret':
     case 'sidecar':
     case 'rollout':
       return { annotations: byUs(kind), spec: bare };
-    case 'agent':
-      return { spec: byAgent(init, spec.volumes) };
     case 'injector':
       return byInjector(bare);
   }

@@ -1,6 +1,6 @@
 /**
- * Starts pods on the node of the end-to-end tests' cluster, where the quick start's controllers give
- * them credentials: `on-node.ts` starts it there. With the argument `peers`, other programs do so, too.
+ * Starts pods on the node of the end-to-end tests' cluster, where the quick start's controllers and the
+ * Vault Agent Injector serve them: `on-node.ts` starts it there.
  */
 import { readFileSync } from 'node:fs';
 import { API_SERVER, files } from '../../e2e/cluster/layout.ts';
@@ -12,24 +12,21 @@ import { scale } from '../../e2e/support/users.ts';
 import type { ApiAccess } from '../rig/api.ts';
 import { serveParent } from '../rig/serve-parent.ts';
 import { installPeers } from './peers/install.ts';
-import { switchPolicy } from './peers/policy.ts';
+import { installPolicies } from './peers/policy.ts';
 import { podOf, type Template } from './pod-kinds.ts';
-import { followRuntime } from './runtime-events.ts';
 import { runWave, type WaveOrder, type WaveResult } from './wave.ts';
 
 await serveParent<WaveOrder, WaveResult>(async () => {
   await quickStart('up', 'secured');
   await scale(APPS, 'deployment/sample-app', 0);
   await eventually('its app is gone', async () => (await podsLeft()) === '');
-  const runtime = followRuntime();
   let made = 0;
   const template = await sampleApp();
-  const withPeers = process.argv.includes('peers');
-  if (withPeers) await installPeers(folderOf(template));
+  await installPeers();
+  await installPolicies(podOf('sidecar', 'trial', template));
   const ground = {
     access: administrator(),
     template,
-    runtime,
     nextName() {
       made += 1;
       return `bench-${made}`;
@@ -37,24 +34,10 @@ await serveParent<WaveOrder, WaveResult>(async () => {
   };
   return {
     versions: await versions(),
-    async answer(order) {
-      await switchPolicy(
-        withPeers && order.kind !== 'no-policy',
-        podOf('secret', 'trial', template),
-      );
-      return await runWave(ground, order);
-    },
-    [Symbol.asyncDispose]: async () => runtime[Symbol.dispose](),
+    answer: (order) => runWave(ground, order),
+    [Symbol.asyncDispose]: async () => {},
   };
 });
-
-/** Where the app finds its credentials. */
-function folderOf({ spec }: Template): string {
-  const [init] = spec.initContainers;
-  const mount = init.volumeMounts.find(({ name }) => name === 'credentials');
-  if (mount === undefined) throw new Error('the sample app has no volume called credentials');
-  return mount.mountPath;
-}
 
 function podsLeft(): Promise<string> {
   return kubectl('get', 'pods', `--namespace=${APPS}`, '--output=name');

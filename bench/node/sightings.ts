@@ -1,12 +1,7 @@
 /** What a watch has shown of one pod, and when, in milliseconds of the wall clock. */
 export interface Sighting {
-  /** When its init container was first seen to run. */
-  readonly initSeen?: number;
   /** When its app was first seen to run. */
   readonly appSeen?: number;
-  /** The ids that the runtime knows its containers by. */
-  readonly initId?: string;
-  readonly appId?: string;
   /** An init container ended with another code than 0, or ran more than once. */
   readonly faulty: boolean;
 }
@@ -24,7 +19,6 @@ interface PodEvent {
 }
 
 interface ContainerSeen {
-  readonly containerID?: string;
   readonly restartCount: number;
   readonly state: {
     readonly running?: object;
@@ -48,10 +42,7 @@ export function see(sightings: Map<string, Sighting>, line: string, at: number):
   const [app] = object.status?.containerStatuses ?? [];
   sightings.set(name, {
     ...before,
-    ...(init?.state.running && { initSeen: before.initSeen ?? at }),
     ...(app?.state.running && { appSeen: before.appSeen ?? at }),
-    ...(init?.containerID && { initId: idOf(init.containerID) }),
-    ...(app?.containerID && { appId: idOf(app.containerID) }),
     faulty: before.faulty || isFaulty(init),
   });
 }
@@ -59,9 +50,4 @@ export function see(sightings: Map<string, Sighting>, line: string, at: number):
 function isFaulty(init: ContainerSeen | undefined): boolean {
   if (init === undefined) return false;
   return init.restartCount > 0 || (init.state.terminated?.exitCode ?? 0) !== 0;
-}
-
-/** Without the runtime's name: `containerd://…`. */
-function idOf(containerId: string): string {
-  return containerId.slice(containerId.lastIndexOf('/') + 1);
 }

@@ -8,9 +8,7 @@ import { type Api, type ApiAccess, createApi } from '../rig/api.ts';
 import { type Watch, watchLines } from '../rig/watch-lines.ts';
 import { type Costs, countCosts } from './peers/costs.ts';
 import { LABEL, type PodKind, podOf, type Template } from './pod-kinds.ts';
-import type { RuntimeEvents } from './runtime-events.ts';
 import { type Sighting, see } from './sightings.ts';
-import { type Way, wayOf } from './way.ts';
 
 /** Some pods that are created at the same moment. */
 export interface WaveOrder {
@@ -24,8 +22,8 @@ export interface WaveOrder {
 
 /** What became of them. */
 export interface WaveResult {
-  /** Of the pods that came to run without a fault, in no order. */
-  readonly ways: readonly Way[];
+  /** How many had an init container that failed or ran again. */
+  readonly faulty: number;
   /** From the first request to the last app that was seen to run, in milliseconds. */
   readonly allRun: number;
   readonly costs?: Costs;
@@ -35,7 +33,6 @@ export interface WaveResult {
 export interface Ground {
   readonly access: ApiAccess;
   readonly template: Template;
-  readonly runtime: RuntimeEvents;
   nextName(): string;
 }
 
@@ -51,7 +48,7 @@ const SETTLE_MS_PER_POD = 50;
 const PODS = `/api/v1/namespaces/${APPS}/pods`;
 const SELECTOR = encodeURIComponent(`${LABEL.name}=${LABEL.value}`);
 
-/** Creates pods, waits until their apps run, says how they got there, and removes them. */
+/** Creates pods, waits until their apps run, says how long that took, and removes them. */
 export async function runWave(ground: Ground, order: WaveOrder): Promise<WaveResult> {
   const { kind, count, phaseMs, withCosts } = order;
   const { access, template, nextName } = ground;
@@ -66,7 +63,7 @@ export async function runWave(ground: Ground, order: WaveOrder): Promise<WaveRes
   const allRun = () => sightings.size === count && [...sightings.values()].every(doesRun);
   await Promise.race([until(`${count} pods run`, allRun, RUN_WITHIN_MS), watch.failed]);
   const cost = await costs?.(await podsOf(APPS, `${LABEL.name}=${LABEL.value}`));
-  const result = { ...(await resultOf(ground, posted, sightings)), ...(cost && { costs: cost }) };
+  const result = { ...resultOf(posted, sightings), ...(cost && { costs: cost }) };
   await api.send('DELETE', `${PODS}?labelSelector=${SELECTOR}`);
   await eventually('they are gone', noneLeft, GONE_WITHIN_MS);
   await sleep(SETTLE_MS + count * SETTLE_MS_PER_POD);
@@ -116,46 +113,21 @@ async function post(api: Api, bodies: readonly (readonly [string, string])[]) {
   return posted;
 }
 
-async function resultOf(
-  { runtime }: Ground,
+function resultOf(
   posted: ReadonlyMap<string, number>,
   sightings: ReadonlyMap<string, Sighting>,
-): Promise<WaveResult> {
-  const ways: Way[] = [];
-  for (const [name, sighting] of sightings) {
-    if (sighting.faulty) continue;
-    const { initId = '', appId = '' } = sighting;
-    ways.push(
-      wayOf({
-        posted: posted.get(name) ?? Number.NaN,
-        sighting,
-        init: runtime.lifeOf(initId),
-        app: runtime.lifeOf(appId),
-        // A wave is read after it, and more than one pod's log would take long.
-        listening: sightings.size === 1 ? await listeningOf(name) : undefined,
-      }),
-    );
-  }
-  const first = Math.min(...posted.values());
-  const last = Math.max(...[...sightings.values()].map(({ appSeen = Number.NaN }) => appSeen));
-  return { ways, allRun: last - first };
-}
-
-/** What the init container says when it listens. */
-const LISTENS = /^(\S+) .*"waiting for the controller to push/m;
-
-/** As the runtime has stamped it in the init container's log. */
-async function listeningOf(pod: string): Promise<number | undefined> {
-  const which = [`--namespace=${APPS}`, pod, '--all-containers', '--timestamps'];
-  const [, time] = LISTENS.exec(await kubectl('logs', ...which)) ?? [];
-  return time === undefined ? undefined : Date.parse(time);
+): WaveResult {
+  const all = [...sightings.values()];
+  const last = Math.max(...all.map(({ appSeen = Number.NaN }) => appSeen));
+  const allRun = last - Math.min(...posted.values());
+  return { faulty: all.filter(({ faulty }) => faulty).length, allRun };
 }
 
 function doesRun({ appSeen }: Sighting): boolean {
   return appSeen !== undefined;
 }
 
-/** In milliseconds, with fractions: what the runtime stamps is compared with it. */
+/** In milliseconds, with fractions. */
 function wallClock(): number {
   return performance.timeOrigin + performance.now();
 }

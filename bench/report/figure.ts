@@ -30,8 +30,6 @@ export interface Figure {
   readonly label: string;
   readonly unit: Unit;
   readonly target?: Target;
-  /** Nothing of the kind is measured of the floor. */
-  readonly withoutFloor?: true;
   /** Whose figure it is, where programs stand beside each other in columns; those of a row have one label. */
   readonly program?: string;
 }

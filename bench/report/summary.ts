@@ -3,39 +3,86 @@ import { partsOf, scenarioOf } from './document.ts';
 /** A figure of the full report: what the summary calls it, its scenario, and its row there. */
 type Headline = readonly [text: string, scenario: string, row: string];
 
-const CONTROLLER: readonly Headline[] = [
-  ['from a running init container to the push, p99', 'trickle', 'status sent → push, p99'],
-  ['serving a burst of 1,000 pods', 'burst1000', 'first status sent → last push'],
-  ['serving a burst of 5,000 pods', 'burst5000', 'first status sent → last push'],
-  ['CPU time during that burst', 'burst5000', 'CPU per pod'],
-  ['peak memory during that burst', 'burst5000', 'peak memory'],
-  ['idle CPU time, among 5,000 pods', 'idle', 'CPU when idle'],
-  ['idle memory, among 5,000 pods', 'idle', 'memory when idle'],
-  ['idle memory, among 50,000 pods', 'idle50000', 'memory when idle'],
-  ['from startup to the first push, among 50,000 pods', 'idle50000', 'process start → first push'],
+const INIT_CONTAINER: readonly Headline[] = [
+  ['Time from its start until it is ready for the push', 'init', 'process start → listening'],
+  ['Peak memory by then, mostly shared with other pods', 'init', 'peak memory'],
+  ['Private memory of the sidecar', 'token-life', 'native sidecar: private'],
+  ['CPU of the sidecar', 'token-life', 'native sidecar: CPU afterwards'],
+];
+
+/** What the leader is doing, and the scenario with its rows for CPU and memory. */
+const LOADS = [
+  ['Idle among 5,000 pods without a sidecar', 'idle', 'CPU when idle', 'memory when idle'],
+  ['Idle among 50,000 pods without a sidecar', 'idle50000', 'CPU when idle', 'memory when idle'],
+  ['Checking 5,000 sidecars for stale secrets', 'sidecars', 'CPU', 'memory'],
   [
-    'serving 500 new namespaces at once, each with a new role',
-    'namespace-roles',
-    '500 new namespaces at once: first start → last token',
+    'Following 500 secrets for 5,000 pods with rollouts',
+    'rollouts',
+    'CPU of the leader',
+    'memory of the leader',
+  ],
+  ['Serving 1,000 pods that start at once', 'burst1000', 'CPU per pod', 'peak memory'],
+] as const;
+
+const SPEED: readonly Headline[] = [
+  ['Time to serve 1,000 pods that start at once', 'burst1000', 'first status sent → last push'],
+  [
+    'Time from a controller’s start to its first push, among 50,000 pods',
+    'idle50000',
+    'process start → first push',
+  ],
+  [
+    'Time that the admission policies add to a pod without secrets',
+    'admission',
+    "a workload's pod: added time",
+  ],
+  ['Requests to Vault for following 500 secrets', 'rollouts', 'requests to Vault'],
+];
+
+const KEEP_ALIVE: readonly Headline[] = [
+  [
+    'Additional memory of each controller, with 50,000 pods',
+    'keep-alive',
+    'additional heap of a controller',
+  ],
+  [
+    'Requests to Vault for renewing their tokens, whose period is a day',
+    'keep-alive',
+    'requests to Vault, afterwards',
+  ],
+  [
+    'Logins that Vault can serve without the setting',
+    'keep-alive',
+    'logins that Vault can serve, without the setting',
+  ],
+  [
+    'Logins with the setting, if all pods of a role have a sidecar',
+    'keep-alive',
+    'with the setting, if all pods have a sidecar',
+  ],
+  [
+    'Logins with the setting, if none has a sidecar',
+    'keep-alive',
+    'with the setting, if none has one',
   ],
 ];
 
-const ROLLOUTS: readonly Headline[] = [
-  ['requests to Vault', 'rollouts', 'requests to Vault'],
-  ['CPU time of the leader (10 ms/s is 1% of a core)', 'rollouts', 'CPU of the leader'],
-];
-
-const INIT_CONTAINER: readonly Headline[] = [
-  ['startup time', 'init', 'process start → listening'],
-  ['peak memory at startup, mostly shared with other pods', 'init', 'peak memory'],
-  ['private memory as a sidecar that renews a token', 'token-life', 'native sidecar: private'],
-];
-
 const FAILOVERS = [
-  ['the leader shuts down', 'stopped (SIGTERM): longest wait'],
-  ['the leader is killed', 'killed (SIGKILL): longest wait'],
-  ['the leader’s machine vanishes', 'machine vanishes: longest wait'],
-  ['all three restart in turn', 'restarted in turn: longest wait'],
+  ['The leader shuts down', 'stopped (SIGTERM): longest wait'],
+  ['The leader is killed', 'killed (SIGKILL): longest wait'],
+  ['The leader’s machine vanishes', 'machine vanishes: longest wait'],
+  ['All three restart in turn', 'restarted in turn: longest wait'],
+] as const;
+
+const ONE_POD = 'one pod: time until the app runs';
+const MANY_PODS = '20 pods: time until all apps run';
+const POD_COSTS = [
+  ['Time until the app runs', ONE_POD],
+  ['Time until 20 pods run that were created at once', MANY_PODS],
+  ['CPU time of the whole node for starting a pod', 'CPU per pod'],
+  ['Memory that stays in each pod', 'memory that stays in each pod'],
+  ['Requests to Vault for starting a pod', 'Vault requests per pod'],
+  ['Image to pull', 'image'],
 ] as const;
 
 /**
@@ -49,7 +96,15 @@ export function summary(report: string): string {
   const machine = (row: string) => cell(mediansIn(head), row);
   const origin = head.match(/^>.*/gm) ?? [];
   const headlines = (all: readonly Headline[]) =>
-    markdown([['', ''], ...all.map(([text, scenario, row]) => [text, figure(scenario, row)])]);
+    markdown([
+      ['Figure', 'Measured'],
+      ...all.map(([text, scenario, row]) => [text, figure(scenario, row)]),
+    ]);
+  const loads = LOADS.map(([text, scenario, cpu, memory]) => [
+    text,
+    figure(scenario, cpu),
+    figure(scenario, memory),
+  ]);
   const failovers = FAILOVERS.map(([text, row]) => [
     text,
     figure('failover', row),
@@ -57,45 +112,94 @@ export function summary(report: string): string {
   ]);
   return `# Benchmarks
 
-These are medians, measured on ${machine('cores')} ${machine('processor')} cores that Kubernetes ${machine('kube-apiserver')}, OpenBao ${machine('OpenBao')} and the
-controllers all had to share. \`make bench\` writes this page along with [the full report](../../bench/README.md), which has the
-methods, the spread between runs, and the targets met and missed. The speed of a shared machine varies severalfold, so
-the ratios within a row say more than the absolute times.
+This page shows what kubernetes-vault costs a pod, a cluster and Vault. Use it to compare kubernetes-vault with the Vault Agent
+Injector, to choose between the sidecar and rollouts, and to size the controllers.
+
+Everything ran on one machine with ${machine('cores')} ${machine('processor')} cores, including Kubernetes ${machine('kube-apiserver')} and OpenBao ${machine('OpenBao')}.
+Your times will differ, so rely on the ratios. \`make bench\` writes this page and [the full report](../../bench/README.md), which
+has the methods, the spread between runs, and the targets met and missed.
 
 ${origin.join('\n')}
 
 ## What a pod costs
-The same app gets the same secret as a file, on a real node. The agent is OpenBao’s fork of Vault Agent, including the one
-that the Injector adds. CPU time covers the whole machine.
 
-${markdown(tables.get('peers') ?? [])}
+${podCosts(tables.get('peers') ?? [])}
 
 ## The init container
+
+These figures are for an init container that is asked for secrets. The sidecar is the same program, which here keeps a token
+and three secrets fresh. A CPU figure of 1 ms/s equals \`1m\` in a pod's resources, a thousandth of a core.
+
 ${headlines(INIT_CONTAINER)}
 
 ## The controller
-Vault and the API server are real here, but the pods are simulated.
 
-${headlines(CONTROLLER)}
+Vault and the API server are real here, but the pods are simulated. The table shows what the leader uses. Give each controller
+the same resources, because any standby can become the leader.
 
-## Rollouts: following 500 secrets for 5,000 pods
-${headlines(ROLLOUTS)}
+${markdown([['The leader is', 'CPU', 'Memory'], ...loads])}
 
-## Failover: three controllers, 20 pods a second
-${markdown([['longest wait of any pod when', 'with the Lease', 'with Raft'], ...failovers])}
+The next table shows how long pods wait, and what Vault has to answer while no secret changes.
+
+${headlines(SPEED)}
+
+## When the leader fails
+
+Three controllers serve 20 new pods a second, and then the leader fails. The figures are the longest time that any of those pods
+waited for its push.
+
+${markdown([['What happens', 'With the Lease', 'With Raft'], ...failovers])}
+
+## Renewing tokens in the controllers
+
+With \`tokens.keepAlive\`, the leader renews the tokens of pods that have no sidecar. That takes memory, and it slows down the
+logins of those pods. [The page on tokens](tokens.md) explains why.
+
+${headlines(KEEP_ALIVE)}
 `;
+}
+
+function podCosts(peers: Rows): string {
+  const ours = ['default pod', 'pod with rollouts'];
+  const ratio = (row: string, column: string) =>
+    cell(peers, `${row}, ratio to the Injector`, column).replace(' times', '×');
+  const rows = POD_COSTS.map(([text, row]) => [
+    text,
+    ...ours.map((column) => `**${ratio(row, column)}** (${cell(peers, row, column)})`),
+    cell(peers, row, 'Vault Agent Injector'),
+  ]);
+  const floor = (row: string) => cell(peers, row, 'empty init container');
+  return `The same app gets the same secret as a file, on a real node, in three ways:
+
+- **The default pod** names its secret in an annotation. It gets the sidecar, which keeps the file up to date.
+- **A pod with rollouts** also has \`vault-on-change: rollout\`. It has no sidecar, and is replaced when the secret changes.
+- **The Injector** adds Vault Agent as an init container and as a sidecar. The agent here is OpenBao’s fork.
+
+Each bold figure is the ratio to the Injector. Below 1×, kubernetes-vault needs less than the Injector, and above 1× it needs more.
+
+${markdown([['Cost', 'Default pod', 'Pod with rollouts', 'Injector'], ...rows])}
+
+Much of the time is what Kubernetes needs for any init container. With an init container that does nothing, one pod takes
+${floor(ONE_POD)}, and 20 pods take ${floor(MANY_PODS)}.
+
+If the app can read a changed file while it runs, keep the default. If it reads its secrets only at its start,
+[use rollouts](../how-to/rollouts.md), which also save the sidecar’s memory. The Injector can run without its sidecar too. That
+is not measured here, because such a pod never gets a changed secret.`;
 }
 
 type Rows = readonly (readonly string[])[];
 
-/** The table in a text, without the ranges after its figures. */
+/** The table in a text, without the ranges and targets after its figures. */
 function mediansIn(text: string): Rows {
-  const lines = text.replace(/ \([\d.-]+ to [\d.-]+\)/g, '').match(/(?<=^\|) .*(?=\|$)/gm) ?? [];
+  const lines =
+    text.replace(/ \([\d.-]+ to [\d.-]+\)|; target [^|]*/g, '').match(/(?<=^\|) .*(?=\|$)/gm) ?? [];
   return lines.map((line) => line.split('|').map((one) => one.trim()));
 }
 
-function cell(rows: Rows, label: string): string {
-  const value = rows.find(([first]) => first === label)?.[1];
+/** @param column its heading; by default, the first column of figures */
+function cell(rows: Rows, label: string, column?: string): string {
+  const at = column === undefined ? 1 : (rows[0]?.indexOf(column) ?? -1);
+  const value = rows.find(([first]) => first === label)?.[at];
   if (value === undefined) throw new Error(`the full report lacks a row "${label}"`);
   return value;
 }

@@ -37,10 +37,16 @@ function tableOfPrograms(lines: readonly Line[]): string {
     label,
     ...programs.map((program) => {
       const line = row.find(({ figure }) => figure.program === program);
-      return line === undefined ? '–' : spreadText(line.ours, line.figure);
+      return line === undefined ? '–' : withVerdict(line);
     }),
   ]);
   return aligned([['', ...programs], ...cells]);
+}
+
+function withVerdict({ figure, ours, verdict }: Line): string {
+  const value = spreadText(ours, figure);
+  if (figure.target === undefined) return value;
+  return `${value}; target ${targetText(figure.target, figure)}: ${VERDICT[verdict]}`;
 }
 
 function tableWithFloor(lines: readonly Line[]): string {

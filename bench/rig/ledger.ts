@@ -6,9 +6,8 @@ const PROOF_WITHIN_MS = 30_000;
 
 /** What is known of one pod's delivery; times are milliseconds on the machine's monotonic clock. */
 interface Entry {
-  /** When the status that says Running began to be sent, and when the API server had taken it. */
+  /** When the status that says Running began to be sent. */
   startSent: number;
-  startTaken: number;
   /** When the first push was received, if one was, and how many more that nothing called for. */
   firstPush: number;
   duplicates: number;
@@ -20,7 +19,6 @@ interface Entry {
 export interface Ledger {
   expect(ip: string): void;
   startSent(ip: string, at: number): void;
-  startTaken(ip: string, at: number): void;
   /** Notes a push that arrived; whether it is the first for a pod that waits. */
   pushed(ip: string, at: number): boolean;
   endTaken(ip: string, at: number): void;
@@ -38,8 +36,6 @@ export interface Summary {
   readonly strays: number;
   /** From the sending of the status write to the push received, one a pod, in ms. */
   readonly fromSent: readonly number[];
-  /** The same from the API server's answer to the write; below zero where the push was faster. */
-  readonly fromTaken: readonly number[];
   /** The longest that a report of an ended init container came after its push, in ms: the rig's own delay. */
   readonly slowestEnd: number;
   /** From the first status write sent to the last first push received, in ms. */
@@ -77,7 +73,6 @@ export function createLedger(): Ledger {
       if (entries.has(ip)) throw new Error(`two pods have the address ${ip}`);
       entries.set(ip, {
         startSent: Number.NaN,
-        startTaken: Number.NaN,
         firstPush: Number.NaN,
         duplicates: 0,
         endTaken: Number.NaN,
@@ -86,9 +81,6 @@ export function createLedger(): Ledger {
     },
     startSent(ip, at) {
       entryOf(ip).startSent = at;
-    },
-    startTaken(ip, at) {
-      entryOf(ip).startTaken = at;
     },
     endTaken(ip, at) {
       entryOf(ip).endTaken = at;
@@ -119,7 +111,6 @@ function summarise(entries: readonly Entry[], strays: number): Summary {
     duplicates: pushed.reduce((sum, entry) => sum + entry.duplicates, 0),
     strays,
     fromSent: pushed.map((entry) => entry.firstPush - entry.startSent),
-    fromTaken: pushed.map((entry) => entry.firstPush - entry.startTaken),
     slowestEnd: pushed.reduce(
       (most, { endTaken, firstPush }) => Math.max(most, endTaken - firstPush),
       0,

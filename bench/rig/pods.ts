@@ -1,5 +1,6 @@
 import { ANNOTATION } from '../../src/kube/pod-facts.ts';
 import { DEFAULT_INIT_PORT } from '../../src/wire/push.ts';
+import { encodeToken } from '../../src/wire/termination.ts';
 import { POD_ROLE } from './names.ts';
 
 /** A pod of the benchmark. */
@@ -70,6 +71,9 @@ function ownedBy(deployment: string): object {
   return { labels: { 'pod-template-hash': '5d8f' }, ownerReferences: [owner] };
 }
 
+/** Without a termination message, the leader could not check a pod for stale secrets, and would have less to do. */
+const DELIVERED = encodeToken({ accessor: 'bench', ttlSeconds: 3_600, use: 'none' });
+
 /** The status, as a merge patch, of a pod whose init container has begun to run. */
 export function startedStatus(pod: BenchPod): string {
   const init = { ready: false, started: true, state: { running: { startedAt: STARTED_AT } } };
@@ -84,7 +88,7 @@ export function runningStatus(pod: BenchPod): string {
     exitCode: 0,
     reason: 'Completed',
     containerID: containerId(pod),
-    message: pod.rollout?.message,
+    message: pod.rollout?.message ?? DELIVERED,
     ...times,
   };
   const app = { ready: true, started: true, state: { running: { startedAt: STARTED_AT } } };

@@ -43,7 +43,6 @@ export async function runWave(wave: Wave): Promise<Summary> {
   const malformed = followPushes(receiver, pods, ledger, ending);
   const report = async (pod: BenchPod) => {
     await kubelet.reportStarted(pod, () => ledger.startSent(pod.ip, monotonicMs()));
-    ledger.startTaken(pod.ip, monotonicMs());
   };
   const delivered = async () => {
     await wave.pace(pods, report);

@@ -4,20 +4,15 @@ import { burst } from './burst.ts';
 import { failover } from './failover.ts';
 import { followedSecrets } from './followed-secrets.ts';
 import { idle } from './idle.ts';
-import { initCpu } from './init-cpu.ts';
 import { initStart } from './init-start.ts';
 import { keepAlive } from './keep-alive.ts';
-import { namespaceRoles } from './namespace-roles.ts';
-import { onNode } from './node.ts';
 import { peers } from './peers.ts';
 import type { Scenario } from './scenario.ts';
 import { sidecars } from './sidecars.ts';
-import { statusPage } from './status-page.ts';
 import { tokenLife } from './token-life.ts';
-import { trickle } from './trickle.ts';
 
 /** These scenarios start the programs that they are given. The others use this checkout. */
-const OF_ANY_VERSION = /^(init$|trickle|burst|idle)/;
+const OF_ANY_VERSION = /^(init|burst|idle)/;
 
 type Choice = Pick<Options, 'only' | 'quick' | 'subject' | 'beside'>;
 
@@ -29,7 +24,9 @@ export function chooseScenarios({ only, quick, subject, beside }: Choice): Scena
   const scenarios = quick ? quickScenarios() : wholeScenarios();
   const all = scenarios
     .filter(({ withoutFloor }) => !(withoutFloor && subject === 'floor'))
-    .filter(({ name }) => beside === undefined || OF_ANY_VERSION.test(name));
+    .filter(({ name }) => beside === undefined || OF_ANY_VERSION.test(name))
+    // Another version can do what the floor cannot.
+    .map((scenario) => (beside === undefined ? scenario : { ...scenario, withoutFloor: false }));
   const names = all.map(({ name }) => name);
   const unknown = only.find((name) => !names.includes(name));
   if (unknown !== undefined) {
@@ -40,51 +37,41 @@ export function chooseScenarios({ only, quick, subject, beside }: Choice): Scena
 
 const IDLE = { name: 'idle', atMost: { cpu: 2, memory: 95 } };
 
+/** The node comes first, because it has the most ways to fail, and a failure ends the run. */
 function wholeScenarios(): Scenario[] {
   return [
+    peers({ singles: 5, many: 20 }),
     initStart,
-    initCpu,
-    trickle(200),
     burst(1_000),
-    burst(5_000),
-    namespaceRoles({ singles: 15, namespaces: 500 }),
-    idle({ ...IDLE, runningPods: 5_000, idleSeconds: 30 }),
+    idle({ ...IDLE, runningPods: 5_000, idleSeconds: 60 }),
     idle({
       name: 'idle50000',
       runningPods: 50_000,
       idleSeconds: 30,
       atMost: { cpu: 3, memory: 110 },
     }),
-    sidecars({ count: 10_000, seconds: 60 }),
+    sidecars({ count: 5_000, seconds: 30 }),
     followedSecrets({ pods: 5_000, paths: 500, intervalSeconds: 60 }),
     admission,
-    statusPage,
     keepAlive,
     failover('lease'),
     failover('raft'),
-    onNode({ singles: 5, many: 50 }),
-    peers({ singles: 5, many: 50, pairs: 3 }),
-    tokenLife({ minutes: 30, probes: 1_000 }),
+    tokenLife({ minutes: 25, probes: 1_000 }),
   ];
 }
 
 function quickScenarios(): Scenario[] {
   return [
+    peers({ singles: 1, many: 5 }),
     initStart,
-    initCpu,
-    trickle(30),
     burst(1_000),
-    namespaceRoles({ singles: 3, namespaces: 30 }),
     idle({ ...IDLE, runningPods: 500, idleSeconds: 5 }),
     sidecars({ count: 500, seconds: 10 }),
     followedSecrets({ pods: 200, paths: 30, intervalSeconds: 5 }),
     admission,
-    statusPage,
     keepAlive,
     failover('lease'),
     failover('raft'),
-    onNode({ singles: 1, many: 5 }),
-    peers({ singles: 1, many: 5, pairs: 1 }),
     tokenLife({ minutes: 2, probes: 100 }),
   ];
 }

@@ -18,8 +18,6 @@ export interface DeliveryRun {
   readonly pace: Pace;
   /** When to give up on pods that got no push, in milliseconds from the first start. */
   readonly withinMs: number;
-  /** Starts something that runs while the measured pods are served. */
-  readonly meanwhile?: (() => Disposable) | undefined;
 }
 
 export interface Delivered extends Summary {
@@ -33,7 +31,7 @@ export interface Delivered extends Summary {
 export async function deliveryRun(
   lab: Lab,
   subject: Subject,
-  { pods: count, pace, withinMs, meanwhile }: DeliveryRun,
+  { pods: count, pace, withinMs }: DeliveryRun,
 ): Promise<Delivered> {
   await using rig = await lab.startRig();
   const { kubelet } = rig;
@@ -46,7 +44,6 @@ export async function deliveryRun(
   if (pushed < warmUp.length) {
     throw new Error(`${subject.name} has served ${pushed} of the first ${warmUp.length} pods`);
   }
-  using _ = meanwhile?.();
   const before = usageOf(program.pid);
   const summary = await runWave({ ...common, pods, pace, withinMs, settleMs: SETTLE_MS });
   const after = usageOf(program.pid);

@@ -73,7 +73,6 @@ export function failover(election: Election): Scenario {
     title: `${title}: three controllers, 20 pods a second`,
     method: election === 'raft' ? BY_RAFT : METHOD,
     figures: [...HARMS.flatMap(afterHarm), ...IN_ALL],
-    runs: 10,
     withoutFloor: true,
     runSeconds: 25,
     async prepare(lab) {

@@ -17,7 +17,7 @@ import { forEachAtOnce } from '../rig/pool.ts';
 import type { Rig } from '../rig/rig.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { WRITES_AT_ONCE } from './delivery-run.ts';
-import { fill, rest } from './idle.ts';
+import { fill, fillSeconds, rest } from './idle.ts';
 import type { Scenario, Values } from './scenario.ts';
 
 interface Size {
@@ -61,6 +61,7 @@ export function followedSecrets(size: Size): Scenario {
     // A run takes four minutes, and is already an average over two intervals.
     runs: 1,
     runSeconds: settleSeconds(size) + 2 * intervalSeconds,
+    prepareSeconds: fillSeconds(pods),
     async prepare(lab) {
       const rig = await lab.startRig();
       await addPods(rig, lab, pods, await writeSecrets(rig, paths));

@@ -34,8 +34,8 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
     name,
     title: `Start and idle among ${many} running pods`,
     method:
-      `The program starts among ${many} annotated pods that are already running, and one that is ` +
-      `waiting for its push. After that push it gets ${SETTLED_AFTER_MS / 1_000} s to settle, or ` +
+      `The program starts among ${many} annotated pods without a sidecar that are already running, and one that is ` +
+      `waiting for its push. They hold only KV secrets, which do not expire. After that push it gets ${SETTLED_AFTER_MS / 1_000} s to settle, or ` +
       `longer if it is still listing pods. CPU time is then measured over ${idleSeconds} quiet ` +
       'seconds, and memory at the end.',
     figures: [
@@ -59,6 +59,9 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
       },
       ...faultFigures,
     ],
+    withoutFloor: true,
+    runs: 1,
+    prepareSeconds: fillSeconds(runningPods),
     runSeconds: Math.round(2 + SETTLED_AFTER_MS / 1_000 + idleSeconds),
     async prepare(lab) {
       const rig = await lab.startRig();
@@ -69,6 +72,11 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
       };
     },
   };
+}
+
+/** About how long it takes to start the servers and `fill` them. */
+export function fillSeconds(pods: number): number {
+  return Math.round(8 + pods * 0.006);
 }
 
 export async function fill({ kubelet }: Rig, pods: readonly BenchPod[]): Promise<void> {

@@ -19,14 +19,14 @@ export const initStart: Scenario = {
   title: 'Start of the init container',
   method:
     `Each run takes the median of ${STARTS} starts, measuring time and peak memory until the ` +
-    'port accepts a TCP connection. The floor is Node.js with a bare https server. Both have ' +
+    'port accepts a TCP connection. The init container is asked for a secret, so it loads the code for secrets. The floor is Node.js with a bare https server. Both have ' +
     'the options and variables of the image.',
   figures: [
     {
       id: 'listening',
       label: 'process start → listening',
       unit: 'ms',
-      target: { kind: 'absolute', atMost: 80 },
+      target: { kind: 'times-floor', atMost: 1.5 },
     },
     {
       id: 'peak',

@@ -61,6 +61,7 @@ export const keepAlive: Scenario = {
     { id: 'tagged', label: 'with the setting, if none has one', unit: 'a second' },
   ],
   withoutFloor: true,
+  runs: 1,
   runSeconds: 50,
   prepare: async () => ({
     async measure() {

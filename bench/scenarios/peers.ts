@@ -8,44 +8,66 @@ import { groups } from '../../tools/servers/groups.ts';
 import { servers } from '../../tools/servers/table.ts';
 import { type NodeProcess, oneByOne, requireNode, startOnNode } from '../node/on-node.ts';
 import type { PodKind } from '../node/pod-kinds.ts';
-import type { Figure } from '../report/figure.ts';
-import { median, ratiosByPair } from '../report/statistics.ts';
+import type { Figure, Target } from '../report/figure.ts';
+import { median } from '../report/statistics.ts';
 import type { Lab } from '../rig/lab.ts';
-import type { OnNode } from './node.ts';
 import type { Scenario, Values } from './scenario.ts';
 
-/** What is compared, each with the kind of its pods. */
-const PEERS = {
-  sidecar: 'kubernetes-vault',
-  rollout: 'kubernetes-vault, with rollouts',
-  secret: 'kubernetes-vault, without sidecar',
-  agent: 'OpenBao agent as init container',
+/** The heading of each kind's column, in the order of their turns. */
+const COLUMNS: Readonly<Record<PodKind, string>> = {
+  sidecar: 'default pod',
   injector: 'Vault Agent Injector',
-  plain: 'no secret',
-  'no-policy': 'no secret, no admission policy',
-} as const satisfies Partial<Record<PodKind, string>>;
+  rollout: 'pod with rollouts',
+  floor: 'empty init container',
+};
+const KINDS = Object.keys(COLUMNS) as readonly PodKind[];
+const OURS = ['sidecar', 'rollout'] as const;
 
-type Peer = keyof typeof PEERS;
-const KINDS = Object.keys(PEERS) as readonly Peer[];
+const MEASURES = [
+  ['one', 'one pod: time until the app runs', 's'],
+  ['all', 'many pods: time until all apps run', 's'],
+  ['cpu', 'CPU per pod', 'ms'],
+  ['memory', 'memory that stays in each pod', 'MB'],
+  ['requests', 'Vault requests per pod', 'requests'],
+  ['image', 'image', 'MB'],
+] as const satisfies readonly (readonly [string, string, Figure['unit']])[];
 
-/** Their ratio has a target, so these two take turns, and are measured more often than the others. */
-const PAIR: readonly Peer[] = ['rollout', 'injector'];
+type Measure = (typeof MEASURES)[number][0];
 
-interface Size extends OnNode {
-  /** How often the pair starts its pods at once, in each run. */
-  readonly pairs: number;
+interface Ratio {
+  readonly measure: Measure;
+  readonly to: 'injector' | 'floor';
+  readonly atMost?: Partial<Record<PodKind, number>>;
 }
 
-/** The same pods and the same secret, with the programs that people choose between. */
+/** No init container starts faster than an empty one, so the targets for the times are ratios to that. */
+const RATIOS: readonly Ratio[] = [
+  { measure: 'one', to: 'injector' },
+  { measure: 'one', to: 'floor', atMost: { sidecar: 2, rollout: 1.5 } },
+  { measure: 'all', to: 'injector', atMost: { rollout: 0.75 } },
+  { measure: 'all', to: 'floor', atMost: { sidecar: 2, rollout: 1.5 } },
+  { measure: 'cpu', to: 'injector' },
+  { measure: 'memory', to: 'injector' },
+  { measure: 'requests', to: 'injector' },
+  { measure: 'image', to: 'injector' },
+];
+
+interface Size {
+  /** How many pods of each kind are started one after the other, and how many at once, in each run. */
+  readonly singles: number;
+  readonly many: number;
+}
+
+/** The same pods and the same secret on a real node, with the programs that people choose between. */
 export function peers(size: Size): Scenario {
-  const { singles, many, pairs } = size;
   return {
     name: 'peers',
-    title: 'Compared with the agent and the Injector',
+    title: 'A pod on a real node, compared with the Injector',
     method: methodOf(size),
-    figures: figuresOf(many),
+    figures: figures(size.many),
     withoutFloor: true,
-    runSeconds: KINDS.length * singles * 5 + (KINDS.length + 2 * (pairs - 1)) * (10 + many),
+    runSeconds: Math.round(KINDS.length * (size.singles * 5 + 12 + size.many * 1.1)),
+    prepareSeconds: 120,
     require() {
       requireNode();
       for (const name of groups['peers'] ?? []) findBinary(name);
@@ -56,19 +78,13 @@ export function peers(size: Size): Scenario {
       const node = await startOnNode(archives);
       lab.noteVersions(node.versions);
       for (const kind of KINDS) await node.ask({ kind, count: 1 });
-      let run = 0;
+      let order = KINDS;
       return {
         async measure() {
           const values = { ...sizes };
-          for (const kind of KINDS) {
-            values[idOf(kind, 'one')] = await oneAtATime(node, kind, singles);
-          }
-          const waves = new Map(KINDS.map((kind): [Peer, Wave[]] => [kind, []]));
-          for (const kind of orderOfWaves(run, pairs)) {
-            waves.get(kind)?.push(await allAtOnce(node, kind, many));
-          }
-          run += 1;
-          return { ...values, ...mediansOf(waves) };
+          for (const kind of order) Object.assign(values, await measureKind(node, kind, size));
+          order = order.toReversed();
+          return { ...values, ...ratiosOf(values) };
         },
         [Symbol.asyncDispose]: () => node[Symbol.asyncDispose](),
       };
@@ -76,88 +92,90 @@ export function peers(size: Size): Scenario {
   };
 }
 
-/** `no-policy` comes first, so that the API server has long compiled the policies again when the pairs begin. */
-function orderOfWaves(run: number, pairs: number): Peer[] {
-  const others = KINDS.filter((kind) => !PAIR.includes(kind)).toReversed();
-  const inTurns = Array.from({ length: pairs }, (_, turn) =>
-    (run + turn) % 2 === 0 ? PAIR : PAIR.toReversed(),
-  );
-  return [...others, ...inTurns.flat()];
-}
-
-function methodOf({ singles, many, pairs }: Size): string {
+function methodOf({ singles, many }: Size): string {
   const { openbao, 'vault-k8s': injector } = servers;
   return (
-    'On the same real node, each app starts with the same Vault secret in a file. ' +
-    'kubernetes-vault uses annotations and its admission policy. With rollouts, a pod has no sidecar and ' +
-    'reports the version of its secret; the scenario `rollouts` has the leader’s share. The agent, OpenBao ' +
-    `${openbao.version}’s fork of Vault Agent, logs in with the pod’s service account and ` +
-    `renders a template. The Vault Agent Injector (vault-k8s ${injector.version}) adds that ` +
-    'agent as both an init container and a sidecar. It keeps its defaults, apart from the CPU ' +
-    'requests and limits, which would leave room for only a few pods. Our admission policies ignore ' +
-    'its pods.\n\nEach run takes the ' +
-    `median of ${singles} pods started one by one, at moments spread evenly over the kubelet’s ` +
-    'one-second cycle ([why a sidecar waits longer](../docs/adr/0018-native-sidecar.md#when-the-app-starts)), ' +
-    `and then starts ${many} at once. For rollouts and the Injector, it does so ${pairs} times, in ` +
-    'pairs of alternating order, and takes the medians of the times and of the pairs’ ratios. ' +
-    'The target for that ratio is at most 0.75. CPU time covers ' +
-    'the whole machine, including Kubernetes, Vault and the controllers, until 10 s after the ' +
-    'last app is running. The memory is the private memory of whatever keeps running beside the ' +
-    'app. Image sizes are gzipped; the agent’s image holds only its binary and a shell.'
+    'The quick start’s Vault and three controllers run on the single node of the end-to-end tests. ' +
+    'Each app gets the same secret as a file, and just sleeps.\n\n' +
+    '- **The default pod** names its secret and a named AppRole in annotations. The admission policies give it the sidecar.\n' +
+    '- **The pod with rollouts** also has `vault-on-change: rollout`, so its init container exits. It belongs to no ' +
+    'workload; the scenario `rollouts` has the leader’s share.\n' +
+    `- **The Vault Agent Injector** (vault-k8s ${injector.version}) adds OpenBao ${openbao.version}’s fork of Vault ` +
+    'Agent as both an init container and a sidecar. It keeps its defaults, apart from the CPU requests and limits, ' +
+    'which would leave room for only a few pods. The admission policies ignore its pods.\n' +
+    '- **The empty init container** is the floor. It runs `node --version` and fetches no secret, which shows ' +
+    'what any init container costs.\n\n' +
+    `For each kind, a run takes the median of ${singles} pods started one by one, at moments spread evenly over the ` +
+    'kubelet’s one-second cycle ([why a sidecar waits longer](../docs/adr/0018-native-sidecar.md#when-the-app-starts)), ' +
+    `and then starts ${many} pods at once. The order of the kinds is reversed after each run, and ratios are taken ` +
+    'within a run. The clock runs from the request that creates the first pod until a watch shows the last app ' +
+    'running. CPU time and requests cover the whole machine, including Kubernetes, Vault and the controllers, until ' +
+    '10 s after that. The memory is the private memory of whatever keeps running beside the app. Image sizes are ' +
+    'gzipped; the agent’s image holds only its binary and a shell.'
   );
 }
 
-const MEASURES = [
-  ['one', '1 pod: request → app runs', 's'],
-  ['all', 'pods: first request → all apps run', 's'],
-  ['ratio', 'pods: compared with the Injector', 'times'],
-  ['cpu', 'CPU per pod', 'ms'],
-  ['memory', 'memory that stays in each pod', 'MB'],
-  ['requests', 'Vault requests per pod', 'requests'],
-  ['image', 'image', 'MB'],
-] as const satisfies readonly (readonly [string, string, Figure['unit']])[];
-
-type Measure = (typeof MEASURES)[number][0];
-
-function figuresOf(many: number): Figure[] {
-  return MEASURES.flatMap(([measure, label, unit]) =>
-    (measure === 'ratio' ? (['rollout'] as const) : KINDS).map((kind) => ({
-      id: idOf(kind, measure),
-      label: label.startsWith('pods:') ? `${many} ${label}` : label,
-      unit,
-      program: PEERS[kind],
-    })),
+function figures(many: number): Figure[] {
+  const named = MEASURES.map(([measure, label, unit]) => ({
+    measure,
+    label: label.replace('many', String(many)),
+    unit,
+  }));
+  const rows = named.flatMap(({ measure, label, unit }) => [
+    ...KINDS.map((kind) => ({ id: idOf(kind, measure), label, unit, program: COLUMNS[kind] })),
+    ...RATIOS.filter((ratio) => ratio.measure === measure).flatMap((ratio) =>
+      OURS.map((kind) => ratioFigure(kind, label, ratio)),
+    ),
+  ]);
+  const faults = OURS.map(
+    (kind): Figure => ({
+      id: idOf(kind, 'faulty'),
+      label: 'pods whose init container failed',
+      unit: 'pods',
+      target: { kind: 'zero' },
+      program: COLUMNS[kind],
+    }),
   );
+  return [...rows, ...faults];
 }
 
-function idOf(kind: Peer, measure: Measure): string {
+function ratioFigure(kind: PodKind, label: string, { measure, to, atMost }: Ratio): Figure {
+  const limit = atMost?.[kind];
+  const target: Target | undefined =
+    limit === undefined ? limit : { kind: 'absolute', atMost: limit };
+  return {
+    id: idOf(kind, `${measure}/${to}`),
+    label: `${label}, ratio to the ${to === 'floor' ? 'floor' : 'Injector'}`,
+    unit: 'times',
+    program: COLUMNS[kind],
+    ...(target && { target }),
+  };
+}
+
+function idOf(kind: PodKind, measure: string): string {
   return `${kind}-${measure}`;
 }
 
-/** In seconds. */
-async function oneAtATime(node: NodeProcess, kind: Peer, count: number): Promise<number> {
-  return median((await oneByOne(node, kind, count)).map(({ allRun }) => allRun / 1_000));
+async function measureKind(node: NodeProcess, kind: PodKind, size: Size): Promise<Values> {
+  const singles = await oneByOne(node, kind, size.singles);
+  const wave = await node.ask({ kind, count: size.many, withCosts: true });
+  if (wave.costs === undefined) throw new Error('the process on the node has counted no costs');
+  return {
+    [idOf(kind, 'one')]: median(singles.map(({ allRun }) => allRun / 1_000)),
+    [idOf(kind, 'all')]: wave.allRun / 1_000,
+    [idOf(kind, 'cpu')]: wave.costs.cpuMs,
+    [idOf(kind, 'memory')]: wave.costs.staysMb,
+    [idOf(kind, 'requests')]: wave.costs.vaultRequests,
+    [idOf(kind, 'faulty')]: [...singles, wave].reduce((sum, { faulty }) => sum + faulty, 0),
+  };
 }
 
-const OF_WAVE = ['all', 'cpu', 'memory', 'requests'] as const;
-
-type Wave = Record<(typeof OF_WAVE)[number], number>;
-
-async function allAtOnce(node: NodeProcess, kind: Peer, count: number): Promise<Wave> {
-  const { allRun, costs } = await node.ask({ kind, count, withCosts: true });
-  if (costs === undefined) throw new Error('the process on the node has counted no costs');
-  const { cpuMs: cpu, staysMb: memory, vaultRequests: requests } = costs;
-  return { all: allRun / 1_000, cpu, memory, requests };
-}
-
-function mediansOf(waves: ReadonlyMap<Peer, readonly Wave[]>): Values {
-  const each = (kind: Peer, measure: keyof Wave) =>
-    (waves.get(kind) ?? []).map((wave) => wave[measure]);
-  const medians = KINDS.flatMap((kind) =>
-    OF_WAVE.map((measure) => [idOf(kind, measure), median(each(kind, measure))]),
+function ratiosOf(values: Values): Values {
+  const read = (kind: PodKind, measure: Measure) => values[idOf(kind, measure)] ?? Number.NaN;
+  const ratios = RATIOS.flatMap(({ measure, to }) =>
+    OURS.map((kind) => [idOf(kind, `${measure}/${to}`), read(kind, measure) / read(to, measure)]),
   );
-  const ratios = ratiosByPair(each('rollout', 'all'), each('injector', 'all'));
-  return { ...Object.fromEntries(medians), [idOf('rollout', 'ratio')]: median(ratios) };
+  return Object.fromEntries(ratios);
 }
 
 /** What a node pulls for a pod that is the first of its kind. */
@@ -171,14 +189,7 @@ async function imageSizes(lab: Lab, agent: string): Promise<Values> {
     layers.reduce((sum, { gzip }) => sum + gzip / 1e6, 0),
   );
   const [our = Number.NaN, agents = Number.NaN] = sizes;
-  const all: Record<Peer, number> = {
-    sidecar: our,
-    rollout: our,
-    secret: our,
-    agent: agents,
-    injector: agents,
-    plain: 0,
-    'no-policy': 0,
-  };
-  return Object.fromEntries(KINDS.map((kind) => [idOf(kind, 'image'), all[kind]]));
+  return Object.fromEntries(
+    KINDS.map((kind) => [idOf(kind, 'image'), kind === 'injector' ? agents : our]),
+  );
 }

@@ -15,9 +15,11 @@ export interface Scenario {
   /** How many runs there are unless the command line says so; 3 where it is missing. */
   readonly runs?: number;
   /** Nothing of the kind could be asked of the floor. */
-  readonly withoutFloor?: true;
+  readonly withoutFloor?: boolean;
   /** About how long one run of one program takes, in seconds. */
   readonly runSeconds: number;
+  /** About how long `prepare` takes, in seconds, if that matters. */
+  readonly prepareSeconds?: number;
   /** How long its first run has to wait after `prepare`, which is therefore called before all other scenarios. */
   readonly backgroundSeconds?: number;
   /**

@@ -2,7 +2,7 @@ import { until } from '../../test/support/until.ts';
 import type { Lab } from '../rig/lab.ts';
 import type { Rig } from '../rig/rig.ts';
 import type { Subject } from '../subjects/subject.ts';
-import { fill, rest } from './idle.ts';
+import { fill, fillSeconds, rest } from './idle.ts';
 import type { Scenario, Values } from './scenario.ts';
 
 /** By then the list of all pods is over, and so is the collection of its garbage. */
@@ -26,7 +26,9 @@ export function sidecars({ count, seconds }: { count: number; seconds: number })
       { id: 'round', label: 'time until every sidecar has been asked, at that pace', unit: 's' },
     ],
     withoutFloor: true,
+    runs: 1,
     runSeconds: 15 + seconds,
+    prepareSeconds: fillSeconds(count),
     async prepare(lab) {
       const rig = await lab.startRig();
       await fill(

@@ -82,6 +82,7 @@ function startInit(file: string, { address, port, folder }: InitEnvironment): Pr
       ...variables,
       VAULT_ROLE_ID: 'bench',
       VAULT_ADDR: 'http://127.0.0.1:8200',
+      VAULT_SECRETS: 'greeting = secret/data/sample-app#greeting',
       CREDENTIALS_PATH: folder,
       LISTEN_ADDRESS: address,
       LISTEN_PORT: String(port),

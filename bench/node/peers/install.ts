@@ -1,14 +1,11 @@
 import { APPS } from '../../../e2e/support/apps.ts';
 import { installInjector } from '../../../e2e/support/injector.ts';
-import { applyObjects, kubectl } from '../../../e2e/support/kubectl.ts';
+import { kubectl } from '../../../e2e/support/kubectl.ts';
 import { vaultCli } from '../../../e2e/support/vault-cli.ts';
-import { AGENT_CONFIG_MAP, agentConfig, LOGIN_ROLE } from './pods.ts';
+import { LOGIN_ROLE } from './pods.ts';
 
-/**
- * Installs the Vault Agent Injector, and lets the sample app's pods log in by their service account.
- * @param folder where the app has its files
- */
-export async function installPeers(folder: string): Promise<void> {
+/** Installs the Vault Agent Injector, and lets the sample app's pods log in by their service account. */
+export async function installPeers(): Promise<void> {
   await vaultCli(
     'write',
     `auth/kubernetes/role/${LOGIN_ROLE}`,
@@ -19,13 +16,5 @@ export async function installPeers(folder: string): Promise<void> {
   );
   const where = [`--namespace=${APPS}`, 'configmap', 'vault-ca'];
   const ca = await kubectl('get', ...where, '--output=jsonpath={.data.ca\\.crt}');
-  const config = JSON.stringify(agentConfig(folder));
-  const agent = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: AGENT_CONFIG_MAP, namespace: APPS },
-    data: { 'agent.json': config },
-  };
-  await applyObjects(agent);
   await installInjector(ca);
 }

@@ -8,15 +8,11 @@ import { renderedObjects } from '../../../test/support/chart/rendered-chart.ts';
 /** The Injector's pods must not pay for policies that its users don't have. */
 const NOT_INJECTED = Object.keys(INJECTED).map((key) => ({ key, operator: 'DoesNotExist' }));
 
-let isInstalled = false;
-
 /**
- * Installs or removes the chart's admission policies, and waits until the API server has noticed.
+ * Installs the chart's admission policies, and waits until the API server has noticed.
  * @param annotated a pod that they change
  */
-export async function switchPolicy(isWanted: boolean, annotated: object): Promise<void> {
-  if (isWanted === isInstalled) return;
-  isInstalled = isWanted;
+export async function installPolicies(annotated: object): Promise<void> {
   const items = await renderedObjects(
     'quick-start',
     '--show-only=templates/injection.yaml',
@@ -28,10 +24,10 @@ export async function switchPolicy(isWanted: boolean, annotated: object): Promis
     spec.matchResources = { objectSelector: { matchExpressions: NOT_INJECTED } };
   }
   const policies = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-  await kubectlWith(policies, isWanted ? 'create' : 'delete', '--filename=-');
+  await kubectlWith(policies, 'create', '--filename=-');
   const dryRun = ['create', '-n', APPS, '--dry-run=server', '--output=json', '--filename=-'];
   await eventually('the API server has noticed', async () => {
     const { spec } = JSON.parse(await kubectlWith(JSON.stringify(annotated), ...dryRun));
-    return 'initContainers' in spec === isWanted;
+    return 'initContainers' in spec;
   });
 }

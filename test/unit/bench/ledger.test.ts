@@ -12,13 +12,10 @@ test('each pod’s time is from its own creation to its own first push', () => {
   const ledger = ledgerOf('127.0.0.1', '127.0.0.2');
   ledger.startSent('127.0.0.1', 100);
   ledger.startSent('127.0.0.2', 130);
-  ledger.startTaken('127.0.0.1', 105);
   ledger.pushed('127.0.0.2', 145);
   ledger.pushed('127.0.0.1', 120);
-  ledger.startTaken('127.0.0.2', 150);
-  const { fromSent, fromTaken, totalMs, lastPushAt } = ledger.summary();
+  const { fromSent, totalMs, lastPushAt } = ledger.summary();
   assert.deepEqual(fromSent, [20, 15]);
-  assert.deepEqual(fromTaken, [15, -5]);
   assert.equal(totalMs, 45);
   assert.equal(lastPushAt, 145);
 });

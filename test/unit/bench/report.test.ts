@@ -6,19 +6,27 @@ import { changedSince, currentCommit } from '../../../bench/machine.ts';
 import { parseOptions } from '../../../bench/options.ts';
 import { document } from '../../../bench/report/document.ts';
 import { summarise } from '../../../bench/report/figure.ts';
-import { FULL_REPORT, SUMMARY, whyNotPublished } from '../../../bench/report/report-file.ts';
+import {
+  FULL_REPORT,
+  predatesSummary,
+  SUMMARY,
+  whyNotPublished,
+} from '../../../bench/report/report-file.ts';
 import { summary } from '../../../bench/report/summary.ts';
 import { chooseScenarios } from '../../../bench/scenarios/choose.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 const report = readFileSync(FULL_REPORT, 'utf8');
+const skip = predatesSummary(report);
 const optionsOf = (...args: string[]) => parseOptions(args) ?? assert.fail();
 
-/** The report of a complete run, in which the figures of one scenario are 800, and all others 2. */
+/** The report of a complete run, in which the figures of one scenario, or the one with that ID, are 800, and all others 2. */
 function completeReport(slow?: string): string {
   const sections = chooseScenarios(optionsOf()).map((scenario) => {
-    const ours = scenario.name === slow ? [700, 900, 800] : [1, 2, 3];
-    const lines = scenario.figures.map((figure) => summarise({ figure, floor: [], ours }));
+    const lines = scenario.figures.map((figure) => {
+      const ours = scenario.name === slow || figure.id === slow ? [700, 900, 800] : [1, 2, 3];
+      return summarise({ figure, floor: [], ours });
+    });
     return { scenario, runs: 3, load: 0, lines, beside: undefined };
   });
   const setting = ['cores', 'processor', 'kube-apiserver', 'OpenBao'].map(
@@ -27,28 +35,49 @@ function completeReport(slow?: string): string {
   return document({ commit: 'abc', setting, sections });
 }
 
-test('the headline figures are those of the full report', () => {
+test('the headline figures are those of the full report', { skip }, () => {
   assert.equal(readFileSync(SUMMARY, 'utf8'), summary(report));
 });
 
-test('a complete run has every headline, each from its own scenario, and names its commit', () => {
+/** The lines of the summary that depend on a scenario or a figure. */
+function linesChangedBy(slow: string): string[] {
   const before = summary(completeReport()).split('\n');
-  const after = summary(completeReport('trickle')).split('\n');
-  assert.ok(before.includes('> All figures come from one run, at commit abc.'));
+  const after = summary(completeReport(slow)).split('\n');
+  return after.filter((line, at) => line !== before[at]);
+}
+
+test('a complete run has every headline, each from its own scenario, and names its commit', () => {
+  assert.match(summary(completeReport()), /^> All figures come from one run, at commit abc\.$/m);
+  assert.deepEqual(linesChangedBy('idle'), [
+    '| Idle among 5,000 pods without a sidecar | 800 ms/s | 800 MB |',
+  ]);
+});
+
+test('the default pod and the pod with rollouts each have their own ratio to the Injector', () => {
+  const row = '| Time until 20 pods run that were created at once |';
   assert.deepEqual(
-    after.filter((line, at) => line !== before[at]),
-    ['| from a running init container to the push, p99 | 800 ms |'],
+    ['sidecar-all/injector', 'rollout-all/injector', 'injector-all'].flatMap(linesChangedBy),
+    [
+      `${row} **800×** (2 s) | **2×** (2 s) | 2 s |`,
+      `${row} **2×** (2 s) | **800×** (2 s) | 2 s |`,
+      `${row} **2×** (2 s) | **2×** (2 s) | 800 s |`,
+    ],
   );
 });
 
-test('a complete run writes every section that other pages can link to', () => {
+test('a target among the columns of programs has its verdict', () => {
+  const verdicts = /2 times \(1 to 3\); target ≤ 2 times: met .* ≤ 1\.5 times: \*\*missed\*\*/;
+  assert.match(completeReport(), verdicts);
+});
+
+test('a complete run writes every section that other pages can link to', { skip }, () => {
   const titles = (text: string) => text.match(/^## .*/gm)?.toSorted();
   assert.deepEqual(titles(completeReport()), titles(report));
 });
 
 test('a headline whose row was renamed is an error', () => {
-  const renamed = report.replaceAll('status sent → push, p99', 'renamed');
-  assert.throws(() => summary(renamed), /lacks a row "status sent → push, p99"/);
+  const renamed = completeReport().replaceAll('CPU when idle', 'renamed');
+  assert.throws(() => summary(renamed), /lacks a row "CPU when idle"/);
 });
 
 test('only a complete run of unchanged code is published', () => {
