@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { version } from '../../../src/base/version.ts';
@@ -13,8 +21,9 @@ const PATH = `${dirname(process.execPath)}:/usr/bin:/bin`;
 function aLaptop() {
   const scratch = new ScratchFolder('install').path;
   const [checkout, home] = [join(scratch, 'checkout'), join(scratch, 'my home')];
+  const filter = (path: string) => path !== join(ROOT, 'dist/site');
   for (const path of ['Makefile', 'tools/install', 'dist']) {
-    cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
+    cpSync(join(ROOT, path), join(checkout, path), { recursive: true, filter });
   }
   const make = (args: readonly string[], path = PATH) =>
     spawnSync('make', ['--old-file=build', ...args], {
@@ -62,4 +71,29 @@ test("it refuses a folder that it cannot write to, and leaves another's program 
   assert.match(make(['install']).stderr, /does not come from make install/);
   make(['uninstall']);
   assert.ok(existsSync(program));
+});
+
+test('DESTDIR stages the files, and leaves the prefix itself alone', () => {
+  const { home, make, program } = aLaptop();
+  const stage = `${home}-stage`;
+  assert.equal(make(['install', `DESTDIR=${stage}`]).status, 0);
+  assert.equal(existsSync(home), false);
+  assert.equal(readlinkSync(stage + program), `${home}/.local/lib/kubernetes-vault/command.mjs`);
+  make(['uninstall', `DESTDIR=${stage}`]);
+  assert.deepEqual(readdirSync(dirname(stage + program)), []);
+});
+
+test('uninstall removes the link, however the prefix is spelled', () => {
+  const { make, program } = aLaptop();
+  make(['install', 'PREFIX=../my home/.local']);
+  make(['uninstall']);
+  assert.deepEqual(readdirSync(dirname(program)), []);
+});
+
+test("it leaves another's folder of its name alone, such as a checkout", () => {
+  const { home, make } = aLaptop();
+  const work = join(home, '.local/lib/kubernetes-vault/work');
+  mkdirSync(work, { recursive: true });
+  assert.match(make(['install']).stderr, /does not come from make install/);
+  assert.ok(existsSync(work));
 });
