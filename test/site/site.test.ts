@@ -93,3 +93,11 @@ test('a link to a missing heading fails the build', async (t) => {
     stderr: /a-planted-page\.md has a dead link to \S+#no-such-heading: there is no such heading/,
   });
 });
+
+test('the site is served only to this machine, below a base that begins with a slash', async () => {
+  const { stdout } = await execute('make', ['-n', 'docs', 'SERVE=1', 'SITE_BASE=kv'], {
+    cwd: ROOT,
+  });
+  assert.match(stdout, /SITE_BASE="\/kv" .* build /);
+  assert.match(stdout, /--base "\/kv" --host 127\.0\.0\.1/);
+});
