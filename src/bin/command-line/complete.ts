@@ -30,14 +30,19 @@ export function complete(
   { program, line, replaced }: CompletionRequest,
   environment: Environment,
 ): string {
-  const words = splitWords(line, environment).slice(1);
+  const typed = splitWords(line, environment);
+  // Variables may be set before the program's name.
+  const start = typed.findIndex((word) => !/^\w+=/.test(word));
+  const assigned = typed.slice(0, start).map((word) => word.split(/=(.*)/s));
+  const variables: Environment = { ...environment, ...Object.fromEntries(assigned) };
+  const words = typed.slice(start + 1);
   const current = words.pop() ?? '';
   const flag = /^--[^=]+=/.exec(current)?.[0] ?? '';
   const position = positionAfter(program, flag ? [...words, flag.slice(0, -1)] : words);
   if (position.option?.flags.endsWith('<file>')) return 'files\n';
   const kept =
     replaced === undefined ? 0 : current.length - splitWords(replaced, environment).join('').length;
-  const offers = offersAt(position, current, environment)
+  const offers = offersAt(position, current, variables)
     .map(([value, description = '']) => [flag + value, description] as const)
     .filter(([value]) => value.startsWith(current) && !/\p{Cc}/u.test(value));
   return `words\n${offers.map(([value, about]) => `${value.slice(kept)}\t${about}\n`).join('')}`;
@@ -101,7 +106,8 @@ function contexts(environment: Environment): string[] {
 
 /** A word as a shell reads it. The last quote may still be open. */
 const WORD = /(?:\\.?|'[^']*'?|"(?:\\.?|[^"\\])*"?|[^\s\\'"])+/gs;
-const SPECIAL = /^~(?=\/)|\\(.?)|'([^']*)'?|"([^"]*)"?|\$\{?\w+\}?/gs;
+const SPECIAL =
+  /(?<=^|^(?:--kubeconfig|KUBECONFIG)=)~(?=\/)|\\(.?)|'([^']*)'?|"([^"]*)"?|\$\{?\w+\}?/gs;
 
 /** Removes quotes, and fills in `~` and variables. After a space, the last word is empty. */
 function splitWords(line: string, environment: Environment): string[] {

@@ -15,19 +15,17 @@ home.write('.kube/config', 'contexts: [{ name: "arn:aws:eks/prod" }, { name: my 
 home.write('other', 'contexts: [{ name: admin@staging }]');
 home.write('access.yaml', '');
 const PATH = [home.file('bin'), dirname(process.execPath), process.env['PATH']].join(':');
-const env = { PATH, HOME: home.path, TERM: 'dumb' };
+// Each Tab starts the program, which is then compiled only once.
+const env = { PATH, HOME: home.path, TERM: 'dumb', NODE_COMPILE_CACHE: home.file('compiled') };
 
 /** What is typed before the Tab key, and the last word after it. */
 const CASES = [
-  ['--context x doc', 'doctor'],
-  ['help doctor p', 'pod'],
+  ['--context arn:aws:eks/prod doc', 'doctor'],
   ['setup --copy', '--copy-keys'],
-  ['setup -o t', 'terraform'],
   ['setup -f acc', 'access.yaml'],
   ['inject --policy=acc', '--policy=access.yaml'],
   ['status --context=arn:a', '--context=arn:aws:eks/prod'],
   ['doctor pod --context my', 'my test'],
-  ['--kubeconfig ~/other --context admin@s', 'admin@staging'],
 ] as const;
 
 /** Types each case into a shell on a terminal. Control-A then puts a command before it that records the last word. */
@@ -61,10 +59,26 @@ const SHELLS: Readonly<Record<string, () => string[]>> = {
 
 for (const [shell, completeAll] of Object.entries(SHELLS)) {
   const skip = spawnSync(shell, ['--version']).error !== undefined && `${shell} is not installed`;
-  test(`${shell} completes commands, flags, choices, files and contexts`, { skip }, () => {
+  test(`${shell} completes commands, flags, files and contexts`, { skip }, () => {
     assert.deepEqual(
       completeAll(),
       CASES.map(([, word]) => word),
+    );
+  });
+}
+
+// These do not depend on the shell, so each is asked only once.
+for (const [line, offer] of [
+  ['kubernetes-vault help doctor p', 'pod'],
+  ['kubernetes-vault setup -o t', 'terraform'],
+  ['kubernetes-vault --kubeconfig=~/other --context a', 'admin@staging'],
+  ['KUBECONFIG=~/other kubernetes-vault status --context ', 'admin@staging'],
+] as const) {
+  test(`${line} is completed with ${offer}`, () => {
+    const lines = linesOf('kubernetes-vault', '__complete', '--', line);
+    assert.deepEqual(
+      lines.map((one) => one.replace(/\t.*/, '')),
+      ['words', offer],
     );
   });
 }
