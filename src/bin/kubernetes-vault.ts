@@ -29,7 +29,8 @@ async function carryOut(command: CommandLine): Promise<number> {
   const problem = choice && (await onDemand()).choiceProblem(command, variables);
   if (problem) {
     complain(`kubernetes-vault: ${problem}\n`);
-    return EXIT.badConfiguration;
+    // For status, every reason for which kubectl cannot reach the controllers has the same code.
+    return command.kind === 'status' ? EXIT.failed : EXIT.badConfiguration;
   }
   switch (command.kind) {
     case 'exit':

@@ -1,6 +1,8 @@
 /** What the doctor finds, and how it is printed. */
 import { styleText } from 'node:util';
 import { stringify } from 'yaml';
+import type { KubeconfigChoice } from '../kube/api/kubeconfig.ts';
+import { choiceFlags, withChoiceInCommands } from '../kube/api/kubeconfig-choice.ts';
 
 /** The result of one check. Programs read `check` and `subject`, so they must not change. */
 export type Finding = Named & (Good | Bad);
@@ -45,6 +47,14 @@ export function about(check: string, subject?: string): FindingBuilder {
   };
 }
 
+/** A skipped check has no remedy, but its reason may say how to check by hand. Other reasons can quote a pod. */
+export function withChoiceInAdvice(finding: Finding, choice: KubeconfigChoice): Finding {
+  if ('remedy' in finding)
+    return { ...finding, remedy: withChoiceInCommands(finding.remedy, choice) };
+  if (finding.result === 'ok') return finding;
+  return { ...finding, reason: withChoiceInCommands(finding.reason, choice) };
+}
+
 export function findingName({ check, subject }: Finding): string {
   return subject === undefined ? check : `${check} ${subject}`;
 }
@@ -65,10 +75,16 @@ const COLOURS = { ok: 'green', warning: 'yellow', failed: 'red', skipped: 'gray'
 /** Maximum width of the column of check names. */
 const WIDEST = 40;
 
+interface TableOptions {
+  readonly headline: string | undefined;
+  readonly colours: boolean;
+  readonly choice?: KubeconfigChoice;
+}
+
 /** Renders one line for each finding, and a second one with the remedy. */
 export function renderTable(
   findings: readonly Finding[],
-  { headline, colours }: { readonly headline: string | undefined; readonly colours: boolean },
+  { headline, colours, choice = {} }: TableOptions,
 ): string {
   const width = Math.min(WIDEST, Math.max(0, ...findings.map((one) => findingName(one).length)));
   const paint = (finding: Finding, text: string) =>
@@ -80,17 +96,17 @@ export function renderTable(
     return [first, `${' '.repeat(width + 4)}→ ${finding.remedy}`];
   });
   const all = headline === undefined ? lines : [headline, '', ...lines];
-  return `${[...all, '', ...applyCommand(findings), summary(findings)].join('\n')}\n`;
+  return `${[...all, '', ...applyCommand(findings, choice), summary(findings)].join('\n')}\n`;
 }
 
 /** The lines of a command that applies the findings' manifests. They are not indented, so that they can be pasted. */
-function applyCommand(findings: readonly Finding[]): string[] {
+function applyCommand(findings: readonly Finding[], choice: KubeconfigChoice): string[] {
   // kubectl reads YAML 1.1, in which a label's value such as `yes` needs quotes.
   const documents = findings
     .flatMap(({ manifests = [] }) => manifests)
     .map((manifest) => stringify(manifest, { version: '1.1', aliasDuplicateObjects: false }));
   if (documents.length === 0) return [];
-  return ["kubectl apply -f - <<'EOF'", `${documents.join('---\n')}EOF`, ''];
+  return [`kubectl${choiceFlags(choice)} apply -f - <<'EOF'`, `${documents.join('---\n')}EOF`, ''];
 }
 
 function summary(findings: readonly Finding[]): string {

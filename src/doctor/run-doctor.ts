@@ -10,13 +10,22 @@ import {
   usesServiceAccount,
 } from '../kube/api/credentials.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
+import { choiceIn } from '../kube/api/kubeconfig.ts';
 import { createPodsApi, podScope } from '../kube/follow-pods.ts';
 import { PolicyProbe } from '../kube/policy-probe.ts';
 import { parseRoleName } from '../wire/role-name.ts';
 import { examineKubelets } from './api-server.ts';
 import type { DoctorCommand, DoctorDeps } from './deps.ts';
 import { examineElection, examineRaftDir } from './election.ts';
-import { about, type Finding, hasFailed, podHeadline, renderJson, renderTable } from './finding.ts';
+import {
+  about,
+  type Finding,
+  hasFailed,
+  podHeadline,
+  renderJson,
+  renderTable,
+  withChoiceInAdvice,
+} from './finding.ts';
 import { examineInjection } from './injection.ts';
 import { examineKubernetes } from './kubernetes.ts';
 import { examineNamespaceRoles } from './namespace-roles.ts';
@@ -47,12 +56,18 @@ export async function runDoctor(
 ): Promise<number> {
   const { pod, output } = command;
   const loaded = loadSettings(configText, variables, readTextSync);
-  const found = configFindings(configName, loaded);
+  const findings = configFindings(configName, loaded);
   const progress = (line: string) => complain(`kubernetes-vault: ${line}\n`);
-  if (loaded.ok) found.push(...(await examine(command, loaded.settings, variables, progress)));
+  if (loaded.ok) findings.push(...(await examine(command, loaded.settings, variables, progress)));
+  const choice = choiceIn(variables);
+  const found = findings.map((finding) => withChoiceInAdvice(finding, choice));
   const colours = isTerminal && !variables['NO_COLOR'];
   const first = pod && podHeadline(`${pod.namespace}/${pod.name}`, found);
-  print(output === 'json' ? renderJson(found) : renderTable(found, { headline: first, colours }));
+  print(
+    output === 'json'
+      ? renderJson(found)
+      : renderTable(found, { headline: first, colours, choice }),
+  );
   if (!loaded.ok) return EXIT.badConfiguration;
   return hasFailed(found) ? EXIT.failed : EXIT.fine;
 }

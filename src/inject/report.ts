@@ -1,4 +1,6 @@
 import { sanitize } from '../base/sanitize.ts';
+import type { KubeconfigChoice } from '../kube/api/kubeconfig.ts';
+import { choiceFlags } from '../kube/api/kubeconfig-choice.ts';
 import { approleScript, isOnHostNetwork, scriptBlockers, shellCommand } from './approle-script.ts';
 import { quantity } from './cel.ts';
 import { AGENT_LABEL } from './policy.ts';
@@ -19,6 +21,7 @@ export interface ReportInput {
    * mount into AppRoles. It is undefined if the apps keep their roles, which needs no script.
    */
   readonly scriptMount: string | undefined;
+  readonly choice?: KubeconfigChoice | undefined;
 }
 
 interface Assessment extends Prediction {
@@ -32,7 +35,7 @@ interface Assessment extends Prediction {
  * report as a shell script, so text from the manifests appears only in comments, without line breaks.
  */
 export function migrationReport(input: ReportInput): string {
-  const { apps, misplaced, scriptMount } = input;
+  const { apps, misplaced } = input;
   const assessments = apps
     .filter(({ variables }) => variables.asksAgent)
     .map((app) => assess(app, input));
@@ -47,22 +50,23 @@ export function migrationReport(input: ReportInput): string {
     ...misplaced.flatMap((message) => ['', `? ${message}`, '    report on its pods: leave out -f']),
     ...(assessments.some(isAtRisk) ? ['', ...AT_RISK_WARNING] : []),
   ]);
-  return `${[...lines, ...nextSteps(movable, scriptMount)].join('\n')}\n`;
+  return `${[...lines, ...nextSteps(movable, input)].join('\n')}\n`;
 }
 
 function asComments(lines: readonly string[]): string[] {
   return lines.map((line) => `# ${line}`.trimEnd());
 }
 
-function nextSteps(apps: readonly EvaluatedApp[], scriptMount: string | undefined): string[] {
+function nextSteps(
+  apps: readonly EvaluatedApp[],
+  { scriptMount, choice = {} }: ReportInput,
+): string[] {
   if (apps.length === 0) return [];
+  const kubectl = (args: string) => `  kubectl${choiceFlags(choice)} ${args}`;
+  const labels = labelArguments(apps).map(kubectl);
   return scriptMount === undefined
-    ? asComments(['', KEEP_ROLES_INTRO, ...labelCommands(apps), ...apps.flatMap(restartCommand)])
-    : [
-        ...approleScript(apps, scriptMount),
-        '',
-        ...asComments([AFTER_SCRIPT_INTRO, ...labelCommands(apps)]),
-      ];
+    ? asComments(['', KEEP_ROLES_INTRO, ...labels, ...apps.flatMap(restartArguments).map(kubectl)])
+    : [...approleScript(apps, scriptMount), '', ...asComments([AFTER_SCRIPT_INTRO, ...labels])];
 }
 
 const KEEP_ROLES_INTRO =
@@ -146,18 +150,18 @@ function memoryNote({ variables }: EvaluatedApp): string[] {
 const HOST_NETWORK_NOTE =
   'needs a rule that allows hostNetwork, with which any process on its node can get its credential';
 
-function labelCommands(apps: readonly EvaluatedApp[]): string[] {
+function labelArguments(apps: readonly EvaluatedApp[]): string[] {
   const namespaces = new Set(apps.map(({ namespace }) => sanitize(namespace)));
   return [...namespaces].map(
-    (name) => `  kubectl label namespace ${shellCommand(name)} ${AGENT_LABEL}=enabled`,
+    (name) => `label namespace ${shellCommand(name)} ${AGENT_LABEL}=enabled`,
   );
 }
 
-/** Returns the command that replaces the app's pods, if `kubectl rollout restart` supports its kind. */
-function restartCommand({ title }: EvaluatedApp): string[] {
+/** Returns the arguments with which kubectl replaces the app's pods, if `kubectl rollout restart` supports its kind. */
+function restartArguments({ title }: EvaluatedApp): string[] {
   const [, kind, namespace = '', name] =
     /^(Deployment|StatefulSet|DaemonSet) (\S+)\/(\S+)$/.exec(title) ?? [];
   if (kind === undefined) return [];
   const workload = `${kind.toLowerCase()}/${name}`;
-  return [`  ${shellCommand('kubectl', '-n', namespace, 'rollout', 'restart', workload)}`];
+  return [shellCommand('-n', namespace, 'rollout', 'restart', workload)];
 }

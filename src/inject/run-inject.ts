@@ -7,6 +7,7 @@ import { messageOf } from '../base/errors.ts';
 import { type Fields, fields } from '../base/json.ts';
 import type { KubeClient } from '../kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
+import type { KubeconfigChoice } from '../kube/api/kubeconfig.ts';
 import { collectionAt, listAll } from '../kube/collections.ts';
 import {
   findPolicyApi,
@@ -46,6 +47,8 @@ export interface InjectCommand {
   readonly agentAnnotations?: boolean;
   /** Prints the migration report instead of manifests. */
   readonly report?: boolean;
+  /** For the commands that the report suggests. */
+  readonly choice?: KubeconfigChoice;
   /** The mount of this cluster's Kubernetes auth method, without `auth/`. Only the report uses it. */
   readonly authPath?: string;
 }
@@ -238,7 +241,7 @@ async function buildReport(
       ? await listConfigMaps(deps.connect(), namespace())
       : { objects: objects.filter(({ kind }) => kind === 'ConfigMap'), isComplete: false };
   const scriptMount = keepRoles ? undefined : authPath;
-  return migrationReport({ apps, misplaced, configMaps, scriptMount });
+  return migrationReport({ apps, misplaced, configMaps, scriptMount, choice: command.choice });
 }
 
 /** Returns no ConfigMaps if the user may not list them. The report then names the templates that it could not check. */

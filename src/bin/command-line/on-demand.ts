@@ -22,7 +22,7 @@ import {
   patientKubeClient,
 } from '../../kube/api/kube-client.ts';
 import { choiceIn } from '../../kube/api/kubeconfig.ts';
-import { checkChoice, withChoiceInCommands } from '../../kube/api/kubeconfig-choice.ts';
+import { checkChoice } from '../../kube/api/kubeconfig-choice.ts';
 import { versionInKubeconfig } from '../../kube/kubeconfig-version.ts';
 import type { SetupCommand } from '../../setup/options/options.ts';
 import { runSetup } from '../../setup/run-setup.ts';
@@ -33,7 +33,9 @@ export { COMPLETION_SCRIPTS } from './completion-scripts.ts';
 export { runStatus } from './status.ts';
 
 /** Says what is wrong with `--context` or `--kubeconfig`, if anything is. */
-export function choiceProblem({ kind }: CommandLine, variables: Environment): string | undefined {
+export function choiceProblem(command: CommandLine, variables: Environment): string | undefined {
+  const { kind } = command;
+  if (kind === 'status' && command.options.url) return undefined;
   try {
     checkChoice(choiceIn(variables), variables, kind === 'status');
     return undefined;
@@ -52,7 +54,7 @@ export function doctor(
   return runDoctor(options, command, {
     variables,
     isTerminal: Boolean(stdout.isTTY),
-    print: (text) => stdout.write(withChoiceInCommands(text, choiceIn(variables), options.output)),
+    print: (text) => stdout.write(text),
     complain: (text) => stderr.write(text),
   });
 }
@@ -61,19 +63,20 @@ export function doctor(
 export async function inject(command: InjectCommand, variables: Environment): Promise<number> {
   const { stdin, stdout, stderr } = process;
   using clients = new DisposableStack();
-  return await runInject(command, {
-    async read(file) {
-      if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
-      return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
+  return await runInject(
+    { ...command, choice: choiceIn(variables) },
+    {
+      async read(file) {
+        if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
+        return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
+      },
+      connect: () => connect(clients, variables),
+      versionInKubeconfig: () => versionInKubeconfig(variables, systemClock),
+      currentNamespace: () => currentNamespace(variables),
+      print: (text) => stdout.write(text),
+      complain: (text) => stderr.write(text),
     },
-    connect: () => connect(clients, variables),
-    versionInKubeconfig: () => versionInKubeconfig(variables, systemClock),
-    currentNamespace: () => currentNamespace(variables),
-    // A manifest must stay as it is, even if it has a command in it.
-    print: (text) =>
-      stdout.write(command.report ? withChoiceInCommands(text, choiceIn(variables)) : text),
-    complain: (text) => stderr.write(text),
-  });
+  );
 }
 
 /** Runs `kubernetes-vault setup` on this machine, and returns the exit code. */

@@ -38,8 +38,10 @@ export function parseCommandLine(args: readonly string[], inputs: Inputs): Comma
   const { kind } = chosen;
   if (kind === 'exit' || kind === 'completion' || kind === 'complete') return chosen;
   const { config, context, kubeconfig } = flags;
+  // Shells leave the tilde of --kubeconfig=~/file as it is.
+  const path = kubeconfig?.replace(/^~(?=\/)/, (tilde) => inputs.environment['HOME'] ?? tilde);
   // The commands that are printed with this path may be run in another folder.
-  const choice = { context, kubeconfig: kubeconfig && resolve(kubeconfig) };
+  const choice = { context, kubeconfig: path && resolve(path) };
   const cluster = context || kubeconfig ? { choice } : {};
   if (kind === 'inject' || kind === 'setup' || kind === 'status') return { ...chosen, ...cluster };
   if (kind === 'members' && cluster.choice) {

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock as clock, pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
-import { withChoiceInCommands } from '../../kube/api/kubeconfig-choice.ts';
+import { withChoiceInRemedies } from '../../kube/api/kubeconfig-choice.ts';
 import { clusterStatus, type StatusSource, statusAt } from '../../status/command/cluster.ts';
 import { type PodChoice, PortForwards } from '../../status/command/port-forwards.ts';
 import { renderStatus } from '../../status/command/terminal.ts';
@@ -37,8 +37,7 @@ export async function runStatus(command: StatusCommand): Promise<never> {
     (url): StatusSource => ({ name: url, read: (filter) => statusAt(url, filter, clock) }),
   );
   const ask = clusterStatus(async () => given ?? (await forwards.openForwards()), clock);
-  const read: ReadStatus = async (filter) =>
-    JSON.parse(withChoiceInCommands(JSON.stringify(await ask(filter)), command, 'json'));
+  const read: ReadStatus = async (filter) => withChoiceInRemedies(await ask(filter), command);
   try {
     if (stderr.isTTY) stderr.write('Asking the controllers…\n');
     const first = await read(command.filter ?? '');

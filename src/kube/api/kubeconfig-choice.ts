@@ -1,5 +1,5 @@
 /** Checks `--context` and `--kubeconfig`, and passes them on to the commands that the user is told to run. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { contextNames, type KubeconfigChoice } from './kubeconfig.ts';
 
 /**
@@ -14,6 +14,11 @@ export function checkChoice(
 ): void {
   if (kubeconfig && !existsSync(kubeconfig)) {
     throw new Error(`the kubeconfig '${kubeconfig}' does not exist`);
+  }
+  if (kubeconfig && statSync(kubeconfig).isFIFO()) {
+    throw new Error(
+      `the kubeconfig '${kubeconfig}' is a pipe, which can be read only once: save it in a file`,
+    );
   }
   if (!context) return;
   const known = contextNames(environment);
@@ -38,21 +43,33 @@ export function choiceFlags(
 }
 
 const KUBECTL =
-  /\bkubectl(?= (?:-n|api-resources|apply|auth|delete|describe|get|label|logs|rollout)\b)/;
-/** After `kubectl exec … --`, the program runs in a pod. With a colon, the words are a mark in Vault. */
-const OURS = /(?<!-- |[\w/-])kubernetes-vault(?= (?:doctor|inject|setup|status)\b(?!:))/;
-const PROGRAM_OF_COMMAND = new RegExp(`${KUBECTL.source}|${OURS.source}`, 'g');
+  /kubectl(?= (?:-n|api-resources|apply|auth|delete|describe|get|label|logs|rollout)\b)/;
+/** With a colon, the words are a mark in Vault. */
+const OURS = /kubernetes-vault(?= (?:doctor|inject|setup|status)\b(?!:))/;
+/** A pod or a namespace may be named like a program. After `kubectl exec … --`, the program runs in a pod. */
+const NO_ARGUMENT = /(?<![\w./-]|(?:--|-n|\b(?:pod|replicaset|controllerrevision)) )/;
+/** A value that a remedy quotes, such as a path from an annotation. An apostrophe begins none. */
+const QUOTED = /(?<!\w)'[^']*'(?:\\''[^']*')*|"(?:\\.|[^"\\])*"/;
+const QUOTED_OR_PROGRAM = new RegExp(
+  `(${QUOTED.source})|${NO_ARGUMENT.source}(?:${KUBECTL.source}|${OURS.source})`,
+  'g',
+);
 
 /**
- * Adds the choice to each command in a text, so that a pasted remedy does not act on another cluster. This is done to
- * the finished text, because the controllers write many remedies, and know nothing of the user's kubeconfig.
+ * Adds the choice to each command in a remedy, so that a pasted one does not act on another cluster. This is done to
+ * the finished remedy, because the controllers write many, and know nothing of the user's kubeconfig. Never pass a
+ * message: it can repeat whatever a pod has said.
  */
-export function withChoiceInCommands(
-  text: string,
-  choice: KubeconfigChoice,
-  format?: string,
-): string {
+export function withChoiceInCommands(remedy: string, choice: KubeconfigChoice): string {
   const flags = choiceFlags(choice);
-  const added = format === 'json' ? JSON.stringify(flags).slice(1, -1) : flags;
-  return text.replace(PROGRAM_OF_COMMAND, (program) => program + added);
+  return remedy.replace(QUOTED_OR_PROGRAM, (found, quoted?: string) => quoted ?? found + flags);
+}
+
+/** Copies JSON data, and adds the choice to the fields `remedy` and `command` at any depth. */
+export function withChoiceInRemedies<Data>(data: Data, choice: KubeconfigChoice): Data {
+  return JSON.parse(JSON.stringify(data), (key, value: unknown) =>
+    typeof value === 'string' && (key === 'remedy' || key === 'command')
+      ? withChoiceInCommands(value, choice)
+      : value,
+  );
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { createPublicKey } from 'node:crypto';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
@@ -40,7 +40,7 @@ clusters:
 const PROD = ['--kubeconfig', kubeconfig, '--context', 'prod'];
 
 function run(...args: string[]) {
-  const env = { PATH: folder.path, VAULT_ADDR: url };
+  const env = { PATH: folder.path, HOME: folder.path, VAULT_ADDR: url };
   return new Promise<{ code: unknown; printed: string }>((resolve) => {
     execFile(
       process.execPath,
@@ -99,4 +99,30 @@ authorization: { rules: [] }`,
   const { printed } = await run('doctor', '--config', config, '-o', 'json', ...PROD);
   assert.ok(printed.includes('v1.33.1'), printed);
   assert.ok(printed.includes(`kubectl ${PROD.join(' ')} `), printed);
+});
+
+test('status exits with 1 for an unknown context or a broken kubeconfig, and needs neither with --url', async () => {
+  folder.write('broken', 'a: [');
+  for (const [args, expected] of [
+    [['--kubeconfig=~/kubeconfig'], /there is no context 'prd'/],
+    [['--kubeconfig=~/broken'], /is not valid YAML/],
+    [['--kubeconfig=~/kubeconfig', '--url', url], /403/],
+  ] as const) {
+    const { code, printed } = await run('status', '--context=prd', ...args);
+    assert.match(printed, expected);
+    assert.equal(code, 1);
+  }
+});
+
+test('the doctor leaves the text that it quotes as it is', async () => {
+  const config = folder.write('kubectl get.yml', 'vault: 1');
+  const { printed } = await run('doctor', '--config', config, ...PROD);
+  assert.ok(printed.includes(config), printed);
+});
+
+test('a pipe is refused as the kubeconfig, because a second reader would find it empty', async () => {
+  execFileSync('mkfifo', [folder.file('pipe')]);
+  const { code, printed } = await run('inject', '--policy=/missing', '--kubeconfig=~/pipe');
+  assert.match(printed, /is a pipe/);
+  assert.equal(code, 2);
 });

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { withChoiceInCommands } from '../../../src/kube/api/kubeconfig-choice.ts';
+import {
+  withChoiceInCommands,
+  withChoiceInRemedies,
+} from '../../../src/kube/api/kubeconfig-choice.ts';
 import { writeValues } from '../../../src/setup/script-values.ts';
 
 // @ stands for the place of the flags.
@@ -11,6 +14,10 @@ for (const expected of [
   'for details, run: kubernetes-vault@ doctor pod shop/web-0',
   'kubectl@ -n kv exec service/kubernetes-vault -- kubernetes-vault doctor pod shop/web-0',
   'If a tool deploys with kubectl replace, use apply',
+  'kubectl@ rollout restart deployment/my-kubectl -n shop',
+  'kubectl@ delete pod kubectl -n shop',
+  'kubectl@ logs -n kubernetes-vault status-0',
+  "the pod's path is missing: vault kv put 'a'\\''s kubectl get b', and run kubernetes-vault@ doctor",
   'its description is "kubernetes-vault setup: cluster 1"',
 ]) {
   test(`the context is added as in: ${expected}`, () => {
@@ -24,10 +31,15 @@ for (const expected of [
 const ODD = { context: `Bob's "$&"`, kubeconfig: '/my files/config' };
 const QUOTED = String.raw`'Bob'\''s "$&"'`;
 
-test('JSON stays valid, whatever the context is called', () => {
-  assert.equal(
-    JSON.parse(withChoiceInCommands('"kubectl get pods"', ODD, 'json')),
-    `kubectl --kubeconfig '/my files/config' --context ${QUOTED} get pods`,
+test("only remedies and commands get the choice, and never a pod's own words", () => {
+  const message = 'it said: kubectl get pods';
+  const status = (kubectl: string) => ({
+    groups: [{ message, remedy: `run:\n${kubectl} get pods`, pods: [{ role: message }] }],
+    lastGood: { command: `${kubectl} rollout undo` },
+  });
+  assert.deepEqual(
+    withChoiceInRemedies(status('kubectl'), ODD),
+    status(`kubectl --kubeconfig '/my files/config' --context ${QUOTED}`),
   );
 });
 
