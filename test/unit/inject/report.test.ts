@@ -55,3 +55,13 @@ test('the report says what a rule for hostNetwork allows', async () => {
   assert.match(text, /any process on its node can get its credential/);
   assert.match(moves.join(), / true$/);
 });
+
+test("the context goes into the report's commands, and not into an app's own text", async () => {
+  const choice = { context: 'prod' };
+  const pods = [agentPod(), agentPod({ role: 'kubectl get pods' })];
+  const [good, odd] = await Promise.all(
+    pods.map((pod) => inject(policy, pod, { report: true, choice })),
+  );
+  assert.match(good?.stdout ?? '', /^# {3}kubectl --context prod label namespace shop /m);
+  assert.match(odd?.stdout ?? '', /role kubectl get pods$/m);
+});
