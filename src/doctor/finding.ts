@@ -123,7 +123,7 @@ export function podHeadline(pod: string, findings: readonly Finding[]): string {
     findings.find(({ result }) => result === 'warning');
   if (first === undefined) return `${pod}: nothing is wrong${advice(findings)}`;
   const remedy = 'remedy' in first ? `\n  → ${first.remedy}` : '';
-  const degree = first.result === 'failed' ? '' : 'nothing is wrong, but ';
+  const degree = first.result === 'failed' ? '' : 'warning: ';
   return `${pod}: ${degree}${findingName(first)}: ${first.reason}${remedy}`;
 }
 

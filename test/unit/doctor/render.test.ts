@@ -46,7 +46,7 @@ const HEADLINES: readonly [what: string, readonly Finding[], headline: string][]
   [
     'else the first warning',
     [OK, WARNING],
-    'a/b: nothing is wrong, but pods.waiting shop/web: it waits\n  → look closer',
+    'a/b: warning: pods.waiting shop/web: it waits\n  → look closer',
   ],
   ['that nothing is wrong, for a served pod', [OK], 'a/b: nothing is wrong'],
   [

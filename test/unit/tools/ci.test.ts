@@ -22,7 +22,7 @@ const [ci, long] = await Promise.all([commandsOf('ci'), commandsOf('test-long')]
 const [inCi, inLong] = [filesIn(ci), filesIn(long)];
 
 test('every test file is run by `make ci` or by `make test-long`', () => {
-  const exclude = ['node_modules', 'dist'];
+  const exclude = ['**/node_modules', 'dist'];
   const all = globSync('**/*.test.{ts,tsx,js,mjs}', { cwd: ROOT, exclude });
   assert.ok(all.length > 250);
   const neverRun = all.filter((file) => !inCi.includes(file) && !inLong.includes(file));
