@@ -150,7 +150,10 @@ function whyNotDue(
 }
 
 /** Whether the revision has failed, and already had all of these changes. */
-function hasFailedWith({ hasFailed, versions }: Revision, changes: readonly Change[]): boolean {
+export function hasFailedWith(
+  { hasFailed, versions }: Revision,
+  changes: readonly Change[],
+): boolean {
   const hadChange = ({ secret }: Change) =>
     versions.some((one) => one.path === secret?.path && isSameVersion(one, secret));
   return hasFailed && changes.every(hadChange);

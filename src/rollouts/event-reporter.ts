@@ -2,6 +2,7 @@ import type { Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodNotice } from '../kube/events/events-api.ts';
 import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
+import { hasFailedWith } from './evaluate.ts';
 import { roundRobin } from './round-robin.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import type { Change } from './versions-annotation.ts';
@@ -45,7 +46,7 @@ export class EventReporter {
   }
 
   rolloutStarted(workload: TrackedWorkload, changes: readonly Change[]): void {
-    const cause = describeChanges(changes);
+    const cause = describeCause(workload, changes);
     this.#deps.logger.info(logFields(workload), `started a rollout, because ${cause}`);
     const topic = changes.map(({ id }) => id).join();
     const message = `Started a rollout, because ${cause}`;
@@ -128,4 +129,16 @@ function capitalizeFirstWord(message: string): string {
 
 function logFields({ owner: { namespace, kind, name } }: TrackedWorkload) {
   return { workload: sanitize(`${namespace}/${name}`), kind: sanitize(kind) };
+}
+
+/**
+ * A version that is held back starts no rollout, so it is named apart from the cause. It may also have been corrected
+ * since the leader's last poll, in which case the new pods read the correction.
+ */
+function describeCause({ revisions }: TrackedWorkload, changes: readonly Change[]): string {
+  const failed = changes.filter((change) => revisions.some((one) => hasFailedWith(one, [change])));
+  const causes = changes.filter((change) => !failed.includes(change));
+  const { name, secret } = failed[0] ?? {};
+  if (secret === undefined || causes.length === 0) return describeChanges(changes);
+  return `${describeChanges(causes)}. The new pods also read the latest version of ${name}, which failed with version ${secret.version}`;
 }

@@ -23,14 +23,17 @@ export interface Change {
   readonly isSettled: boolean;
   /** The new version. Undefined for a certificate. */
   readonly secret?: RecordedVersion;
+  /** The secret's path as users write it. Undefined for a certificate. */
+  readonly name?: string;
 }
 
 export function versionChange(old: GrantedVersion, latest: KvVersion, isSettled: boolean): Change {
   const { version, createdAt } = latest;
-  const id = `${displayPath(old)} version ${version} of ${new Date(createdAt).toISOString()}`;
-  const description = `${displayPath(old)} has version ${version}`;
+  const name = displayPath(old);
+  const id = `${name} version ${version} of ${new Date(createdAt).toISOString()}`;
+  const description = `${name} has version ${version}`;
   const secret = { path: old.path, version, createdAt };
-  return { kind: 'version', id, description, time: createdAt, isSettled, secret };
+  return { kind: 'version', id, description, time: createdAt, isSettled, secret, name };
 }
 
 export function versionsIn(changes: readonly Change[]): RecordedVersion[] {

@@ -70,6 +70,21 @@ for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
   });
 }
 
+test('a version that is held back is not named as the cause of another secret’s rollout', async () => {
+  const MAIL = `${API}-mail`;
+  const { world, web, kv, passes } = await aRunningWorkload({ secrets: [API, `${MAIL}?`] }, 5);
+  kv.put(API, 'bad');
+  await passes(90);
+  web.undo();
+  await passes(60);
+  kv.put(MAIL, 'first');
+  await passes(30);
+  assert.match(
+    world.events().findLast((event) => event.includes('Started a rollout')) ?? '',
+    /because \S+api-mail has version 1\. The new pods also read the latest version of \S+api, which failed with version 2$/,
+  );
+});
+
 test('restart takes a version that is held back at once', async () => {
   const { world, web, kv, passes } = await aRunningWorkload({}, 5);
   kv.revoked.add('early');
