@@ -36,8 +36,9 @@ export function verdictOf({ revisions, comparison, lastGood }: WorkloadRevisions
   const difference = comparison
     ? DIFFERENCES[comparison.secrets][comparison.release].replace('%', earlier)
     : 'no earlier one is known';
+  const isHealthy = current.outcome === 'worked' && current.readyPods === current.pods;
   return {
-    severity: current.outcome === 'failed' ? 'problem' : 'notice',
+    severity: current.outcome === 'failed' ? 'problem' : isHealthy ? 'ok' : 'notice',
     text: `the current revision ${OUTCOMES[current.outcome]}, and ${difference}`,
   };
 }
@@ -67,8 +68,9 @@ export function versionsOf({ versions, omittedVersions }: RevisionStatus) {
 
 /** The commands that return to an earlier revision, each with the words that introduce it. */
 export function waysBack({ revisions, lastGood, previousRelease }: WorkloadRevisions) {
+  const isCurrentGood = revisions.some((one) => one.isCurrent && one.outcome === 'worked');
   const ways = [
-    ['the last good revision', lastGood],
+    [isCurrentGood ? 'an earlier good revision' : 'the last good revision', lastGood],
     ['the previous release', previousRelease],
   ] as const;
   return ways.flatMap(([target, way]) => {

@@ -36,7 +36,7 @@ test('a wrong value is shown with both revisions, and its command returns to the
   ]);
   web.undo(lines.at(-1));
   await passes(30);
-  assert.match(textOf(world), /… .*has worked, and only its secrets differ from the one before it/);
+  assert.match(textOf(world), /✓ .*has worked, and only its secrets differ from the one before it/);
   assert.doesNotMatch(textOf(world), /To return/);
 });
 
@@ -67,7 +67,7 @@ test('after a faulty release and a rotation, a second command returns to the pre
   await passes(60);
   kv.put(API, 'second');
   await passes(60);
-  assert.match(textOf(world), /the last good revision \(\w+, release B\)/);
+  assert.match(textOf(world), /an earlier good revision \(\w+, release B\)/);
   web.undo(/the previous release \(\w+, release A\):\n(.*)/.exec(textOf(world))?.[1] ?? '');
   await passes(700);
   assert.deepEqual([web.template.release, web.serving()[0]], ['first', 'second']);
