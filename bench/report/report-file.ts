@@ -13,11 +13,6 @@ export function writeReport(file: string, text: string): void {
   console.log(`written to ${file}`);
 }
 
-/** The report of that commit lacks rows that the summary needs. Remove this when a complete run has replaced it. */
-export function predatesSummary(report: string): boolean {
-  return report.includes('at commit 0f7b0161.');
-}
-
 export function writeSummary(): void {
   writeReport(SUMMARY, summary(readFileSync(FULL_REPORT, 'utf8')));
 }

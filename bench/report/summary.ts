@@ -176,6 +176,7 @@ function podCosts(peers: Rows): string {
 - **The Injector** adds Vault Agent as an init container and as a sidecar. The agent here is OpenBao’s fork.
 
 Each bold figure is the ratio to the Injector. Below 1×, kubernetes-vault needs less than the Injector, and above 1× it needs more.
+A ratio is the median of the ratios in each run, so it can differ from the ratio of the medians in parentheses.
 
 ${markdown([['Cost', 'Default pod', 'Pod with rollouts', 'Injector'], ...rows])}
 

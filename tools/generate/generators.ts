@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { FULL_REPORT, predatesSummary, SUMMARY } from '../../bench/report/report-file.ts';
+import { FULL_REPORT, SUMMARY } from '../../bench/report/report-file.ts';
 import { summary } from '../../bench/report/summary.ts';
 import { version } from '../../src/base/version.ts';
 import { writeValuesSchema } from '../chart/write-values-schema.ts';
@@ -58,9 +58,6 @@ export const GENERATORS: readonly Generator[] = [
   ...QUICK_START_POLICIES,
   { files: 'docs/start/quick-start.md', rewrite: withSteps },
   { files: 'docs/scenarios.md', rewrite: withTests },
-  {
-    files: SUMMARY,
-    rewrite: (page) => (predatesSummary(read(FULL_REPORT)) ? page : summary(read(FULL_REPORT))),
-  },
+  { files: SUMMARY, rewrite: () => summary(read(FULL_REPORT)) },
   { files: PROMISED_NAMES, rewrite: withNewNames },
 ];

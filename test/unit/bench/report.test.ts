@@ -6,18 +6,12 @@ import { changedSince, currentCommit } from '../../../bench/machine.ts';
 import { parseOptions } from '../../../bench/options.ts';
 import { document } from '../../../bench/report/document.ts';
 import { summarise } from '../../../bench/report/figure.ts';
-import {
-  FULL_REPORT,
-  predatesSummary,
-  SUMMARY,
-  whyNotPublished,
-} from '../../../bench/report/report-file.ts';
+import { FULL_REPORT, SUMMARY, whyNotPublished } from '../../../bench/report/report-file.ts';
 import { summary } from '../../../bench/report/summary.ts';
 import { chooseScenarios } from '../../../bench/scenarios/choose.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 const report = readFileSync(FULL_REPORT, 'utf8');
-const skip = predatesSummary(report);
 const optionsOf = (...args: string[]) => parseOptions(args) ?? assert.fail();
 
 /** The report of a complete run, in which the figures of one scenario, or the one with that ID, are 800, and all others 2. */
@@ -35,7 +29,7 @@ function completeReport(slow?: string): string {
   return document({ commit: 'abc', setting, sections });
 }
 
-test('the headline figures are those of the full report', { skip }, () => {
+test('the headline figures are those of the full report', () => {
   assert.equal(readFileSync(SUMMARY, 'utf8'), summary(report));
 });
 
@@ -70,7 +64,7 @@ test('a target among the columns of programs has its verdict', () => {
   assert.match(completeReport(), verdicts);
 });
 
-test('a complete run writes every section that other pages can link to', { skip }, () => {
+test('a complete run writes every section that other pages can link to', () => {
   const titles = (text: string) => text.match(/^## .*/gm)?.toSorted();
   assert.deepEqual(titles(completeReport()), titles(report));
 });
