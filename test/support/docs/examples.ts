@@ -86,9 +86,12 @@ export function examplesIn(page: string): Example[] {
   });
 }
 
-/** The blocks of a page that are an access file, or a part of one. */
+/** The blocks of a page that are an access file, a part of one, or a command that writes one. */
 export function accessFilesIn(page: string): string[] {
-  return codeIn(page).filter((code) => /^(?:grants|folder):.*\n/m.test(code));
+  return codeIn(page)
+    .map((code) => /<<EOF\n(.*?\n)EOF/s.exec(code)?.[1] ?? code)
+    .filter((code) => /^(?:grants|folder):.*\n/m.test(code))
+    .map((code) => code.replace('$REGISTRY', 'registry.example/team'));
 }
 
 /**
