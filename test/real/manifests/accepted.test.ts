@@ -100,7 +100,9 @@ test('the API server accepts the complete objects in the documents, and knows al
     .filter((block) => /^apiVersion: (?!kustomize)/m.test(block))
     // A plugin of Helm has an apiVersion too, but is no object of Kubernetes.
     .filter((block) => !/^type: postrenderer\//m.test(block))
-    .flatMap(objectsIn);
+    .flatMap(objectsIn)
+    // The other objects need this namespace to exist, so it is created for real.
+    .filter(({ kind, metadata }) => kind !== 'Namespace' || metadata.name !== 'shop');
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
   const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
