@@ -147,6 +147,12 @@ const WHILE_INSTALLED: Readonly<Record<string, () => void>> = {
     });
   },
 
+  logins() {
+    test('the notes list the namespaces that get a role', () => {
+      assert.match(notes, /^Only these namespaces get a role .*: shop, shape-\*\.$/m);
+    });
+  },
+
   raft() {
     test('the notes explain how to create the keys of Raft and list its members', () => {
       assert.match(notes, /create secret generic kubernetes-vault-cluster --from-file=keyring=/);
