@@ -47,12 +47,11 @@ export async function examinePod(deps: DoctorDeps, name: PodName): Promise<Findi
   }
   const [exists, found] = await findPod(clients.controller, name, podSelector);
   if (found === undefined) return [...findings, exists];
-  return [
-    ...findings,
-    exists,
-    ...(await examineSteps(deps, clients, found)),
-    await examineLastEvent(clients.own, found.pod, deps.clock.wallClock()),
-  ];
+  const steps = await examineSteps(deps, clients, found);
+  const isWell =
+    isServed(found.pod) && steps.every(({ result }) => result === 'ok' || result === 'skipped');
+  const lastEvent = await examineLastEvent(clients.own, found.pod, deps.clock.wallClock(), isWell);
+  return [...findings, exists, ...steps, lastEvent];
 }
 
 async function examineSteps(
@@ -254,11 +253,13 @@ const EVENT_REASONS = ['VaultSecretDelivered', 'VaultSecretFailed'];
 /**
  * Shows the controller's last Event about the pod. Of several within one second, the last in the list.
  * @param now the wall clock, in milliseconds since the Unix epoch
+ * @param isWell the pod has its credential, and no problem. The Event of a failed attempt can still be the last one
  */
 export async function examineLastEvent(
   client: KubeClient,
   { namespace, name, uid }: PodFacts,
   now: number,
+  isWell = false,
 ): Promise<Finding> {
   const it = about('pod.last-event');
   const list = await askApiServer(client, {
@@ -281,7 +282,8 @@ export async function examineLastEvent(
   const times = count(event['count']) ?? 1;
   const message = sanitize(text(event['message']) ?? '');
   const reason = `${message} (${age}${times === 1 ? 'once' : `${times} times`})`;
-  return event['reason'] === 'VaultSecretFailed'
-    ? it.warning(reason, 'follow this advice, unless a finding above says more')
-    : it.ok(reason);
+  if (event['reason'] !== 'VaultSecretFailed') return it.ok(reason);
+  return isWell
+    ? it.ok(`the pod has recovered from this: ${reason}`)
+    : it.warning(reason, 'follow this advice, unless a finding above says more');
 }

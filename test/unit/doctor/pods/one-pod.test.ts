@@ -53,6 +53,12 @@ for (const [answer, says] of [
   });
 }
 
+test('a failure that the pod has recovered from is no warning', async () => {
+  const pod = decodePod(POD) ?? assert.fail();
+  const finding = await examineLastEvent(answering(EVENTS), pod, 4 * 60_000, true);
+  assert.match(inShort(finding), /^ok pod\.last-event: the pod has recovered from this: late/);
+});
+
 function shown(change: Partial<SeenCertificate>): TlsProbe {
   const certificate = { untrusted: 'x', notBefore: 0, notAfter: 1, names: 'DNS:mesh' };
   return {
