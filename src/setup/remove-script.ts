@@ -1,8 +1,10 @@
 /** The script that `setup --remove` prints. It takes out of Vault what the script of `setup` and the logins have left there. */
+
+import { quoted } from '../base/shell-quote.ts';
 import { clusterMark } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { setupRoles } from './roles.ts';
-import { preamble, quoted, readMountsAndPolicies, sh } from './shell.ts';
+import { preamble, readMountsAndPolicies, sh } from './shell.ts';
 
 export function removalScript(plan: SetupPlan): string {
   return `${[introduction, checks, removal].map((part) => part(plan)).join('\n\n')}\n`;

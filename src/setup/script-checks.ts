@@ -1,9 +1,11 @@
 /** The steps in which the script makes sure that it may go on: rights, names, engines and namespaces. They only read. */
+
+import { quoted } from '../base/shell-quote.ts';
 import { mountMark } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { grantedNamespaces, splitKvPath } from './policies.ts';
 import { setupRoles } from './roles.ts';
-import { quoted, readMountsAndPolicies, sh } from './shell.ts';
+import { readMountsAndPolicies, sh } from './shell.ts';
 
 function policyNames(plan: SetupPlan): string[] {
   const { ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(plan.cluster.name);

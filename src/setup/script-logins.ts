@@ -2,10 +2,12 @@
  * The script's steps for the roles and for the configuration of the JWT mount. An administrator may have changed both,
  * so the script compares them setting by setting. It holds settings as lines of JSON, such as `"token_ttl": 30`.
  */
+
+import { quoted } from '../base/shell-quote.ts';
 import { ALGORITHMS, IN_CLUSTER } from './issuer.ts';
 import { CONTROLLERS_ACCOUNT, namesInVault, type SetupPlan } from './plan.ts';
 import { roleIdLogin, type SetupRole, setupRoles } from './roles.ts';
-import { quoted, sh } from './shell.ts';
+import { sh } from './shell.ts';
 
 function settingLines(settings: SetupRole['settings']): string {
   return Object.entries(settings)

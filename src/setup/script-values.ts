@@ -1,9 +1,10 @@
 /** The script's steps for the chart's values. They end with the commands that apply them. */
 import { stringify } from 'yaml';
+import { quoted } from '../base/shell-quote.ts';
 import { choiceFlags, withChoiceInCommands } from '../kube/api/kubeconfig-choice.ts';
 import { deployAdvice } from './next-steps.ts';
 import { CONTROLLERS_ROLE, namesInVault, type SetupPlan } from './plan.ts';
-import { quoted, sh } from './shell.ts';
+import { sh } from './shell.ts';
 import { setupValues } from './values.ts';
 
 /** Holds what has to override a values.yaml that the script must not rewrite. */

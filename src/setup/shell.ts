@@ -1,13 +1,10 @@
 /** What the script of `setup` and the removal script share. Both are POSIX sh, and need no jq. */
+import { quoted } from '../base/shell-quote.ts';
 import { POLICY_MARKER, TERRAFORM_SUFFIX } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 
 /** Shell code keeps its backslashes. */
 export const sh = String.raw;
-
-export function quoted(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
-}
 
 /** Reads the arguments, and defines the functions that every step uses. */
 export function preamble({ vault }: SetupPlan): string {

@@ -1,5 +1,6 @@
 /** Checks `--context` and `--kubeconfig`, and passes them on to the commands that the user is told to run. */
 import { existsSync, statSync } from 'node:fs';
+import { quoted } from '../../base/shell-quote.ts';
 import { contextNames, type KubeconfigChoice } from './kubeconfig.ts';
 
 /**
@@ -37,7 +38,7 @@ export function choiceFlags(
 ): string {
   const flag = (name: string, value: string | undefined) => {
     if (!value) return '';
-    return ` ${name} ${/^[\w./:@-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`}`;
+    return ` ${name} ${/^[\w./:@-]+$/.test(value) ? value : quoted(value)}`;
   };
   return flag('--kubeconfig', kubeconfig) + flag(contextFlag, context);
 }
@@ -62,7 +63,7 @@ const QUOTED_OR_PROGRAM = new RegExp(
  */
 export function withChoiceInCommands(remedy: string, choice: KubeconfigChoice): string {
   const flags = choiceFlags(choice);
-  return remedy.replace(QUOTED_OR_PROGRAM, (found, quoted?: string) => quoted ?? found + flags);
+  return remedy.replace(QUOTED_OR_PROGRAM, (found, inQuotes?: string) => inQuotes ?? found + flags);
 }
 
 /** Copies JSON data, and adds the choice to the fields `remedy` and `command` at any depth. */
