@@ -191,9 +191,9 @@ describe('a Secret from Vault, compared with a real one', {
       run('real-changing', specWith(REAL)),
       run('ours-changing', specWith(FROM_VAULT), { 'pod.boostport.com/vault-refresh': '2s' }),
     ]);
-    // This is why file-links.ts has hard links: the volume's root is sticky and world-writable, and belongs to root.
-    const root = await inApp(pods[1], "fs.statSync('/mounts/all')");
-    assert.deepEqual([root.mode & 0o1777, root.uid], [0o1777, 0]);
+    // In a sticky folder, such as the volume's root, most kernels would not let the app follow our symlinks.
+    const folder = await inApp(pods[1], "fs.statSync('/mounts/all')");
+    assert.equal(folder.mode & 0o1000, 0);
 
     await store('changing', { kept: 'the second', added: 'the second' });
     // A change to the pod makes the kubelet update its volumes at once, instead of within a minute.

@@ -33,10 +33,10 @@
 #   INIT.restartPolicy: Always, if the container stays as a sidecar.
 #   INIT.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
 #   INIT.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
-#   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder.
+#   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder. With a sidecar, it may have the subPath ..files.
 #   APP.env: New entries: the variables of vault-env, and an empty default before each required variable from Vault.
 #   APP.env[FROM_VAULT]: Its secretKeyRef becomes a fileKeyRef, in the same place.
-#   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is.
+#   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is. With a sidecar, a mount of the whole volume may get the subPath ..files.
 #   APP.livenessProbe: With vault-on-change: restart, it asks the sidecar, which forwards it to the app. Its timeout and threshold may rise, and an app without one gets one.
 #
 # HOW TO READ IT. Each variable uses only those above it. Part 7 builds the added containers and volumes. The JSON patch is
@@ -116,6 +116,15 @@ spec:
         variables.loginMethod == 'namespace'
           ? dyn({'mount': variables.namespaceRoles.loginMount, 'audience': variables.namespaceRoles.audience})
           : dyn(variables.loginMethod == 'role' ? variables.login : {})
+    # Files change in one step only through symlinks, which most kernels don't let an app follow in the root of our volumes.
+    # So a sidecar keeps a copy of the files in the folder ..files, and the apps mount that by subPath. The folder would be
+    # empty under a runtime without subPath, such as Kata, or with an older image. So both must be known to work.
+    - name: mountsCopy
+      expression: |-
+        variables.isSidecar && (variables.hasAnnotatedSecrets || size(variables.volumeReferences) > 0) &&
+        variables.pod.spec.?runtimeClassName.orValue('') in ['', 'runc', 'crun', 'nvidia'] &&
+        ('SUBPATH_COPY' in variables.env ? variables.env[?'SUBPATH_COPY'].orValue('') == 'true'
+          : variables.image.endsWith('kubernetes-vault-init:1.0.0-alpha.7'.findAll(':[^:]+$', 1)[0]))
     # include pieces/restart-probes.yaml
     # The init container's variables: docs/reference/init-container.md. Those that are empty are left out.
     - name: initEnv
@@ -126,6 +135,7 @@ spec:
           'SECRET_REFERENCES': variables.hasReferences && size(variables.problems) == 0 ? variables.referencesJson : '',
           'TIMEOUT': variables.restartsOnChange ? string(variables.timeoutSeconds) + 's' : '',
           'TEMPLATES_PATH': 'templates' in variables.ourAnnotations ? '/var/run/kubernetes-vault/templates' : '',
+          'SUBPATH_COPY': variables.mountsCopy ? 'true' : '',
           'SECRETS_REFRESH': variables.refresh,
           'REPORT_VERSIONS': variables.rollsOutOnChange ? 'true' : '',
           'VERSIONS_PATH': variables.keepsVersions ? '/var/run/kubernetes-vault/versions' : '',
@@ -174,6 +184,8 @@ spec:
           (has(c.spec.volumeMounts) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
           [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault'), 'mountPath': dyn(variables.folder),
             'readOnly': dyn(!(c.name in variables.appsWithNestedMounts))})}] +
+          (!variables.mountsCopy ? []
+            : [{c.path + '/volumeMounts/' + string(size(c.spec.?volumeMounts.orValue([]))) + '/subPath': dyn('..files')}]) +
           (has(c.spec.env) || size(variables.envNames) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
           variables.appEnv.filter(entry, !(entry.name in c.env)).transformList(i, entry, {c.path + '/env/' + string(i): dyn(entry)})
         ).flatten()
@@ -191,6 +203,17 @@ spec:
               'httpHeaders': dyn(app.headers)})
           }]
         ).flatten()
+    # The mounts of the references become read-only, as the kubelet makes those of a Secret. The pod's own subPaths stay.
+    # An older `inject` leaves ours in the manifest, so it is cleared if the pod no longer gets the copy.
+    - name: referenceMountPatch
+      expression: |-
+        variables.volumeReaders.map(c, c.spec.volumeMounts.transformList(i, mount,
+          variables.volumeReferences.filter(v, v.name == mount.?name.orValue('')).map(v, c.path + '/volumeMounts/' + string(i)).map(path,
+            variables.mountsCopy && mount.?subPath.orValue('') == '' && mount.?subPathExpr.orValue('') == ''
+              ? {path + '/readOnly': dyn(true), path + '/subPath': dyn('..files')}
+            : !variables.mountsCopy && mount.?subPath.orValue('') == '..files'
+              ? {path + '/readOnly': dyn(true), path + '/subPath': dyn(null)}
+            : {path + '/readOnly': dyn(true)})).flatten()).flatten()
     # Our containers also mount the volumes of the references.
     - name: referencePodPatch
       expression: |-

@@ -1,4 +1,5 @@
 /** What the pod object alone shows: the controller's conditions for minting a secret_id. */
+
 import { formatDuration } from '../base/duration.ts';
 import { unfitPodIp } from '../base/ip.ts';
 import { elements, type Fields, fields, text } from '../base/json.ts';
@@ -18,6 +19,7 @@ import { findByName, isStartedSidecar, type RunningContainer } from '../kube/ini
 import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../kube/pod-facts.ts';
 import { hasOurContainer, type UnservedRequest } from '../kube/unserved-request.ts';
 import type { PodWithTokenClaim } from '../tokens/claim.ts';
+import { COPY_FOLDER } from '../wire/copy-folder.ts';
 import type { PodRules } from './deps.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
 
@@ -255,7 +257,7 @@ export function checkMounts(json: Fields, sidecar: string | undefined): Finding[
     .filter(({ readOnly }) => readOnly !== true)
     .map(({ name }) => name);
   const isPart = ({ name, subPath, subPathExpr }: Fields) =>
-    volumes.includes(name) && (subPath ?? subPathExpr ?? '') !== '';
+    volumes.includes(name) && subPath !== COPY_FOLDER && (subPath ?? subPathExpr ?? '') !== '';
   const names = elements(fields(json['spec'])['containers'])
     .map(fields)
     .filter((container) => mountsOf(container).some(isPart))

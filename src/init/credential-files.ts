@@ -1,16 +1,24 @@
 /** Writes the pod's Vault credential, and the CA that verifies Vault, into the volume that the app reads. */
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { codeOf, messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { Secret } from '../base/secret.ts';
 import type { ClientToken } from '../vault/token.ts';
+import { COPY_FOLDER } from '../wire/copy-folder.ts';
 import { InitError } from '../wire/termination.ts';
 import type { Files } from './files.ts';
 import type { Mode, Settings } from './settings.ts';
 
 type FileSettings = Pick<
   Settings,
-  'mode' | 'roleId' | 'credentialsPath' | 'credentialsMode' | 'tokenFile' | 'writeToken' | 'writeCa'
+  | 'mode'
+  | 'roleId'
+  | 'credentialsPath'
+  | 'credentialsMode'
+  | 'subPathCopy'
+  | 'tokenFile'
+  | 'writeToken'
+  | 'writeCa'
 >;
 
 /** The Vault that a credential comes from. */
@@ -87,7 +95,7 @@ export function writeCredential(
   credential: Credential,
   source: IssuingVault,
 ): void {
-  const { credentialsPath, credentialsMode, tokenFile, roleId, writeToken, writeCa } = settings;
+  const { credentialsPath, tokenFile, roleId, writeToken, writeCa } = settings;
   const ca = source.ca();
   const toWrite: FileToWrite[] = [];
   if (writeCa && ca !== undefined) toWrite.push(fileInCredentialsPath(settings, CA_FILE, ca));
@@ -99,22 +107,36 @@ export function writeCredential(
     toWrite.push(fileInCredentialsPath(settings, CREDENTIAL_FILE[credential.kind], content));
   }
   const obsolete = writeCa && ca === undefined ? join(credentialsPath, CA_FILE) : undefined;
-  replaceAll(files, toWrite, credentialsMode, obsolete);
+  replaceAll(files, settings, toWrite, obsolete);
 }
 
 /** Writes all files under temporary names, removes the `obsolete` file, and then renames the new files into place. */
-function replaceAll(files: Files, toWrite: FileToWrite[], mode: number, obsolete?: string): void {
+function replaceAll(
+  files: Files,
+  settings: FileSettings,
+  toWrite: FileToWrite[],
+  obsolete?: string,
+): void {
+  const { credentialsPath, credentialsMode: mode, subPathCopy } = settings;
+  const copyFolder = join(credentialsPath, COPY_FOLDER);
+  if (subPathCopy)
+    explainWriteError('CREDENTIALS_PATH', copyFolder, () => files.makeFolder(copyFolder));
+  const withCopy = (path: string) =>
+    subPathCopy && files.isSameDirectory(dirname(path), credentialsPath)
+      ? [join(copyFolder, basename(path)), path]
+      : [path];
+  const all = toWrite.flatMap((file) => withCopy(file.path).map((path) => ({ ...file, path })));
   const written: (FileToWrite & { readonly temporary: string })[] = [];
   try {
-    for (const file of toWrite) {
+    for (const file of all) {
       const temporary = join(dirname(file.path), `.${files.randomName()}`);
       written.push({ ...file, temporary });
       explainWriteError(file.variable, file.path, () =>
         files.create(temporary, file.content.reveal(), mode),
       );
     }
-    if (obsolete !== undefined) {
-      explainWriteError('CREDENTIALS_PATH', obsolete, () => files.remove(obsolete));
+    for (const path of obsolete === undefined ? [] : withCopy(obsolete)) {
+      explainWriteError('CREDENTIALS_PATH', path, () => files.remove(path));
     }
     for (const { variable, path, temporary } of written) {
       explainWriteError(variable, path, () => files.rename(temporary, path));
@@ -131,7 +153,7 @@ function replaceAll(files: Files, toWrite: FileToWrite[], mode: number, obsolete
  */
 export function writeCa(files: Files, settings: FileSettings, ca: string): void {
   if (!settings.writeCa) return;
-  replaceAll(files, [fileInCredentialsPath(settings, CA_FILE, ca)], settings.credentialsMode);
+  replaceAll(files, settings, [fileInCredentialsPath(settings, CA_FILE, ca)]);
 }
 
 /** Replaces a file that the app already has. The app can keep using the old file, so a failure is only logged. */

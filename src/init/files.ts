@@ -6,6 +6,7 @@ import {
   fchmodSync,
   fsyncSync,
   lstatSync,
+  mkdirSync,
   openSync,
   renameSync,
   rmSync,
@@ -30,6 +31,16 @@ export function createFile(path: string, content: string | Buffer, mode: number)
     fsyncSync(file);
   } finally {
     closeSync(file);
+  }
+}
+
+/** Creates a folder and its parents, which an app must be able to enter whatever umask this process has inherited. */
+export function makeFolder(path: string): void {
+  const umask = process.umask(0o022);
+  try {
+    mkdirSync(path, { recursive: true });
+  } finally {
+    process.umask(umask);
   }
 }
 
@@ -65,6 +76,7 @@ export const nodeFiles = {
     return a !== undefined && a.dev === b?.dev && a.ino === b.ino;
   },
   randomName,
+  makeFolder,
   create: createFile,
   rename: (from: string, to: string): void => renameSync(from, to),
   remove: (path: string): void => rmSync(path, { force: true }),

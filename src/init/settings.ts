@@ -23,6 +23,8 @@ export interface Settings extends LoginSettings {
   readonly mode: Mode;
   readonly credentialsPath: string;
   readonly credentialsMode: number;
+  /** Whether each volume gets a copy of its files in a folder that the apps mount by `subPath`. */
+  readonly subPathCopy: boolean;
   /** The path of an additional file that holds only the token, without JSON around it. */
   readonly tokenFile: string | undefined;
   /** Whether to write the credential's JSON file. Anyone who can read that file has all permissions of the role. */
@@ -98,6 +100,7 @@ export function readSettings(
     mode,
     credentialsPath,
     credentialsMode: readFileMode(reader),
+    subPathCopy: reader.parsed('SUBPATH_COPY', strictBoolean) ?? false,
     tokenFile,
     writeToken: readWriteToken(reader, hasSecrets || tokenFile !== undefined) ?? !hasSecrets,
     writeCa: reader.text('ANNOTATIONS_PATH') === undefined,

@@ -23,6 +23,7 @@ For the last two, which need VAULT_ADDR:
 General settings (defaults in parentheses; "NAME:" means that a setting applies only with NAME):
   CREDENTIALS_PATH     directory for the credential files (/var/run/secrets/boostport.com)
   CREDENTIALS_MODE     the files' octal mode, at most 0664 and readable by the owner (0444)
+  SUBPATH_COPY         true: also write the files to the folder ..files, for a mount by subPath (false)
   TOKEN_FILE           also write the bare token to this file (mount its directory, not the file)
   KEEP_RENEWING        true: run as a native sidecar that renews the token, and revokes it at the end (false)
   REVOKE_ON_EXIT       KEEP_RENEWING: false leaves the token and its leases valid at the end (true)

@@ -10,6 +10,7 @@ import {
   type References,
   type VolumeReference,
 } from '../secrets/references.ts';
+import { COPY_FOLDER } from '../wire/copy-folder.ts';
 
 const DEFAULT_MODE = 0o644;
 
@@ -17,6 +18,11 @@ const DEFAULT_MODE = 0o644;
 export function restoreReferences(spec: Fields, { env, volumes }: References): void {
   for (const container of [...listOf(spec, 'initContainers'), ...listOf(spec, 'containers')]) {
     restoreVariables(container, env);
+    for (const mount of listOf(container, 'volumeMounts')) {
+      // The volume's name is not compared, because the author may have renamed or replaced the volume.
+      const isAdded = mount['subPath'] === COPY_FOLDER && mount['name'] !== 'kubernetes-vault';
+      if (isAdded) Reflect.deleteProperty(mount, 'subPath');
+    }
   }
   for (const volume of listOf(spec, 'volumes')) {
     const original = volumes.find(({ name }) => name === volume['name']);

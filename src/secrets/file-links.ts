@@ -15,15 +15,10 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import {
-  filesIn,
-  hasContent,
-  makeFolder,
-  modifyFile,
-  randomHiddenName,
-} from './file-operations.ts';
+import { makeFolder } from '../init/files.ts';
+import { filesIn, hasContent, modifyFile, randomHiddenName } from './file-operations.ts';
 
-/** This symlink points to the folder with the current set of files, as in the kubelet's projected volumes. */
+/** The current set of files: a symlink to its folder, as in the kubelet's volumes, or with hard links the folder itself. */
 export const DATA_LINK = '..data';
 
 /** Whether a path in the volume gets no link, because a folder has taken its place. */

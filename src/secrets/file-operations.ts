@@ -1,19 +1,9 @@
 /** The operations on files that all layouts of a volume share. */
-import { lstatSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { explainWriteError } from '../init/credential-files.ts';
 import { randomName } from '../init/files.ts';
 import { InitError } from '../wire/termination.ts';
-
-/** Creates a folder and its parents, which an app must be able to enter whatever umask this process has inherited. */
-export function makeFolder(path: string): void {
-  const umask = process.umask(0o022);
-  try {
-    mkdirSync(path, { recursive: true });
-  } finally {
-    process.umask(umask);
-  }
-}
 
 /**
  * Runs an operation that replaces or removes a file. If it fails on another user's file, the error names that user: a

@@ -1,10 +1,11 @@
 /** A set is all the files of one volume, in a hidden folder. Each update writes a new set, as the kubelet does. */
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { explainWriteError } from '../init/credential-files.ts';
 import { createFile } from '../init/files.ts';
+import { COPY_FOLDER } from '../wire/copy-folder.ts';
 import {
   blocksSymlinks,
   DATA_LINK,
@@ -28,7 +29,7 @@ interface Layout {
  * Replaces all files atomically, by writing them to a new folder and then pointing one symlink at that folder. Nothing
  * changes if the new set is identical to the current one or cannot be written. With hard links, each file is replaced
  * atomically, but not all at once.
- * @returns undefined if the sets are identical; otherwise the previous set's folder, if any, which apps may still use
+ * @returns whether a set was replaced. That set stays in the volume until `removeLeftovers`.
  * @throws InitError
  */
 export function replaceFiles(
@@ -36,21 +37,31 @@ export function replaceFiles(
   files: readonly RenderedFile[],
   defaultMode: number,
   { mountPoints, useHardLinks = blocksSymlinks(root) }: Layout = {},
-): { readonly previous: string | undefined } | undefined {
+): boolean {
   const previous = currentSet(root);
-  if (previous !== undefined && isSameSet(join(root, previous), files)) return undefined;
+  if (previous !== undefined && isSameSet(join(root, previous), files)) return false;
   const isTaken = mountPoints === undefined ? () => false : makeMountPoints(root, mountPoints);
   const folder = writeSet(root, files, defaultMode);
   try {
     // The hard links come before `..data`, so that a run which is killed in between is repeated by the next one.
     if (useHardLinks) updateHardLinks(root, folder, previous, isTaken);
-    replaceLink(root, DATA_LINK, folder);
+    // A rename can't replace a folder, or put one in the place of a symlink.
+    if (useHardLinks || previous === DATA_LINK)
+      renameIfPresent(root, DATA_LINK, randomHiddenName());
+    // A symlink that the app may not follow would make every program fail that walks through the volume.
+    if (useHardLinks) renameIfPresent(root, folder, DATA_LINK);
+    else replaceLink(root, DATA_LINK, folder);
   } catch (error) {
     rmSync(join(root, folder), { recursive: true, force: true });
     throw error;
   }
   if (!useHardLinks) updateSymlinks(root, folder, isTaken);
-  return { previous };
+  return previous !== undefined;
+}
+
+function renameIfPresent(root: string, from: string, to: string): void {
+  if (lstatSync(join(root, from), { throwIfNoEntry: false }) === undefined) return;
+  modifyFile(join(root, from), (path) => renameSync(path, join(root, to)));
 }
 
 /**
@@ -79,16 +90,16 @@ function writeSet(root: string, files: readonly RenderedFile[], defaultMode: num
   }
 }
 
-/** Removes every set except the current one. Such sets are left behind when a process is killed. */
+/** Removes every set except the current one. That is the previous set, and any that a killed process has left. */
 export function removeLeftovers(root: string, log: Logger): void {
-  const current = currentSet(root);
+  const inUse = [DATA_LINK, currentSet(root), COPY_FOLDER];
   for (const name of readdirSync(root)) {
-    if (name.startsWith('..') && name !== DATA_LINK && name !== current) removeSet(root, name, log);
+    if (name.startsWith('..') && !inUse.includes(name)) removeSet(root, name, log);
   }
 }
 
 /** Removes a set. A failure is only logged, because a leftover set should not keep the app from starting. */
-export function removeSet(root: string, folder: string, log: Logger): void {
+function removeSet(root: string, folder: string, log: Logger): void {
   try {
     modifyFile(join(root, folder), (path) => rmSync(path, { recursive: true, force: true }));
   } catch (error) {
@@ -101,6 +112,7 @@ export function removeSet(root: string, folder: string, log: Logger): void {
  * otherwise redirect the symlink and choose what gets removed.
  */
 function currentSet(root: string): string | undefined {
+  if (lstatSync(join(root, DATA_LINK), { throwIfNoEntry: false })?.isDirectory()) return DATA_LINK;
   const folder = linkTarget(join(root, DATA_LINK));
   return folder !== undefined && /^\.\.[0-9a-f]{32}$/.test(folder) ? folder : undefined;
 }

@@ -1,8 +1,8 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { explainWriteError } from '../init/credential-files.ts';
-import { createFile } from '../init/files.ts';
-import { hasContent, makeFolder, modifyFile } from './file-operations.ts';
+import { createFile, makeFolder } from '../init/files.ts';
+import { hasContent, modifyFile } from './file-operations.ts';
 import type { RenderedFile } from './render.ts';
 
 /**

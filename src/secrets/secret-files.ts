@@ -11,7 +11,6 @@ import { oldKubeletProblem } from '../wire/old-kubelet.ts';
 import { InitError } from '../wire/termination.ts';
 import { KUBELET_ENV_FILE } from './annotations.ts';
 import { emptyVariables } from './app-variables.ts';
-import { removeLeftovers } from './file-set.ts';
 import { type KeptVersions, loadKeptVersions } from './kept-versions.ts';
 import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './outputs.ts';
 import { planSecrets, requestedSecrets, type SecretPlan } from './plan.ts';
@@ -74,9 +73,6 @@ async function writeSecrets(
   const outputs = keepLastValues(rendered, restored.outputs);
 
   const files = filesOf(plan, outputs);
-  for (const root of [settings.credentialsPath, ...plan.volumes.map(({ root }) => root)]) {
-    removeLeftovers(root, log);
-  }
   const changed = writeFiles(deps, files);
   log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
   restarts.resume(

@@ -1,22 +1,21 @@
 /** Distributes the pod's files among its volumes, and writes each volume in the layout that the pod needs. */
-import { isAbsolute } from 'node:path';
+import { isAbsolute, join } from 'node:path';
+import { makeFolder } from '../init/files.ts';
 import type { PodSecretsDeps } from '../init/pod-secrets.ts';
-import { removeSet, replaceFiles } from './file-set.ts';
+import { COPY_FOLDER } from '../wire/copy-folder.ts';
+import { modifyFile } from './file-operations.ts';
+import { removeLeftovers, replaceFiles } from './file-set.ts';
 import { writePlainFiles } from './plain-files.ts';
 import type { SecretPlan } from './plan.ts';
+import { ENV_VOLUME } from './references.ts';
 import type { RenderedFile } from './render.ts';
-
-/**
- * The previous set is kept for this long, because an app may have resolved a path in it and not opened the file yet.
- */
-const KEEP_PREVIOUS_MS = 60_000;
 
 /**
  * Brings the pod's files up to date, and returns whether existing files were replaced.
  * @throws InitError
  */
 export function writeFiles(
-  { clock, log, plan, settings }: PodSecretsDeps & { readonly plan: SecretPlan },
+  { log, plan, settings }: PodSecretsDeps & { readonly plan: SecretPlan },
   files: readonly RenderedFile[],
 ): boolean {
   const { credentialsPath: root, credentialsMode: mode } = settings;
@@ -26,21 +25,27 @@ export function writeFiles(
     files
       .filter(({ path }) => path.startsWith(`/${name}/`))
       .map((file) => ({ ...file, path: file.path.slice(`/${name}/`.length) }));
-  const sets = [
-    { root, files: files.filter(({ path }) => !isAbsolute(path)), mountPoints: undefined },
+  const volumes = [
+    {
+      name: '',
+      root,
+      files: files.filter(({ path }) => !isAbsolute(path)),
+      mountPoints: undefined,
+    },
     ...plan.volumes.map((volume) => ({ ...volume, files: inVolume(volume.name) })),
   ];
+  const copies = volumes
+    .filter(({ name }) => settings.subPathCopy && name !== ENV_VOLUME)
+    .map((volume) => ({ ...volume, root: join(volume.root, COPY_FOLDER) }));
+  for (const copy of copies) modifyFile(copy.root, makeFolder);
   let hasReplaced = false;
-  for (const set of sets) {
-    const previous = replaceFiles(set.root, set.files, mode, {
-      mountPoints: set.mountPoints,
-    })?.previous;
-    if (previous === undefined) continue;
+  for (const set of [...copies, ...volumes]) {
+    // A set that a killed process has left could take the space that the new one needs.
+    removeLeftovers(set.root, log);
+    if (!replaceFiles(set.root, set.files, mode, { mountPoints: set.mountPoints })) continue;
     hasReplaced = true;
-    const remove = () => removeSet(set.root, previous, log);
-    // An app can be reading the previous files only if this process is a sidecar.
-    if (settings.keepRenewing) clock.callAt(clock.now() + KEEP_PREVIOUS_MS, remove);
-    else remove();
+    // Like the kubelet, we remove the previous set at once: an app that watches a file reloads when that file is removed.
+    removeLeftovers(set.root, log);
   }
   return hasReplaced;
 }

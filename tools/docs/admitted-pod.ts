@@ -49,6 +49,10 @@ const EXPLANATIONS: readonly (readonly [string, string])[] = [
   ['KEEPS_EMPTY_VALUES', 'Says that the variables have an empty default.'],
   ['KEEP_RENEWING', 'Keeps the container running, to renew the token and update the files.'],
   ['STATE_PATH', 'Where the sidecar keeps its token, to resume after a restart.'],
+  [
+    'SUBPATH_COPY',
+    'Copies the files to the folder that the app mounts, where they change in one step.',
+  ],
   ['VAULT_APPROLE_MOUNT', 'The auth mount of the namespace roles.'],
   ['VAULT_KV_FOLDER', "Where the namespaces' secrets are. It is used for advice in errors."],
   [

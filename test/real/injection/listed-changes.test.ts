@@ -99,6 +99,7 @@ function rewriteReferences(before: KubeObject, after: KubeObject): string[] {
     for (const [at, mount] of volumeMounts.entries()) {
       if (mount.name !== volumes[0]?.name || !admitted.volumeMounts[at].readOnly) continue;
       mount.readOnly = true;
+      if (admitted.volumeMounts[at].subPath === '..files') mount.subPath ??= '..files';
       made.push('APP.volumeMounts[FROM_VAULT]');
     }
   }

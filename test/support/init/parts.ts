@@ -70,6 +70,7 @@ export function filesInMemory() {
     requireWritable() {},
     requireReplaceable() {},
     isDirectory: () => false,
+    makeFolder: () => undefined,
     isSameDirectory: () => false,
     create(path, content) {
       if (isFull) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });

@@ -38,6 +38,19 @@ export const REFERENCING = {
     }),
   }),
   volume: podWith(mounting({ secret: { secretName: DB } })),
+  parts: podWith(
+    mounting(
+      { secret: { secretName: DB } },
+      {
+        volumeMounts: [
+          { name: 'files', mountPath: '/files' },
+          { name: 'files', mountPath: '/user', subPath: 'user' },
+          { name: 'files', mountPath: '/chosen', subPathExpr: '$(KEY)' },
+        ],
+      },
+    ),
+    { secrets: 'db = secret/shop/db' },
+  ),
   privateKey: podWith(
     mounting(
       {

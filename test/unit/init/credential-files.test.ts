@@ -51,6 +51,7 @@ const SETTINGS = {
   credentialsMode: 0o444,
   writeToken: true,
   writeCa: true,
+  subPathCopy: false,
 } as const;
 
 interface Options {

@@ -49,6 +49,7 @@ test('with only a role_id, everything else is as in the original', () => {
     mode: 'token',
     credentialsPath: '/var/run/secrets/boostport.com',
     credentialsMode: 0o444,
+    subPathCopy: false,
     tokenFile: undefined,
     writeToken: true,
     writeCa: true,

@@ -159,7 +159,7 @@ test('a pod can choose its folder, its templates, and how often they are read', 
     { name, configMap: { name: 'shop-templates', optional: true } },
   ]);
   assert.deepEqual(containers[0].volumeMounts, [
-    { name: 'kubernetes-vault', mountPath: '/etc/shop', readOnly: true },
+    { name: 'kubernetes-vault', mountPath: '/etc/shop', readOnly: true, subPath: '..files' },
   ]);
   const hasty = parse((await inject(policy, ourPod({ env: 'A = a/b#c', refresh: '29s' }))).stdout);
   assert.equal(envOf(hasty.spec.initContainers[0]).SECRETS_REFRESH, '30s');

@@ -37,7 +37,7 @@ test("a volume keeps its name, is read-only, and a private file makes our contai
   const { spec } = await injected(policy, REFERENCING.privateKey);
   assert.deepEqual(spec.volumes[0], { name: 'files', emptyDir: { medium: 'Memory' } });
   assert.deepEqual(spec.containers[0].volumeMounts, [
-    { name: 'files', mountPath: '/files', readOnly: true },
+    { name: 'files', mountPath: '/files', readOnly: true, subPath: '..files' },
   ]);
   assert.equal(spec.initContainers[0].securityContext.runAsUser, 999);
   const { initContainers } = (await injected(policy, REFERENCING.volume)).spec;

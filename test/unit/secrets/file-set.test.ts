@@ -39,7 +39,7 @@ test('a set of files appears, with folders, whatever the umask is', () => {
   const volume = aVolume();
   const umask = process.umask(0o077);
   try {
-    assert.deepEqual(volume.write({ a: '1', 'db/user': 'u' }), { previous: undefined });
+    assert.deepEqual(volume.write({ a: '1', 'db/user': 'u' }), false);
   } finally {
     process.umask(umask);
   }
@@ -53,10 +53,9 @@ test('another set replaces it through one link, and removes missing files', () =
   const volume = aVolume();
   volume.write({ a: '1', b: '1' });
   const first = readlinkSync(join(volume.root, '..data'));
-  assert.deepEqual(volume.write({ a: '2', c: '2' }), { previous: first });
+  assert.deepEqual(volume.write({ a: '2', c: '2' }), true);
   assert.deepEqual(volume.names(), ['a', 'c']);
   assert.equal(volume.read('a'), '2');
-  // A program that has opened the folder before can continue.
   assert.equal(volume.read(`${first}/b`), '1');
   removeLeftovers(volume.root, SILENT);
   assert.equal(readdirSync(volume.root).length, 4);
@@ -67,7 +66,7 @@ test('a link from an app does not change what is read or removed', () => {
   const other = aVolume();
   other.write({ a: '1' });
   symlinkSync(other.root, join(volume.root, '..data'));
-  assert.deepEqual(volume.write({ a: '1' }), { previous: undefined });
+  assert.deepEqual(volume.write({ a: '1' }), false);
   removeLeftovers(volume.root, SILENT);
   assert.deepEqual([volume.read('a'), other.read('a')], ['1', '1']);
 });
@@ -75,9 +74,9 @@ test('a link from an app does not change what is read or removed', () => {
 test('nothing changes if all bytes are the same', () => {
   const volume = aVolume();
   volume.write({ a: '1', 'db/user': 'u' });
-  assert.equal(volume.write({ 'db/user': 'u', a: '1' }), undefined);
-  assert.notEqual(volume.write({ a: '1' }), undefined);
-  assert.notEqual(volume.write({ a: '1', b: '' }), undefined);
+  assert.equal(volume.write({ 'db/user': 'u', a: '1' }), false);
+  assert.ok(volume.write({ a: '1' }));
+  assert.ok(volume.write({ a: '1', b: '' }));
 });
 
 test('a set that cannot be written keeps the old one, and leaves nothing behind', () => {
@@ -122,7 +121,8 @@ if (process.geteuid?.() === 0) {
     chmodSync(volume.root, 0o1777);
     assert.throws(
       () => asUser(1003, () => volume.write({ a: '3' })),
-      /\.\.data belongs to user 1002/,
+      // Which one is replaced first depends on whether this kernel protects symlinks.
+      /\/(\.\.data belongs to user 1002|a belongs to user 1001)/,
     );
   });
 }
@@ -171,6 +171,18 @@ test('with hard links, no name that an app opens is a symlink, and files still c
   assert.deepEqual([volume.read('a'), volume.read('..data/a')], ['a,db/password', 'a,db/password']);
   const modes = ['a', 'db', 'db/password'].map((name) => lstatSync(join(volume.root, name)).mode);
   assert.deepEqual(modes, [0o100440, 0o040755, 0o100440]);
+});
+
+test('each layout takes over a volume that has the other', () => {
+  const volume = aVolume();
+  for (const [round, useHardLinks] of [false, true, true, false].entries()) {
+    const files = [{ path: 'a', content: `${round}`, mode: undefined }];
+    assert.equal(replaceFiles(volume.root, files, 0o444, { useHardLinks }), round > 0);
+    removeLeftovers(volume.root, SILENT);
+    assert.deepEqual([volume.read('a'), volume.read('..data/a')], [`${round}`, `${round}`]);
+    assert.equal(lstatSync(join(volume.root, '..data')).isDirectory(), useHardLinks);
+    assert.equal(readdirSync(volume.root).length, useHardLinks ? 2 : 3);
+  }
 });
 
 test('in both layouts, a mount point hides the files below its name, and outlasts them', () => {

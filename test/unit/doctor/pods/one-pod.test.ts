@@ -129,6 +129,7 @@ test('whole volumes, other volumes, and ordinary init containers cause no findin
   const part = { name: 'credentials', subPath: 'db.json' };
   for (const json of [
     pod('Always', { name: 'credentials' }),
+    pod('Always', { name: 'credentials', subPath: '..files' }),
     pod('Always', { name: 'ca', subPath: 'ca.crt' }),
     pod(undefined, part),
     {},

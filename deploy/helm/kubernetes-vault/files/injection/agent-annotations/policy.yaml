@@ -478,6 +478,8 @@ spec:
           'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'TOKEN_FILE': 'agent-inject-token' in variables.agentFlags ? '/var/run/secrets/boostport.com/token' : '',
           'CREDENTIALS_MODE': '0640',
+          // These apps mount the volume's root, and a file that they delete must leave no copy behind.
+          'SUBPATH_COPY': 'SUBPATH_COPY' in variables.env ? 'false' : '',
           'SECRETS_REFRESH': string(variables.agent[?'template-static-secret-render-interval'].orValue(''))
         }
     # The variables that an app with its own role gets in place of the chart's. '' removes one. A file that is in no

@@ -239,12 +239,6 @@ spec:
     - name: referenceVolumePatch
       expression: |-
         variables.volumeReferences.map(v, {v.path + '/' + v.kind: dyn(null), v.path + '/emptyDir': dyn({'medium': 'Memory'})})
-    # Its mounts become read-only, as the kubelet makes those of a Secret.
-    - name: referenceMountPatch
-      expression: |-
-        variables.volumeReaders.map(c, c.spec.volumeMounts.transformList(i, mount,
-          variables.volumeReferences.filter(v, v.name == mount.?name.orValue(''))
-            .map(v, {c.path + '/volumeMounts/' + string(i) + '/readOnly': dyn(true)})).flatten()).flatten()
     # A variable stays in its place, and comes from a file in a volume that no app mounts. The kubelet skips an empty value
     # there, so a required variable is first defined as empty. Each such entry moves the later ones down by one.
     - name: referenceEnvPatch
