@@ -11,6 +11,8 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'postgres',
     'initdb',
     'pgbench',
+    'busybox-static',
+    'guest-kernel',
     'actionlint',
     'etcd',
     'kube-apiserver',

@@ -1,4 +1,4 @@
-import { globSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, globSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { codeOf } from '../../src/base/errors.ts';
 import { requireSpace } from './disk-space.ts';
@@ -26,8 +26,11 @@ export async function obtainDebian(
       await requireSpace(scratch, server.needsMegabytes, name);
       const unpacked = await unpackedPackages(server, source, scratch);
       const program = join(content, server.file);
-      if (source.libraries === undefined) renameSync(join(unpacked, source.member), program);
-      else {
+      if (source.libraries === undefined) {
+        const [member = source.member] = globSync(source.member, { cwd: unpacked });
+        renameSync(join(unpacked, member), program);
+        chmodSync(program, 0o755);
+      } else {
         renameSync(unpacked, join(content, PACKAGES));
         writeFileSync(program, withLibraries(source, content), { mode: 0o755 });
       }
@@ -54,23 +57,32 @@ async function unpackedPackages(
   const { package: wanted, libraries = [] } = source;
   const [folder, unpacked] = [join(scratch, 'package'), join(scratch, 'unpacked')];
   mkdirSync(folder);
-  const packages = [wanted, ...libraries];
   const advice = `install the package ${wanted}, or name the program in ${server.env}`;
   const missing = (why: string) =>
     new Failure(`${server.name} is missing: ${advice} (${why.replaceAll('\n', ' ')})`);
-  const download = () => aptGet(['download', ...packages], folder);
+  const download = async () =>
+    aptGet(['download', await packageWithProgram(source), ...libraries], folder);
   let outcome = await download();
   if (!outcome.ok && process.getuid?.() === 0) {
     await aptGet(['update'], folder);
     outcome = await download();
   }
   const files = readdirSync(folder);
-  if (!outcome.ok || files.length < packages.length) throw missing(outcome.tail);
+  if (!outcome.ok || files.length <= libraries.length) throw missing(outcome.tail);
   for (const file of files) {
     const { ok, tail } = await run('dpkg-deb', ['-x', join(folder, file), unpacked]);
     if (!ok) throw missing(tail);
   }
   return unpacked;
+}
+
+/** If apt doesn't know a metapackage, its own name is returned, so that the download explains the problem. */
+async function packageWithProgram({ package: name, isMetapackage }: DebianSource): Promise<string> {
+  if (!isMetapackage) return name;
+  const outcome = await run('apt-cache', ['depends', name], {
+    env: { ...process.env, LC_ALL: 'C' },
+  }).catch(() => undefined);
+  return /\bDepends: (\S+)/.exec(outcome?.stdout ?? '')?.[1] ?? name;
 }
 
 /** Runs apt-get. Without one, the outcome says so. */

@@ -37,7 +37,9 @@ export interface GoSource {
 export interface DebianSource {
   readonly kind: 'debian';
   readonly package: string;
-  /** The program's path in the package. */
+  /** Whether the package only depends on the one with the program, whose name changes with its version. */
+  readonly isMetapackage?: boolean;
+  /** The program's path in the package. Without `libraries`, it can be a glob. */
   readonly member: string;
   /** Packages with libraries that the program needs and not every machine has. */
   readonly libraries?: readonly string[];

@@ -195,6 +195,15 @@ export const servers = {
     ...ofDebian('BUSYBOX_STATIC', 'bin/busybox', { package: 'busybox-static' }),
     file: 'busybox-static',
   },
+  /** Debian's kernel, for the tests that need other settings than this machine's kernel has. */
+  'guest-kernel': {
+    ...ofDebian('GUEST_KERNEL', 'boot/vmlinuz-*', {
+      package: `linux-image-cloud-${process.arch === 'x64' ? 'amd64' : process.arch}`,
+      isMetapackage: true,
+    }),
+    name: 'guest-kernel',
+    file: 'guest-kernel',
+  },
   prometheus: ofDebian('PROMETHEUS', 'usr/bin/prometheus', { package: 'prometheus' }),
   promtool: ofDebian('PROMTOOL', 'usr/bin/promtool', { package: 'prometheus' }),
   serf: ofDebian('SERF', 'usr/bin/serf', { package: 'serf' }),
