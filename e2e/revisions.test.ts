@@ -14,22 +14,21 @@ import { kubectl } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { isReady } from './support/pods.ts';
 import { Reader } from './support/reader.ts';
+import {
+  DELETE_POD,
+  FAILING_RELEASE,
+  HELD_BACK,
+  RESTART,
+  RESUME,
+  ROLLBACK,
+  stuckOn,
+  UNDO,
+} from './support/rollout-advice.ts';
 import { existingVault, installBySetup, UPGRADE, uninstall } from './support/shop.ts';
 import { TeamApp } from './support/team-app.ts';
 import { deleteNamespaces, rolledOut, scale } from './support/users.ts';
 
 const INTERVAL_SECONDS = 5;
-
-const UNDO = /kubectl rollout undo \S+ -n \S+ --to-revision=\$\(.*?\)/;
-const RESTART = /kubectl rollout restart \S+ -n [\w-]+/;
-const RESUME = /kubectl rollout resume \S+ -n [\w-]+/;
-const DELETE_POD = /kubectl delete pod \S+ -n [\w-]+/;
-const ROLLBACK = /vault kv rollback -version=\d+ [\w/-]+/;
-
-const HELD_BACK = /^VaultRolloutBlocked .*keeps the earlier value/;
-const FAILING_RELEASE = /^VaultRolloutBlocked .*has version 2, but the latest release is failing/;
-const stuckOn = (version: number) =>
-  new RegExp(`^VaultRolloutStuck .*The only change is that \\S+ has version ${version}:`);
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -195,6 +194,16 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
       await app.serves('first');
     });
 
+    test('a StatefulSet that was scaled to zero starts with the new password', async () => {
+      const app = await start(appIn('asleep', 'StatefulSet'));
+      await scale(app.namespace, app.target, 0);
+      await app.isRecorded(false);
+      await app.put('second');
+      await scale(app.namespace, app.target, 1);
+      await app.serves('second');
+      assert.equal(await countOf(app, 'VaultRolloutStarted'), 0);
+    });
+
     for (const [what, namespace, rejects, command] of [
       ['undo, if the release is broken', 'broken', '*', UNDO],
       ['restart, if the release needs it', 'needy', 'first', RESTART],
@@ -221,15 +230,15 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
       await app.put('second');
       await app.event(/^VaultRolloutComplete/);
       await app.kubectl('rollout', 'undo', app.target);
-      await app.event(/^VaultRolloutBlocked .*taken back.*To take back a release/);
-      assert.equal(await countOf(app, 'VaultRolloutComplete'), 1);
+      await app.event(/^VaultVersionKept .*with version 2:/);
       const status = await reader.typed('kubernetes-vault status -o json || true');
       const workloads: readonly WorkloadRevisions[] = JSON.parse(status).revisions.workloads;
       const { lastGood, previousRelease } =
         workloads.find(({ namespace }) => namespace === app.namespace) ?? assert.fail(status);
       await reader.typed((previousRelease ?? lastGood ?? assert.fail(status)).command);
       assert.doesNotMatch(await app.kubectl('set', 'env', app.target, '--list'), /RELEASE/);
-      await app.serves('first');
+      await rolledOut(app.namespace, app.target);
+      await app.serves('second');
     });
 
     test('a chart’s two secrets cause one rollout, and helm upgrade causes none', async () => {

@@ -173,6 +173,6 @@ async function countPinnedWorkloads({ api }: Rig): Promise<number> {
   const path = `/api/v1/namespaces/${POD_NAMESPACE}/configmaps/${RECORD_CONFIG_MAP}`;
   const { data } = await api.request<{ data: Record<string, string> }>('GET', path);
   const workloads = parseRecord(data[RECORD_KEY] ?? '', Date.now())?.workloads.values() ?? [];
-  return [...workloads].filter(([revision]) => revision?.isPinned && revision.versions.length > 0)
+  return [...workloads].filter(([revision]) => revision?.hasWorked && revision.versions.length > 0)
     .length;
 }

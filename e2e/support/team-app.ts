@@ -111,11 +111,14 @@ export class TeamApp {
     });
   }
 
-  /** Waits until the leader has recorded that a revision works. */
-  async isRecorded(): Promise<void> {
+  /** Waits until the leader has recorded that a revision works, or has forgotten it. */
+  async isRecorded(expected = true): Promise<void> {
     const record = ['configmap/kubernetes-vault-versions', '--ignore-not-found'];
-    await this.until('a revision is recorded', async () =>
-      (await this.kubectl('get', ...record, '-o=jsonpath={.data}')).includes('pinned\\":true'),
+    await this.until(
+      `${expected ? 'a' : 'no'} revision is recorded`,
+      async () =>
+        (await this.kubectl('get', ...record, '-o=jsonpath={.data}')).includes('pinned\\":true') ===
+        expected,
     );
   }
 

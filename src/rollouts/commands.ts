@@ -1,40 +1,77 @@
 /** The commands in the remedies for one workload, complete enough to paste. */
 import { sanitize } from '../base/sanitize.ts';
-import type { Revision } from '../wire/revision-record.ts';
-import type { Owner } from './rollout-pod.ts';
+import type { RecordedVersion, Revision } from '../wire/revision-record.ts';
+import { displayPath } from '../wire/versions.ts';
+import { isLost } from './kv-metadata.ts';
+import { currentRevision, differingVersions } from './revisions.ts';
+import { isReady, type Owner } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
+import { fixSecret, restoreSecret } from './vault-commands.ts';
 import { versionsIn } from './versions-annotation.ts';
 
 export interface Commands {
   readonly restart: string;
-  readonly resume: string;
-  /** Returns to the last good revision. Undefined if the leader knows none. */
-  readonly undo: string | undefined;
-  /** A whole clause that says how to replace a wrong value in Vault. */
-  readonly fixSecret: string;
   readonly deletePod: (name: string) => string;
+  // The others are whole clauses, because a command is not always the way.
+  readonly resume: string;
+  /** Returns to the last good revision. Undefined if there is no way back. */
+  readonly goBack: string | undefined;
+  readonly fixSecret: string;
+  readonly restoreSecret: (path: string) => string;
 }
 
-/** A path that needs no quotes in a shell. */
-const PLAIN_PATH = /^\w[\w./@-]*$/;
-
 export function commandsFor(workload: TrackedWorkload): Commands {
-  const { owner } = workload;
-  const lastGood = workload.status.comparison?.lastGood;
+  const { owner, facts, status, pods } = workload;
+  // Flux would remove the annotation of a plain restart, which is another rollout.
+  const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
+  const inGit = facts?.syncedBy ? ' (if Git says paused: true, remove that instead)' : '';
   return {
-    restart: `kubectl rollout restart ${target(owner)}`,
-    resume: `kubectl rollout resume ${target(owner)}`,
-    undo: lastGood && undoCommand(owner, lastGood),
-    fixSecret: `if the value is wrong, write a good one, or run ${rollbackCommand(workload)}`,
+    restart: `kubectl rollout restart ${target(owner)}${manager}`,
     deletePod: (name) => `kubectl delete pod ${name} -n ${owner.namespace}`,
+    resume: `run kubectl rollout resume ${target(owner)}${inGit}`,
+    goBack: goBack(workload),
+    fixSecret: fixSecret(versionToRestore(workload), status.vault),
+    restoreSecret(path) {
+      const inUse = pods
+        .filter(isReady)
+        .flatMap((pod) => pod.grantedVersions)
+        .find((secret) => displayPath(secret) === path && secret.version > 0);
+      return restoreSecret(inUse, status.vault);
+    },
   };
+}
+
+function goBack(workload: TrackedWorkload): string | undefined {
+  const lastGood = workload.status.comparison?.lastGood;
+  if (lastGood === undefined) return undefined;
+  const tool = toolThatReverts(workload, lastGood);
+  if (tool) return `revert the release in Git, because ${tool} would take back an undo`;
+  const command = undoCommand(workload, lastGood);
+  return command && `run ${command}`;
+}
+
+function toolThatReverts({ facts }: TrackedWorkload, { release }: Revision): string | undefined {
+  return release === facts?.release ? undefined : facts?.syncedBy;
+}
+
+/** Returns the command that goes back to a revision, unless that would not last, or would change nothing for the pods. */
+export function undoCommand(workload: TrackedWorkload, revision: Revision): string | undefined {
+  const { owner, revisions, facts, status } = workload;
+  if (toolThatReverts(workload, revision)) return undefined;
+  const current = currentRevision(revisions, facts);
+  if (current?.release === revision.release) {
+    const regained = differingVersions(revision.pins, current.versions);
+    const isGone = regained.some((one) => isLost(one, status.vault.get(one.path)));
+    if (isGone || regained.length === 0) return undefined;
+  }
+  return undoTo(owner, revision);
 }
 
 /**
  * A plain `kubectl rollout undo` returns to the previous revision, which may have failed too. A revision's number changes
  * with each return to it, and the controllers may not read it, so the command looks the number up.
  */
-export function undoCommand(owner: Owner, { hash }: Pick<Revision, 'hash'>): string {
+function undoTo(owner: Owner, { hash }: Revision): string {
   // The hash in the label of a StatefulSet's pod already begins with the StatefulSet's name.
   const name = owner.kind === 'StatefulSet' ? hash : `${nameOf(owner)}-${hash}`;
   const [kind, field] =
@@ -55,29 +92,12 @@ function nameOf({ name }: Owner): string {
   return /^[a-z0-9][a-z0-9.-]*$/.test(name) ? name : 'NAME';
 }
 
-/** Says how to bring back a secret whose latest version is deleted or destroyed. */
-export function restoreSecret(path: string): string {
-  const name = PLAIN_PATH.test(path) ? path : 'PATH';
-  const version = `$(vault kv metadata get ${name} | awk '$1 == "current_version" { print $2 }')`;
-  return `write it again, or, unless it is destroyed, run vault kv undelete -versions=${version} ${name}`;
-}
-
-/** Names the version to restore only if a single secret is in question. */
-function rollbackCommand({ status, pods }: TrackedWorkload): string {
-  const isStuck = status.progress.state === 'stuck';
-  const [secret, ...others] = isStuck
-    ? (status.comparison?.secrets ?? [])
-    : versionsIn(status.changes);
-  const inUse = isStuck
-    ? (status.comparison?.lastGood?.versions ?? [])
-    : pods.flatMap((pod) => pod.grantedVersions);
-  const earlier = inUse.find(
-    ({ path, version }) => path === secret?.path && version < secret.version,
-  );
-  if (earlier === undefined || others.length > 0 || !PLAIN_PATH.test(earlier.path))
-    return 'vault kv rollback';
-  // Version 0 is an optional secret that did not exist.
-  return earlier.version === 0
-    ? `vault kv delete ${earlier.path}`
-    : `vault kv rollback -version=${earlier.version} ${earlier.path}`;
+/** Returns the version that has worked last, if a single secret is in question. */
+function versionToRestore({ status, pods }: TrackedWorkload): RecordedVersion | undefined {
+  const { progress, comparison, changes } = status;
+  const [suspects, inUse] =
+    progress.state === 'stuck'
+      ? [comparison?.secrets ?? [], comparison?.lastGood?.pins ?? []]
+      : [versionsIn(changes), pods.flatMap((pod) => pod.grantedVersions)];
+  return suspects.length === 1 ? differingVersions(inUse, suspects)[0] : undefined;
 }

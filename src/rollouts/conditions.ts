@@ -1,7 +1,7 @@
 /** Turns a workload's status into messages and remedies for Events, the log and the status page. */
 import type { Explanation } from '../delivery/reporters/explain.ts';
 import { RECORD_CONFIG_MAP } from '../wire/revision-record.ts';
-import { type Commands, commandsFor, restoreSecret } from './commands.ts';
+import { type Commands, commandsFor } from './commands.ts';
 import {
   HALT_AFTER_STUCK_NAMESPACES,
   MAX_CONCURRENT_ROLLOUTS,
@@ -35,6 +35,7 @@ type MessageTemplate = (
 ) => readonly [message: string, remedy: string];
 
 const USE_RESTART_REMEDY = 'use vault-on-change: restart';
+const LEAK_PAGE = 'docs/how-to/leaked-secret.md';
 const NOT_PINNED = 'a replaced pod would read the latest versions, even a wrong one';
 
 const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
@@ -52,6 +53,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `the new pod ${pod} keeps crashing or does not become ready`,
     'read its log',
   ],
+  'pod-not-running': (pod) => [
+    `the app in the new pod ${pod} is not running, which says nothing about the secret's value`,
+    "read the pod's Events; it may lack a node, an image or access to Vault",
+  ],
   'pod-to-delete': (pod, { deletePod }) => [
     `the StatefulSet does not replace the pod ${pod} while it is not ready`,
     `run ${deletePod(pod)}`,
@@ -60,10 +65,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'no pod has been replaced for 10 minutes',
     'look for a quota, an admission policy or a pod that does not terminate',
   ],
-  paused: (_, { resume }) => [
-    'the Deployment is paused',
-    `run ${resume}, or ${USE_RESTART_REMEDY}`,
-  ],
+  paused: (_, { resume }) => ['the Deployment is paused', `${resume}, or ${USE_RESTART_REMEDY}`],
   recreate: () => [
     'the strategy Recreate would stop all pods at once',
     `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
@@ -96,13 +98,13 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'the controllers patch nothing while no admission policy limits them to one annotation',
     'install the guard (docs/how-to/rollouts.md), and run kubernetes-vault doctor',
   ],
-  'held-back': (_, { restart, fixSecret }) => [
-    'its rollout failed and was undone, so the workload keeps the earlier value',
+  'held-back': (lostPath, { restart, fixSecret }) => [
+    `its rollout failed and was undone, ${lostPath ? `and Vault no longer has the earlier version of ${lostPath}` : 'so the workload keeps the earlier value'}`,
     `${fixSecret}; to try the latest version again, run ${restart}`,
   ],
-  'failing-release': (_, { undo, restart }) => [
+  'failing-release': (_, { goBack, restart }) => [
     'the latest release is failing, and no rollout starts on top of it while an earlier one still serves',
-    `if the release needs the new version, run ${restart}. Otherwise the secret follows when you fix the release${undo ? `, or go back with ${undo}` : ''}`,
+    `if the release needs the new version, run ${restart}. Otherwise the secret follows when you fix the release${goBack ? `. To go back, ${goBack}` : ''}. If the old value has leaked, see ${LEAK_PAGE}`,
   ],
   undone: (_, { fixSecret }) => [
     'its rollout was taken back before any pod had failed, so it starts again within 10 minutes',
@@ -120,7 +122,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so no other starts`,
     `${fixSecret}; to take it anyway, run ${restart}`,
   ],
-  'needs-deleted': (path) => [
+  'needs-deleted': (path, { restoreSecret }) => [
     `new pods could not start, because ${path} is deleted`,
     restoreSecret(path),
   ],
@@ -128,9 +130,17 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'the new pods have read another version',
     `check that pods and controllers use the same Vault, and run ${restart}`,
   ],
-  deleted: (path) => [
+  'version-lost': (versionsAndPods) => [
+    `Vault no longer has ${versionsAndPods}, so any new pod reads the latest version`,
+    `if the latest value is wrong, write a good one before a pod is replaced. If the old one has leaked, delete those pods (${LEAK_PAGE})`,
+  ],
+  'wrong-version': (pod, { deletePod }) => [
+    `the pod ${pod} is crashing, and has read other versions than its revision keeps`,
+    `run ${deletePod(pod)}`,
+  ],
+  deleted: (path, { restoreSecret }) => [
     `the latest version of ${path} is deleted or destroyed, and the pods keep the value that they have`,
-    `before a new revision needs it, ${restoreSecret(path)}`,
+    `before a new pod needs it, ${restoreSecret(path)}`,
   ],
   lease: (paths) => [`nothing renews the lease of ${paths}`, USE_RESTART_REMEDY],
   'static-role': (paths) => [
@@ -197,7 +207,8 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   const commands = commandsFor(workload);
   const toCondition = (state: Condition['state'], { reason, detail = '' }: Cause, prefix = '') => {
     const [message, remedy] = MESSAGES[reason](detail, commands);
-    return { state, reason, message: prefix + message, remedy, subject: '' };
+    // An Event must not go on advising a command that no longer works.
+    return { state, reason, message: prefix + message, remedy, subject: remedy };
   };
   const warnings = [...status.warnings, ...(recordProblem ? [recordProblem] : [])].map((warning) =>
     toCondition('unfollowed', warning),
@@ -214,9 +225,10 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
     ];
   }
   if ('reason' in progress) {
+    const condition = toCondition(progress.state, progress, `${changes}, but `);
     // Someone who corrects a value expects it to roll out, and has to learn that it waits too.
-    const subject = progress.reason === 'failing-release' ? changes : '';
-    return [{ ...toCondition(progress.state, progress, `${changes}, but `), subject }, ...warnings];
+    const subject = progress.reason === 'failing-release' ? changes : condition.subject;
+    return [{ ...condition, subject }, ...warnings];
   }
   if (progress.state !== 'current') {
     const message = `the pods are being replaced${changes && `, because ${changes}`}`;
@@ -239,7 +251,7 @@ interface Cause {
 function withSuspect(
   stuck: Condition,
   comparison: Comparison | undefined,
-  { undo, fixSecret }: Commands,
+  { goBack, fixSecret }: Commands,
 ): Condition {
   if (comparison === undefined || comparison.secrets.length === 0) return stuck;
   const versions = describeChanges(
@@ -253,6 +265,6 @@ function withSuspect(
   const advice = comparison.isSameRelease
     ? fixSecret
     : 'after a return to the last good release, the secret is tried by itself, unless it is held back';
-  const remedy = `${stuck.remedy}; ${advice}${undo ? `. To go back at once, run ${undo}` : ''}`;
-  return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, subject: suspect };
+  const remedy = `${stuck.remedy}; ${advice}${goBack ? `. To go back at once, ${goBack}` : ''}`;
+  return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, subject: suspect + remedy };
 }

@@ -2,20 +2,31 @@
  * Decides whether one workload needs a rollout, by comparing the secret versions that its pods have reported with
  * the latest versions in Vault. Everything here is a pure function.
  */
-import type { RecordedVersion, Revision } from '../wire/revision-record.ts';
-import { displayPath } from '../wire/versions.ts';
+import { includesVersion, type RecordedVersion, type Revision } from '../wire/revision-record.ts';
+import { displayPath, isSameVersion } from '../wire/versions.ts';
+import { isLost } from './kv-metadata.ts';
 import { compareRevisions, ongoingRollout } from './ongoing-rollout.ts';
-import { currentRevision, isGood, presentPods, STUCK_AFTER_MS } from './revisions.ts';
+import {
+  currentRevision,
+  isGood,
+  isHeldBack,
+  overdueTest,
+  presentPods,
+  STUCK_AFTER_MS,
+} from './revisions.ts';
 import { isCrashing, isReady, type RolloutPod } from './rollout-pod.ts';
-import { isSameVersion, type LookUp, type PollResult } from './version-poller.ts';
+import { type SecretUser, type VaultView, viewOfVault } from './vault-view.ts';
+import type { LookUp } from './version-poller.ts';
 import {
   annotationLines,
   type Change,
   certificateChange,
   MAX_CHANGES,
   versionChange,
+  versionsIn,
 } from './versions-annotation.ts';
-import type { Blocker, Progress, SecretWarning, WorkloadStatus } from './workload-status.ts';
+import { findLostVersion, findWarnings, findWrongVersion } from './warnings.ts';
+import type { Blocker, Progress, WorkloadStatus } from './workload-status.ts';
 import type { WorkloadFacts } from './workloads-api.ts';
 
 /**
@@ -31,8 +42,7 @@ export interface Backoff {
   readonly retryAt: number;
 }
 
-export interface ObservedWorkload {
-  readonly pods: readonly RolloutPod[];
+export interface ObservedWorkload extends SecretUser {
   /** Undefined until the workload has been fetched from the API server. */
   readonly facts: WorkloadFacts | undefined;
   /** When the leader last saw the pod template change, in milliseconds since the Unix epoch. */
@@ -55,10 +65,16 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
   const pods = presentPods(workload.pods, isCurrent);
   const changes = findChanges(pods, revisions, lookUp, now);
   const comparison = compareRevisions(revisions, current);
+  const vault = viewOfVault(workload, lookUp);
   const status = (progress: Progress): WorkloadStatus => ({
     progress,
     changes,
-    warnings: findWarnings(pods, lookUp),
+    warnings: [
+      ...findWarnings(pods, lookUp),
+      ...findLostVersion(pods, vault, progress),
+      ...findWrongVersion(pods, revisions, vault, now),
+    ],
+    vault,
     versionsAnnotation,
     isReady: pods.every(isReady),
     hasCompleted: current?.completedAt !== undefined,
@@ -90,12 +106,14 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
     return status({ state: 'outdated', reason: 'read-again' });
   }
 
-  const progress = whyNotDue({ ...workload, pods }, newChanges, lookUp, now) ?? { state: 'due' };
+  const progress = whyNotDue({ ...workload, pods }, newChanges, vault, now) ?? { state: 'due' };
+  const waitsForRelease = progress.state === 'waiting' && progress.reason === 'release';
+  if (waitsForRelease && ongoing?.state === 'stuck') return status(ongoing);
   if (ongoing === undefined || progress.state !== 'outdated') return status(progress);
   // After `kubectl rollout undo`, the first thing to know is that a StatefulSet still keeps its failed pod, or that
   // the workload has returned to a revision that has never worked, and so has no earlier value to keep.
   const keepsFailedPod = ongoing.state === 'stuck' && ongoing.reason === 'pod-to-delete';
-  const keepsNoValue = progress.reason === 'held-back' && !current?.isPinned;
+  const keepsNoValue = progress.reason === 'held-back' && !current?.hasWorked;
   return status(keepsFailedPod || keepsNoValue ? ongoing : progress);
 }
 
@@ -103,12 +121,12 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
 function whyNotDue(
   { pods, facts, revisions, backoff }: ObservedWorkload,
   changes: readonly Change[],
-  lookUp: LookUp,
+  vault: VaultView,
   now: number,
 ): Progress | undefined {
   const deleted = pods
     .flatMap((pod) => pod.grantedVersions)
-    .find((secret) => !secret.isOptional && isDeleted(lookUp(secret.metadataPath)));
+    .find((secret) => !secret.isOptional && vault.get(secret.path)?.isDeleted);
   if (deleted !== undefined)
     return { state: 'outdated', reason: 'needs-deleted', detail: displayPath(deleted) };
 
@@ -124,7 +142,10 @@ function whyNotDue(
       );
     // A revision on top of an unfinished release would be what `kubectl rollout undo` then takes back.
     if (others.some(isServing)) {
-      return current.hasFailed
+      const isOverdue = overdueTest(pods, now);
+      const isLate = (pod: RolloutPod) =>
+        pod.revision === current.hash && isOverdue(pod.unreadySince);
+      return current.hasFailed || pods.some(isLate)
         ? { state: 'outdated', reason: 'failing-release' }
         : { state: 'waiting', reason: 'release' };
     }
@@ -132,10 +153,11 @@ function whyNotDue(
     const isDown = pods.every(
       ({ unreadySince = Infinity }) => unreadySince + STUCK_AFTER_MS <= now,
     );
-    const wouldRepeat = (one: Revision) =>
-      one !== current && one.release === current.release && hasFailedWith(one, changes);
-    if (!isDown && revisions.some(wouldRepeat)) {
-      return { state: 'outdated', reason: 'held-back' };
+    const earlier = revisions.filter((one) => one !== current);
+    const hasCertificate = changes.some(({ kind }) => kind === 'certificate');
+    if (!isDown && !hasCertificate && isHeldBack(earlier, current.release, versionsIn(changes))) {
+      const lost = current.pins.find((one) => isLost(one, vault.get(one.path)));
+      return { state: 'outdated', reason: 'held-back', detail: lost?.path ?? '' };
     }
   }
 
@@ -154,9 +176,7 @@ export function hasFailedWith(
   { hasFailed, versions }: Revision,
   changes: readonly Change[],
 ): boolean {
-  const hadChange = ({ secret }: Change) =>
-    versions.some((one) => one.path === secret?.path && isSameVersion(one, secret));
-  return hasFailed && changes.every(hadChange);
+  return hasFailed && changes.every(({ secret }) => secret && includesVersion(versions, secret));
 }
 
 /** Returns the changes that at least one of the pods does not have, newest first. */
@@ -197,42 +217,7 @@ function isPinnedTo(
   { revision }: RolloutPod,
   revisions: readonly Revision[],
 ): boolean {
-  const pinned = revisions.find(({ hash, isPinned }) => hash === revision && isPinned);
-  const version = pinned?.versions.find(({ path }) => path === secret.path);
-  return version !== undefined && isSameVersion(version, secret);
-}
-
-/** Returns at most one warning for each reason. */
-function findWarnings(pods: readonly RolloutPod[], lookUp: LookUp): SecretWarning[] {
-  const warnings = new Map<SecretWarning['reason'], SecretWarning>();
-  const warn = (reason: SecretWarning['reason'], detail = '') =>
-    warnings.set(reason, { reason, detail });
-  for (const { initFinishedAt, versionReport, grantedVersions, reportSeenAt } of pods) {
-    if (versionReport === undefined) {
-      if (initFinishedAt !== undefined) warn('no-report');
-      continue;
-    }
-    if (!versionReport.isComplete) warn('report-cut');
-    // `grantedVersions` has only the reported secrets whose paths the leader may look up for this namespace.
-    if (grantedVersions.length < versionReport.versions.length) warn('not-granted');
-    for (const { reason, paths } of versionReport.unfollowed) warn(reason, paths.join(', '));
-    for (const secret of grantedVersions) {
-      const latest = lookUp(secret.metadataPath);
-      if (latest?.kind === 'too-many') warn('too-many');
-      if (latest?.kind === 'unreadable') {
-        warn('unreadable', `${secret.metadataPath} (${latest.detail})`);
-      }
-      // Version 0 is an optional secret that was already missing when the pod started.
-      const existed = secret.version > 0;
-      const isPolledSinceReport = latest?.kind === 'read' && reportSeenAt <= latest.polledAt;
-      if (existed && isPolledSinceReport && latest.isDeleted) warn('deleted', displayPath(secret));
-    }
-  }
-  return [...warnings.values()];
-}
-
-function isDeleted(result: PollResult | undefined): boolean {
-  return result?.kind === 'read' && result.isDeleted;
+  return revisions.some(({ hash, pins }) => hash === revision && includesVersion(pins, secret));
 }
 
 function newestPod(pods: readonly RolloutPod[]): RolloutPod | undefined {

@@ -1,10 +1,14 @@
 import type { Logger } from '../base/logger.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { PodNotice } from '../kube/events/events-api.ts';
+import type { Revision } from '../wire/revision-record.ts';
 import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
 import { hasFailedWith } from './evaluate.ts';
+import { differingVersions } from './revisions.ts';
 import { roundRobin } from './round-robin.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
+import { fixSecret } from './vault-commands.ts';
+import type { VaultView } from './vault-view.ts';
 import type { Change } from './versions-annotation.ts';
 
 export interface EventReporterDeps {
@@ -31,6 +35,8 @@ const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], string>
 /** These warnings have the state `unfollowed`, although a change would still start a rollout. */
 const EVENT_REASON_BY_REASON: Readonly<Record<string, string>> = {
   deleted: 'VaultSecretDeleted',
+  'version-lost': 'VaultVersionLost',
+  'wrong-version': 'VaultRolloutStuck',
   'not-recorded': 'VaultVersionsNotRecorded',
   'record-full': 'VaultVersionsNotRecorded',
 };
@@ -58,6 +64,18 @@ export class EventReporter {
     const topic = workload.status.versionsAnnotation;
     const message = 'The rollout is complete: all pods are replaced and ready';
     this.#write(workload, 'Normal', 'VaultRolloutComplete', topic, message);
+  }
+
+  /** Someone who undoes a rollout expects the earlier value, and has to learn if the pods don't get it. */
+  revisionChanged(workload: TrackedWorkload, current: Revision, vault: VaultView): void {
+    const [retired] = differingVersions(current.versions, current.pins);
+    const kept = current.pins.find(({ path }) => path === retired?.path);
+    if (retired === undefined || kept === undefined || !vault.has(kept.path)) return;
+    const message = `back on an earlier revision, but not on its version of ${kept.path}, because no pod has failed with version ${kept.version}`;
+    const remedy = fixSecret(retired, vault);
+    this.#deps.logger.info({ ...logFields(workload), remedy }, message);
+    const text = `${capitalizeFirstWord(message)}: ${remedy}`;
+    this.#write(workload, 'Normal', 'VaultVersionKept', current.hash, text);
   }
 
   /** Call this once a second. Warnings beyond the rate limit are left for a later call. */

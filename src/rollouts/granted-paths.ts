@@ -2,6 +2,7 @@ import type { Pattern } from '../base/pattern.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { ControllerSettings } from '../config/settings.ts';
 import { namespaceFolder } from '../wire/namespace-folder.ts';
+import type { Revision } from '../wire/revision-record.ts';
 import { namespacePath } from '../wire/vault-address.ts';
 import type { SecretVersion, VersionReport } from '../wire/versions.ts';
 
@@ -27,7 +28,7 @@ const UNSAFE_SEGMENT = /(?:^|\/)\.{0,2}(?:\/|$)/;
 export function grantedVersions(
   settings: GrantSettings,
   namespace: string,
-  { versions, vaultNamespace }: VersionReport,
+  { versions, vaultNamespace }: Pick<VersionReport, 'versions' | 'vaultNamespace'>,
 ): GrantedVersion[] {
   const namespacePrefix = relativeVaultNamespace(settings.vault.namespace ?? '', vaultNamespace);
   if (namespacePrefix === undefined) return [];
@@ -44,6 +45,19 @@ export function grantedVersions(
       ? { ...secret, mount, metadataPath, path: secret.mount + secret.name }
       : [];
   });
+}
+
+/** The same for the secrets in a revision's record, which a tenant can edit too. */
+export function grantedInRecord(
+  settings: GrantSettings,
+  namespace: string,
+  revision: Revision,
+): GrantedVersion[] {
+  const versions = revision.versions.flatMap(({ path, ...version }) => {
+    const mount = revision.mounts.find((one) => path.startsWith(one));
+    return mount ? { ...version, mount, name: path.slice(mount.length), isOptional: false } : [];
+  });
+  return grantedVersions(settings, namespace, { versions, vaultNamespace: undefined });
 }
 
 /** Returns the secrets that a namespace may follow, and its folders with `/*` at their ends. */

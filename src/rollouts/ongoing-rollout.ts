@@ -1,9 +1,9 @@
 /** Judges a rollout that has started: whether it goes on or is stuck, and whether the secrets or the release are new. */
 import type { Revision } from '../wire/revision-record.ts';
-import { differingVersions, lastGoodRevision, STUCK_AFTER_MS } from './revisions.ts';
+import { differingVersions, lastGoodRevision, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
 import { isCrashing, isReady, type RolloutPod } from './rollout-pod.ts';
 import { CERTIFICATE_LINE, type Change } from './versions-annotation.ts';
-import type { Comparison, Progress } from './workload-status.ts';
+import type { Comparison, Progress, StuckReason } from './workload-status.ts';
 import type { WorkloadFacts } from './workloads-api.ts';
 
 export function compareRevisions(
@@ -14,7 +14,9 @@ export function compareRevisions(
   const earlier = lastGood ?? revisions.at(-2);
   if (current === undefined || earlier === undefined) return undefined;
   const isSameRelease = earlier.release === current.release;
-  return { secrets: differingVersions(current, earlier), isSameRelease, lastGood };
+  // After a return to an earlier revision, its pods have the pins before the revision has worked with them.
+  const versions = current.hasWorked && !current.hasFailed ? current.pins : current.versions;
+  return { secrets: differingVersions(versions, earlier.versions), isSameRelease, lastGood };
 }
 
 interface Rollout {
@@ -37,22 +39,29 @@ export function ongoingRollout(rollout: Rollout, now: number): Progress | undefi
   const { pods, isCurrent, facts, current } = rollout;
   const newPods = pods.filter(isCurrent);
   const oldPods = pods.filter((pod) => !isCurrent(pod));
-  const stuck = (reason: 'pod-unready' | 'pod-to-delete', { name }: RolloutPod) =>
+  const stuck = (reason: StuckReason, { name }: RolloutPod) =>
     ({ state: 'stuck', reason, detail: name }) as const;
 
   const crashing = newPods.find((pod) => isCrashing(pod, now));
   if (crashing !== undefined) return stuck('pod-unready', crashing);
-  const unready = newPods.find((pod) => !isReady(pod));
+  const trying = newPods.find(({ tryingSince }) => tryingSince !== undefined);
+  const unready = trying ?? newPods.find((pod) => !isReady(pod));
   if (oldPods.length === 0 && unready === undefined) return undefined;
   if (oldPods.length === 0 && current?.completedAt !== undefined) {
     // Pods come and go after a rollout, so an unready one matters only if the revision has failed as a whole.
-    return unready && current.hasFailed && !newPods.some(isReady)
-      ? stuck('pod-unready', unready)
+    return trying && current.hasFailed && !newPods.some(isReady)
+      ? stuck('pod-unready', trying)
       : undefined;
   }
 
   const isPastDeadline = lastProgressAt(rollout) + STUCK_AFTER_MS <= now;
-  if (unready !== undefined && isPastDeadline) return stuck('pod-unready', unready);
+  if (unready !== undefined && isPastDeadline) {
+    if (trying === undefined) return stuck('pod-not-running', unready);
+    // The pod may have waited for a node until a moment ago.
+    return overdueTest(pods, now)(trying.tryingSince)
+      ? stuck('pod-unready', trying)
+      : { state: 'rolling' };
+  }
   // An old pod blocks only a StatefulSet that replaces its pods in order.
   const blocking = oldPods.find(
     (pod) => !pod.isTerminating && (isCrashing(pod, now) || (isPastDeadline && !isReady(pod))),

@@ -81,8 +81,9 @@ export function pace<Workload extends EvaluatedWorkload>(
       // Taking a failed rollout back must not let the version go on to the next workloads.
       for (const { id } of status.changes) counterOf(id).add(owner.namespace, 'stuck');
     } else if (status.progress.state === 'stuck' && !lines.includes(WAS_UNREADY_LINE)) {
-      // Only a workload that was ready before its rollout is evidence that the new version is wrong.
-      for (const id of lines) counterOf(id).add(owner.namespace, 'stuck');
+      // The only evidence against a version is a pod that fails with it, in a workload that was ready before.
+      const isEvidence = status.progress.reason === 'pod-unready';
+      for (const id of lines) counterOf(id).add(owner.namespace, isEvidence ? 'stuck' : 'slow');
     }
   }
 

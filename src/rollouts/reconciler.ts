@@ -6,6 +6,7 @@ import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { lookupSelf } from '../vault/token.ts';
 import { evaluate } from './evaluate.ts';
 import { EventReporter, type EventReporterDeps } from './event-reporter.ts';
+import type { GrantSettings } from './granted-paths.ts';
 import { pace } from './pacing.ts';
 import { Recorder, type RecorderDeps } from './recorder.ts';
 import type { RolloutPod } from './rollout-pod.ts';
@@ -15,9 +16,15 @@ import { TrackedWorkloads } from './tracked-workloads.ts';
 import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
 import type { Progress, WorkloadStatus } from './workload-status.ts';
-import { getWorkload, isGuarded, patchVersionsAnnotation } from './workloads-api.ts';
+import {
+  getWorkload,
+  isGuarded,
+  patchVersionsAnnotation,
+  reclaimVersionsAnnotation,
+} from './workloads-api.ts';
 
 export interface ReconcilerDeps extends PollerDeps, EventReporterDeps, RecorderDeps {
+  readonly settings: GrantSettings;
   /** Is called for each rollout that has been started. */
   readonly onStart: (cause: Change['kind']) => void;
 }
@@ -88,7 +95,9 @@ export class Reconciler implements Disposable {
         ]);
 
         const isResync = hasNewVersions || tick % RESYNC_EVERY_TICKS === 0;
-        const workloads = this.workloads().filter((workload) => isResync || !workload.isIdle());
+        const workloads = this.#workloads
+          .all()
+          .filter((workload) => isResync || !workload.isIdle());
         this.#updateStatuses(workloads);
         if (this.#term.isValid(clock.now()))
           await this.#recorder.save(() => this.#workloads.all(), signal);
@@ -98,7 +107,7 @@ export class Reconciler implements Disposable {
         // A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
         const now = clock.now();
         const recentlyFetched = workloads.filter(
-          (workload) => !workload.needsFetch(now, intervalMs),
+          (workload) => workload.pods.length > 0 && !workload.needsFetch(now, intervalMs),
         );
         this.#events.writeWarnings(recentlyFetched, now);
       }
@@ -119,10 +128,8 @@ export class Reconciler implements Disposable {
   /** Gives the workloads their current pods, and tells the poller which secrets those pods use. */
   #groupPodsByOwner(): void {
     this.#havePodsChanged = false;
-    const dropped = this.#workloads.setPods(this.#pods.values(), this.#deps.clock.wallClock());
-    for (const { owner, revisions } of dropped) {
-      if (revisions.length > 0) this.#recorder.markChanged(owner.namespace);
-    }
+    const { settings, clock } = this.#deps;
+    this.#workloads.setPods(this.#pods.values(), settings, clock.wallClock());
     this.#poller.setPaths(this.#workloads.pathsByNamespace());
   }
 
@@ -132,7 +139,9 @@ export class Reconciler implements Disposable {
     const now = clock.now();
     const sortKey = ({ status, fetchedAt = 0 }: TrackedWorkload) =>
       status.progress.state === 'current' ? now : fetchedAt;
-    const candidates = this.workloads().filter((workload) => workload.needsFetch(now, intervalMs));
+    const candidates = this.#workloads
+      .all()
+      .filter((workload) => workload.needsFetch(now, intervalMs));
     candidates.sort((a, b) => sortKey(a) - sortKey(b));
     const batch = roundRobin(candidates, ({ owner }) => owner.namespace, MAX_FETCHES_PER_TICK);
     await Promise.all(batch.map((workload) => this.#fetch(workload, signal)));
@@ -144,6 +153,7 @@ export class Reconciler implements Disposable {
     try {
       const facts = await getWorkload(this.#deps.kube, workload.owner, signal);
       workload.setFacts(facts, this.#deps.clock.wallClock());
+      await this.#reclaimAnnotation(workload, signal);
       return true;
     } catch (error) {
       const { retryable, kind, detail } = asKubeError(error);
@@ -152,6 +162,24 @@ export class Reconciler implements Disposable {
       else if (kind === 'notFound') workload.blocker = { reason: 'no-workload' };
       else workload.blocker = { reason: 'refused', detail };
       return false;
+    }
+  }
+
+  /** Makes the result of `kubectl rollout undo` outlast Flux's next sync. */
+  async #reclaimAnnotation(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
+    const { kube, clock } = this.#deps;
+    const { owner, facts, blocker } = workload;
+    if (facts?.syncedBy !== 'Flux' || !facts.isAnnotationOfKubectl || blocker) return;
+    try {
+      if (!(await isGuarded(kube, owner, signal)) || !this.#term.isValid(clock.now())) return;
+      workload.setFacts(
+        await reclaimVersionsAnnotation(kube, owner, facts, signal),
+        clock.wallClock(),
+      );
+    } catch (error) {
+      // A refusal would also meet the next rollout, which reports it.
+      const { kind, retryable } = asKubeError(error);
+      if (retryable || kind === 'conflict') workload.fetchedAt = undefined;
     }
   }
 
@@ -171,8 +199,13 @@ export class Reconciler implements Disposable {
   #evaluate(workload: TrackedWorkload): WorkloadStatus {
     const lookUp = (path: string) => this.#poller.lastResult(path);
     const now = this.#deps.clock.wallClock();
+    const previous = workload.revisions.at(-1);
     if (workload.updateRevisions(lookUp, now)) this.#recorder.markChanged(workload.owner.namespace);
-    return evaluate(workload, lookUp, now);
+    const status = evaluate(workload, lookUp, now);
+    const current = workload.revisions.at(-1);
+    if (current && current.hash !== previous?.hash)
+      this.#events.revisionChanged(workload, current, status.vault);
+    return status;
   }
 
   #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
@@ -186,7 +219,11 @@ export class Reconciler implements Disposable {
     if (state === previousState) return;
     workload.lastTransitionAt = this.#deps.clock.wallClock();
     const wasInProgress = previousState === 'rolling' || previousState === 'stuck';
-    const isComplete = state === 'current' && status.isReady && workload.blocker === undefined;
+    const isComplete =
+      state === 'current' &&
+      status.isReady &&
+      !workload.facts?.isScaledToZero &&
+      workload.blocker === undefined;
     if (wasInProgress && isComplete && !hasCompleted) this.#events.rolloutCompleted(workload);
   }
 

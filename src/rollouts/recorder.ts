@@ -6,6 +6,7 @@ import {
   encodeExpiry,
   encodeRevisions,
   MAX_RECORD_BYTES,
+  RECORD_CONFIG_MAP,
   type RevisionRecord,
 } from '../wire/revision-record.ts';
 import { listRecords, type RecordsDeps, writeRecord } from './records-api.ts';
@@ -20,7 +21,7 @@ export interface RecorderDeps extends RecordsDeps {
 
 /** A record is renewed when half of this time is left. */
 const RECORD_LIFE_MS = 24 * 3_600_000;
-/** The records are listed again this often, to notice one that someone has edited or deleted. */
+/** The records are listed again this often, to notice one that someone has edited or deleted. See also `#isListDue`. */
 const LIST_EVERY_MS = 300_000;
 const MAX_WRITES_PER_TICK = 5;
 const RETRY_MS = 5_000;
@@ -35,7 +36,7 @@ export class Recorder {
   #stored = new Map<string, { readonly digest: string; readonly expiresAt: number }>();
   /** The namespaces whose record may be out of date, and when to write it (ms, monotonic). */
   readonly #pending = new Map<string, number>();
-  #nextListAt = -Infinity;
+  #listedAt = -Infinity;
 
   constructor(deps: RecorderDeps) {
     this.#deps = deps;
@@ -48,7 +49,7 @@ export class Recorder {
    */
   async load(signal: AbortSignal): Promise<ReadonlyMap<string, RevisionRecord> | undefined> {
     const { clock, logger } = this.#deps;
-    this.#nextListAt = clock.now() + LIST_EVERY_MS;
+    this.#listedAt = clock.now();
     let records = new Map<string, RevisionRecord>();
     try {
       records = await listRecords(this.#deps, clock.wallClock(), signal);
@@ -80,10 +81,7 @@ export class Recorder {
    */
   async save(all: () => readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
     const now = this.#deps.clock.now();
-    if (this.#nextListAt <= now && (await this.load(signal))) {
-      for (const namespace of this.#stored.keys()) this.markChanged(namespace);
-      for (const { owner } of all()) this.markChanged(owner.namespace);
-    }
+    if (this.#isListDue(all, now)) await this.#compareWithCluster(all, signal);
     const due = [...this.#pending].filter(([, writeAt]) => writeAt <= now);
     if (due.length === 0) return;
     const byNamespace = Map.groupBy(all(), ({ owner }) => owner.namespace);
@@ -97,6 +95,32 @@ export class Recorder {
         writes.push(this.#write(namespace, lines, workloads, signal));
     }
     await Promise.all(writes);
+  }
+
+  /** While pods lack the latest versions, only the record keeps those from new pods, so it is checked each interval. */
+  #isListDue(all: () => readonly TrackedWorkload[], now: number): boolean {
+    const ageMs = now - this.#listedAt;
+    if (ageMs >= LIST_EVERY_MS) return true;
+    const needsRecord = ({ status, revisions }: TrackedWorkload) =>
+      revisions.length > 1 && (status.changes.length > 0 || status.progress.state === 'stuck');
+    return ageMs >= this.#deps.intervalMs && all().some(needsRecord);
+  }
+
+  async #compareWithCluster(
+    all: () => readonly TrackedWorkload[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const written = this.#stored;
+    if (!(await this.load(signal))) return;
+    for (const namespace of this.#stored.keys()) this.markChanged(namespace);
+    for (const namespace of new Set(all().map(({ owner }) => owner.namespace))) {
+      this.markChanged(namespace);
+      if (!written.has(namespace) || this.#stored.has(namespace)) continue;
+      this.#deps.logger.warn(
+        { namespace },
+        `the ConfigMap ${RECORD_CONFIG_MAP} was deleted or emptied, and is written again: exempt it from whatever cleans up this namespace`,
+      );
+    }
   }
 
   #isStored(namespace: string, lines: readonly string[]): boolean {

@@ -71,7 +71,27 @@ export async function writeRecord(
   record: string,
   signal: AbortSignal,
 ): Promise<void> {
+  await hideFromReloader(kube, namespace, signal);
   await apply(kube, { namespace }, record, {}, signal);
+}
+
+/**
+ * Stakater's Reloader restarts the workloads that mount a changed ConfigMap, and each restart changes the record again.
+ * The guard of 1.0.0-alpha.6 lets the controllers neither add nor remove the annotation. So that this can't stop the
+ * record itself, during an upgrade or after a downgrade, the annotation has a request and a field manager of its own.
+ */
+async function hideFromReloader(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const annotations = { 'reloader.stakater.com/ignore': 'true' };
+  const query = { fieldManager: `${FIELD_MANAGER}-annotations` };
+  try {
+    await apply(kube, { namespace, annotations }, undefined, query, signal);
+  } catch (error) {
+    if (!asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) throw error;
+  }
 }
 
 /**
@@ -110,13 +130,14 @@ export async function isRecordGuarded(
 
 async function apply(
   kube: Pick<KubeClient, 'json'>,
-  place: { readonly namespace: string; readonly labels?: Fields },
-  record: string,
+  place: { readonly namespace: string; readonly labels?: Fields; readonly annotations?: Fields },
+  record: string | undefined,
   query: Readonly<Record<string, string>>,
   signal: AbortSignal,
 ): Promise<void> {
   const metadata = { name: RECORD_CONFIG_MAP, ...place };
-  const value = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [RECORD_KEY]: record } };
+  const data = record === undefined ? undefined : { [RECORD_KEY]: record };
+  const value = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
   await kube.json({
     name: 'apply a ConfigMap',
     method: 'PATCH',

@@ -1,11 +1,13 @@
 /**
  * Keeps track of a workload's revisions: which one is current, which versions of secrets each has, and whether it has
- * worked or failed with them. Everything here is a pure function. docs/adr/0030-revisions.md has the reasons.
+ * worked or failed with them. Everything here is a pure function. pins.ts draws the conclusions.
  */
-import type { RecordedVersion, Revision } from '../wire/revision-record.ts';
+import { includesVersion, type RecordedVersion, type Revision } from '../wire/revision-record.ts';
+import { isSameVersion } from '../wire/versions.ts';
 import type { GrantedVersion } from './granted-paths.ts';
 import { isCrashing, isReady, type RolloutPod } from './rollout-pod.ts';
-import { isSameVersion, type LookUp } from './version-poller.ts';
+import { type SecretUser, viewOfVault } from './vault-view.ts';
+import type { LookUp } from './version-poller.ts';
 import type { WorkloadFacts } from './workloads-api.ts';
 
 /** A rollout without progress for this long is stuck. It equals a Deployment's default progressDeadlineSeconds. */
@@ -14,8 +16,7 @@ export const STUCK_AFTER_MS = 600_000;
 export const KEEP_REVISIONS_MS = 3_600_000;
 export const MAX_REVISIONS = 8;
 
-interface Observation {
-  readonly pods: readonly RolloutPod[];
+interface Observation extends SecretUser {
   readonly facts: WorkloadFacts;
   readonly lookUp: LookUp;
   /** The versions for which this leader has patched the current template, if it has. */
@@ -43,7 +44,7 @@ export function trackRevisions(previous: readonly Revision[], seen: Observation)
     if (revision !== current) return updated;
     // Until a pod has reported its versions, the revision is taken to have those that it was made for.
     const versions =
-      updated.versions.length > 0 || updated.isPinned ? updated.versions : seen.patchedVersions;
+      updated.versions.length > 0 || updated.hasWorked ? updated.versions : seen.patchedVersions;
     return withHealth({ ...updated, versions }, seen);
   });
   return prune(revisions, podsByHash, seen);
@@ -65,29 +66,36 @@ export function lastGoodRevision(
   return revisions.findLast((one) => one !== current && isGood(one));
 }
 
-export function isGood({ isPinned, hasFailed }: Revision): boolean {
-  return isPinned && !hasFailed;
+export function isGood({ hasWorked, hasFailed }: Revision): boolean {
+  return hasWorked && !hasFailed;
 }
 
-/** Returns the versions in `revision` of the secrets that `other` has in another version. */
-export function differingVersions(revision: Revision, other: Revision): RecordedVersion[] {
-  return revision.versions.filter((own) =>
-    other.versions.some((one) => one.path === own.path && !isSameVersion(one, own)),
-  );
-}
-
-/**
- * Gives these versions to every revision that has not failed. Where a tool keeps taking the leader's rollouts back,
- * that is the only way for new pods to get them.
- */
-export function withVersions(
-  revisions: readonly Revision[],
+/** Returns those of `versions` whose secrets have another version in `others`. */
+export function differingVersions(
   versions: readonly RecordedVersion[],
-): Revision[] {
-  const replaced = (old: RecordedVersion) => versions.find(({ path }) => path === old.path) ?? old;
-  return revisions.map((one) =>
-    one.hasFailed ? one : { ...one, versions: one.versions.map(replaced) },
+  others: readonly RecordedVersion[],
+): RecordedVersion[] {
+  return versions.filter((own) =>
+    others.some((one) => one.path === own.path && !isSameVersion(one, own)),
   );
+}
+
+export function hasVersionsOf(pod: RolloutPod, versions: readonly RecordedVersion[]): boolean {
+  return differingVersions(pod.grantedVersions, versions).length === 0;
+}
+
+/** Versions are held back if a revision of this release has failed with them, and none works with them. */
+export function isHeldBack(
+  revisions: readonly Revision[],
+  release: string,
+  versions: readonly RecordedVersion[],
+): boolean {
+  const tried = revisions.filter(
+    (one) =>
+      one.release === release &&
+      versions.every((version) => includesVersion(one.versions, version)),
+  );
+  return tried.some(({ hasFailed }) => hasFailed) && !tried.some(isGood);
 }
 
 /**
@@ -112,7 +120,9 @@ function withCurrentLast(
         hash,
         ...digests,
         versions: [],
-        isPinned: false,
+        mounts: [],
+        pins: [],
+        hasWorked: false,
         hasFailed: false,
         completedAt: undefined,
       };
@@ -146,7 +156,10 @@ function findCurrent(
   );
 }
 
-/** A revision has the versions of its newest pod until a pod is ready. From then on, it keeps that pod's versions. */
+/**
+ * A revision has the versions of its newest pod until a pod is ready. From then on, it has that pod's versions, until
+ * they are in no pod any more and others have worked.
+ */
 function withReportedVersions(
   revision: Revision,
   pods: readonly RolloutPod[],
@@ -160,44 +173,51 @@ function withReportedVersions(
   const isFollowed = ({ path, metadataPath }: GrantedVersion) =>
     (lookUp(metadataPath)?.kind ?? 'read') === 'read' &&
     pathsOfPods.every((paths) => paths.has(path));
-  const pinned = revision.isPinned ? revision.versions : [];
+  const hasMovedOn =
+    isReady(source) && !reporting.some((pod) => hasVersionsOf(pod, revision.versions));
+  const kept = revision.hasWorked && !hasMovedOn ? revision.versions : [];
   const versions = source.grantedVersions
     .filter(isFollowed)
     .map(
       ({ path, version, createdAt }) =>
-        pinned.find((one) => one.path === path) ?? { path, version, createdAt },
+        kept.find((one) => one.path === path) ?? { path, version, createdAt },
     );
   // With a report that was cut, a pod would mix old and new versions, such as a user name and its password.
-  const isPinned =
-    revision.isPinned || (isReady(source) && source.versionReport?.isComplete === true);
-  const updated = { ...revision, versions, isPinned };
+  const hasWorked =
+    revision.hasWorked || (isReady(source) && source.versionReport?.isComplete === true);
+  const mounts = [...new Set(source.versionReport?.versions.map(({ mount }) => mount))];
   // A failure with other versions says nothing about these.
-  return differingVersions(updated, revision).length > 0
-    ? { ...updated, hasFailed: false }
-    : updated;
+  const hasFailed =
+    revision.hasFailed && differingVersions(versions, revision.versions).length === 0;
+  return { ...revision, versions, mounts, hasWorked, hasFailed };
 }
 
-function withHealth(current: Revision, { pods, lookUp, now }: Observation): Revision {
+function withHealth(current: Revision, seen: Observation): Revision {
+  const { pods, now } = seen;
   const isOwn = (pod: RolloutPod) => pod.revision === current.hash;
-  const present = presentPods(pods, isOwn);
+  const isOverdue = overdueTest(pods, now);
+  // A pod without a working node may stay as it is for weeks.
+  const present = presentPods(pods, isOwn).filter(
+    (pod) => pod.tryingSince !== undefined || !isOverdue(pod.unreadySince),
+  );
   if (
     present.length > 0 &&
     present.every((pod) => isOwn(pod) && isReady(pod) && !isCrashing(pod, now))
   ) {
     return { ...current, hasFailed: false, completedAt: current.completedAt ?? now };
   }
-  const own = present.filter(isOwn);
-  // After the rollout, one unready pod among ready ones is more likely to wait for a node than to have a wrong value.
-  const lateBefore =
-    current.completedAt !== undefined && own.some(isReady) ? -Infinity : now - patienceMs(pods);
+  // A pod that has read other versions says nothing against those that have worked.
+  const own = present.filter(
+    (pod) => isOwn(pod) && (!current.hasWorked || hasVersionsOf(pod, current.versions)),
+  );
+  // After the rollout, one unready pod among ready ones is unlikely to have a wrong value.
+  const isServing = current.completedAt !== undefined && own.some(isReady);
   const isFailing = (pod: RolloutPod) =>
-    isCrashing(pod, now) || (pod.unreadySince ?? Infinity) <= lateBefore;
+    isCrashing(pod, now) || (!isServing && isOverdue(pod.tryingSince));
   if (!own.some(isFailing)) return current;
   // An init container that fails reports nothing. It has tried the latest versions.
   const versions =
-    current.versions.length > 0 || current.isPinned
-      ? current.versions
-      : latestVersions(pods, lookUp);
+    current.versions.length > 0 || current.hasWorked ? current.versions : latestVersions(seen);
   return { ...current, versions, hasFailed: true };
 }
 
@@ -215,42 +235,43 @@ export function presentPods(
 }
 
 /**
- * How long a pod may be unready before its revision counts as failed. People take a rollout back long before its
- * deadline, so this is twice the time that the app has needed to start, plus a minute.
+ * Returns a test of whether a pod has been unready for too long. People take a rollout back long before its deadline,
+ * so the limit is twice the time that the app has needed to start, plus a minute.
  */
-function patienceMs(pods: readonly RolloutPod[]): number {
-  return pods.reduce(
+export function overdueTest(
+  pods: readonly RolloutPod[],
+  now: number,
+): (since: number | undefined) => boolean {
+  const patienceMs = pods.reduce(
     (shortest, { readyAfterMs = Infinity }) => Math.min(shortest, 2 * readyAfterMs + 60_000),
     STUCK_AFTER_MS,
   );
+  return (since = Infinity) => since + patienceMs <= now;
 }
 
-/** Returns the latest versions of the secrets that a pod has reported, as far as the leader knows them. */
-function latestVersions(pods: readonly RolloutPod[], lookUp: LookUp): RecordedVersion[] {
-  const secrets =
-    pods.find(({ grantedVersions }) => grantedVersions.length > 0)?.grantedVersions ?? [];
-  return secrets.flatMap(({ path, metadataPath }) => {
-    const latest = lookUp(metadataPath);
-    return latest?.kind === 'read'
-      ? { path, version: latest.version, createdAt: latest.createdAt }
-      : [];
-  });
+/** Returns the latest versions of the secrets that one pod has reported, as far as the leader knows them. */
+function latestVersions(seen: Observation): RecordedVersion[] {
+  const pods = seen.pods.filter(({ grantedVersions }) => grantedVersions.length > 0).slice(0, 1);
+  return [...viewOfVault({ ...seen, pods }, seen.lookUp)].flatMap(([path, latest]) =>
+    latest ? { path, version: latest.version, createdAt: latest.createdAt } : [],
+  );
 }
 
 /** Drops revisions without pods: all of them an hour after a rollout, and before that the oldest beyond the limit. */
 function prune(
   revisions: readonly Revision[],
   podsByHash: ReadonlyMap<string, unknown>,
-  { pods, facts, lookUp, now }: Observation,
+  seen: Observation,
 ): Revision[] {
+  const { facts, now } = seen;
   const last = revisions.at(-1);
   if (last === undefined || revisions.length === 1) return [...revisions];
-  const latest = { ...last, versions: latestVersions(pods, lookUp) };
+  const latest = latestVersions(seen);
   // A failed revision is the reason why a version is held back, so it stays until Vault has a newer one.
   const holdsBack = (one: Revision) =>
     one.hasFailed &&
-    differingVersions(one, last).length > 0 &&
-    differingVersions(one, latest).length === 0;
+    differingVersions(one.versions, last.versions).length > 0 &&
+    differingVersions(one.versions, latest).length === 0;
   const isOver = !last.hasFailed && (last.completedAt ?? Infinity) + KEEP_REVISIONS_MS <= now;
   const current = currentRevision(revisions, facts);
   const good = isOver ? undefined : lastGoodRevision(revisions, current);

@@ -1,23 +1,19 @@
 import type { Term } from '../base/term.ts';
 import type { PodFacts } from '../kube/pod-facts.ts';
 import { PodKeeper } from '../kube/pod-keeper.ts';
-import { type GrantSettings, grantedVersions } from './granted-paths.ts';
+import { grantedVersions } from './granted-paths.ts';
 import { Reconciler, type ReconcilerDeps } from './reconciler.ts';
 import type { decodeRolloutPod, RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
-
-interface RolloutControllerDeps extends ReconcilerDeps {
-  readonly settings: GrantSettings;
-}
 
 /**
  * Stores the pods whose workloads should be rolled out when a secret changes. Every controller does this, so that a new
  * leader can start at once. Only the leader runs a Reconciler (`this.work`), which polls Vault and patches workloads.
  */
 export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
-  readonly #deps: RolloutControllerDeps;
+  readonly #deps: ReconcilerDeps;
 
-  constructor(deps: RolloutControllerDeps) {
+  constructor(deps: ReconcilerDeps) {
     super();
     this.#deps = deps;
   }

@@ -31,9 +31,14 @@ export interface RolloutPod {
   readonly isTerminating: boolean;
   /** Undefined while the pod is ready. */
   readonly unreadySince: number | undefined;
+  /**
+   * Since when the pod has been trying its secrets without becoming ready. It is undefined for a pod that is unready for
+   * another reason, such as a missing node or image, or an outage of Vault. Such a pod says nothing about a value.
+   */
+  readonly tryingSince: number | undefined;
   /** The time from the pod's creation until it became ready. Undefined while it is not ready. */
   readonly readyAfterMs: number | undefined;
-  /** Until this time, one of the pod's containers counts as failing repeatedly. It is 0 if none does. */
+  /** Until this time, one of the pod's containers counts as failing repeatedly with its secrets. It is 0 if none does. */
   readonly crashingUntil: number;
   /** When the init container exited successfully. Undefined until then. */
   readonly initFinishedAt: number | undefined;
@@ -75,6 +80,10 @@ export function decodeRolloutPod(
   const initSucceeded = facts.initState.kind === 'ended' && facts.initState.exitCode === 0;
   const stateJson = fields(findByName(facts.initContainer, statuses)?.['state']);
   const { message, finishedAt } = initSucceeded ? fields(stateJson['terminated']) : {};
+  const initRejectsValue =
+    !initSucceeded && ['secret-unusable', 'secret-missing'].includes(facts.failure?.reason ?? '');
+  const hasReadSecrets = initSucceeded || initRejectsValue;
+  const startedAt = hasReadSecrets && !isPodReady ? firstUnreadyStart(status) : Infinity;
 
   return {
     uid: facts.uid,
@@ -86,8 +95,9 @@ export function decodeRolloutPod(
     createdAt,
     isTerminating: facts.deleting,
     unreadySince: isPodReady ? undefined : transitionAt,
+    tryingSince: startedAt === Infinity ? undefined : Math.max(transitionAt, startedAt),
     readyAfterMs: isPodReady ? Math.max(0, transitionAt - createdAt) : undefined,
-    crashingUntil: crashingUntil(status),
+    crashingUntil: hasReadSecrets ? crashingUntil(status) : 0,
     // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
     // for replacement, so the pod's creation time is the lower limit.
     initFinishedAt: initSucceeded ? Math.max(time(finishedAt) ?? 0, createdAt) : undefined,
@@ -118,6 +128,21 @@ function revisionOf(labels: Fields): string {
   return isRevisionHash(hash) ? hash : '';
 }
 
+/**
+ * Returns when the first of the unready containers was started: 0 if it has ended since, and Infinity if none has run.
+ * When a node dies, its pods become unready, but their containers' statuses don't.
+ */
+function firstUnreadyStart(status: Fields): number {
+  return [...listOf(status, 'initContainerStatuses'), ...listOf(status, 'containerStatuses')]
+    .filter(({ ready }) => ready !== true)
+    .map((one) => ('exitCode' in lastRunOf(one) ? 0 : (runningSinceOf(one) ?? Infinity)))
+    .reduce((a, b) => Math.min(a, b), Infinity);
+}
+
+function runningSinceOf({ state }: Fields): number | undefined {
+  return time(fields(fields(state)['running'])['startedAt']);
+}
+
 function crashingUntil(status: Fields): number {
   // An init container that exits with 0 has done its job, whereas an app should keep running.
   const failedInit = listOf(status, 'initContainerStatuses').filter(
@@ -142,7 +167,7 @@ function containerCrashingUntil(container: Fields): number {
   const isLost = reason === 'Unknown' || reason === 'ContainerStatusUnknown';
   const hasRestarted = (count(container['restartCount']) ?? 0) >= CRASHING_AFTER_RESTARTS;
   if (!hasRestarted || endedAt === undefined || isLost || lastedMs >= CRASH_LOOP_MS) return 0;
-  const runningSince = time(fields(fields(container['state'])['running'])['startedAt']);
+  const runningSince = runningSinceOf(container);
   if (runningSince === undefined) return Number.MAX_SAFE_INTEGER;
   return runningSince + (container['ready'] === true ? 2 * lastedMs + 10_000 : CRASH_LOOP_MS);
 }

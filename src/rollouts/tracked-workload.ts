@@ -1,9 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { TokenBucket } from '../base/token-bucket.ts';
 import type { Revision } from '../wire/revision-record.ts';
-import type { Backoff, ObservedWorkload } from './evaluate.ts';
-import { currentRevision, trackRevisions, withVersions } from './revisions.ts';
+import { type Backoff, hasFailedWith, type ObservedWorkload } from './evaluate.ts';
+import type { GrantedVersion } from './granted-paths.ts';
+import { pinVersions } from './pins.ts';
+import { currentRevision, KEEP_REVISIONS_MS, trackRevisions } from './revisions.ts';
 import type { Owner, RolloutPod } from './rollout-pod.ts';
+import { viewOfVault } from './vault-view.ts';
 import type { LookUp } from './version-poller.ts';
 import { type Change, versionsIn } from './versions-annotation.ts';
 import type { Blocker, RecordProblem, WorkloadStatus } from './workload-status.ts';
@@ -13,6 +16,7 @@ const INITIAL_STATUS: WorkloadStatus = {
   progress: { state: 'current' },
   changes: [],
   warnings: [],
+  vault: new Map(),
   versionsAnnotation: '',
   isReady: true,
   hasCompleted: false,
@@ -39,6 +43,7 @@ export class TrackedWorkload implements ObservedWorkload {
   readonly owner: Owner;
   readonly rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
   pods: readonly RolloutPod[] = [];
+  recordedSecrets: readonly GrantedVersion[] = [];
   /** When the workload last had a pod, or was loaded from a record, in milliseconds since the Unix epoch. */
   lastSeenAt: number;
   /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
@@ -126,7 +131,7 @@ export class TrackedWorkload implements ObservedWorkload {
    * pod instead, so nothing may stay pinned there. The exception is a workload that is paused because it fails.
    */
   #nextRevisions(lookUp: LookUp, now: number): readonly Revision[] {
-    const { pods, facts, revisions, blocker } = this;
+    const { pods, recordedSecrets, facts, revisions, blocker } = this;
     const isPausedOnFailure =
       blocker?.reason === 'paused' &&
       revisions.length > 1 &&
@@ -136,10 +141,18 @@ export class TrackedWorkload implements ObservedWorkload {
     if (facts === undefined || this.fetchedAt === undefined) return revisions;
     const patch = this.#lastPatch;
     const patchedVersions = patch?.template === facts.template ? versionsIn(patch.changes) : [];
-    const tracked = trackRevisions(revisions, { pods, facts, lookUp, patchedVersions, now });
-    if (patch === undefined || patch.versionsAnnotation === facts.versionsAnnotation)
-      return tracked;
-    return withVersions(tracked, versionsIn(this.#revertedChanges(patch, tracked)));
+    const seen = { pods, recordedSecrets, facts, lookUp, patchedVersions, now };
+    const tracked = trackRevisions(revisions, seen);
+    const isReverted = patch !== undefined && patch.versionsAnnotation !== facts.versionsAnnotation;
+    return pinVersions(tracked, {
+      pods,
+      facts,
+      vault: viewOfVault(this, lookUp),
+      isStopped:
+        pods.every(({ isTerminating }) => isTerminating) &&
+        (facts.isScaledToZero || this.lastSeenAt + KEEP_REVISIONS_MS <= now),
+      reverted: isReverted ? versionsIn(this.#revertedChanges(patch, tracked)) : [],
+    });
   }
 
   #isPatchRefused(): boolean {
@@ -155,13 +168,8 @@ export class TrackedWorkload implements ObservedWorkload {
    */
   #revertedChanges(patch: LastPatch, revisions: readonly Revision[]): readonly Change[] {
     const isTool = patch.count > 1 || this.facts?.controlledBy !== undefined;
-    const hasFailed = ({ secret }: Change) =>
-      revisions.some(
-        (one) =>
-          one.hasFailed && one.versions.some((version) => isDeepStrictEqual(version, secret)),
-      );
-    const isLacking = ({ id }: Change) => this.status.changes.some((change) => change.id === id);
-    return isTool && !patch.changes.some(hasFailed) ? patch.changes.filter(isLacking) : [];
+    const hasFailed = (change: Change) => revisions.some((one) => hasFailedWith(one, [change]));
+    return isTool && !patch.changes.some(hasFailed) ? patch.changes : [];
   }
 
   /**
@@ -179,11 +187,14 @@ export class TrackedWorkload implements ObservedWorkload {
   needsFetch(now: number, intervalMs: number): boolean {
     if (!isSupportedKind(this.owner)) return false;
     if (this.fetchedAt === undefined) return true;
-    const { status, blocker, revisions, facts } = this;
+    const { pods, status, blocker, revisions, facts } = this;
+    const isDue = this.fetchedAt + intervalMs <= now;
+    // Only a fetch shows that a workload without pods has been deleted.
+    if (pods.length === 0) return isDue && revisions.length > 0;
     const isWorking =
       revisions.length === 0 || currentRevision(revisions, facts)?.hasFailed === false;
     const isHealthy = status.progress.state === 'current' && blocker === undefined && isWorking;
-    return !isHealthy && this.fetchedAt + intervalMs <= now;
+    return !isHealthy && isDue;
   }
 }
 

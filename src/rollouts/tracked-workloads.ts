@@ -1,11 +1,13 @@
 import type { RevisionRecord } from '../wire/revision-record.ts';
-import { KEEP_REVISIONS_MS, MAX_REVISIONS } from './revisions.ts';
+import { type GrantSettings, grantedInRecord } from './granted-paths.ts';
+import { MAX_REVISIONS } from './revisions.ts';
 import type { Owner, RolloutPod } from './rollout-pod.ts';
 import { TrackedWorkload } from './tracked-workload.ts';
+import { secretsOf } from './vault-view.ts';
 
 /**
  * The workloads of one leadership term. The leader learns of a workload from its pods. One that has lost all its pods
- * stays for an hour with its revisions, because it may be between two pods, or scaled to zero for a while.
+ * stays for as long as it has revisions, because it may be between two pods, or hold a version back.
  */
 export class TrackedWorkloads {
   /** The keys are `NAMESPACE/KIND/NAME`. */
@@ -29,26 +31,28 @@ export class TrackedWorkloads {
     }
   }
 
-  /** Gives each workload its pods, and returns the workloads that it has dropped for having none. */
-  setPods(pods: Iterable<RolloutPod>, now: number): TrackedWorkload[] {
+  /** Gives each workload its pods, and drops those that have neither pods nor revisions. */
+  setPods(pods: Iterable<RolloutPod>, settings: GrantSettings, now: number): void {
     const podsByWorkload = Map.groupBy(pods, ({ owner }) => this.#getOrAdd(owner, now));
-    for (const workload of this.#workloads.values())
-      workload.setPods(podsByWorkload.get(workload) ?? [], now);
-    const dropped = this.all().filter(
-      ({ pods, revisions, lastSeenAt }) =>
-        pods.length === 0 && (revisions.length === 0 || lastSeenAt + KEEP_REVISIONS_MS <= now),
-    );
-    for (const { owner } of dropped) this.#workloads.delete(keyOf(owner));
-    return dropped;
+    for (const [key, workload] of this.#workloads) {
+      const { owner, revisions } = workload;
+      const own = podsByWorkload.get(workload) ?? [];
+      if (own.length === 0 && revisions.length === 0) this.#workloads.delete(key);
+      workload.setPods(own, now);
+      const worked = revisions.findLast(({ hasWorked }) => hasWorked);
+      const hasReport = own.some(({ versionReport }) => versionReport !== undefined);
+      workload.recordedSecrets =
+        worked && !hasReport ? grantedInRecord(settings, owner.namespace, worked) : [];
+    }
   }
 
-  /** Returns the metadata paths of the secrets that the pods use, by namespace. */
+  /** Returns the metadata paths of the secrets that the workloads use, by namespace. */
   pathsByNamespace(): Map<string, Set<string>> {
     const pathsByNamespace = new Map<string, Set<string>>();
-    for (const { owner, pods } of this.#workloads.values()) {
+    for (const workload of this.#workloads.values()) {
+      const { owner } = workload;
       const paths = pathsByNamespace.get(owner.namespace) ?? new Set();
-      for (const secret of pods.flatMap((pod) => pod.grantedVersions))
-        paths.add(secret.metadataPath);
+      for (const secret of secretsOf(workload)) paths.add(secret.metadataPath);
       pathsByNamespace.set(owner.namespace, paths);
     }
     return pathsByNamespace;

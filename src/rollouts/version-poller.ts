@@ -2,8 +2,8 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
-import type { KvVersion } from '../wire/versions.ts';
-import { type LatestVersion, readLatestVersion } from './kv-metadata.ts';
+import { isSameVersion } from '../wire/versions.ts';
+import { type KvMetadata, readMetadata } from './kv-metadata.ts';
 import { roundRobin } from './round-robin.ts';
 
 export interface PollerDeps {
@@ -16,7 +16,7 @@ export interface PollerDeps {
 
 /** The outcome of the last poll of one secret. */
 export type PollResult =
-  | (LatestVersion & {
+  | (KvMetadata & {
       readonly kind: 'read';
       /**
        * When the request was sent, in milliseconds on the monotonic clock. A pod that read the secret after this time
@@ -111,7 +111,7 @@ export class VersionPoller {
   async #read(secret: PolledSecret, signal: AbortSignal): Promise<void> {
     const { vault, clock, intervalMs } = this.#deps;
     const polledAt = clock.now();
-    const request = readLatestVersion(vault, secret.path, clock.wallClock(), signal);
+    const request = readMetadata(vault, secret.path, clock.wallClock(), signal);
     const latest = await request.catch(vaultFailure);
     // Polling a second early leaves time to patch the workload, so its rollout starts within one interval of the write.
     secret.nextPollAt = polledAt + intervalMs - 1_000;
@@ -147,12 +147,8 @@ export class VersionPoller {
   }
 }
 
-export function isSameVersion(a: KvVersion, b: KvVersion): boolean {
-  return a.version === b.version && a.createdAt === b.createdAt;
-}
-
 function fingerprint(result: PollResult | undefined): string | undefined {
   return result?.kind === 'read'
-    ? `${result.version} ${result.createdAt} ${result.isDeleted}`
+    ? `${result.version} ${result.createdAt} ${result.isDeleted} ${result.readable.length}`
     : result?.kind;
 }

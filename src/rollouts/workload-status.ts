@@ -1,6 +1,7 @@
 /** What the leader concludes about one workload. evaluate.ts decides it, and conditions.ts puts it into words. */
 import type { RecordedVersion, Revision } from '../wire/revision-record.ts';
 import type { Unfollowed } from '../wire/versions.ts';
+import type { VaultView } from './vault-view.ts';
 import type { Change } from './versions-annotation.ts';
 import type { BlockingSetting } from './workloads-api.ts';
 
@@ -14,7 +15,7 @@ interface Cause<Reason extends string> {
 /** Why no rollout of a workload can start, whichever secret changes. */
 export type Blocker = Cause<BlockingSetting | 'no-workload' | 'job' | 'refused'>;
 
-/** Warns that a change to a secret would not start a rollout (and why), or that a secret has been deleted. */
+/** Warns that a change to a secret would not start a rollout (and why), or that pods have a version which they should not. */
 export type SecretWarning = Cause<
   | Unfollowed['reason']
   | 'no-report'
@@ -23,7 +24,11 @@ export type SecretWarning = Cause<
   | 'too-many'
   | 'unreadable'
   | 'deleted'
+  | 'version-lost'
+  | 'wrong-version'
 >;
+
+export type StuckReason = 'pod-unready' | 'pod-not-running' | 'pod-to-delete' | 'no-new-pod';
 
 /** Why a workload's revisions are not in its namespace's ConfigMap, so that all of its new pods read the latest versions. */
 export type RecordProblem = Cause<'not-recorded' | 'record-full'>;
@@ -39,7 +44,7 @@ export type RecordProblem = Cause<'not-recorded' | 'record-full'>;
 export type Progress =
   | { readonly state: 'current' | 'due' | 'rolling' }
   | ({ readonly state: 'waiting' } & Cause<'more-writes' | 'turn' | 'vault-away' | 'release'>)
-  | ({ readonly state: 'stuck' } & Cause<'pod-unready' | 'pod-to-delete' | 'no-new-pod'>)
+  | ({ readonly state: 'stuck' } & Cause<StuckReason>)
   | ({ readonly state: 'outdated' } & Cause<
       | Blocker['reason']
       | 'needs-deleted'
@@ -67,6 +72,7 @@ export interface WorkloadStatus {
   /** The changes that at least one pod does not have yet, newest first. */
   readonly changes: readonly Change[];
   readonly warnings: readonly SecretWarning[];
+  readonly vault: VaultView;
   /** The pod template's annotation `vault-versions`. The leader starts a rollout by listing the changes in it. */
   readonly versionsAnnotation: string;
   /** All pods are ready. */

@@ -34,6 +34,11 @@ export interface WorkloadFacts {
   readonly controlledBy: string | undefined;
   /** When one of our controllers set that annotation (ms since the Unix epoch). Undefined if none of them did. */
   readonly patchedAt: number | undefined;
+  /** kubectl owns that annotation and we don't, as after `kubectl rollout undo`. */
+  readonly isAnnotationOfKubectl: boolean;
+  /** The tool that puts the pod template back to what Git says. */
+  readonly syncedBy: 'Flux' | 'Argo CD' | undefined;
+  readonly isScaledToZero: boolean;
   readonly blockedBy: BlockingSetting | undefined;
   /** Such a StatefulSet replaces no pod while any pod is not ready, not even the unready pod itself. */
   readonly isOrderedStatefulSet: boolean;
@@ -47,6 +52,12 @@ export const FIELD_MANAGER = 'kubernetes-vault';
 export const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
 /** The annotation that `kubectl rollout restart` sets. */
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+/** The field managers of the GitOps tools. */
+const SYNC_TOOLS = new Map<unknown, WorkloadFacts['syncedBy']>([
+  ['kustomize-controller', 'Flux'],
+  ['helm-controller', 'Flux'],
+  ['argocd-controller', 'Argo CD'],
+]);
 export const DRY_RUN = { dryRun: 'All' };
 const DEADLINE_MS = 10_000;
 
@@ -118,6 +129,28 @@ export async function patchVersionsAnnotation(
   return decodeWorkload(owner, await patch(kube, owner, change, {}, signal));
 }
 
+/**
+ * Becomes a co-owner of the annotation `vault-versions`, without changing it. At each sync, Flux removes the fields that
+ * only kubectl owns, and `kubectl rollout undo` has no flag for another field manager.
+ * @throws KubeError, of kind `conflict` if the workload has changed since that resource version
+ * @throws the abort reason if the signal is aborted
+ */
+export async function reclaimVersionsAnnotation(
+  kube: Kube,
+  owner: Owner,
+  { resourceVersion, versionsAnnotation }: WorkloadFacts,
+  signal: AbortSignal,
+): Promise<WorkloadFacts> {
+  const applied = {
+    apiVersion: 'apps/v1',
+    kind: owner.kind,
+    metadata: { name: owner.name, resourceVersion },
+    ...templateAnnotationsPatch({ [ANNOTATION.versions]: versionsAnnotation }),
+  };
+  const answer = await patch(kube, owner, applied, {}, signal, 'application/apply-patch+yaml');
+  return decodeWorkload(owner, answer);
+}
+
 function templateAnnotationsPatch(annotations: Readonly<Record<string, string>>): Fields {
   return { spec: { template: { metadata: { annotations } } } };
 }
@@ -128,13 +161,14 @@ function patch(
   value: Fields,
   query: Readonly<Record<string, string>>,
   signal: AbortSignal,
+  contentType = 'application/merge-patch+json',
 ): Promise<unknown> {
   return kube.json({
     name: `patch a ${owner.kind}`,
     method: 'PATCH',
     path: apiPath(owner),
     query: { fieldManager: FIELD_MANAGER, ...query },
-    body: { contentType: 'application/merge-patch+json', value },
+    body: { contentType, value },
     parse: parseTenantJson,
     deadlineMs: DEADLINE_MS,
     signal,
@@ -156,18 +190,33 @@ function decodeWorkload({ kind }: Owner, json: unknown): WorkloadFacts {
   const template = fields(fields(spec['template'])['metadata']);
   const managers = listOf(metadata, 'managedFields');
   const owner = listOf(metadata, 'ownerReferences').find(({ controller }) => controller === true);
+  const status = fields(fields(json)['status']);
+  const ourPatch = managers.find(
+    ({ manager, operation }) => manager === FIELD_MANAGER && operation !== 'Apply',
+  );
+  const annotationOwners = managers.filter(ownsVersionsAnnotation).map(({ manager }) => manager);
   // A tenant controls these values, so `bounded` limits their length before they are kept in memory.
   return bounded({
     uid: text(metadata['uid']) ?? '',
     resourceVersion: text(metadata['resourceVersion']) ?? '',
     versionsAnnotation: readVersionsAnnotation(template),
     ...digestsOf(fields(spec['template'])),
-    updatedPods: countUpdatedPods(metadata, fields(fields(json)['status'])),
+    updatedPods: countUpdatedPods(metadata, status),
     controlledBy: owner && sanitize(`${text(owner['kind'])}/${text(owner['name'])}`),
-    patchedAt: time(managers.find(({ manager }) => manager === FIELD_MANAGER)?.['time']),
+    patchedAt: time(ourPatch?.['time']),
+    isAnnotationOfKubectl:
+      annotationOwners.some((manager) => text(manager)?.startsWith('kubectl')) &&
+      !annotationOwners.includes(FIELD_MANAGER),
+    syncedBy: managers.map(({ manager }) => SYNC_TOOLS.get(manager)).find(Boolean),
+    isScaledToZero: (spec['replicas'] ?? status['desiredNumberScheduled']) === 0,
     blockedBy: findBlockingSetting(spec, template),
     isOrderedStatefulSet: kind === 'StatefulSet' && spec['podManagementPolicy'] !== 'Parallel',
   });
+}
+
+function ownsVersionsAnnotation({ fieldsV1 }: Fields): boolean {
+  const path = ['spec', 'template', 'metadata', 'annotations', ANNOTATION.versions];
+  return path.reduce((owned, key) => fields(owned)[`f:${key}`], fieldsV1) !== undefined;
 }
 
 /** The API server writes an object's fields in a fixed order, so equal templates have equal JSON. */

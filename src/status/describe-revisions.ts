@@ -28,11 +28,12 @@ const OUTCOMES: Readonly<Record<RevisionStatus['outcome'], string>> = {
 };
 
 /** Answers "is it the secret or the release?" in one sentence. */
-export function verdictOf({ revisions, comparison, lastGood }: WorkloadRevisions): Verdict {
+export function verdictOf({ revisions, comparison }: WorkloadRevisions): Verdict {
   const current = revisions.find(({ isCurrent }) => isCurrent);
   if (current === undefined)
     return { severity: 'notice', text: 'the current revision has no pod yet' };
-  const earlier = lastGood ? 'the last good one' : 'the one before it';
+  const compared = revisions.find(({ hash }) => hash === comparison?.hash);
+  const earlier = compared?.outcome === 'worked' ? 'the last good one' : 'the one before it';
   const difference = comparison
     ? DIFFERENCES[comparison.secrets][comparison.release].replace('%', earlier)
     : 'no earlier one is known';

@@ -111,7 +111,7 @@ export interface WorkloadRevisions extends PodName {
   } | null;
   /** The latest first. None is current while the workload's template has never had a pod. */
   readonly revisions: readonly RevisionStatus[];
-  /** The latest revision before the current one that has worked, and has not failed since. */
+  /** The latest revision before the current one that has worked, and has not failed since. Null if no command returns to it. */
   readonly lastGood: WayBack | null;
   /** The latest such revision of another release than the current one, unless that is `lastGood`. */
   readonly previousRelease: WayBack | null;

@@ -7,7 +7,7 @@
  */
 import { count, elements, type Fields, fieldsIn, text, time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import type { KvVersion } from './versions.ts';
+import { isSameVersion, type KvVersion } from './versions.ts';
 
 export const RECORD_CONFIG_MAP = 'kubernetes-vault-versions';
 export const RECORD_KEY = 'revisions';
@@ -33,9 +33,13 @@ export interface Revision {
   readonly release: string;
   /** The versions that its pods have read. Version 0 is an optional secret that was missing. */
   readonly versions: readonly RecordedVersion[];
-  /** A pod has been ready with these versions, so later pods read the same ones. */
-  readonly isPinned: boolean;
-  /** A pod has failed, and the revision has not recovered since. */
+  /** The mounts of those secrets. With them, the leader can poll Vault while the workload has no pods. */
+  readonly mounts: readonly string[];
+  /** The versions that its next pods read. It is empty until the revision has worked. */
+  readonly pins: readonly RecordedVersion[];
+  /** A pod has been ready with `versions`. */
+  readonly hasWorked: boolean;
+  /** A pod has failed with `versions`, and the revision has not recovered since. */
   readonly hasFailed: boolean;
   /** When the workload first had only ready pods of this revision, in milliseconds since the Unix epoch. */
   readonly completedAt: number | undefined;
@@ -52,18 +56,36 @@ export function encodeExpiry(expiresAt: number): string {
   return `${JSON.stringify({ format: 1, expires: new Date(expiresAt).toISOString() })}\n`;
 }
 
+/**
+ * In a line with `pinned`, `versions` is what init containers read. If the revision's pods have had other versions so
+ * far, `read` lists those.
+ */
 export function encodeRevisions(workload: string, revisions: readonly Revision[]): string {
-  const rows = revisions.map((revision) => ({
-    workload,
-    revision: revision.hash,
-    pinned: revision.isPinned,
-    failed: revision.hasFailed,
-    versions: revision.versions.map(({ path, version, createdAt }) => [path, version, createdAt]),
-    template: revision.template,
-    release: revision.release,
-    completed: revision.completedAt,
-  }));
+  const encode = ({ path, version, createdAt }: RecordedVersion) => [path, version, createdAt];
+  const rows = revisions.map((revision) => {
+    const listed = revision.hasWorked ? revision.pins : revision.versions;
+    const read = revision.versions.filter((one) => !includesVersion(listed, one));
+    return {
+      workload,
+      revision: revision.hash,
+      pinned: revision.hasWorked,
+      failed: revision.hasFailed,
+      versions: listed.map(encode),
+      read: read.length > 0 ? read.map(encode) : undefined,
+      mounts: revision.mounts,
+      template: revision.template,
+      release: revision.release,
+      completed: revision.completedAt,
+    };
+  });
   return rows.map((row) => `${JSON.stringify(row)}\n`).join('');
+}
+
+export function includesVersion(
+  versions: readonly RecordedVersion[],
+  wanted: RecordedVersion,
+): boolean {
+  return versions.some((one) => one.path === wanted.path && isSameVersion(one, wanted));
 }
 
 /**
@@ -97,7 +119,7 @@ export function pinnedVersions(
   now: number,
 ): readonly RecordedVersion[] {
   const revisions = [...(parseRecord(record, now)?.workloads.values() ?? [])].flat();
-  return revisions.find((revision) => revision.hash === hash && revision.isPinned)?.versions ?? [];
+  return revisions.find((revision) => revision.hash === hash && revision.hasWorked)?.pins ?? [];
 }
 
 /** The hash appears in commands that people paste, so it must have the form of a label's value. */
@@ -107,12 +129,18 @@ export function isRevisionHash(value: unknown): value is string {
 
 function parseRevision(row: Fields): Revision | undefined {
   if (!isRevisionHash(row['revision'])) return undefined;
+  const [listed = [], read = []] = [row['versions'], row['read']].map((list) =>
+    elements(list).flatMap((entry) => parseVersion(elements(entry)) ?? []),
+  );
+  const hasWorked = row['pinned'] === true;
   return {
     hash: row['revision'],
     template: text(row['template']) ?? '',
     release: text(row['release']) ?? '',
-    versions: elements(row['versions']).flatMap((entry) => parseVersion(elements(entry)) ?? []),
-    isPinned: row['pinned'] === true,
+    versions: listed.map((one) => read.find(({ path }) => path === one.path) ?? one),
+    mounts: elements(row['mounts']).flatMap((mount) => text(mount) ?? []),
+    pins: hasWorked ? listed : [],
+    hasWorked,
     hasFailed: row['failed'] === true,
     completedAt: count(row['completed']),
   };

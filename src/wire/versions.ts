@@ -17,6 +17,10 @@ export interface KvVersion {
 
 export const NO_VERSION: KvVersion = { version: 0, createdAt: 0 };
 
+export function isSameVersion(a: KvVersion, b: KvVersion): boolean {
+  return a.version === b.version && a.createdAt === b.createdAt;
+}
+
 /** The secret `secret/shop/api` has the mount `secret/` and the name `shop/api`. */
 export interface KvPath {
   readonly mount: string;

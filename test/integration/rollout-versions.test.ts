@@ -4,10 +4,9 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '../../src/base/clock.ts';
-import { restoreSecret } from '../../src/rollouts/commands.ts';
 import { grantedVersions } from '../../src/rollouts/granted-paths.ts';
-import { readLatestVersion } from '../../src/rollouts/kv-metadata.ts';
-import { isSameVersion } from '../../src/rollouts/version-poller.ts';
+import { readMetadata } from '../../src/rollouts/kv-metadata.ts';
+import { restoreSecret } from '../../src/rollouts/vault-commands.ts';
 import type { VaultClient } from '../../src/vault/client/vault-client.ts';
 import {
   FinalVaultError,
@@ -20,7 +19,7 @@ import {
   MAX_RECORD_BYTES,
   RECORD_KEY,
 } from '../../src/wire/revision-record.ts';
-import { parseVersions } from '../../src/wire/versions.ts';
+import { isSameVersion, parseVersions } from '../../src/wire/versions.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { virtualPod } from '../support/init/virtual-pod.ts';
 import { shared } from '../support/installation/shared.ts';
@@ -66,7 +65,7 @@ async function latestAt(path: string) {
     send: (request, how) => vault.send({ ...request, token: login.token }, how),
   } satisfies typeof vault;
   // The local time is deliberately wrong, because the age must come from Vault's clock.
-  return await readLatestVersion(client, path, 0, signal);
+  return await readMetadata(client, path, 0, signal);
 }
 
 const latestOf = (name: string) => latestAt(`secret/metadata/shared/${name}`);
@@ -138,14 +137,36 @@ test('a version is gone when it is deleted or destroyed, but not while its delet
   assert.deepEqual([anew.version, isSameVersion(anew, first)], [1, false]);
 });
 
-test('the command in the Event brings a deleted secret back', async () => {
-  for (const a of ['one', 'two']) await it.put('shared/restored', { a });
-  await it.vault.request('DELETE', 'secret/data/shared/restored');
-  assert.ok((await latestOf('restored')).isDeleted);
-  const command = restoreSecret('secret/shared/restored').replace(/^.* run /, '');
-  await new Administrator(it.vault).types(command);
-  assert.partialDeepStrictEqual(await latestOf('restored'), { version: 2, isDeleted: false });
-});
+for (const [name, settings, harm, command] of [
+  ['deleted', '', 'delete $S', /undelete/],
+  ['replaced', '', 'put $S a=wrong; vault kv delete $S', /rollback/],
+  [
+    'expiring',
+    '-delete-version-after=24h',
+    'put $S a=wrong; vault kv metadata put -cas-required $S',
+    /kv get/,
+  ],
+  ['pushed-out', '-max-versions=1', 'put $S a=wrong', undefined],
+  ['destroyed', '', 'destroy -versions=1 $S', undefined],
+  ['begun-again', '', 'metadata delete $S; vault kv put $S a=wrong', undefined],
+] as const) {
+  test(`for a version that is ${name}, the Event has ${command ? 'a command that restores it' : 'no command'}`, async () => {
+    const path = `secret/shared/restore-${name}`;
+    const types = (commands: string) => new Administrator(it.vault).types(`S=${path}; ${commands}`);
+    if (settings) await types(`vault kv metadata put ${settings} $S`);
+    await it.put(`shared/restore-${name}`, { a: 'good' });
+    const inUse = { ...(await latestOf(`restore-${name}`)), path };
+    await types(`vault kv ${harm}`);
+    const metadata = await until("Vault's clock has passed the write", async () => {
+      const latest = await latestOf(`restore-${name}`);
+      return latest.asOf > inUse.createdAt && latest;
+    });
+    const [, advised] = restoreSecret(inUse, new Map([[path, metadata]])).split(', or run ');
+    if (command === undefined) return assert.equal(advised, undefined);
+    assert.match(advised ?? '', command);
+    await types(`${advised} && [ "$(vault kv get -field=a $S)" = good ]`);
+  });
+}
 
 test('custom metadata is no new version, and the policy for metadata reads no secret', async () => {
   const before = await latestOf('first');
@@ -239,10 +260,12 @@ async function recordAfter(lines: string) {
     hash: HASH,
     template: '',
     release: '',
-    isPinned: true,
+    hasWorked: true,
     hasFailed: false,
     completedAt: undefined,
-    versions: versions.map((one) => ({ ...one, path: one.mount + one.name })),
+    versions: [],
+    mounts: [],
+    pins: versions.map((one) => ({ ...one, path: one.mount + one.name })),
   };
   return encodeExpiry(Date.now() + 3_600_000) + encodeRevisions('Deployment/web', [revision]);
 }

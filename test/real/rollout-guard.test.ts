@@ -21,6 +21,7 @@ import {
   getWorkload,
   isGuarded,
   patchVersionsAnnotation,
+  reclaimVersionsAnnotation,
   WORKLOADS_RBAC_RULE,
 } from '../../src/rollouts/workloads-api.ts';
 import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/wire/revision-record.ts';
@@ -172,6 +173,25 @@ test('kubectl apply keeps the annotation, also on the server, and kubectl replac
   assert.equal(await currentAnnotation(), '');
 });
 
+test('they can become a co-owner of an annotation that kubectl has set, which starts no rollout', async () => {
+  const owner = ownerOf('StatefulSet');
+  await edit(
+    'statefulset',
+    'web',
+    inTemplate({ metadata: { annotations: { [ANNOTATION.versions]: 'undone' } } }),
+  );
+  const before = await getWorkload(controller, owner, signal);
+  assert.ok(before.isAnnotationOfKubectl);
+  assert.partialDeepStrictEqual(
+    await reclaimVersionsAnnotation(controller, owner, before, signal),
+    {
+      isAnnotationOfKubectl: false,
+      template: before.template,
+      patchedAt: undefined,
+    },
+  );
+});
+
 test('the right ends at the watched namespace, and the guard also holds where another role grants more', async () => {
   assert.ok(!(await isAllowed(kube, ACCOUNT, { ...PATCH, namespace: 'shop' })));
   const attempts = [
@@ -298,7 +318,10 @@ test('the guard leaves them one key of the record, and what a tenant has added s
   await assert.rejects(patch(RECORD, { metadata: { labels: null } }), { detail: REFUSED });
   await write('ours');
   assert.partialDeepStrictEqual(await kube.request('GET', RECORD), {
-    metadata: { labels: { more: 'theirs' } },
+    metadata: {
+      labels: { more: 'theirs' },
+      annotations: { 'reloader.stakater.com/ignore': 'true' },
+    },
     data: { revisions: 'ours', more: 'theirs' },
   });
   await edit('configmap', RECORD_CONFIG_MAP, { metadata: { finalizers: null } });

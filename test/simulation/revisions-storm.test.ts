@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Random } from '../../src/base/clock.ts';
+import { conditionsOf } from '../../src/rollouts/conditions.ts';
+import { parseVersions } from '../../src/wire/versions.ts';
 import type { ModelWorkload } from '../support/rollouts/model-workload.ts';
 import { API, aRunningWorkload, type RolloutWorld } from '../support/rollouts/rollout-world.ts';
 import { pick, seededRandom } from '../support/seeded-random.ts';
 import { forEachSeed } from './seeds.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? 4);
+const SEEDS = Number(process.env['SEEDS'] ?? 8);
 const STEPS = 12;
 const SECRETS = [API, 'shared/db'];
 const WRONG = ['bad', 'unusable', 'silent'];
@@ -20,6 +22,7 @@ for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
   test(`a ${kind} keeps its good values in a storm, and gets the last ones after it`, () =>
     forEachSeed(SEEDS, async (seed) => {
       const { world, web } = await aRunningWorkload({ kind, secrets: SECRETS }, 5);
+      web.isSyncedByFlux = seed % 2 === 0;
       const storm = new Storm(world, web, seededRandom(seed));
       try {
         for (let step = 0; step < STEPS; step += 1) await storm.step(step);
@@ -42,9 +45,11 @@ class Storm {
   readonly #hasWorked = new Set<string>();
   /** The Events since the last step. */
   #events: string[] = [];
-  /** The latest Event that may have advice, until that has been followed. */
-  #lastEvent = '';
   #second = 0;
+  /** When Vault last lost versions. Pods may read a wrong value from then on. */
+  #lostAt: number | undefined;
+  /** For each secret, the newest version that all pods have been ready with, and when that was. */
+  readonly #lastGood = new Map<string, { readonly version: number; readonly since: number }>();
 
   constructor(world: RolloutWorld, web: ModelWorkload, random: Random) {
     [this.#world, this.#web, this.#random] = [world, web, random];
@@ -53,7 +58,7 @@ class Storm {
   async step(step: number): Promise<void> {
     const [world, web] = [this.#world, this.#web];
     const any = <T>(items: readonly T[]) => pick(items, this.#random());
-    const [secret, wrong, replicas] = [any(SECRETS), any(WRONG), any([2, 3, 4])];
+    const [secret, wrong, replicas] = [any(SECRETS), any(WRONG), any([0, 2, 3, 4])];
     const actions = Object.entries({
       [`put a good value into ${secret}`]: () => world.kv.put(secret, `good-${step}`),
       [`put "${wrong}" into ${secret}`]: () => world.kv.put(secret, wrong),
@@ -64,9 +69,12 @@ class Storm {
       restart: () => web.restart(),
       evict: () => web.pods.length > 0 && web.evict(any(web.pods)),
       reboot: () => web.reboot(),
-      [`scale to ${replicas}`]: () => {
-        web.pods = web.pods.slice(0, Math.max(1, web.pods.length + replicas - web.spec.replicas));
-        web.spec = { ...web.spec, replicas };
+      [`scale to ${replicas}`]: () => web.scale(replicas),
+      'remove the fields of kubectl': () => web.sync(),
+      'remove all our fields': () => web.setTemplate({ release: web.template.release }),
+      [`destroy the earlier versions of ${secret}`]: () => {
+        world.kv.destroyEarlier(secret);
+        this.#lostAt = this.#second;
       },
       'replace the leader': () => world.newLeader(),
     });
@@ -77,6 +85,7 @@ class Storm {
 
   async end(): Promise<void> {
     const [world, web] = [this.#world, this.#web];
+    if (web.spec.replicas === 0) this.#do('scale up', () => web.scale(2));
     for (const secret of SECRETS) this.#do(`correct ${secret}`, () => world.kv.put(secret, 'last'));
     if (web.template.release.startsWith('broken'))
       this.#do('repair the release', () => web.deploy('last'));
@@ -100,8 +109,8 @@ class Storm {
 
   #followAdvice(): void {
     const web = this.#web;
-    const advice = this.#lastEvent;
-    this.#lastEvent = '';
+    const conditions = this.#world.followed().flatMap(conditionsOf);
+    const advice = conditions.map(({ remedy }) => remedy).join('\n');
     const [, pod] = /run kubectl delete pod (\S+)/.exec(advice) ?? [];
     if (pod !== undefined) {
       this.#do(`delete ${pod}`, () => (web.pods = web.pods.filter(({ name }) => name !== pod)));
@@ -125,6 +134,7 @@ class Storm {
     for (const end = this.#second + seconds; this.#second < end; this.#second += 1) {
       await this.#world.passes(1);
       this.#checkValues();
+      this.#checkNoneRetired();
       for (const event of this.#world.events()) this.#checkEvent(event);
     }
   }
@@ -143,8 +153,26 @@ class Storm {
       for (const { name, init, state, startedAt } of pods) {
         if (now - startedAt > web.spec.readsAfterMs + 1_000) continue;
         const isWrong = init ? /bad|silent/.test(init.values) : state === 'crashing';
-        assert.ok(!isWrong, `${name} has read a wrong value`);
+        assert.ok(!isWrong || this.#lostAt !== undefined, `${name} has read a wrong value`);
       }
+    }
+  }
+
+  /** No pod reads an older version than one that all pods have been ready with. */
+  #checkNoneRetired(): void {
+    const { pods } = this.#web;
+    const now = this.#world.clock.wallClock();
+    const reports = pods.map(({ init }) => parseVersions(init?.message ?? '')?.versions ?? []);
+    for (const [at, secret] of SECRETS.entries()) {
+      const { version = 0, since = 0 } = this.#lastGood.get(secret) ?? {};
+      const versions = reports.map((report) => report[at]?.version ?? 0);
+      for (const [index, { name, init }] of pods.entries()) {
+        const isNew = (init?.at ?? 0) > since + RECORDED_AFTER_SECONDS * 1_000;
+        assert.ok(!isNew || (versions[index] ?? 0) >= version, `${name} has a retired ${secret}`);
+      }
+      const oldest = Math.min(...versions);
+      if (pods.length > 0 && pods.every(({ state }) => state === 'ready') && oldest > version)
+        this.#lastGood.set(secret, { version: oldest, since: now });
     }
   }
 
@@ -153,13 +181,32 @@ class Storm {
     this.story.push(`  ${this.#second} s: ${event.slice(0, 220)}`);
     assert.notEqual(event, this.#events.at(-1), 'an Event is repeated');
     this.#events.push(event);
-    if (!event.includes('VaultRolloutStarted')) this.#lastEvent = event;
     if (event.includes('VaultRolloutComplete')) {
       const hashes = new Set(web.pods.map(({ template }) => web.hashOf(template)));
       assert.deepEqual([...hashes], [web.hashOf(web.template)], 'the rollout is not complete');
     }
     if (event.includes('keeps the earlier value'))
       assert.ok(this.#hasWorked.has(web.hashOf(web.template)), 'there is no earlier value');
+    const { kv } = this.#world;
+    if (this.#second > (this.#lostAt ?? -Infinity) + 2 * RECORDED_AFTER_SECONDS) {
+      const [, number, name = ''] = /rollback -version=(\d+) secret\/([\w/]+)/.exec(event) ?? [];
+      const advised = kv.versionsOf(name)[Number(number) - 1];
+      assert.ok(!advised?.isDeleted, 'Vault no longer has the advised version');
+      assert.ok(!WRONG.includes(advised?.value ?? ''), 'the advised version is wrong');
+    }
+    if (
+      event.includes('its rollout failed and was undone') &&
+      !web.template.release.startsWith('broken')
+    ) {
+      const named = [...event.matchAll(/secret\/(\S+) has version (\d+)/g)];
+      const values = named.map(
+        ([, name = '', number]) => kv.versionsOf(name)[Number(number) - 1]?.value,
+      );
+      assert.ok(
+        values.some((value = '') => WRONG.includes(value)),
+        'a good version is held back',
+      );
+    }
     if (event.includes('The only change is')) {
       const isNewRelease = web.pods.every(
         ({ template }) => template.release !== web.template.release,

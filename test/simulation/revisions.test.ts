@@ -125,7 +125,7 @@ test('a first deployment with a wrong value heals when Vault is corrected', asyn
   web.spec = { ...web.spec, replicas: 3 };
   await world.passes(60);
   assert.deepEqual(
-    revisionsOf(world).map(({ isPinned }) => isPinned),
+    revisionsOf(world).map(({ hasWorked }) => hasWorked),
     [false],
   );
   world.kv.put(API, 'good');
@@ -173,7 +173,8 @@ test('without a leader, the record expires, and with one it does not', async () 
     world.skippedMs += 13 * HOUR * 1_000;
     await passes(310);
   }
-  assert.equal(world.requests.filter((name) => name === 'apply a ConfigMap').length, 3);
+  // Each write has two requests.
+  assert.equal(world.requests.filter((name) => name === 'apply a ConfigMap').length, 3 * 2);
   world.killLeader();
   kv.put(API, 'second');
   for (const expected of ['first', 'second']) {
@@ -185,8 +186,8 @@ test('without a leader, the record expires, and with one it does not', async () 
 });
 
 test('the record of a workload goes an hour after its last pod, also under a leader that never saw it', async () => {
-  const { world, passes } = await aRunningWorkload();
-  world.workloads.pop();
+  const { world, web, passes } = await aRunningWorkload();
+  Object.assign(web, { pods: [], isOverQuota: true });
   world.newLeader();
   await passes(HOUR - 60);
   assert.equal(revisionsOf(world).length, 1);
@@ -251,15 +252,11 @@ test('if a release and a secret fail together, undo tries the secret by itself',
   assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
 });
 
-test('after one kubectl replace, the new version returns', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
-  kv.put(API, 'second');
-  await passes(60);
-  web.setVersionsAnnotation(undefined);
-  await passes(60);
-  assert.deepEqual(world.conditions(), ['outdated undone']);
-  await passes(600);
-  assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
+test('the record of a deleted workload goes at once', async () => {
+  const { world, passes } = await aRunningWorkload();
+  world.workloads.pop();
+  await passes(5);
+  assert.deepEqual(revisionsOf(world), []);
 });
 
 test('a tool that removes the annotation at each sync does not bring the old version back for ever', async () => {
@@ -332,7 +329,7 @@ test('a report that was cut is not pinned', async () => {
   const secrets = Array.from({ length: 100 }, (_, at) => `${API}/${at}`);
   const { world } = await aRunningWorkload({ secrets });
   assert.deepEqual(
-    revisionsOf(world).map(({ isPinned }) => isPinned),
+    revisionsOf(world).map(({ hasWorked }) => hasWorked),
     [false],
   );
 });
@@ -412,7 +409,7 @@ test('a workload’s share of the record is bounded, and keeps the last good rev
     await passes(10);
   }
   assert.deepEqual(
-    revisionsOf(world).map(({ isPinned }) => isPinned),
+    revisionsOf(world).map(({ hasWorked }) => hasWorked),
     [true, ...Array(7).fill(false)],
   );
 });
@@ -565,22 +562,17 @@ test('a workload that is deleted and created again soon after a rollout does not
   assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
 });
 
-for (const [value, reason] of [
-  ['late', 'held-back'],
-  ['second', 'undone'],
-] as const) {
-  test(`undo of the value "${value}" is no success, although its pods are newer than the last poll`, async () => {
-    const { world, web, kv, passes } = await aRunningWorkload();
-    kv.put(API, value);
-    // The leader has just polled Vault, so the undo is over before the next poll.
-    await passes(215);
-    world.events();
-    web.undo();
-    await passes(10);
-    for (let second = 0; second < 120; second += 1) {
-      assert.deepEqual(world.conditions(), [`outdated ${reason}`]);
-      await passes(1);
-    }
-    assert.doesNotMatch(world.events().join(), /VaultRolloutComplete/);
-  });
-}
+test('an undo is no success, although its pods are newer than the last poll', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload();
+  kv.put(API, 'late');
+  // The leader has just polled Vault, so the undo is over before the next poll.
+  await passes(215);
+  world.events();
+  web.undo();
+  await passes(10);
+  for (let second = 0; second < 120; second += 1) {
+    assert.deepEqual(world.conditions(), ['outdated held-back']);
+    await passes(1);
+  }
+  assert.doesNotMatch(world.events().join(), /VaultRolloutComplete/);
+});

@@ -3,8 +3,8 @@ import { undoCommand } from '../../rollouts/commands.ts';
 import { currentRevision, isGood, lastGoodRevision } from '../../rollouts/revisions.ts';
 import { isReady } from '../../rollouts/rollout-pod.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
-import { isSameVersion } from '../../rollouts/version-poller.ts';
 import type { RecordedVersion, Revision } from '../../wire/revision-record.ts';
+import { isSameVersion } from '../../wire/versions.ts';
 import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
 import { workloadNameOf } from './workloads.ts';
 
@@ -35,7 +35,7 @@ function isFailing({ revisions, facts }: TrackedWorkload): boolean {
 }
 
 function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
-  const { owner, revisions, facts } = workload;
+  const { revisions, facts } = workload;
   const current = currentRevision(revisions, facts);
   const lastGood = lastGoodRevision(revisions, current);
   const earlier = current && (lastGood ?? revisions.at(-2));
@@ -48,13 +48,15 @@ function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
   const byPath = Map.groupBy(allVersions, ({ path }) => path);
   const differs = (own: RecordedVersion) =>
     byPath.get(own.path)?.some((other) => !isSameVersion(own, other)) === true;
-  const wayBackTo = (revision: Revision | undefined) =>
-    revision ? { hash: revision.hash, command: undoCommand(owner, revision) } : null;
+  const wayBackTo = (revision: Revision | undefined) => {
+    const command = revision && undoCommand(workload, revision);
+    return command ? { hash: revision.hash, command } : null;
+  };
   return {
     ...workloadNameOf(workload),
     comparison: earlier ? { hash: earlier.hash, ...compare(workload, current, earlier) } : null,
     revisions: revisions.toReversed().map((revision) => {
-      const { hash, release, hasFailed, isPinned } = revision;
+      const { hash, release, hasFailed, hasWorked } = revision;
       const pods = workload.pods.filter((pod) => pod.revision === hash && !pod.isTerminating);
       const versions = revision.versions
         .map((one) => ({ path: one.path, version: one.version, differs: differs(one) }))
@@ -62,7 +64,7 @@ function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
       return {
         hash,
         isCurrent: revision === current,
-        outcome: hasFailed ? 'failed' : isPinned ? 'worked' : 'unproven',
+        outcome: hasFailed ? 'failed' : hasWorked ? 'worked' : 'unproven',
         release: release === '' ? null : letter(releases.indexOf(release)),
         pods: pods.length,
         readyPods: pods.filter(isReady).length,
@@ -81,7 +83,7 @@ function compare(
   earlier: Revision,
 ): { secrets: Difference; release: Difference } {
   const hasNewSecrets = (status.comparison?.secrets.length ?? 0) > 0;
-  const areKnown = [current, earlier].every((one) => one.isPinned || one.versions.length > 0);
+  const areKnown = [current, earlier].every((one) => one.hasWorked || one.versions.length > 0);
   const release = earlier.release === current.release ? 'same' : 'different';
   return {
     secrets: hasNewSecrets ? 'different' : areKnown ? 'same' : 'unknown',

@@ -42,6 +42,16 @@ export class ModelKv {
     if (latest) latest.isDeleted = true;
   }
 
+  /** `vault kv destroy` of all versions but the latest, which is also what `max_versions=1` leads to. */
+  destroyEarlier(name: string): void {
+    for (const one of this.versionsOf(name)) one.isDeleted ||= one !== this.latest.get(name);
+  }
+
+  versionsOf(name: string): StoredVersion[] {
+    const length = this.latest.get(name)?.version ?? 0;
+    return Array.from({ length }, (_, at) => this.#written.get(`${name} ${at + 1}`) ?? []).flat();
+  }
+
   /** What an init container gets: the pinned version if Vault still has it, and otherwise the latest. */
   read(name: string, pin?: KvVersion): StoredVersion {
     const pinned = this.#written.get(`${name} ${pin?.version}`);
@@ -55,10 +65,15 @@ export class ModelKv {
     if (this.isDown) throw new RetryableVaultError('unavailable', name, 'Vault is sealed');
     if (path === 'auth/token/lookup-self') return { policies: [], ttl: 60, creation_ttl: 60 };
     if (this.denied.has(path)) throw new FinalVaultError('denied', name, 'permission denied');
-    const latest = this.latest.get(path.replace(/^.*?secret\/metadata\//, ''));
+    const secret = path.replace(/^.*?secret\/metadata\//, '');
+    const latest = this.latest.get(secret);
     if (latest === undefined) throw new FinalVaultError('missing', name, 'HTTP 404');
-    const created_time = new Date(latest.createdAt).toISOString();
-    const about = { created_time, deletion_time: latest.isDeleted ? created_time : '' };
-    return { current_version: latest.version, versions: { [latest.version]: about } };
+    const versions = [...this.versionsOf(secret), latest].map(
+      ({ version, createdAt, isDeleted }) => {
+        const created_time = new Date(createdAt).toISOString();
+        return [version, { created_time, deletion_time: isDeleted ? created_time : '' }];
+      },
+    );
+    return { current_version: latest.version, versions: Object.fromEntries(versions) };
   }
 }

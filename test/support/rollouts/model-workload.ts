@@ -37,7 +37,8 @@ interface ModelledPod {
   /** When its containers were started: at its creation, or after a reboot. */
   startedAt: number;
   init?: { readonly at: number; readonly message: string; readonly values: string } | undefined;
-  state: 'starting' | 'ready' | 'crashing';
+  /** A `pending` pod has no node. */
+  state: 'pending' | 'starting' | 'ready' | 'crashing';
   stateSince: number;
   restarts: number;
 }
@@ -51,6 +52,12 @@ export interface ModelDeps {
 
 /** With the value `late`, an app is ready for 15 seconds, exits, and is started again after 10. */
 const LATE = { readyMs: 15_000, downMs: 10_000 };
+
+const OWNED = { 'f:annotations': { [`f:${ANNOTATION.versions}`]: {} } };
+const KUBECTL = {
+  manager: 'kubectl',
+  fieldsV1: { 'f:spec': { 'f:template': { 'f:metadata': OWNED } } },
+};
 
 const iso = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
 
@@ -68,6 +75,11 @@ export class ModelWorkload {
   resourceVersion = 1;
   /** No new pod can be made. */
   isOverQuota = false;
+  /** New pods stay pending. */
+  hasNoNode = false;
+  isSyncedByFlux = false;
+  /** The annotations of the template that only kubectl owns. */
+  readonly ofKubectl = new Set<'versionsAnnotation' | 'restartedAt'>();
   spec: WorkloadSpec;
   readonly #deps: ModelDeps;
   readonly #hashes = new WeakMap<Template, string>();
@@ -85,7 +97,9 @@ export class ModelWorkload {
 
   setVersionsAnnotation(versionsAnnotation: string | undefined, isByController = false): void {
     this.setTemplate({ ...this.template, versionsAnnotation });
-    if (isByController) this.patchedAt = this.#now();
+    if (!isByController) return;
+    this.patchedAt = this.#now();
+    this.ofKubectl.delete('versionsAnnotation');
   }
 
   /** `kubectl apply` */
@@ -108,7 +122,23 @@ export class ModelWorkload {
     this.setTemplate(template);
   }
 
+  /** Removes the annotations that only kubectl owns, as Flux does. */
+  sync(): void {
+    const removed = Object.fromEntries([...this.ofKubectl].map((key) => [key, undefined]));
+    if (this.ofKubectl.size > 0) this.setTemplate({ ...this.template, ...removed });
+  }
+
+  scale(replicas: number): void {
+    const left = Math.max(1, this.pods.length + replicas - this.spec.replicas);
+    this.pods = this.pods.slice(0, replicas && left);
+    this.spec = { ...this.spec, replicas };
+  }
+
   setTemplate(template: Template): void {
+    for (const key of ['versionsAnnotation', 'restartedAt'] as const) {
+      if (template[key] === undefined) this.ofKubectl.delete(key);
+      else if (template[key] !== this.template[key]) this.ofKubectl.add(key);
+    }
     if (template.versionsAnnotation !== this.template.versionsAnnotation)
       this.patchedAt = undefined;
     this.history = [...this.history, this.template].filter(
@@ -135,7 +165,13 @@ export class ModelWorkload {
   addPod(template = this.template): ModelledPod {
     const [name, now] = [`${this.spec.name}-${++this.#made}`, this.#now()];
     const times = { createdAt: now, startedAt: now, stateSince: now };
-    const pod = { name, template, ...times, state: 'starting', restarts: 0 } as const;
+    const pod = {
+      name,
+      template,
+      ...times,
+      state: this.hasNoNode ? 'pending' : 'starting',
+      restarts: 0,
+    } as const;
     this.pods.push(pod);
     return pod;
   }
@@ -190,10 +226,14 @@ export class ModelWorkload {
         namespace,
         name,
         resourceVersion,
-        managedFields: ours ? [ours] : [],
+        managedFields: [
+          ours,
+          this.isSyncedByFlux && { manager: 'kustomize-controller' },
+          this.ofKubectl.has('versionsAnnotation') && KUBECTL,
+        ].filter(Boolean),
         ...metadata,
       },
-      spec: { template, ...spec },
+      spec: { template, replicas: this.spec.replicas, ...spec },
       status: { replicas: this.pods.length, updatedReplicas },
     };
   }
@@ -292,10 +332,12 @@ export class ModelWorkload {
 
 /** The status of the container that runs or fails at the moment. */
 function statusOf({ state, stateSince, restarts, init }: ModelledPod): object {
+  if (state === 'pending') return {};
   const isLate = init?.values.includes('late') === true;
   const endedAt = stateSince - (state === 'ready' ? LATE.downMs : 0);
   const lastRun = {
     exitCode: 1,
+    message: init ? '' : 'secret-unusable: the secret has no such field',
     startedAt: iso(endedAt - (isLate ? LATE.readyMs : 0)),
     finishedAt: iso(endedAt),
   };

@@ -193,7 +193,7 @@ export class RolloutWorld {
     this.requests.push(request.name);
     const applied: KubeObject = request.body?.value ?? {};
     if (applied.kind === 'ConfigMap') {
-      this.records.set(applied.metadata.namespace, applied.data.revisions);
+      if (applied.data) this.records.set(applied.metadata.namespace, applied.data.revisions);
       return applied;
     }
     const refusal = (code: number, message: string) =>
@@ -210,6 +210,11 @@ export class RolloutWorld {
     if (request.query?.['dryRun'] === 'All') return workload.json();
     if (metadata.resourceVersion !== String(workload.resourceVersion))
       throw refusal(409, 'modified');
+    if (request.body?.contentType.includes('apply')) {
+      assert.equal(versionsAnnotation, workload.template.versionsAnnotation);
+      workload.ofKubectl.delete('versionsAnnotation');
+      return workload.json();
+    }
     workload.setVersionsAnnotation(versionsAnnotation, true);
     this.patches.push(`${workload.spec.namespace}/${workload.spec.name}`);
     return workload.json();

@@ -110,26 +110,55 @@ test('a pod that fails more than an hour after the rollout does not make the rol
   assert.deepEqual(world.conditions(), ['current']);
 });
 
-test('a pod that restarted twice long ago does not make a rollout stuck when it shuts down', () => {
-  const ago = (seconds: number) => new Date(NOW - seconds * 1_000).toISOString();
-  const crashes = (container: object, metadata = {}) => {
-    const pod = aPod()
-      .annotated('web')
-      .withAnnotation(ANNOTATION.onChange, 'rollout')
-      .running()
-      .build();
-    const status = {
-      ...pod.status,
-      containerStatuses: [{ restartCount: 2, ready: false, ...container }],
-    };
-    const json = { ...pod, metadata: { ...pod.metadata, ...metadata }, status };
-    const decoded = decodeWatchedPod(
-      json,
-      { authorization: undefined, allowLoopback: false },
-      true,
-    )?.rollout;
-    return isCrashing({ ...(decoded ?? assert.fail()), grantedVersions: [], reportSeenAt: 0 }, NOW);
+const ago = (seconds: number) => new Date(NOW - seconds * 1_000).toISOString();
+
+/** An unready pod with these statuses of its app and its init container. */
+function decoded(
+  app: object,
+  init: object = { ready: true, state: { terminated: { exitCode: 0 } } },
+  metadata = {},
+) {
+  const pod = aPod()
+    .annotated('web')
+    .withAnnotation(ANNOTATION.onChange, 'rollout')
+    .running()
+    .build();
+  const status = {
+    ...pod.status,
+    conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: ago(500) }],
+    initContainerStatuses: [
+      { name: pod.metadata.annotations?.[ANNOTATION.initContainer], ...init },
+    ],
+    containerStatuses: [app],
   };
+  const json = { ...pod, metadata: { ...pod.metadata, ...metadata }, status };
+  const facts = decodeWatchedPod(json, { authorization: undefined, allowLoopback: false }, true);
+  return { ...(facts?.rollout ?? assert.fail()), grantedVersions: [], reportSeenAt: 0 };
+}
+
+test('a pod is evidence against a value only from when it has tried that value', () => {
+  const waiting = { state: { waiting: {} } };
+  const running = { state: { running: { startedAt: ago(20) } } };
+  const failing = (reason: string) => {
+    const terminated = { exitCode: 1, message: `${reason}: why`, finishedAt: ago(1) };
+    return decoded(waiting, { ...waiting, restartCount: 2, lastState: { terminated } });
+  };
+  const withoutImage = decoded(waiting);
+  const onDeadNode = decoded({ ...running, ready: true });
+  for (const pod of [
+    withoutImage,
+    onDeadNode,
+    decoded(waiting, running),
+    failing('vault-unavailable'),
+  ])
+    assert.deepEqual([pod.tryingSince, isCrashing(pod, NOW)], [undefined, false]);
+  assert.equal(decoded(running).tryingSince, NOW - 20_000);
+  assert.ok(isCrashing(failing('secret-unusable'), NOW));
+});
+
+test('a pod that restarted twice long ago does not make a rollout stuck when it shuts down', () => {
+  const crashes = (container: object, metadata = {}) =>
+    isCrashing(decoded({ restartCount: 2, ready: false, ...container }, undefined, metadata), NOW);
   const run = (from: number, to: number, reason = 'Error') => ({
     terminated: { exitCode: 1, reason, startedAt: ago(from), finishedAt: ago(to) },
   });

@@ -61,13 +61,13 @@ test('a release that comes with a new version differs in both, and a restart in 
   assert.match(textOf(world), /has failed, and both its secrets and its release differ/);
 });
 
-test('after a faulty release and a rotation, a second command returns to the previous release', async () => {
+test('after a faulty release and a rotation, the only command returns to the previous release', async () => {
   const { world, web, kv, passes } = await aRunningWorkload({}, 5);
   web.deploy('faulty');
   await passes(60);
   kv.put(API, 'second');
   await passes(60);
-  assert.match(textOf(world), /an earlier good revision \(\w+, release B\)/);
+  assert.doesNotMatch(textOf(world), /To return to .*release B/);
   web.undo(/the previous release \(\w+, release A\):\n(.*)/.exec(textOf(world))?.[1] ?? '');
   await passes(700);
   assert.deepEqual([web.template.release, web.serving()[0]], ['first', 'second']);

@@ -81,11 +81,13 @@ spec:
     - name: the-controllers
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:kubernetes-vault$')
   variables:
-    # The old and the new object, without the key and without what the API server itself sets. A new one is compared with an empty one.
+    # The old and the new object, without the key, the annotation that tells Reloader to ignore it, and what the API server itself
+    # sets. A new one is compared with an empty one.
     - name: rest
       expression: |-
         [request.operation == 'CREATE' ? dyn({'metadata': {}}) : dyn(oldObject), dyn(object)].map(it, [
-          dyn(it.metadata.transformMap(key, value, !(key in ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVersion', 'managedFields']), value)),
+          dyn(it.metadata.transformMap(key, value, !(key in ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVersion', 'managedFields', 'annotations']), value)),
+          dyn(it.metadata.?annotations.orValue({}).transformMap(key, value, key != 'reloader.stakater.com/ignore', value)),
           dyn(it.?data.orValue({}).transformMap(key, value, key != 'revisions', value)),
           dyn(it.?binaryData.orValue({})),
           dyn(it.?immutable.orValue(false))

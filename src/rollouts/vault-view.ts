@@ -1,0 +1,27 @@
+/** What Vault has of one workload's secrets. A tenant can edit its record, so a path from there is looked up only here. */
+import type { GrantedVersion } from './granted-paths.ts';
+import type { KvMetadata } from './kv-metadata.ts';
+import type { RolloutPod } from './rollout-pod.ts';
+import type { LookUp } from './version-poller.ts';
+
+/** By the path that the pods report. A secret is undefined until it is polled, and missing if it can't be. */
+export type VaultView = ReadonlyMap<string, KvMetadata | undefined>;
+
+export interface SecretUser {
+  readonly pods: readonly RolloutPod[];
+  /** The secrets of its revisions, while none of its pods reports any. */
+  readonly recordedSecrets?: readonly GrantedVersion[];
+}
+
+export function secretsOf({ pods, recordedSecrets = [] }: SecretUser): GrantedVersion[] {
+  return [...recordedSecrets, ...pods.flatMap((pod) => pod.grantedVersions)];
+}
+
+export function viewOfVault(workload: SecretUser, lookUp: LookUp): VaultView {
+  const view = new Map<string, KvMetadata | undefined>();
+  for (const { path, metadataPath } of secretsOf(workload)) {
+    const result = lookUp(metadataPath);
+    if (result === undefined || result.kind === 'read') view.set(path, result);
+  }
+  return view;
+}

@@ -1,0 +1,181 @@
+/** No retired value returns, and no good one is blamed: the rules of src/rollouts/pins.ts, beside tools and faulty nodes. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { API, aRunningWorkload } from '../support/rollouts/rollout-world.ts';
+
+/** A workload with one pod, into whose secret these values have been written, one after another. */
+async function after(values: readonly string[], kind = 'Deployment') {
+  const running = await aRunningWorkload({ kind, replicas: 1 }, 5);
+  const { world, web, kv, passes } = running;
+  for (const value of values) {
+    kv.put(API, value);
+    await passes(40);
+  }
+  return {
+    ...running,
+    state: () => [...web.pods.map(({ init }) => init?.values), ...world.conditions()],
+  };
+}
+
+test('a tool that removes the annotation right after an undo leaves the last good version', async () => {
+  const { web, passes, state } = await after(['second', 'bad']);
+  web.undo();
+  web.sync();
+  await passes(60);
+  assert.deepEqual(state(), ['second', 'outdated held-back']);
+});
+
+test('under Flux, an undo lasts even if the template in Git has never run by itself', async () => {
+  const { web, kv, passes, state } = await after(['second']);
+  web.isSyncedByFlux = true;
+  for (const step of [
+    () => web.deploy('next'),
+    () => kv.put(API, 'bad'),
+    () => web.undo(),
+    () => web.sync(),
+  ]) {
+    step();
+    await passes(40);
+  }
+  assert.deepEqual(state(), ['second', 'outdated held-back']);
+});
+
+test('under Flux, the way back from a release leads through Git', async () => {
+  const { world, web, kv, passes } = await after([]);
+  web.isSyncedByFlux = true;
+  web.deploy('broken');
+  await passes(30);
+  kv.put(API, 'second');
+  await passes(30);
+  assert.match(
+    world.events().join(),
+    /--field-manager=flux-client-side-apply\..*To go back, revert the release in Git/,
+  );
+});
+
+test('a version that has worked after a restart stays when the restart is removed', async () => {
+  const { web, kv, passes, state } = await after([]);
+  kv.revoked.add('early');
+  for (const step of [
+    () => kv.put(API, 'early'),
+    () => web.undo(),
+    () => kv.revoked.clear(),
+    () => web.restart(),
+    () => web.sync(),
+  ]) {
+    step();
+    await passes(40);
+  }
+  assert.deepEqual(state(), ['early', 'current']);
+});
+
+test('an undo of a version that works keeps it, and an Event says how to get the earlier value', async () => {
+  const { world, web, passes, state } = await after(['second']);
+  web.undo();
+  await passes(3);
+  world.newLeader();
+  await passes(30);
+  assert.deepEqual([...state(), world.patches.length], ['second', 'current', 1]);
+  assert.match(
+    world.events().join('\n'),
+    /VaultVersionKept .*with version 2: .*kv rollback -version=1 /,
+  );
+});
+
+for (const [written, atZero, expected] of [
+  [[], 'second', 'second'],
+  [['bad'], undefined, 'first'],
+  [['bad'], 'third', 'third'],
+] as const) {
+  test(`a workload that was scaled to zero starts with "${expected}"`, async () => {
+    const { world, web, kv, passes } = await after(written);
+    if (written.length > 0) web.undo();
+    await passes(10);
+    web.scale(0);
+    await passes(3);
+    world.newLeader();
+    if (atZero) kv.put(API, atZero);
+    else for (const _ of [1, 2]) await passes(20).then(() => (world.skippedMs += 7_200_000));
+    await passes(20);
+    web.scale(1);
+    await passes(4);
+    assert.equal(web.pods[0]?.init?.values, expected);
+  });
+}
+
+test('a workload that is only between two pods keeps its way back', async () => {
+  const { web, kv, passes, state } = await after([], 'DaemonSet');
+  web.isOverQuota = true;
+  for (const step of [
+    () => kv.put(API, 'bad'),
+    () => (web.isOverQuota = false),
+    () => web.undo(),
+  ]) {
+    step();
+    await passes(40);
+  }
+  assert.deepEqual(state(), ['first', 'outdated held-back']);
+});
+
+test('a pod without a node says nothing about the secret, which rolls out again after an undo', async () => {
+  const { world, web, kv, passes, state } = await after([]);
+  web.hasNoNode = true;
+  kv.put(API, 'second');
+  await passes(650);
+  assert.deepEqual(world.conditions(), ['stuck pod-not-running']);
+  assert.doesNotMatch(world.events().join(), /only change|rollback|undo/);
+  web.hasNoNode = false;
+  web.undo();
+  await passes(60);
+  assert.deepEqual(state(), ['second', 'current']);
+});
+
+test('the rollout of a DaemonSet ends although one node is dead', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload({ kind: 'DaemonSet' }, 5);
+  kv.put(API, 'second');
+  while (web.serving().filter((value) => value === 'second').length < 2) await passes(1);
+  Object.assign(web.pods.at(-1) ?? {}, { state: 'pending' });
+  await passes(700);
+  assert.deepEqual([web.serving(), world.conditions()], [['second', 'second'], ['current']]);
+});
+
+test('once Vault has lost the earlier version, nothing promises or advises it', async () => {
+  const { world, web, kv, passes } = await after(['bad']);
+  world.events();
+  kv.destroyEarlier(API);
+  await passes(10);
+  web.undo();
+  await passes(10);
+  const events = world.events().join('\n');
+  assert.match(
+    events,
+    /VaultVersionLost Vault no longer has version 1 of \S+, still in use by web-1,/,
+  );
+  assert.match(events, /Stuck .*write a good one$/m);
+  assert.doesNotMatch(events, /keeps the earlier|rollback|rollout undo/);
+});
+
+test('after a wrong version is deleted, the advice restores the good one', async () => {
+  const { world, kv, passes } = await after(['bad']);
+  kv.delete(API);
+  await passes(10);
+  assert.match(world.events().join('\n'), /VaultSecretDeleted .*vault kv rollback -version=1 /);
+});
+
+test('while a rollout is stuck, a deleted record is back within one interval, and a pod that missed it is named', async () => {
+  const { world, web, passes } = await after(['bad']);
+  const record = world.records.get('shop');
+  world.records.clear();
+  await passes(5);
+  assert.equal(world.records.get('shop')?.replace(/.*/, ''), record?.replace(/.*/, ''));
+  web.evict();
+  for (let second = 0; second < 3; second += 1) await passes(1).then(() => world.records.clear());
+  await passes(20);
+  assert.match(
+    world.events().join('\n'),
+    /other versions than its revision keeps: run kubectl delete pod web-3 /,
+  );
+  web.evict(web.pods.at(-1));
+  await passes(20);
+  assert.deepEqual(web.serving(), ['first']);
+});
