@@ -54,17 +54,18 @@ export function ongoingRollout(rollout: Rollout, now: number): Progress | undefi
       : undefined;
   }
 
+  const isOverdue = overdueTest(pods, now);
   const isPastDeadline = lastProgressAt(rollout) + STUCK_AFTER_MS <= now;
   if (unready !== undefined && isPastDeadline) {
     if (trying === undefined) return stuck('pod-not-running', unready);
     // The pod may have waited for a node until a moment ago.
-    return overdueTest(pods, now)(trying.tryingSince)
-      ? stuck('pod-unready', trying)
-      : { state: 'rolling' };
+    return isOverdue(trying.tryingSince) ? stuck('pod-unready', trying) : { state: 'rolling' };
   }
   // An old pod blocks only a StatefulSet that replaces its pods in order.
   const blocking = oldPods.find(
-    (pod) => !pod.isTerminating && (isCrashing(pod, now) || (isPastDeadline && !isReady(pod))),
+    (pod) =>
+      !pod.isTerminating &&
+      (isCrashing(pod, now) || isOverdue(pod.tryingSince) || (isPastDeadline && !isReady(pod))),
   );
   if (blocking !== undefined && facts?.isOrderedStatefulSet)
     return stuck('pod-to-delete', blocking);
