@@ -14,7 +14,7 @@ import { policyFrom } from '../policies/assemble.ts';
 import { ACCESS_SCHEMA_FILE, accessSchema } from './access-schema.ts';
 import { CONFIGURATION_SCHEMA_FILE, configurationSchema } from './configuration-schema.ts';
 import { QUICK_START_POLICIES } from './quick-start-policies.ts';
-import { withChartVersion, withImageTags, withLockVersion } from './version.ts';
+import { withChartVersion, withImageTags, withLockVersion, withPrintedVersion } from './version.ts';
 
 export interface Generator {
   /** A glob, from the project's root. */
@@ -30,6 +30,7 @@ const read = (path: string) => readFileSync(path, 'utf8');
 export const GENERATORS: readonly Generator[] = [
   { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
   { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
+  { files: 'docs/start/install.md', rewrite: (text) => withPrintedVersion(text, version()) },
   // The policies and their page come before the image tags, which their sources get only in the same run.
   { files: `${POLICIES}/policy.yaml`, rewrite: () => policyFrom('own-annotations.yaml') },
   {

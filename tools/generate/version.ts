@@ -1,4 +1,4 @@
-/** The files that must spell out the version of package.json, and where they do so. */
+/** The version of package.json: where other files must spell it out, and whether it is a new one. */
 
 const VERSION = String.raw`\d+\.\d+\.\d+(?:-[\w.-]*\w)?`;
 
@@ -19,3 +19,12 @@ export const withImageTags = versionAfter(
 export const withChartVersion = versionAfter('^(?:version|appVersion): ');
 
 export const withLockVersion = versionAfter(String.raw`"name": "kubernetes-vault",\s+"version": "`);
+
+/** A line with nothing but a version, as the command `version` prints it. */
+export const withPrintedVersion = versionAfter(`^(?=${VERSION}$)`);
+
+/** Says what to do if the version has been released already. */
+export function reusedVersionProblem(version: string, lastRelease: string): string | undefined {
+  if (version !== lastRelease) return undefined;
+  return `package.json still has the version of the last release, ${version}. Nodes that have an image with that tag would not pull the new one: follow "A new version" in CONTRIBUTING.md`;
+}

@@ -4,9 +4,11 @@ import { test } from 'node:test';
 import { withNewNames } from '../../../tools/docs/public-names.ts';
 import { regenerate } from '../../../tools/generate/regenerate.ts';
 import {
+  reusedVersionProblem,
   withChartVersion,
   withImageTags,
   withLockVersion,
+  withPrintedVersion,
 } from '../../../tools/generate/version.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
@@ -38,6 +40,19 @@ test('the chart and the lock file get the version, and their dependencies keep t
     return JSON.stringify({ ...own, packages }, null, 2);
   };
   assert.equal(withLockVersion(lock('1.0.0'), '2.0.0'), lock('2.0.0'));
+});
+
+test('the printed version is replaced, and a sentence that begins with a version is not', () => {
+  const page = (version: string) => `It prints:\n${version}\n1.0.0-alpha.4 printed nothing.\n`;
+  assert.equal(withPrintedVersion(page('1.0.0-alpha.9'), '1.0.0'), page('1.0.0'));
+});
+
+test('the version must differ from that of the last release', () => {
+  assert.match(
+    reusedVersionProblem('1.0.0', '1.0.0') ?? '',
+    /last release, 1\.0\.0.*A new version/,
+  );
+  assert.equal(reusedVersionProblem('1.0.0', '1.0.0-rc.1'), undefined);
 });
 
 test('a promised name stays on the list when the code has lost it, and new names join it', () => {
