@@ -71,9 +71,10 @@ const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [strin
     'Vault rejects the request for the secret, so the app keeps the last value',
     `correct the request or the secrets engine; ${SIDECAR_LOG} has Vault's reason`,
   ],
+  // The sidecar does not send the exact cause, which would tell any caller something about the value.
   unusable: () => [
-    'the new value in Vault does not fit this file or variable, so the app keeps the last value',
-    `correct the secret; ${SIDECAR_LOG} says what is wrong with it`,
+    "the new value in Vault does not fit, usually because a variable cannot hold a single quote (') or because a field is gone. The app keeps the last value, but new pods will not start with this one",
+    `correct the secret, or use a file for a value with a quote; ${SIDECAR_LOG} has the exact cause`,
   ],
   'vault-unavailable': (time) => [
     `Vault has not answered since ${time}, so the secret is not kept fresh`,

@@ -4,7 +4,11 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { Secret } from '../../../src/base/secret.ts';
 import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
-import { explainIneligible, type ManagedBy } from '../../../src/delivery/reporters/explain.ts';
+import {
+  explainDelay,
+  explainIneligible,
+  type ManagedBy,
+} from '../../../src/delivery/reporters/explain.ts';
 import { compacted } from '../../../src/kube/events/events-api.ts';
 import { sanitizeKeepingGrant, withGrant } from '../../../src/wire/grant.ts';
 import { encodeFailure, parseFailure } from '../../../src/wire/termination.ts';
@@ -60,6 +64,17 @@ test("the Event repeats no grant for another namespace, a folder, or Vault's own
   ]) {
     assert.match(eventOf('shop', message), /says "denied": .*Add no rule to the policy that all/);
   }
+});
+
+test('only a denial gets advice about grants and policies', () => {
+  const remedyFor = (detail: string) =>
+    explainDelay(
+      { kind: 'answered', result: 'write-failed', detail },
+      { namespace: 'shop', usesNamespaceRole: true },
+    ).remedy;
+  assert.doesNotMatch(remedyFor('the value of PASSWORD has a single quote'), /grant|policy/);
+  assert.doesNotMatch(remedyFor('Vault has no secret at secret/data/shop'), /grant|policy/);
+  assert.match(remedyFor('an administrator must allow it: path "a/b"'), /Add no rule/);
 });
 
 test('a path with the wrapping token in it is dropped', () => {
