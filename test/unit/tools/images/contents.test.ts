@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { packagesOf } from '../../../../tools/images/bundled-packages.ts';
 import { withFirstLine } from '../../../../tools/images/image-files.ts';
 import { sizesTable } from '../../../../tools/images/measure.ts';
 import { readSystem } from '../../../../tools/images/runtime/package-status.ts';
+import { execute } from '../../../support/execute.ts';
 
 test('a bundle contains the packages of which it has at least a byte, wherever they are', () => {
   const inputs = {
@@ -64,4 +66,12 @@ test('the table has the size of the shared layer, and of each image’s own laye
   const table = sizesTable([{ name: 'init', archive: '/init.tar', layers: [shared, own] }]);
   assert.match(table, /shared layer +100\.0 MB +40\.0 MB +30\.0 MB\n/);
   assert.match(table, /^init +0\.090 MB +0\.020 MB +0\.010 MB$/m);
+});
+
+test('the Dockerfile copies every library that the pinned Node links', async () => {
+  const dockerfile = readFileSync(new URL('../../../../Dockerfile', import.meta.url), 'utf8');
+  const { stdout } = await execute('ldd', [process.execPath]);
+  const linked = stdout.match(/(?<=\s)lib\S+(?= =>)/g) ?? assert.fail(stdout);
+  const missing = linked.filter((name) => !dockerfile.includes(`-linux-gnu/${name}`));
+  assert.deepEqual(missing, [], `the images lack ${missing.join()}: see docs/adr/0011-images.md`);
 });
