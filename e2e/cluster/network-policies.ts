@@ -2,9 +2,9 @@
  * Enforces NetworkPolicies in the node's packet filter. It shares no code with the doctor, whose answers the
  * tests compare with it. Call it only on the node: it changes the filter of the current network namespace.
  */
-import { spawn } from 'node:child_process';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { execute } from '../../test/support/execute.ts';
+import { keepWatching } from './keep-watching.ts';
 import { ADDRESSES } from './layout.ts';
 
 const TABLE = 'table ip network_policies';
@@ -35,17 +35,13 @@ export async function enforceNetworkPolicies(): Promise<Enforcer> {
   await sync();
   const watches = KINDS.map((kind) => {
     const args = ['get', kind, '--all-namespaces', '--watch', '--output=name'];
-    const watch = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'inherit'] });
-    watch.stdout.on('data', () => void sync());
-    return watch;
+    // A sync fails while the API server is down. The watches then end too, and their restart repeats the sync.
+    return keepWatching('kubectl', args, () => void sync().catch(console.error));
   });
   return {
     sync,
     async [Symbol.asyncDispose]() {
-      for (const watch of watches) {
-        watch.stdout.destroy();
-        watch.kill();
-      }
+      for (const watch of watches) watch[Symbol.dispose]();
       await last;
       await execute('nft', ['-f', '-'], { input: REMOVE_TABLE });
     },
