@@ -7,6 +7,7 @@ const kubernetes = goModuleVersion('kubernetes', 'k8s.io/kubernetes');
 const etcd = goModuleVersion('etcd', 'go.etcd.io/etcd/server/v3');
 const containerdModule = 'github.com/containerd/containerd/v2';
 const actionlint = goModuleVersion('actionlint', 'github.com/rhysd/actionlint');
+const fluxSsa = goModuleVersion('flux-sync', 'github.com/fluxcd/pkg/ssa');
 const vault = 'github.com/hashicorp/vault';
 const provider = supply.conda['terraform-provider-vault'].version;
 const HALF_A_MINUTE = 'about half a minute the first time';
@@ -189,6 +190,11 @@ export const servers = {
   pause: ofGo('pause', '1', ['a few seconds', 200], { folder: 'pause', package: '.' }),
   'raft-member': ofHashicorpRaft('raft-member', 'go.mod'),
   'old-raft-member': ofHashicorpRaft('old-raft-member', 'raft-1.1.2.mod'),
+  /** In no group: the long tests obtain it when they need it. Raise the last number when its main.go changes. */
+  'flux-sync': ofGo('flux-sync', `${fluxSsa}-1`, ['about a minute after helm', 2_000], {
+    folder: 'flux-sync',
+    package: '.',
+  }),
   'vault-k8s': ofModule('vault-k8s', 'github.com/hashicorp/vault-k8s'),
   /** Under a name of its own: an installed `busybox` may need libraries that an image lacks. */
   'busybox-static': {
