@@ -21,6 +21,7 @@ import { revoke } from './retry.ts';
 import type { Server } from './server.ts';
 import { logInByServiceAccount } from './service-account.ts';
 import { startSidecar } from './sidecar.ts';
+import { claimState } from './state-owner.ts';
 import { EXIT } from './usage.ts';
 
 /** After a failure, the revocation of the token may delay the error report by at most this long. */
@@ -36,8 +37,9 @@ export function run(machine: Machine, logIn: LogIn = logInAsConfigured): Promise
  * @throws BadSettingsError, or InitError
  */
 async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
-  // Read the settings, and open the port for pushes and probes.
+  // Read the settings, discard what another pod has saved, and open the port for pushes and probes.
   const pod = readOwnPod(machine);
+  claimState(pod);
   using server = await listen(pod);
   const probes = serveProbes(pod, server);
 

@@ -35,6 +35,8 @@ export interface PodSecrets {
    * @throws InitError
    */
   write(access: VaultAccess, deadlineAt: number): Promise<WrittenSecrets>;
+  /** Removes the secrets that another pod has left in the volumes. It throws if that fails. */
+  discard(): void;
   /**
    * Answers the liveness probe of an app container with `vault-on-change: restart`. It resolves with the reason why the
    * probe fails, or with undefined if the probe succeeds.

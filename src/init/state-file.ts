@@ -10,6 +10,15 @@ import type { Settings } from './settings.ts';
 /** The version of the file format. A file with another version is ignored, so the pod then needs a new token. */
 const VERSION = 1;
 
+/** Every file in STATE_PATH, in the order in which another pod's are removed. */
+export const STATE_FILES = [
+  'token.json',
+  'former-tokens.json',
+  'trial.json',
+  'secrets.json',
+  'owner.json',
+] as const;
+
 export interface StateFileDeps {
   readonly settings: Pick<Settings, 'statePath'>;
   readonly files: Files;
@@ -28,7 +37,7 @@ export interface StateFile {
 }
 
 /** Opens the state file `name`. The sidecar can work without its state, so errors are only logged. */
-export function stateFile(deps: StateFileDeps, name: string): StateFile {
+export function stateFile(deps: StateFileDeps, name: (typeof STATE_FILES)[number]): StateFile {
   const { settings, files, readFile, log } = deps;
   const path = settings.statePath && join(settings.statePath, name);
   let lastReason = '';

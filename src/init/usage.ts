@@ -29,6 +29,7 @@ General settings (defaults in parentheses; "NAME:" means that a setting applies 
   REVOKE_ON_EXIT       KEEP_RENEWING: false leaves the token and its leases valid at the end (true)
   STATE_PATH           private directory that keeps the token and leases across restarts of a sidecar;
                        without KEEP_RENEWING, they are left there for a sidecar that follows (none)
+  POD_UID              STATE_PATH: the pod's UID; another pod's state is discarded (from the kubelet's mounts)
   RETRIEVE_TOKEN       false: write vault-secret-id instead of logging in (true)
   UNWRAP_SECRET        false: write vault-wrapped-secret-id instead; needs RETRIEVE_TOKEN=false (true)
   TIMEOUT              how long to wait for a credential, such as 1m30s (5m)

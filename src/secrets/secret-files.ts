@@ -11,6 +11,7 @@ import { oldKubeletProblem } from '../wire/old-kubelet.ts';
 import { InitError } from '../wire/termination.ts';
 import { KUBELET_ENV_FILE } from './annotations.ts';
 import { emptyVariables } from './app-variables.ts';
+import { discardFiles } from './discard-files.ts';
 import { type KeptVersions, loadKeptVersions } from './kept-versions.ts';
 import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './outputs.ts';
 import { planSecrets, requestedSecrets, type SecretPlan } from './plan.ts';
@@ -35,6 +36,7 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   const writeDeps = { ...deps, plan, kept, restarts, store: secretsStore(deps) };
   return {
     write: (access, deadlineAt) => writeSecrets(writeDeps, access, deadlineAt),
+    discard: () => discardFiles(writeDeps),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
     kubeletProblem: (version) => {
       const problem = envFile && oldKubeletProblem(version, origin);

@@ -23,6 +23,8 @@ export interface ModelPodSpec {
   readonly logsIn?: boolean;
   /** Whether an ordinary init container runs before the sidecar. */
   readonly isJob?: boolean;
+  /** Runs when the volumes exist, before our container's first run. */
+  readonly beforeStart?: (pod: ModelPod) => void;
   readonly environment?: Readonly<Record<string, string>>;
 }
 
@@ -63,6 +65,7 @@ export class ModelPod implements Disposable {
     for (const name of spec.volumes ? ['kubernetes-vault-env', ...spec.volumes] : [])
       mkdirSync(this.path(`volumes/${name}`), { recursive: true });
     writeFileSync(this.path('jwt'), vault.acceptedJwt);
+    spec.beforeStart?.(this);
     this.#startSidecar(spec.isJob);
     this.#kubelet = every(clock, PROBE_MS, () => void this.#probe());
   }
