@@ -20,7 +20,7 @@ spec:
       matchLabels:
         pod.boostport.com/vault-agent-annotations: enabled
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
   matchConditions:
     - name: watched
       expression: 'true'
@@ -131,6 +131,12 @@ spec:
               'readOnly': dyn('subPath' in one)
             })})
           ).flatten()
+    # The volumes to which our containers write secrets or a token.
+    - name: writtenVolumes
+      expression: |-
+        variables.volumes.filter(volume, 'emptyDir' in volume).map(volume, string(volume.name)) +
+        variables.folders.map(one, string(one.name))
+    # include pieces/backups.yaml
     - name: vaultAddress
       expression: "string(variables.keepsRole ? variables.address : variables.env[?'VAULT_ADDR'].orValue(''))"
     # include pieces/mesh.yaml
@@ -138,7 +144,7 @@ spec:
     - name: patch
       expression: |-
         !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
-        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch + variables.meshPatch +
+        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch + variables.backupPatch + variables.meshPatch +
           [{
             '/metadata/annotations/pod.boostport.com~1vault-' + variables.loginMethod: dyn(variables.role),
             // The injector leaves a pod with this status alone.

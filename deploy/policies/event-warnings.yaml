@@ -1,6 +1,6 @@
 # Writes the ignored annotations that `kubectl apply` warns of into the pod's annotation pod.boostport.com/warnings, one on each
 # line. A controller makes an Event of them, because no one reads the warnings of a GitOps tool. Mistakes that keep a
-# pod from starting are not among them: the init container reports those.
+# pod from starting are not among them: the init container reports those, except on Windows, where it can't run.
 #
 # It changes nothing else, and never refuses a pod, not even if one of its expressions fails.
 apiVersion: admissionregistration.k8s.io/v1
@@ -18,7 +18,7 @@ spec:
   matchConstraints:
     # include pieces/scope.yaml
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
   matchConditions:
     - name: watched
       expression: 'true'
@@ -34,7 +34,8 @@ spec:
     # THE PATCH. A copy of a pod may have the annotation already.
     - name: text
       expression: |-
-        (variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
+        (variables.osProblems.filter(problem, variables.asksUs || variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)) +
+          variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
           .transformList(i, line, i < 5 ? line.findAll('^.{0,300}', 1) : [])
           .flatten().join('\n')
   mutations:

@@ -11,7 +11,9 @@
 # FROM_VAULT is a volume or variable of the pod that names a Secret from-vault.NAME, or one that vault-as-secret defines.
 # MESH is one of the annotations of Istio or Linkerd that `meshKeys` and `meshAdditions` name.
 #   metadata.annotations[pod.boostport.com/vault-init-container]: The name of the init container.
+#   metadata.annotations[backup.velero.io/backup-volumes-excludes]: It gains the volumes in memory, so that Velero doesn't back up the secrets.
 #   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain the init container's port and Vault's, and Istio's proxy may become a native sidecar.
+#   spec.imagePullSecrets: It gains the pull secrets of the settings, if there are any.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
 #   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
@@ -26,7 +28,7 @@
 #   INIT.env: The variables of the settings, and what the pod asks for.
 #   INIT.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
 #   INIT.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
-#   INIT.securityContext: That of the settings, which by default has no privileges and a read-only root.
+#   INIT.securityContext: That of the settings, which by default has no privileges and a read-only root. On OpenShift, the default seccomp profile is left out unless the pod names a profile. A Windows pod, which can't start, gets only runAsNonRoot.
 #   INIT.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. A pod can't make it 0.
 #   INIT.securityContext.runAsGroup: An app's group if a private file needs it.
 #   INIT.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
@@ -59,9 +61,9 @@ spec:
   matchConstraints:
     # include pieces/scope.yaml
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
       # The dry run with which the controllers and the doctor find out whether this policy is in effect.
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [events], resourceNames: [kubernetes-vault-probe] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [events], resourceNames: [kubernetes-vault-probe], scope: '*' }
   matchConditions:
     # The Helm chart or the kustomize component replaces this with a condition on the namespace.
     - name: watched
@@ -233,6 +235,12 @@ spec:
         ] + [['POD_TEMPLATE_HASH', 'pod-template-hash'], ['CONTROLLER_REVISION_HASH', 'controller-revision-hash']].map(pair,
           {'/spec/initContainers/0/env/-': dyn({'name': dyn(pair[0]),
             'valueFrom': dyn({'fieldRef': {'fieldPath': "metadata.labels['" + pair[1] + "']"}})})})
+    # The volumes to which our containers write secrets or a token.
+    - name: writtenVolumes
+      expression: |-
+        variables.volumes.filter(volume, 'emptyDir' in volume).map(volume, string(volume.name)) +
+        variables.referenceMounts.map(one, string(one.name))
+    # include pieces/backups.yaml
     - name: vaultAddress
       expression: string(variables.env[?'VAULT_ADDR'].orValue(''))
     # include pieces/mesh.yaml
@@ -245,7 +253,7 @@ spec:
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
           variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch +
-          variables.meshPatch
+          variables.backupPatch + variables.meshPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

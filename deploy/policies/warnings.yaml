@@ -11,9 +11,9 @@ spec:
   matchConstraints:
     # include pieces/scope.yaml
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
-      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
-      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
+      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs], scope: '*' }
   matchConditions:
     - name: watched
       expression: 'true'
@@ -103,6 +103,9 @@ spec:
           ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
             'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "50001"'] : []) +
         (!variables.rollsOutOnChange || !variables.rollouts ? []
+          // A workload's pod comes back from a backup without its owner, which adopts it later.
+          : request.kind.kind == 'Pod' &&
+            ['pod-template-hash', 'controller-revision-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({})) ? []
           : request.kind.kind in ['Pod', 'Job', 'CronJob']
             ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
           : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))

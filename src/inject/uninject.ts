@@ -15,6 +15,7 @@ const OUR_NAME = 'kubernetes-vault';
 const DEFAULT_FOLDER = '/var/run/secrets/boostport.com';
 const OUR_PREFIX = 'pod.boostport.com/vault-';
 const AGENT_PREFIX = 'vault.hashicorp.com/';
+const BACKUP_EXCLUDES = 'backup.velero.io/backup-volumes-excludes';
 const EXTRA_FOLDER_VOLUME = /^kubernetes-vault-folder-\d+$/;
 const ROLE_VARIABLES = ['VAULT_APPROLE', 'VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN'];
 
@@ -48,6 +49,9 @@ export function uninject(pod: Fields, additions: PossibleAdditions): UninjectRes
     .some(({ path }) => String(path).startsWith(AGENT_PREFIX));
   removeAnnotations(annotationsOf(pod), additions.annotations, usedAgentAnnotations);
   restoreMeshAnnotations(annotationsOf(pod), variableLines([injected], 'MESH_ADDITIONS'));
+  restoreBackupExcludes(annotationsOf(pod), mountedNames);
+  const pullSecrets = variableLines([injected], 'ADDED_PULL_SECRETS');
+  remove(spec, 'imagePullSecrets', (secret) => pullSecrets.includes(nameOf(secret)));
 
   const references = parseReferences(variableLines([injected], 'SECRET_REFERENCES').join('\n'));
   if (references !== undefined) restoreReferences(spec, references);
@@ -122,6 +126,14 @@ function removeAnnotations(
       : []),
   ];
   for (const key of added) Reflect.deleteProperty(annotations, key);
+}
+
+/** Takes our volumes off the list of those that Velero skips (deploy/policies/pieces/backups.yaml). */
+function restoreBackupExcludes(annotations: Fields, ourVolumes: readonly string[]): void {
+  const listed = text(annotations[BACKUP_EXCLUDES])?.split(',') ?? [];
+  const kept = listed.filter((name) => !ourVolumes.includes(name));
+  if (kept.length === 0) Reflect.deleteProperty(annotations, BACKUP_EXCLUDES);
+  else Reflect.set(annotations, BACKUP_EXCLUDES, kept.join(','));
 }
 
 /** Whether the author has replaced the injector's annotations with ours. */

@@ -66,6 +66,22 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'namespaceRoles.managedBy': { enum: ['script', 'terraform'] },
   'rollouts.interval': configSchema(['rollouts', 'interval']),
   'rollouts.paths': configSchema(['rollouts', 'paths']),
+  'injection.imagePullSecrets': {
+    type: 'array',
+    uniqueItems: true,
+    items: {
+      type: 'object',
+      required: ['name'],
+      additionalProperties: false,
+      properties: {
+        name: {
+          description: 'The name of the Secret.',
+          type: 'string',
+          pattern: '^[a-z0-9][a-z0-9.-]*$',
+        },
+      },
+    },
+  },
   'injection.minRefresh': { pattern: '^([0-9]{1,5}[hms]){1,3}$' },
   'injection.mesh': { enum: ['', 'istio', 'linkerd'] },
   'injection.meshOptions': {

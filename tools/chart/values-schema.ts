@@ -14,6 +14,7 @@ const ADDED_LATER: readonly string[] = [
   'injection',
   'injection.agentAnnotations',
   'injection.fromVault',
+  'injection.imagePullSecrets',
   'injection.login',
   'injection.login.audience',
   'injection.manual',

@@ -38,11 +38,13 @@ const SETTINGS = {
 /** The explanation of each added line, by a text that the line contains. The first match counts. */
 const EXPLANATIONS: readonly (readonly [string, string])[] = [
   ['vault-init-container:', 'Marks the pod as served, and names the container to the controllers.'],
+  ['backup-volumes-excludes', "Keeps the secrets and the token out of Velero's backups."],
   ['fileKeyRef', 'The kubelet reads the value from a file that the init container has written.'],
   ['{ name: DB_PASSWORD }', 'A default, because the kubelet would skip an empty value.'],
   ['readOnly: true', "The app's secret files."],
   ['- name: kubernetes-vault', "The init container. It runs before the pod's own ones."],
   ['image:', "From the chart's values. A pod can't choose another."],
+  ['POD_UID', "Ties the sidecar's state to this pod."],
   ['valueFrom: { fieldRef', 'Fields of the pod that the annotations can use, as in $(POD_NAME).'],
   ['VAULT_ADDR', 'The only Vault from which the init container accepts a credential.'],
   ['ANNOTATIONS_PATH', 'Where the init container reads which secrets the pod asks for.'],

@@ -49,7 +49,7 @@ initImage:
   # Digest of the image (sha256:…). Replaces the tag.
   digest: ''
 
-# Secrets for pulling the images: [{name: registry}].
+# Secrets for pulling the controllers' image: [{name: registry}]. The apps' pods use injection.imagePullSecrets.
 imagePullSecrets: []
 
 # How the controllers connect and log in to Vault: docs/how-to/named-approles.md.
@@ -204,6 +204,9 @@ injection:
     pem: ''
   # For a Vault that requires client certificates: a Secret of type kubernetes.io/tls in each app's namespace.
   clientCertificateSecret: ''
+  # Secrets in each app's namespace for pulling the init container's image: [{name: registry}]. They are added to the
+  # pod's pull secrets: docs/how-to/special-clusters.md.
+  imagePullSecrets: []
   # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/reference/init-container.md.
   env: {}
   # CPU and memory of the init container.
@@ -240,7 +243,7 @@ injection:
     capabilities:
       # It needs none.
       drop: [ALL]
-    # Restricts system calls.
+    # Restricts system calls. On OpenShift, RuntimeDefault is left to the SCC if the pod names no profile of its own.
     seccompProfile:
       # The default profile of the container runtime.
       type: RuntimeDefault

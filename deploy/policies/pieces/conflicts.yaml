@@ -9,9 +9,14 @@
         (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
         (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
       .map(name, 'volume ' + name)
+- name: osProblems
+  expression: |-
+    variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+    : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
 # Where the request doesn't fit the settings, or the rest of the pod.
 - name: conflicts
   expression: |-
+    variables.osProblems +
     (variables.loginMethod != 'approle' || variables.roleId != '' ? []
       : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
         ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +

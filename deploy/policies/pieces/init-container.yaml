@@ -30,6 +30,24 @@
     : variables.initEnv.STATE_PATH != '' && variables.pod.spec.?restartPolicy.orValue('') == 'Never'
       ? [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(false)}, {'name': dyn('kubernetes-vault-sidecar'), 'isSidecar': dyn(true)}]
     : [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(variables.isSidecar)}]
+# OpenShift picks one SCC that allows all containers of a pod, and `anyuid` allows no seccomp profile. So ours would move
+# the app to another SCC, and another user. The SCC `restricted-v2` adds the default profile by itself.
+- name: leavesSeccompToOpenShift
+  expression: |-
+    variables.isOpenShift && dyn(variables.securityContext).?seccompProfile.?type.orValue('') == 'RuntimeDefault' &&
+    !has(variables.podSecurityContext.seccompProfile) && !variables.containers.exists(c, c.spec.?securityContext.?seccompProfile.hasValue())
+# The API server would refuse a Windows pod for the fields that only Linux has, and no one would see our explanation.
+- name: initSecurityContext
+  expression: |-
+    variables.securityContext
+      .filter(key, variables.podOs == 'windows' ? key == 'runAsNonRoot' : key != 'seccompProfile' || !variables.leavesSeccompToOpenShift)
+      .transformMapEntry(i, key, {key: variables.securityContext[key]})
+# The pull secrets of the settings that the pod lacks. Only a pod without any inherits those of its service account. The
+# API server has copied them by now, but `inject`, whose request has no operation, would make the pod lose them.
+- name: addedPullSecrets
+  expression: |-
+    [variables.pod.spec.?imagePullSecrets.orValue([])].map(own, variables.imagePullSecrets.map(secret, string(secret.name))
+      .filter(name, (has(request.operation) || size(own) > 0) && !own.exists(secret, secret.?name.orValue('') == name)))[0]
 - name: initContainers
   expression: |-
     variables.ourContainers.map(container, {
@@ -39,6 +57,12 @@
         variables.podFields
           .filter(name, variables.initEnv.ANNOTATIONS_PATH != '' || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
           .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
+        // The saved state belongs to the pod with this UID, and not to a copy from a backup.
+        (variables.initEnv.STATE_PATH == '' ? []
+          : [dyn({'name': dyn('POD_UID'), 'valueFrom': dyn({'fieldRef': {'fieldPath': 'metadata.uid'}})})]) +
+        // This one lets the next run of `inject` remove them.
+        (size(variables.addedPullSecrets) == 0 ? []
+          : [dyn({'name': 'ADDED_PULL_SECRETS', 'value': variables.addedPullSecrets.join('\n')})]) +
         variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
           .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
         // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
@@ -50,7 +74,7 @@
         (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
         ? [{'containerPort': variables.port}] : []),
       'resources': variables.initResources,
-      'securityContext': dyn(variables.securityContext),
+      'securityContext': dyn(variables.initSecurityContext),
       'volumeMounts': dyn(variables.volumes.map(volume, {'name': string(volume.name), 'mountPath':
         volume.name == 'kubernetes-vault' ? '/var/run/secrets/boostport.com'
         : '/var/run/kubernetes-vault/' + volume.name.substring(size('kubernetes-vault-'))}))

@@ -1,5 +1,5 @@
 # A patch is a list of maps, and each entry of a map adds its value at a JSON path. Adding null clears a field.
-# The pod gets the annotation, our volumes, and our containers, which go before its own init containers.
+# The pod gets the annotation, our volumes and pull secrets, and our containers, which go before its own init containers.
 - name: podPatch
   expression: |-
     ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
@@ -8,6 +8,8 @@
     [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
     variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
       .map(volume, {'/spec/volumes/-': dyn(volume)}) +
+    (size(variables.addedPullSecrets) == 0 || has(variables.pod.spec.imagePullSecrets) ? [] : [{'/spec/imagePullSecrets': dyn([])}]) +
+    variables.addedPullSecrets.map(name, {'/spec/imagePullSecrets/-': dyn({'name': name})}) +
     variables.ourContainers.transformList(i, container, ['/spec/initContainers/' + string(i)].map(path,
       [{path: dyn(variables.initContainers[i])}] +
       (variables.runAsUser < 0 ? [] : [{path + '/securityContext/runAsUser': dyn(variables.runAsUser)}]) +

@@ -16,6 +16,8 @@
   expression: |-
     variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
       .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+- name: podOs
+  expression: variables.pod.spec.?os.?name.orValue('')
 - name: podSecurityContext
   expression: variables.pod.spec.?securityContext.orValue({})
 # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group

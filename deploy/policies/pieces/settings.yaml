@@ -39,3 +39,9 @@
 # {'excludeVault': 'false', 'defaultInboundPorts': '9090', 'defaultOutboundPorts': '3306,5432'}. Each key is optional.
 - name: meshOptions
   expression: '{}'
+# [{'name': 'registry'}]: the Secrets in each app's namespace with which the kubelet pulls our image.
+- name: imagePullSecrets
+  expression: '[]'
+# The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
+- name: isOpenShift
+  expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"

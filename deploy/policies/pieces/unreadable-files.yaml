@@ -29,7 +29,7 @@
 # a pod, which its template doesn't show yet. The author of agent-run-as-user or -group has looked up the image's.
 - name: assumedIds
   expression: |-
-    request.kind.kind != 'Pod' && dyn(namespaceObject).metadata.?annotations[?'openshift.io/sa.scc.uid-range'].hasValue() ? ['runAsUser']
+    request.kind.kind != 'Pod' && variables.isOpenShift ? ['runAsUser']
     : variables.servesAgent && variables.injector_setsContext ? variables.injector_fixedIds : []
 # Each such container, with the files that it can't read.
 - name: lockedOut

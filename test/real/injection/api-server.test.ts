@@ -261,6 +261,55 @@ test('a workload needs no runAsUser in a namespace whose users OpenShift assigns
   await annotate('openshift.io/sa.scc.uid-range-');
 });
 
+test('on OpenShift, a pod without a seccomp profile gets none, which the SCC anyuid would refuse', async () => {
+  const profileOf = ({ spec }: KubeObject) => spec.initContainers[0].securityContext.seccompProfile;
+  const annotate = (text: string) =>
+    kubectl(['annotate', 'namespace', 'shop', 'strict', text], admin);
+  await annotate('openshift.io/sa.scc.uid-range=1000680000/10000');
+  await until('the profile is gone', async () => !profileOf(await admitted(SERVED.token)));
+  const securityContext = {
+    runAsNonRoot: true,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  assert.ok(
+    profileOf(await admitted(ourPod({ 'role-id': 'id' }, withApp({ securityContext })), 'strict')),
+  );
+  await annotate('openshift.io/sa.scc.uid-range-');
+  await until('the profile is back', async () => profileOf(await admitted(SERVED.token)));
+
+  const items = await renderedObjects('injection', '--api-versions=security.openshift.io/v1');
+  assert.equal(profileOf(await injected({ kind: 'List', items }, SERVED.token)), undefined);
+});
+
+test("a Windows pod carries its explanation for an Event, because our container can't run there", async () => {
+  const spec = { os: { name: 'windows' } };
+  for (const pod of [ourPod({ env: ENV }, spec), agentPod({}, spec)]) {
+    assert.match(await notedOn(pod), /this is a Windows pod/);
+  }
+});
+
+test('the API server adds no default to a policy or a binding, which Argo CD would show as a difference', async () => {
+  const manual = ['--set=injection.enabled=false,injection.manual=true,rollouts.enabled=true'];
+  const objects = [
+    ...(await renderedObjects('injection')),
+    ...(await renderedObjects('logins', ...manual)),
+  ];
+  const policies = objects
+    .flatMap((one) => one.items ?? one)
+    .filter(({ kind }) => kind.includes('AdmissionPolicy'));
+  assert.equal(policies.length, 15);
+  for (const { apiVersion, kind, metadata, spec } of policies) {
+    const path = `/apis/${apiVersion}/${kind.toLowerCase().replace(/y$/, 'ie')}s?dryRun=All`;
+    const stored: KubeObject = await plane.request('POST', path, {
+      metadata: { name: 'copy' },
+      spec,
+    });
+    assert.deepEqual(stored.spec, spec, `${kind} ${metadata.name}`);
+  }
+});
+
 test('annotations that a webhook adds are told from those that the author wrote', async () => {
   const patch = [
     { op: 'add', path: '/metadata/annotations', value: SERVED.once.metadata.annotations },

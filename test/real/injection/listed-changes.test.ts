@@ -31,7 +31,7 @@ for (const name of ['shop', 'unwatched', 'kubernetes-vault']) {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
 }
 const settings =
-  'injection.ca.configMap=vault-ca,injection.clientCertificateSecret=client,injection.mesh=istio';
+  'injection.ca.configMap=vault-ca,injection.clientCertificateSecret=client,injection.mesh=istio,injection.imagePullSecrets[0].name=registry';
 await helmOn(plane).install('logins', `--set=${settings}`);
 await admissionOn(plane).inEffect('shop');
 

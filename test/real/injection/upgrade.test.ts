@@ -158,12 +158,13 @@ async function bothPods(namespace: string): Promise<KubeObject[]> {
   return pods.map(withoutAdditions);
 }
 
-/** What that release did not add to a pod: a sidecar's state, and the empty defaults of variables. */
+/** What that release did not add to a pod: a sidecar's state, Velero's annotation, and the empty defaults of variables. */
 function withoutAdditions(pod: KubeObject): KubeObject {
-  const names = ['kubernetes-vault-state', 'STATE_PATH', 'KEEPS_EMPTY_VALUES'];
+  const names = ['kubernetes-vault-state', 'STATE_PATH', 'POD_UID', 'KEEPS_EMPTY_VALUES'];
   const isAdded = (one: KubeObject) =>
     names.includes(one.name) || Object.keys(one).join() === 'name';
-  return JSON.parse(JSON.stringify(pod), (_, value) =>
+  const annotations = { ...pod.annotations, 'backup.velero.io/backup-volumes-excludes': undefined };
+  return JSON.parse(JSON.stringify({ ...pod, annotations }), (_, value) =>
     Array.isArray(value) ? value.filter((one) => !isAdded(one)) : value,
   );
 }

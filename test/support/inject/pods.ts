@@ -284,6 +284,8 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
       ] as const,
   ),
   [ourPod({ env: 'A, B = secret/shop/db#a' }), 'write A, B = PATH, without #FIELD'],
+  [ourPod({ env: ENV }, { os: { name: 'windows' } }), 'this is a Windows pod'],
+  [ourPod({}, { nodeSelector: { 'kubernetes.io/os': 'windows' } }), 'this is a Windows pod'],
   [ourPod({ folder: 'etc/shop' }), 'vault-folder must be the absolute path'],
   [ourPod({ folder: '/etc/../shop' }), 'vault-folder must be the absolute path'],
   [ourPod({ templates: 'a, b' }), 'vault-templates must be the name of one ConfigMap'],

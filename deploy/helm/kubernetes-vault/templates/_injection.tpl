@@ -47,6 +47,8 @@
   "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
   "mesh" (default "" $injection.mesh | toRawJson)
   "meshOptions" (include "kubernetes-vault.injection.texts" $injection.meshOptions)
+  "imagePullSecrets" (default list $injection.imagePullSecrets | toRawJson)
+  "isOpenShift" (ternary "true" "" (.Capabilities.APIVersions.Has "security.openshift.io/v1"))
   "rollouts" ((.Values.rollouts).enabled | default false | toRawJson)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}

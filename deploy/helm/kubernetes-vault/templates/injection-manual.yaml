@@ -22,9 +22,13 @@ metadata:
   annotations:
     pod.boostport.com/vault-stored-policy: {{ toRawJson $policy.spec | quote }}
 spec:
+  failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
   validations:
     - expression: 'true'
 {{- end }}

@@ -8,4 +8,5 @@ authorization:
 injection:
   manual: true
   mesh: linkerd
+  imagePullSecrets: [{ name: registry }]
   meshOptions: { excludeVault: false }

@@ -13,7 +13,9 @@
 # FROM_VAULT is a volume or variable of the pod that names a Secret from-vault.NAME, or one that vault-as-secret defines.
 # MESH is one of the annotations of Istio or Linkerd that `meshKeys` and `meshAdditions` name.
 #   metadata.annotations[pod.boostport.com/vault-init-container]: The name of the init container.
+#   metadata.annotations[backup.velero.io/backup-volumes-excludes]: It gains the volumes in memory, so that Velero doesn't back up the secrets.
 #   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain the init container's port and Vault's, and Istio's proxy may become a native sidecar.
+#   spec.imagePullSecrets: It gains the pull secrets of the settings, if there are any.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
 #   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
@@ -28,7 +30,7 @@
 #   INIT.env: The variables of the settings, and what the pod asks for.
 #   INIT.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
 #   INIT.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
-#   INIT.securityContext: That of the settings, which by default has no privileges and a read-only root.
+#   INIT.securityContext: That of the settings, which by default has no privileges and a read-only root. On OpenShift, the default seccomp profile is left out unless the pod names a profile. A Windows pod, which can't start, gets only runAsNonRoot.
 #   INIT.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. A pod can't make it 0.
 #   INIT.securityContext.runAsGroup: An app's group if a private file needs it.
 #   INIT.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
@@ -59,13 +61,17 @@ spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
   matchConstraints:
+    # The API server's defaults are written out, here and as each rule's scope. Otherwise Argo CD 3.4 and older, with
+    # server-side apply, show the policy as OutOfSync.
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
       # The dry run with which the controllers and the doctor find out whether this policy is in effect.
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [events], resourceNames: [kubernetes-vault-probe] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [events], resourceNames: [kubernetes-vault-probe], scope: '*' }
   matchConditions:
     # The Helm chart or the kustomize component replaces this with a condition on the namespace.
     - name: watched
@@ -128,6 +134,12 @@ spec:
     # {'excludeVault': 'false', 'defaultInboundPorts': '9090', 'defaultOutboundPorts': '3306,5432'}. Each key is optional.
     - name: meshOptions
       expression: '{}'
+    # [{'name': 'registry'}]: the Secrets in each app's namespace with which the kubelet pulls our image.
+    - name: imagePullSecrets
+      expression: '[]'
+    # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
+    - name: isOpenShift
+      expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
     # Whether the controllers roll out workloads.
     - name: rollouts
       expression: 'true'
@@ -151,6 +163,8 @@ spec:
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podOs
+      expression: variables.pod.spec.?os.?name.orValue('')
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
     # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
@@ -514,9 +528,14 @@ spec:
             (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
             (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
           .map(name, 'volume ' + name)
+    - name: osProblems
+      expression: |-
+        variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: conflicts
       expression: |-
+        variables.osProblems +
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
             ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
@@ -753,6 +772,24 @@ spec:
         : variables.initEnv.STATE_PATH != '' && variables.pod.spec.?restartPolicy.orValue('') == 'Never'
           ? [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(false)}, {'name': dyn('kubernetes-vault-sidecar'), 'isSidecar': dyn(true)}]
         : [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(variables.isSidecar)}]
+    # OpenShift picks one SCC that allows all containers of a pod, and `anyuid` allows no seccomp profile. So ours would move
+    # the app to another SCC, and another user. The SCC `restricted-v2` adds the default profile by itself.
+    - name: leavesSeccompToOpenShift
+      expression: |-
+        variables.isOpenShift && dyn(variables.securityContext).?seccompProfile.?type.orValue('') == 'RuntimeDefault' &&
+        !has(variables.podSecurityContext.seccompProfile) && !variables.containers.exists(c, c.spec.?securityContext.?seccompProfile.hasValue())
+    # The API server would refuse a Windows pod for the fields that only Linux has, and no one would see our explanation.
+    - name: initSecurityContext
+      expression: |-
+        variables.securityContext
+          .filter(key, variables.podOs == 'windows' ? key == 'runAsNonRoot' : key != 'seccompProfile' || !variables.leavesSeccompToOpenShift)
+          .transformMapEntry(i, key, {key: variables.securityContext[key]})
+    # The pull secrets of the settings that the pod lacks. Only a pod without any inherits those of its service account. The
+    # API server has copied them by now, but `inject`, whose request has no operation, would make the pod lose them.
+    - name: addedPullSecrets
+      expression: |-
+        [variables.pod.spec.?imagePullSecrets.orValue([])].map(own, variables.imagePullSecrets.map(secret, string(secret.name))
+          .filter(name, (has(request.operation) || size(own) > 0) && !own.exists(secret, secret.?name.orValue('') == name)))[0]
     - name: initContainers
       expression: |-
         variables.ourContainers.map(container, {
@@ -762,6 +799,12 @@ spec:
             variables.podFields
               .filter(name, variables.initEnv.ANNOTATIONS_PATH != '' || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
               .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
+            // The saved state belongs to the pod with this UID, and not to a copy from a backup.
+            (variables.initEnv.STATE_PATH == '' ? []
+              : [dyn({'name': dyn('POD_UID'), 'valueFrom': dyn({'fieldRef': {'fieldPath': 'metadata.uid'}})})]) +
+            // This one lets the next run of `inject` remove them.
+            (size(variables.addedPullSecrets) == 0 ? []
+              : [dyn({'name': 'ADDED_PULL_SECRETS', 'value': variables.addedPullSecrets.join('\n')})]) +
             variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
             // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
@@ -773,7 +816,7 @@ spec:
             (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
             ? [{'containerPort': variables.port}] : []),
           'resources': variables.initResources,
-          'securityContext': dyn(variables.securityContext),
+          'securityContext': dyn(variables.initSecurityContext),
           'volumeMounts': dyn(variables.volumes.map(volume, {'name': string(volume.name), 'mountPath':
             volume.name == 'kubernetes-vault' ? '/var/run/secrets/boostport.com'
             : '/var/run/kubernetes-vault/' + volume.name.substring(size('kubernetes-vault-'))}))
@@ -783,7 +826,7 @@ spec:
 
     # ---- 8. THE PATCH
     # A patch is a list of maps, and each entry of a map adds its value at a JSON path. Adding null clears a field.
-    # The pod gets the annotation, our volumes, and our containers, which go before its own init containers.
+    # The pod gets the annotation, our volumes and pull secrets, and our containers, which go before its own init containers.
     - name: podPatch
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
@@ -792,6 +835,8 @@ spec:
         [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
+        (size(variables.addedPullSecrets) == 0 || has(variables.pod.spec.imagePullSecrets) ? [] : [{'/spec/imagePullSecrets': dyn([])}]) +
+        variables.addedPullSecrets.map(name, {'/spec/imagePullSecrets/-': dyn({'name': name})}) +
         variables.ourContainers.transformList(i, container, ['/spec/initContainers/' + string(i)].map(path,
           [{path: dyn(variables.initContainers[i])}] +
           (variables.runAsUser < 0 ? [] : [{path + '/securityContext/runAsUser': dyn(variables.runAsUser)}]) +
@@ -877,6 +922,19 @@ spec:
         ] + [['POD_TEMPLATE_HASH', 'pod-template-hash'], ['CONTROLLER_REVISION_HASH', 'controller-revision-hash']].map(pair,
           {'/spec/initContainers/0/env/-': dyn({'name': dyn(pair[0]),
             'valueFrom': dyn({'fieldRef': {'fieldPath': "metadata.labels['" + pair[1] + "']"}})})})
+    # The volumes to which our containers write secrets or a token.
+    - name: writtenVolumes
+      expression: |-
+        variables.volumes.filter(volume, 'emptyDir' in volume).map(volume, string(volume.name)) +
+        variables.referenceMounts.map(one, string(one.name))
+    # Velero's file backup copies every emptyDir, even one in memory, unless this annotation lists it. The pod's own entries
+    # stay as they are written, because Velero doesn't trim them: without its space, an entry would begin to exclude a volume.
+    # The path is computed, since `kubernetes-vault inject` removes the whole of an annotation whose path it finds in the policy.
+    - name: backupPatch
+      expression: |-
+        ['backup.velero.io/backup-volumes-excludes'].map(key, {'/metadata/annotations/' + key.split('/').join('~1'): dyn(
+          (string(variables.annotations[?key].orValue('')).findAll('[^,]+', 1000).filter(name, !(name in variables.writtenVolumes)) +
+            variables.writtenVolumes).join(','))})
     - name: vaultAddress
       expression: string(variables.env[?'VAULT_ADDR'].orValue(''))
     # The annotations that keep a service mesh out of our container's way: docs/how-to/meshes.md. The mesh's injector is a
@@ -957,7 +1015,7 @@ spec:
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
           variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch +
-          variables.meshPatch
+          variables.backupPatch + variables.meshPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

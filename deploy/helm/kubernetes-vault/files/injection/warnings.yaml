@@ -11,13 +11,17 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
+    # The API server's defaults are written out, here and as each rule's scope. Otherwise Argo CD 3.4 and older, with
+    # server-side apply, show the policy as OutOfSync.
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
-      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
-      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
+      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs], scope: '*' }
   matchConditions:
     - name: watched
       expression: 'true'
@@ -84,6 +88,12 @@ spec:
     # {'excludeVault': 'false', 'defaultInboundPorts': '9090', 'defaultOutboundPorts': '3306,5432'}. Each key is optional.
     - name: meshOptions
       expression: '{}'
+    # [{'name': 'registry'}]: the Secrets in each app's namespace with which the kubelet pulls our image.
+    - name: imagePullSecrets
+      expression: '[]'
+    # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
+    - name: isOpenShift
+      expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
     # Whether the policy for the injector's annotations is installed.
     - name: agentAnnotations
       expression: 'true'
@@ -109,6 +119,8 @@ spec:
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podOs
+      expression: variables.pod.spec.?os.?name.orValue('')
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
     # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
@@ -468,9 +480,14 @@ spec:
             (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
             (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
           .map(name, 'volume ' + name)
+    - name: osProblems
+      expression: |-
+        variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: conflicts
       expression: |-
+        variables.osProblems +
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
             ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
@@ -772,9 +789,14 @@ spec:
             (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
             (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
           .map(name, 'volume ' + name)
+    - name: injector_osProblems
+      expression: |-
+        variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: injector_conflicts
       expression: |-
+        variables.injector_osProblems +
         (variables.injector_loginMethod != 'approle' || variables.injector_roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' + request.namespace +
             ': add it to roleIds in the authorization rule that allows the role' + variables.injector_roleIdAdvice]) +
@@ -993,7 +1015,7 @@ spec:
     # a pod, which its template doesn't show yet. The author of agent-run-as-user or -group has looked up the image's.
     - name: assumedIds
       expression: |-
-        request.kind.kind != 'Pod' && dyn(namespaceObject).metadata.?annotations[?'openshift.io/sa.scc.uid-range'].hasValue() ? ['runAsUser']
+        request.kind.kind != 'Pod' && variables.isOpenShift ? ['runAsUser']
         : variables.servesAgent && variables.injector_setsContext ? variables.injector_fixedIds : []
     # Each such container, with the files that it can't read.
     - name: lockedOut
@@ -1088,6 +1110,9 @@ spec:
           ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
             'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "50001"'] : []) +
         (!variables.rollsOutOnChange || !variables.rollouts ? []
+          // A workload's pod comes back from a backup without its owner, which adopts it later.
+          : request.kind.kind == 'Pod' &&
+            ['pod-template-hash', 'controller-revision-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({})) ? []
           : request.kind.kind in ['Pod', 'Job', 'CronJob']
             ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
           : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))

@@ -12,10 +12,14 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups: [apps]
         apiVersions: ['*']
         operations: ['*']
+        scope: '*'
         # With their subresources, such as scale, in case another role grants those.
         resources: [deployments/*, statefulsets/*, daemonsets/*]
   matchConditions:
@@ -72,10 +76,14 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups: ['']
         apiVersions: ['*']
         operations: ['*']
+        scope: '*'
         resources: [configmaps]
   matchConditions:
     - name: the-controllers

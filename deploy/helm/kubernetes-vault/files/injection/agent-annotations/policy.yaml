@@ -18,13 +18,17 @@ spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
   matchConstraints:
+    # The API server's defaults are written out, here and as each rule's scope. Otherwise Argo CD 3.4 and older, with
+    # server-side apply, show the policy as OutOfSync.
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
       matchLabels:
         pod.boostport.com/vault-agent-annotations: enabled
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
   matchConditions:
     - name: watched
       expression: 'true'
@@ -72,6 +76,12 @@ spec:
     # {'excludeVault': 'false', 'defaultInboundPorts': '9090', 'defaultOutboundPorts': '3306,5432'}. Each key is optional.
     - name: meshOptions
       expression: '{}'
+    # [{'name': 'registry'}]: the Secrets in each app's namespace with which the kubelet pulls our image.
+    - name: imagePullSecrets
+      expression: '[]'
+    # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
+    - name: isOpenShift
+      expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
 
     # The user of our image, and the port on which our container listens unless the pod names another.
     - name: imageUser
@@ -91,6 +101,8 @@ spec:
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podOs
+      expression: variables.pod.spec.?os.?name.orValue('')
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
     # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
@@ -375,9 +387,14 @@ spec:
             (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
             (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
           .map(name, 'volume ' + name)
+    - name: osProblems
+      expression: |-
+        variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: conflicts
       expression: |-
+        variables.osProblems +
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
             ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
@@ -595,6 +612,24 @@ spec:
         : variables.initEnv.STATE_PATH != '' && variables.pod.spec.?restartPolicy.orValue('') == 'Never'
           ? [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(false)}, {'name': dyn('kubernetes-vault-sidecar'), 'isSidecar': dyn(true)}]
         : [{'name': dyn('kubernetes-vault'), 'isSidecar': dyn(variables.isSidecar)}]
+    # OpenShift picks one SCC that allows all containers of a pod, and `anyuid` allows no seccomp profile. So ours would move
+    # the app to another SCC, and another user. The SCC `restricted-v2` adds the default profile by itself.
+    - name: leavesSeccompToOpenShift
+      expression: |-
+        variables.isOpenShift && dyn(variables.securityContext).?seccompProfile.?type.orValue('') == 'RuntimeDefault' &&
+        !has(variables.podSecurityContext.seccompProfile) && !variables.containers.exists(c, c.spec.?securityContext.?seccompProfile.hasValue())
+    # The API server would refuse a Windows pod for the fields that only Linux has, and no one would see our explanation.
+    - name: initSecurityContext
+      expression: |-
+        variables.securityContext
+          .filter(key, variables.podOs == 'windows' ? key == 'runAsNonRoot' : key != 'seccompProfile' || !variables.leavesSeccompToOpenShift)
+          .transformMapEntry(i, key, {key: variables.securityContext[key]})
+    # The pull secrets of the settings that the pod lacks. Only a pod without any inherits those of its service account. The
+    # API server has copied them by now, but `inject`, whose request has no operation, would make the pod lose them.
+    - name: addedPullSecrets
+      expression: |-
+        [variables.pod.spec.?imagePullSecrets.orValue([])].map(own, variables.imagePullSecrets.map(secret, string(secret.name))
+          .filter(name, (has(request.operation) || size(own) > 0) && !own.exists(secret, secret.?name.orValue('') == name)))[0]
     - name: initContainers
       expression: |-
         variables.ourContainers.map(container, {
@@ -604,6 +639,12 @@ spec:
             variables.podFields
               .filter(name, variables.initEnv.ANNOTATIONS_PATH != '' || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
               .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
+            // The saved state belongs to the pod with this UID, and not to a copy from a backup.
+            (variables.initEnv.STATE_PATH == '' ? []
+              : [dyn({'name': dyn('POD_UID'), 'valueFrom': dyn({'fieldRef': {'fieldPath': 'metadata.uid'}})})]) +
+            // This one lets the next run of `inject` remove them.
+            (size(variables.addedPullSecrets) == 0 ? []
+              : [dyn({'name': 'ADDED_PULL_SECRETS', 'value': variables.addedPullSecrets.join('\n')})]) +
             variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
               .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
             // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
@@ -615,7 +656,7 @@ spec:
             (variables.loginMethod != 'role' && (size(variables.ourContainers) == 1 || variables.port != variables.defaultPort))
             ? [{'containerPort': variables.port}] : []),
           'resources': variables.initResources,
-          'securityContext': dyn(variables.securityContext),
+          'securityContext': dyn(variables.initSecurityContext),
           'volumeMounts': dyn(variables.volumes.map(volume, {'name': string(volume.name), 'mountPath':
             volume.name == 'kubernetes-vault' ? '/var/run/secrets/boostport.com'
             : '/var/run/kubernetes-vault/' + volume.name.substring(size('kubernetes-vault-'))}))
@@ -625,7 +666,7 @@ spec:
 
     # THE PATCH
     # A patch is a list of maps, and each entry of a map adds its value at a JSON path. Adding null clears a field.
-    # The pod gets the annotation, our volumes, and our containers, which go before its own init containers.
+    # The pod gets the annotation, our volumes and pull secrets, and our containers, which go before its own init containers.
     - name: podPatch
       expression: |-
         ['volumes', 'initContainers'].filter(list, !variables.pod.spec[?list].hasValue()).map(list, {'/spec/' + list: dyn([])}) +
@@ -634,6 +675,8 @@ spec:
         [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
+        (size(variables.addedPullSecrets) == 0 || has(variables.pod.spec.imagePullSecrets) ? [] : [{'/spec/imagePullSecrets': dyn([])}]) +
+        variables.addedPullSecrets.map(name, {'/spec/imagePullSecrets/-': dyn({'name': name})}) +
         variables.ourContainers.transformList(i, container, ['/spec/initContainers/' + string(i)].map(path,
           [{path: dyn(variables.initContainers[i])}] +
           (variables.runAsUser < 0 ? [] : [{path + '/securityContext/runAsUser': dyn(variables.runAsUser)}]) +
@@ -680,6 +723,19 @@ spec:
               'readOnly': dyn('subPath' in one)
             })})
           ).flatten()
+    # The volumes to which our containers write secrets or a token.
+    - name: writtenVolumes
+      expression: |-
+        variables.volumes.filter(volume, 'emptyDir' in volume).map(volume, string(volume.name)) +
+        variables.folders.map(one, string(one.name))
+    # Velero's file backup copies every emptyDir, even one in memory, unless this annotation lists it. The pod's own entries
+    # stay as they are written, because Velero doesn't trim them: without its space, an entry would begin to exclude a volume.
+    # The path is computed, since `kubernetes-vault inject` removes the whole of an annotation whose path it finds in the policy.
+    - name: backupPatch
+      expression: |-
+        ['backup.velero.io/backup-volumes-excludes'].map(key, {'/metadata/annotations/' + key.split('/').join('~1'): dyn(
+          (string(variables.annotations[?key].orValue('')).findAll('[^,]+', 1000).filter(name, !(name in variables.writtenVolumes)) +
+            variables.writtenVolumes).join(','))})
     - name: vaultAddress
       expression: "string(variables.keepsRole ? variables.address : variables.env[?'VAULT_ADDR'].orValue(''))"
     # The annotations that keep a service mesh out of our container's way: docs/how-to/meshes.md. The mesh's injector is a
@@ -755,7 +811,7 @@ spec:
     - name: patch
       expression: |-
         !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
-        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch + variables.meshPatch +
+        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch + variables.backupPatch + variables.meshPatch +
           [{
             '/metadata/annotations/pod.boostport.com~1vault-' + variables.loginMethod: dyn(variables.role),
             // The injector leaves a pod with this status alone.

@@ -2,7 +2,7 @@
 #
 # Writes the ignored annotations that `kubectl apply` warns of into the pod's annotation pod.boostport.com/warnings, one on each
 # line. A controller makes an Event of them, because no one reads the warnings of a GitOps tool. Mistakes that keep a
-# pod from starting are not among them: the init container reports those.
+# pod from starting are not among them: the init container reports those, except on Windows, where it can't run.
 #
 # It changes nothing else, and never refuses a pod, not even if one of its expressions fails.
 apiVersion: admissionregistration.k8s.io/v1
@@ -18,11 +18,15 @@ spec:
   # It looks again after a webhook has changed the pod.
   reinvocationPolicy: IfNeeded
   matchConstraints:
+    # The API server's defaults are written out, here and as each rule's scope. Otherwise Argo CD 3.4 and older, with
+    # server-side apply, show the policy as OutOfSync.
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
   matchConditions:
     - name: watched
       expression: 'true'
@@ -73,6 +77,12 @@ spec:
     # {'excludeVault': 'false', 'defaultInboundPorts': '9090', 'defaultOutboundPorts': '3306,5432'}. Each key is optional.
     - name: meshOptions
       expression: '{}'
+    # [{'name': 'registry'}]: the Secrets in each app's namespace with which the kubelet pulls our image.
+    - name: imagePullSecrets
+      expression: '[]'
+    # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
+    - name: isOpenShift
+      expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
     # Whether the policy for the injector's annotations is installed.
     - name: agentAnnotations
       expression: 'true'
@@ -98,6 +108,8 @@ spec:
       expression: |-
         variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podOs
+      expression: variables.pod.spec.?os.?name.orValue('')
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
     # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
@@ -457,9 +469,14 @@ spec:
             (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
             (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
           .map(name, 'volume ' + name)
+    - name: osProblems
+      expression: |-
+        variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: conflicts
       expression: |-
+        variables.osProblems +
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
             ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
@@ -761,9 +778,14 @@ spec:
             (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
             (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
           .map(name, 'volume ' + name)
+    - name: injector_osProblems
+      expression: |-
+        variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: injector_conflicts
       expression: |-
+        variables.injector_osProblems +
         (variables.injector_loginMethod != 'approle' || variables.injector_roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' + request.namespace +
             ': add it to roleIds in the authorization rule that allows the role' + variables.injector_roleIdAdvice]) +
@@ -982,7 +1004,7 @@ spec:
     # a pod, which its template doesn't show yet. The author of agent-run-as-user or -group has looked up the image's.
     - name: assumedIds
       expression: |-
-        request.kind.kind != 'Pod' && dyn(namespaceObject).metadata.?annotations[?'openshift.io/sa.scc.uid-range'].hasValue() ? ['runAsUser']
+        request.kind.kind != 'Pod' && variables.isOpenShift ? ['runAsUser']
         : variables.servesAgent && variables.injector_setsContext ? variables.injector_fixedIds : []
     # Each such container, with the files that it can't read.
     - name: lockedOut
@@ -1009,7 +1031,8 @@ spec:
     # THE PATCH. A copy of a pod may have the annotation already.
     - name: text
       expression: |-
-        (variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
+        (variables.osProblems.filter(problem, variables.asksUs || variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)) +
+          variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
           .transformList(i, line, i < 5 ? line.findAll('^.{0,300}', 1) : [])
           .flatten().join('\n')
   mutations:
