@@ -180,7 +180,7 @@ describe('the pods that people really have', {
       const printed = await reader.typed(
         `kubectl apply --dry-run=server -f - 2>&1 <<'EOF'\n${set}\nEOF`,
       );
-      assert.match(printed, /Warning: .*vault-init-port: "50001"/);
+      assert.match(printed, /Warning: .*vault-init-port: "61000"/);
       pod.metadata.annotations['pod.boostport.com/vault-init-port'] = `5000${at + 1}`;
       await applyObjects(workload('DaemonSet', pod));
     }

@@ -101,7 +101,7 @@ spec:
           ((variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
             (variables.agentAnnotations && variables.injector_asksAgent && variables.injector_isSidecar))
           ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
-            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "50001"'] : []) +
+            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "61000"'] : []) +
         (!variables.rollsOutOnChange || !variables.rollouts ? []
           // A workload's pod comes back from a backup without its owner, which adopts it later.
           : request.kind.kind == 'Pod' &&

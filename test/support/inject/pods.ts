@@ -292,7 +292,7 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
   [ourPod({ env: ENV, refresh: '30' }), 'vault-refresh must be a time with a unit'],
   [ourPod({ 'limits-memory': '128m' }), 'vault-limits-memory must be a size'],
   [ourPod({ 'requests-cpu': 'one' }), 'vault-requests-cpu must be an amount of CPU'],
-  [ourPod({ env: ENV }, { hostNetwork: true }), 'pod.boostport.com/vault-init-port: "50001"'],
+  [ourPod({ env: ENV }, { hostNetwork: true }), 'pod.boostport.com/vault-init-port: "61000"'],
   [
     ourPod({ env: ENV }, { volumes: [{ name: 'kubernetes-vault' }] }),
     'already has a volume kubernetes-vault, and',
