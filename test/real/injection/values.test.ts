@@ -62,6 +62,7 @@ function removeAdditions({ metadata, spec }: KubeObject): void {
     assert.equal(container.volumeMounts.pop().name, 'kubernetes-vault');
   }
   Reflect.deleteProperty(metadata.annotations, 'pod.boostport.com/vault-init-container');
+  Reflect.deleteProperty(metadata.annotations, 'backup.velero.io/backup-volumes-excludes');
   for (const list of ['initContainers', 'volumes']) Reflect.deleteProperty(spec, list);
 }
 
