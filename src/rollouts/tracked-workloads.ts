@@ -1,6 +1,6 @@
 import type { RevisionRecord } from '../wire/revision-record.ts';
 import { type GrantSettings, grantedInRecord } from './granted-paths.ts';
-import { MAX_REVISIONS } from './revisions.ts';
+import { MAX_REVISIONS, STUCK_AFTER_MS } from './revisions.ts';
 import type { Owner, RolloutPod } from './rollout-pod.ts';
 import { TrackedWorkload } from './tracked-workload.ts';
 import { secretsOf } from './vault-view.ts';
@@ -33,7 +33,8 @@ export class TrackedWorkloads {
 
   /** Gives each workload its pods, and drops those that have neither pods nor revisions. */
   setPods(pods: Iterable<RolloutPod>, settings: GrantSettings, now: number): void {
-    const podsByWorkload = Map.groupBy(pods, ({ owner }) => this.#getOrAdd(owner, now));
+    const settled = [...pods].filter((pod) => !awaitsAdoption(pod, now));
+    const podsByWorkload = Map.groupBy(settled, ({ owner }) => this.#getOrAdd(owner, now));
     for (const [key, workload] of this.#workloads) {
       const { owner, revisions } = workload;
       const own = podsByWorkload.get(workload) ?? [];
@@ -64,6 +65,11 @@ export class TrackedWorkloads {
     this.#workloads.set(key, workload);
     return workload;
   }
+}
+
+/** A workload's pod comes back from a backup without its owner, which is restored later. */
+function awaitsAdoption({ owner, revision, createdAt }: RolloutPod, now: number): boolean {
+  return owner.kind === 'Pod' && revision !== '' && now < createdAt + STUCK_AFTER_MS;
 }
 
 function keyOf({ namespace, kind, name }: Owner): string {

@@ -179,3 +179,10 @@ test('while a rollout is stuck, a deleted record is back within one interval, an
   await passes(20);
   assert.deepEqual(web.serving(), ['first']);
 });
+
+test('a pod from a backup gets ten minutes to be adopted before it is reported', async () => {
+  const { world, passes } = await aRunningWorkload({ kind: 'Pod', replicas: 1, isRestored: true });
+  assert.deepEqual(world.events(), []);
+  await passes(900);
+  assert.deepEqual(world.conditions(), ['unfollowed no-workload']);
+});

@@ -16,6 +16,8 @@ export interface WorkloadSpec {
   /** From a pod's creation until its init container reads, and until it is ready. */
   readonly readsAfterMs: number;
   readonly readyAfterMs: number;
+  /** A `Pod` has the labels of its former workload. */
+  readonly isRestored?: boolean;
   /** Replaces parts of what the init containers report. */
   readonly report?: Partial<VersionReport>;
   /** More of the object's `spec` and `metadata`. */
@@ -251,7 +253,8 @@ export class ModelWorkload {
       metadata: {
         ...{ uid: `${namespace}/${name}`, namespace, name, creationTimestamp: iso(createdAt) },
         labels: {
-          [kind === 'Deployment' ? 'pod-template-hash' : 'controller-revision-hash']: hash,
+          [kind === 'Deployment' ? 'pod-template-hash' : 'controller-revision-hash']:
+            kind === 'Pod' && !this.spec.isRestored ? undefined : hash,
         },
         annotations: annotationsOf(template),
         ownerReferences: kind === 'Pod' ? [] : [{ ...owner, apiVersion, controller: true }],
