@@ -3,6 +3,7 @@
  * containers must see the same. `SEEDS=20` runs more pods, and `SEED=7` repeats one.
  */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { forEachSeed } from '../test/simulation/seeds.ts';
@@ -61,6 +62,25 @@ function withoutWiderAccess(view: View, oracle: View): View {
   }
   return { ...view, entries };
 }
+
+/** Third difference: the empty folder that the kubelet creates for the subPath of a missing key may not show in other mounts. */
+function withoutSubPathFolders(oracle: View, view: View, spec: KubeObject): View {
+  const subPaths = [...spec.initContainers, ...spec.containers]
+    .flatMap(({ volumeMounts = [] }) => volumeMounts)
+    .flatMap(({ name, subPath }) => (subPath ? join('/mounts', name, subPath, '/') : []));
+  const entries = Object.entries(oracle.entries).filter(
+    ([path, { size }]) =>
+      path in view.entries ||
+      size !== undefined ||
+      !subPaths.some((one) => one.startsWith(`${path}/`)),
+  );
+  return { ...oracle, entries: Object.fromEntries(entries) };
+}
+
+/** An app that reads its files again when one of them is removed, which Node reports as a rename. */
+const RELOAD_ON_REMOVAL = `process.on('SIGTERM', process.exit);
+  fs.watch('/mounts/all/removed', (event) => event === 'rename' && console.log(fs.readFileSync('/mounts/all/kept', 'utf8')));
+  console.log('watching');`;
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -130,7 +150,10 @@ describe('a Secret from Vault, compared with a real one', {
       ]);
       for (const { name } of [...spec.initContainers, ...spec.containers]) {
         const [oracle, view] = await Promise.all([viewOf(real, name), viewOf(ours, name)]);
-        assert.deepEqual({ [name]: withoutWiderAccess(view, oracle) }, { [name]: oracle });
+        assert.deepEqual(
+          { [name]: withoutWiderAccess(view, oracle) },
+          { [name]: withoutSubPathFolders(oracle, view, spec) },
+        );
         const files = Object.values(oracle.entries).filter(({ size }) => size !== undefined);
         counts.containers += 1;
         counts.files += files.length;
@@ -175,8 +198,11 @@ describe('a Secret from Vault, compared with a real one', {
       containers: [
         {
           ...IDLE_APP,
+          command: ['/usr/bin/node', '--eval', RELOAD_ON_REMOVAL],
+          env: [{ name: 'KEY', value: 'kept' }],
           volumeMounts: [
             { name: 'all', mountPath: '/mounts/all' },
+            { name: 'all', mountPath: '/mounts/chosen', subPathExpr: '$(KEY)' },
             { name: 'all', mountPath: '/mounts/one', subPath: 'kept' },
             { name: 'items', mountPath: '/mounts/items' },
           ],
@@ -195,6 +221,11 @@ describe('a Secret from Vault, compared with a real one', {
     const folder = await inApp(pods[1], "fs.statSync('/mounts/all')");
     assert.equal(folder.mode & 0o1000, 0);
 
+    const bothSay = async (text: string) => {
+      const logs = await Promise.all(pods.map((pod) => logOf(pod, { container: 'web' })));
+      return logs.every((log) => log.includes(text));
+    };
+    await eventually('both apps watch their files', () => bothSay('watching'));
     await store('changing', { kept: 'the second', added: 'the second' });
     // A change to the pod makes the kubelet update its volumes at once, instead of within a minute.
     await kubectl('annotate', SHOP, 'pod/real-changing', 'changed=true');
@@ -212,5 +243,6 @@ describe('a Secret from Vault, compared with a real one', {
       120_000,
     );
     assert.equal(entries['/mounts/one']?.size, 'first'.length);
+    await eventually('both apps have reloaded', () => bothSay('the second'), 20_000);
   });
 });
