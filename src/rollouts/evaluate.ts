@@ -64,7 +64,8 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
       : mayHavePods && pod.versionsAnnotation === versionsAnnotation;
   const pods = presentPods(workload.pods, isCurrent);
   const changes = findChanges(pods, revisions, lookUp, now);
-  const comparison = compareRevisions(revisions, current);
+  const crashing = pods.find((pod) => isCurrent(pod) && isCrashing(pod, now));
+  const comparison = compareRevisions(revisions, current, crashing);
   const vault = viewOfVault(workload, lookUp);
   const status = (progress: Progress): WorkloadStatus => ({
     progress,

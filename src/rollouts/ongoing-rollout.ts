@@ -6,10 +6,19 @@ import { CERTIFICATE_LINE, type Change } from './versions-annotation.ts';
 import type { Comparison, Progress, StuckReason } from './workload-status.ts';
 import type { WorkloadFacts } from './workloads-api.ts';
 
+/** @param crashing a pod of the current revision */
 export function compareRevisions(
   revisions: readonly Revision[],
   current: Revision | undefined,
+  crashing: RolloutPod | undefined,
 ): Comparison | undefined {
+  // If Vault has lost a version, a pod reads another one than its revision has worked with.
+  const unproven = differingVersions(
+    crashing?.grantedVersions ?? [],
+    current?.hasWorked ? current.versions : [],
+  );
+  if (unproven.length > 0) return { secrets: unproven, isSameRelease: true, lastGood: undefined };
+
   const lastGood = lastGoodRevision(revisions, current);
   const earlier = lastGood ?? revisions.at(-2);
   if (current === undefined || earlier === undefined) return undefined;

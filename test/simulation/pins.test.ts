@@ -153,6 +153,9 @@ test('once Vault has lost the earlier version, nothing promises or advises it', 
   );
   assert.match(events, /Stuck .*write a good one$/m);
   assert.doesNotMatch(events, /keeps the earlier|rollback|rollout undo/);
+  web.evict();
+  await passes(20);
+  assert.match(world.events().join(), /The only change is that \S+ has version 2:/);
 });
 
 test('after a wrong version is deleted, the advice restores the good one', async () => {
