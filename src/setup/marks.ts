@@ -20,3 +20,6 @@ export const TERRAFORM_SUFFIX = ', managed by Terraform';
 /** Ends the part of a policy that the script writes. */
 export const POLICY_MARKER =
   '# kubernetes-vault setup rewrites the rules above this line, and keeps those below it.';
+
+/** Begins the comment in the controllers' policy that has the command with which Vault was set up. */
+export const COMMAND_MARK = '# Set up with: ';

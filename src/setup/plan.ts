@@ -1,5 +1,6 @@
 import type { KubeconfigChoice } from '../kube/api/kubeconfig.ts';
 import type { PolicyApi } from '../kube/versions.ts';
+import type { Invocation } from './invocation.ts';
 
 /** Gives namespaces access to paths outside of their folders. */
 export interface Grant {
@@ -38,6 +39,7 @@ export interface SetupPlan {
     /** The name that the controllers and pods expect in Vault's certificate, if that is not the host of `addressForPods`. */
     readonly serverName?: string | undefined;
   };
+  readonly invocation?: Invocation;
   /** The mount of the KV engine. */
   readonly kv: string;
   /** The layout of the namespaces' folders below `kv`: their parent, or a path with `{namespace}`. */

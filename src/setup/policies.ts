@@ -6,6 +6,7 @@ import {
   NAMESPACE_PLACEHOLDER,
   namespaceFolder,
 } from '../wire/namespace-folder.ts';
+import { COMMAND_MARK } from './marks.ts';
 import { type Grant, namesInVault, type SetupPlan } from './plan.ts';
 
 /** What only Vault knows. The script passes references to its own variables, and Terraform to its resources. */
@@ -20,7 +21,7 @@ export interface KnownToVault {
 
 export type PolicyPlan = Pick<
   SetupPlan,
-  'kv' | 'folder' | 'namespace' | 'namespaces' | 'engines' | 'grants'
+  'kv' | 'folder' | 'namespace' | 'namespaces' | 'engines' | 'grants' | 'invocation'
 > & {
   readonly cluster: { readonly name: string };
 };
@@ -137,7 +138,8 @@ function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
   const settings = Object.values(ROLE_SETTING_PATHS).map(
     (path) => `path "auth/${pods}/role/+/${path}" { capabilities = ["read"] }`,
   );
-  return `# Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
+  const command = plan.invocation ? `${COMMAND_MARK}${plan.invocation.command}\n` : '';
+  return `${command}# Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
 path "auth/${pods}/role/+" {
   capabilities        = ["create"]
   required_parameters = [${shape.map(([name]) => `"${name}"`).join(', ')}]

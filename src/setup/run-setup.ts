@@ -14,6 +14,7 @@ import {
   OLDER_CLUSTERS_GUIDE,
   readVersion,
 } from '../kube/versions.ts';
+import { invocationOf } from './invocation.ts';
 import { clusterLimits } from './next-steps.ts';
 import { AccessFileError, loadOptions } from './options/load-options.ts';
 import { type SetupCommand, SetupError, type SetupOptions } from './options/options.ts';
@@ -49,7 +50,10 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
       if (finding !== undefined) say(finding);
     }
     const choice = choiceIn(variables);
-    print(render({ ...options, cluster: { ...cluster, name, choice }, vault }, options));
+    const invocation = invocationOf(command, options);
+    print(
+      render({ ...options, invocation, cluster: { ...cluster, name, choice }, vault }, options),
+    );
     return 0;
   } catch (error) {
     // Editors and CI systems find FILE:LINE only at the start of a line.

@@ -3,7 +3,7 @@ import type { SetupPlan } from '../plan.ts';
 export const OUTPUTS = ['script', 'terraform'] as const;
 
 /** What `setup` is asked for, by its flags and its access file together. */
-export interface SetupOptions extends Omit<SetupPlan, 'cluster' | 'vault'> {
+export interface SetupOptions extends Omit<SetupPlan, 'cluster' | 'vault' | 'invocation'> {
   readonly cluster?: string | undefined;
   readonly podVaultAddr?: string | undefined;
   /** A file, or `PUBLIC_CAS`. */
