@@ -87,12 +87,14 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
     let advice = '';
     for (const pod of waiting)
       advice = await eventWith('reports', 'VaultSecretFailed', /namespaces: /, pod);
-    const [, command, grant] =
-      /the script that (.*?) prints.* under grants in access\.yaml: (.*)$/.exec(advice) ?? [];
+    const [, command = '', grant] =
+      /administrator run (.*?) \(add the flags .* under grants in access\.yaml: (.*)$/.exec(
+        advice,
+      ) ?? [];
     assert.equal(grant, '- {namespaces: [reports], read: [secret/shared/mail]}', advice);
 
     reader.writes('access.yaml', `${ACCESS}  ${grant}\n`);
-    await reader.typed(`${command} --registry "$REGISTRY" > setup.sh; sh setup.sh`);
+    await reader.typed(command.replace(' > ', ' --registry "$REGISTRY" > '));
     const started = await readyPods('reports', 'app in (web, files)', 2);
     assert.deepEqual(started.map(uidOf), waiting.map(uidOf));
     assert.equal((await environmentOf(await onlyPod('reports', 'web'))).MAIL, 'second');

@@ -6,16 +6,12 @@ import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { allows, lookupSelf, readCapabilities } from '../vault/token.ts';
 import { hasPlaceholder } from '../wire/namespace-folder.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import { type Engines, policyPathsOf } from './engines.ts';
 import { about, type Finding } from './finding.ts';
 import { covers, example } from './policy-matching.ts';
 import type { Rule } from './policy-parser.ts';
-import {
-  grantsPrefix,
-  type NamespaceRoleSettings,
-  readPolicy,
-  setUpAgain,
-} from './vault-settings.ts';
+import { grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
 
 /** `path` is written as in a policy: `+` is one segment, and a final `*` any rest. */
 type Right = readonly [path: string, capability: string, what: string];

@@ -2,8 +2,8 @@ import type { Clock } from '../base/clock.ts';
 import type { Environment } from '../base/user-text.ts';
 import type { ControllerSettings } from '../config/settings.ts';
 import type { EligibilityOptions } from '../delivery/eligibility.ts';
-import type { ManagedBy } from '../delivery/reporters/explain.ts';
 import type { KubeCredentials } from '../kube/api/credentials.ts';
+import type { KnownSetup } from '../wire/setup-remedy.ts';
 
 /** The options of `kubernetes-vault doctor`. */
 export interface DoctorCommand {
@@ -23,7 +23,7 @@ export interface DoctorCommand {
 /** The controller's own rules for pods. */
 export interface PodRules extends EligibilityOptions {
   /** The remedy for a pod that the rules refuse can depend on this. */
-  readonly managedBy?: ManagedBy;
+  readonly setup?: KnownSetup | undefined;
 }
 
 /** What every examination needs. */

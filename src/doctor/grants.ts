@@ -5,6 +5,7 @@ import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../setup/polici
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { readRoleSetting } from '../vault/role-settings.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import {
   describeEngine,
   type Engines,
@@ -21,7 +22,6 @@ import {
   type NamespaceRoleSettings,
   namespaceOfRole,
   readPolicy,
-  setUpAgain,
 } from './vault-settings.ts';
 
 export interface GrantsDeps {

@@ -3,14 +3,10 @@ import { type Fields, fields, isPresent } from '../base/json.ts';
 import { compileGlob } from '../base/pattern.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { NAMESPACE_CLAIM } from '../setup/roles.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import { about, type Finding } from './finding.ts';
 import { ANY_NAME } from './policy-matching.ts';
-import {
-  firstOf,
-  type NamespaceRoleSettings,
-  namespaceOfRole,
-  setUpAgain,
-} from './vault-settings.ts';
+import { firstOf, type NamespaceRoleSettings, namespaceOfRole } from './vault-settings.ts';
 
 const it = about('namespace-roles.namespaces');
 

@@ -4,11 +4,12 @@ import { ownFolderPaths } from '../setup/policies.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { allows, readCapabilities } from '../vault/token.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import { type Engines, metadataPathOf } from './engines.ts';
 import { about, type Finding } from './finding.ts';
 import { exampleNamespace, listedGlobs } from './listed-namespaces.ts';
 import { example } from './policy-matching.ts';
-import { firstOf, type NamespaceRoleSettings, setUpAgain } from './vault-settings.ts';
+import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 const it = about('rollouts.metadata');
 

@@ -10,6 +10,7 @@ import { NAMESPACE_CLAIM } from '../setup/roles.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError } from '../vault/client/vault-error.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../vault/policy-templates.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import { examineRights } from './controllers-rights.ts';
 import { type Engines, readEngines } from './engines.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
@@ -19,7 +20,7 @@ import { examineMetadataRights } from './metadata-rights.ts';
 import { parsePolicy } from './policy-parser.ts';
 import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
 import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
-import { type NamespaceRoleSettings, readInVault, setUpAgain } from './vault-settings.ts';
+import { type NamespaceRoleSettings, readInVault, withSetupCommand } from './vault-settings.ts';
 
 interface Deps {
   readonly vault: VaultClient;
@@ -31,11 +32,12 @@ interface Deps {
 export async function examineNamespaceRoles(
   vault: VaultClient | undefined,
   kube: KubeClient | undefined,
-  { namespaceRoles: roles, rollouts }: Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'>,
+  { namespaceRoles, rollouts }: Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'>,
   which: RolesToExamine = { clock: systemClock },
 ): Promise<Finding[]> {
-  if (roles === undefined) return [];
+  if (namespaceRoles === undefined) return [];
   if (vault === undefined) return [about('namespace-roles').skipped('cannot query Vault')];
+  const roles = await withSetupCommand(vault, namespaceRoles);
   const [engines, { finding: ofShapes, policiesByRole }] = await Promise.all([
     readEngines(vault),
     examineRoleShapes(vault, roles, which),

@@ -222,12 +222,12 @@ const REFUSALS: readonly IneligibleReason[] = [
   'role-of-another-namespace',
 ];
 
-function checkAuthorization(result: Eligibility, { authorization, managedBy }: PodRules): Finding {
+function checkAuthorization(result: Eligibility, { authorization, setup }: PodRules): Finding {
   const it = about('pod.authorization');
   if (result.kind === 'ineligible' && REFUSALS.includes(result.reason)) {
     const { message, remedy } = explainIneligible(result.reason, result.detail, {
       ...result,
-      managedBy,
+      setup,
     });
     return it.failed(message, remedy);
   }

@@ -98,7 +98,7 @@ async function examine(
     variables,
     eligibility: {
       ...eligibilityOptions(settings, variables),
-      managedBy: settings.namespaceRoles?.managedBy,
+      setup: settings.namespaceRoles,
     },
     inPod: usesServiceAccount(variables),
     credentials: credentialsFrom(variables),

@@ -1,6 +1,7 @@
 /** The two policies that all namespaces share: whether they give each namespace what is its own, and nothing more. */
 import { sanitize } from '../base/sanitize.ts';
 import { ownFolderPaths } from '../setup/policies.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import {
   describeEngine,
   type Engines,
@@ -18,7 +19,7 @@ import {
   permits,
   rulesFor,
 } from './policy-matching.ts';
-import { firstOf, type NamespaceRoleSettings, setUpAgain } from './vault-settings.ts';
+import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 export interface SharedPolicy {
   /** Sanitized. */
@@ -63,7 +64,9 @@ export function checkFolderPolicy(
   const kv = sanitize(engine?.mount.slice(0, -1) ?? '');
   const version = roles.managedBy === 'terraform' ? `, engines: {${kv}: ${engine?.kvVersion}}` : '';
   const settings = `kv: ${kv}, folder: '${folder.slice(engine?.mount.length)}'${version}`;
-  const remedy = setUpAgain(roles) + (cause ? `. The access file needs ${settings}` : '');
+  const remedy = cause
+    ? `${setUpAgain(roles, { needsFile: true })}. The access file needs ${settings}`
+    : setUpAgain(roles);
   return check(policy, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy });
 }
 
@@ -149,7 +152,7 @@ function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engine
   if (grant === undefined) {
     return 'no grant can give this. Move the rule to the policy of a role for one app: docs/explanation/logins.md#a-role-for-one-app';
   }
-  return `add this to the grants in the access file (setup -f), with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles)}, restart their pods, and remove the rule`;
+  return `add this to the grants in the access file, with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles, { needsFile: true })}, restart their pods, and remove the rule`;
 }
 
 /** The part of a grant that gives what the rule gives. A grant can't write to KV, nor have a wildcard but a final `/*`. */

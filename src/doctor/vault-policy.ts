@@ -6,8 +6,9 @@ import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vau
 import { readCaCertificate } from '../vault/pki.ts';
 import { allows, readCapabilities } from '../vault/token.ts';
 import { type RoleName, secretIdPath } from '../wire/role-name.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import { about, type Finding, type FindingBuilder } from './finding.ts';
-import { type NamespaceRoleSettings, setUpAgain } from './vault-settings.ts';
+import { type NamespaceRoleSettings, withSetupCommand } from './vault-settings.ts';
 
 /** @param roles only for a role of a namespace */
 export async function examineAppRole(
@@ -31,12 +32,12 @@ export async function examineAppRole(
   }
   if (access.denied.includes(mint)) {
     const reason = "the controller's token is not allowed to mint secret_ids for it";
-    return it.failed(reason, restore(roles, mint));
+    return it.failed(reason, await restore(client, roles, mint));
   }
   if (access.denied.includes(destroy)) {
     const reason =
       'unused secret_ids stay valid until their TTL ends, because the token may not destroy them';
-    return it.warning(reason, restore(roles, destroy));
+    return it.warning(reason, await restore(client, roles, destroy));
   }
   if (access.exists) return it.ok('it exists, and the token may mint secret_ids');
   return it.ok('the token may mint secret_ids, but is not allowed to check that the role exists');
@@ -54,7 +55,7 @@ export async function examineKeepAlive(
   const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
   if (denied.length === 0) return it.ok('the token may renew and revoke pod tokens');
   const reason = "the controller's token lacks permissions that tokens.keepAlive needs";
-  return it.failed(reason, restore(roles, ...denied));
+  return it.failed(reason, await restore(client, roles, ...denied));
 }
 
 /** Checks what the metrics server needs from Vault's PKI. */
@@ -119,8 +120,14 @@ function cannotCheck(it: FindingBuilder, { detail }: VaultError): Finding {
 }
 
 /** The remedy for rights that `setup` gives the controllers. Terraform would undo a rule that is added by hand. */
-function restore(roles: NamespaceRoleSettings | undefined, ...paths: string[]): string {
-  return roles?.managedBy === 'terraform' ? setUpAgain(roles) : allow(...paths);
+async function restore(
+  client: VaultClient,
+  roles: NamespaceRoleSettings | undefined,
+  ...paths: string[]
+): Promise<string> {
+  return roles?.managedBy === 'terraform'
+    ? setUpAgain(await withSetupCommand(client, roles))
+    : allow(...paths);
 }
 
 function allow(...paths: string[]): string {

@@ -1,23 +1,44 @@
 /** What the checks of namespace roles share. */
 import { type Fields, fields, fieldsIn, text } from '../base/json.ts';
 import type { ControllerSettings } from '../config/settings.ts';
+import { COMMAND_MARK } from '../setup/marks.ts';
 import { namesInVault } from '../setup/plan.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../vault/client/vault-error.ts';
+import type { KnownSetup } from '../wire/setup-remedy.ts';
 import { parsePolicy, type Rule } from './policy-parser.ts';
 
-export type NamespaceRoleSettings = NonNullable<ControllerSettings['namespaceRoles']>;
+export { setUpAgain } from '../wire/setup-remedy.ts';
 
-/** The remedy for anything that `setup` makes in Vault. */
-export function setUpAgain({ managedBy }: NamespaceRoleSettings): string {
-  return managedBy === 'terraform'
-    ? 'run kubernetes-vault setup --output terraform again, and apply its file'
-    : 'run kubernetes-vault setup and its script again';
+export type NamespaceRoleSettings = NonNullable<ControllerSettings['namespaceRoles']> &
+  Pick<KnownSetup, 'command'>;
+
+/** An administrator will paste the command, so it must be one call of `setup`, with plain or quoted words. */
+const SETUP_COMMAND = /^kubernetes-vault setup(?: (?:[\w@+=:,./-]|'[^'\p{C}]*'|\\')+)*$/u;
+/** Input from a pipe is gone. */
+const PIPED_INPUT = / (?:-(?: |$)|\/dev\/|\/proc\/)/;
+
+/** Adds the command with which Vault was set up, if the controllers' policy shows one that can be run again. */
+export async function withSetupCommand(
+  vault: VaultClient,
+  roles: NamespaceRoleSettings,
+): Promise<NamespaceRoleSettings> {
+  const found = await readInVault(vault, `sys/policies/acl/${namesOf(roles).controllers}`);
+  if (isVaultError(found)) return roles;
+  const lines = text(found['policy'])?.split('\n');
+  const command = lines?.find((line) => line.startsWith(COMMAND_MARK))?.slice(COMMAND_MARK.length);
+  const isUsable = command && SETUP_COMMAND.test(command) && !PIPED_INPUT.test(command);
+  return isUsable ? { ...roles, command } : roles;
 }
 
-/** How the names of the policies with grants begin. `setup` names them and the mount after the cluster. */
-export function grantsPrefix({ mount }: NamespaceRoleSettings): string {
-  return namesInVault(mount.replace(/-pods$/, '')).grantsPrefix;
+/** `setup` names the policies and the mount after the cluster. */
+function namesOf({ mount }: NamespaceRoleSettings) {
+  return namesInVault(mount.replace(/-pods$/, ''));
+}
+
+/** How the names of the policies with grants begin. */
+export function grantsPrefix(roles: NamespaceRoleSettings): string {
+  return namesOf(roles).grantsPrefix;
 }
 
 /** The roles `shop` and `shop.ledger` belong to the namespace `shop`. */

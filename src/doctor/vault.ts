@@ -24,6 +24,7 @@ import { brokenRules, gatherTokenFacts, limitsOf } from '../vault/own-token/requ
 import { loginBy, readCredential } from '../vault/own-token/sources.ts';
 import { RefusedLoginError } from '../vault/refused-login.ts';
 import { revokeSelf } from '../vault/token.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import { apiUrl } from '../wire/vault-address.ts';
 import type { VaultDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
@@ -36,7 +37,6 @@ import {
   isUsable,
   type TrustSource,
 } from './probe.ts';
-import { setUpAgain } from './vault-settings.ts';
 
 const reachable = about('vault.reachable');
 const ofToken = about('vault.token');

@@ -7,12 +7,13 @@ import {
   isNormalAtStart,
 } from '../delivery/eligibility.ts';
 import { type PolicyStates, withCause } from '../delivery/missing-container.ts';
-import { explainIneligible, type ManagedBy } from '../delivery/reporters/explain.ts';
+import { explainIneligible } from '../delivery/reporters/explain.ts';
 import { asKubeError, isKubeError } from '../kube/api/kube-error.ts';
 import { listAll } from '../kube/collections.ts';
 import type { Collection } from '../kube/list-watch.ts';
 import { type PodFacts, roleOf } from '../kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../wire/role-name.ts';
+import type { KnownSetup } from '../wire/setup-remedy.ts';
 import type { DoctorDeps } from './deps.ts';
 import { about, type Finding } from './finding.ts';
 
@@ -97,16 +98,20 @@ async function checkPod(pod: PodFacts, deps: PodDeps): Promise<Finding[]> {
   if (result.kind === 'not-needed') return [];
   if (result.kind === 'eligible') return [checkWait(pod, result.pod, deps.clock.wallClock())];
   const ineligible = await withCause(result, pod, deps.policy);
-  return [checkIneligible(pod, ineligible, deps.eligibility.managedBy)];
+  return [checkIneligible(pod, ineligible, deps.eligibility.setup)];
 }
 
-function checkIneligible(pod: PodFacts, ineligible: Ineligible, managedBy: ManagedBy): Finding {
+function checkIneligible(
+  pod: PodFacts,
+  ineligible: Ineligible,
+  setup: KnownSetup | undefined,
+): Finding {
   const it = about('pods.waiting', `${pod.namespace}/${pod.name}`);
   const { reason, detail } = ineligible;
   if (isNormalAtStart(reason) && pod.failure !== undefined) {
     return it.warning(`its init container has failed: ${pod.failure.message}`, forDetails(pod));
   }
-  const { message, remedy } = explainIneligible(reason, detail, { ...ineligible, managedBy });
+  const { message, remedy } = explainIneligible(reason, detail, { ...ineligible, setup });
   // A pod with the injector's annotations may be the injector's to serve.
   const isOurFailure = !isNormalAtStart(reason) && reason !== 'agent-not-injected';
   return (isOurFailure ? it.failed : it.warning)(message, remedy);

@@ -1,6 +1,7 @@
 /** Turns a workload's status into messages and remedies for Events, the log and the status page. */
 import type { Explanation } from '../delivery/reporters/explain.ts';
 import { RECORD_CONFIG_MAP } from '../wire/revision-record.ts';
+import { setUpAgain } from '../wire/setup-remedy.ts';
 import { type Commands, commandsFor } from './commands.ts';
 import {
   HALT_AFTER_STUCK_NAMESPACES,
@@ -167,7 +168,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   // unless the path is allowed for the pod's namespace.
   'not-granted': () => [
     'some secrets start no rollout, because the controllers do not follow their paths for this namespace',
-    `with a namespace role, list them under grants in access.yaml, and upgrade the chart with the values that kubernetes-vault setup gives; with another role, add a prefix to rollouts.paths; or ${USE_RESTART_REMEDY}`,
+    `with a namespace role, list them under grants in access.yaml, ${setUpAgain({}, { needsFile: true })}, then upgrade the chart; with another role, add a prefix to rollouts.paths; or ${USE_RESTART_REMEDY}`,
   ],
   'too-many': () => [
     `some secrets start no rollout, because the namespace has more than ${MAX_PATHS_PER_NAMESPACE} paths`,
@@ -175,7 +176,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   unreadable: (pathAndError) => [
     `a secret starts no rollout, because the controllers cannot read ${pathAndError}`,
-    "for a namespace's folder or a grant, run kubernetes-vault setup again and apply its output to Vault; for rollouts.paths, allow read on that path in the controllers' policy",
+    `for a namespace's folder or a grant, ${setUpAgain()}; for rollouts.paths, allow read on that path in the controllers' policy`,
   ],
   'not-recorded': (error) => [
     `${NOT_PINNED}, because the controllers cannot write the ConfigMap ${RECORD_CONFIG_MAP} (${error})`,

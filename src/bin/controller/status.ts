@@ -61,7 +61,7 @@ export async function serveStatus(deps: StatusDeps): Promise<Disposable> {
 
 function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
   const { settings, clock, delivery, freshness, rollouts, election, roster, history } = deps;
-  const managedBy = settings.namespaceRoles?.managedBy;
+  const setup = settings.namespaceRoles;
   const healthOf = peerHealth(settings.health.port, deps);
   return async (filterText) => {
     const { pod: source, address } = roster.self;
@@ -78,7 +78,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       source,
       leader: leadership(deps),
       controllers: [ownStatus(deps), ...others],
-      waiting: grouped(listWaiting(delivery.waitingPods(), clock, managedBy)),
+      waiting: grouped(listWaiting(delivery.waitingPods(), clock, setup)),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
       ...(workloads && {

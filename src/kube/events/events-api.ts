@@ -55,7 +55,7 @@ export interface KnownEvent {
 export const EVENTS_RBAC_RULE = '{apiGroups: [""], resources: [events], verbs: [create, patch]}';
 
 const LONGEST_NAME = 253;
-const LONGEST_MESSAGE = 1_024;
+export const LONGEST_MESSAGE = 1_024;
 const DEADLINE_MS = 10_000;
 
 declare const isCompact: unique symbol;

@@ -1,4 +1,5 @@
 /** Why pods are listed, and their groups by cause. */
+
 import type { Clock } from '../../base/clock.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import {
@@ -13,10 +14,10 @@ import {
   explainDelay,
   explainIneligible,
   explainInitFailure,
-  type ManagedBy,
 } from '../../delivery/reporters/explain.ts';
 import { qualifiedName } from '../../delivery/role.ts';
 import { roleOf } from '../../kube/pod-facts.ts';
+import type { KnownSetup } from '../../wire/setup-remedy.ts';
 import {
   type PodGroup,
   type PodGroups,
@@ -98,14 +99,14 @@ const GENERAL: readonly DelayReason['kind'][] = [
 export function listWaiting(
   pods: Iterable<WaitingPod>,
   clock: Clock,
-  managedBy?: ManagedBy,
+  setup?: KnownSetup,
 ): ListedPod[] {
   const now = clock.now();
   const wallClock = clock.wallClock();
   return Array.from(pods, (waiting) => {
     const pod = podNameOf(waiting.facts);
     const waitedMs = now - waiting.sinceMs;
-    const cause = causeOf(waiting, pod.role, managedBy);
+    const cause = causeOf(waiting, pod.role, setup);
     const isLate = cause.severity === 'notice' && waitedMs > NORMAL_FOR_MS;
     return {
       pod,
@@ -115,14 +116,14 @@ export function listWaiting(
   });
 }
 
-function causeOf(pod: WaitingPod, role: string, managedBy: ManagedBy): Cause {
+function causeOf(pod: WaitingPod, role: string, setup: KnownSetup | undefined): Cause {
   const severity = 'problem';
   const app = `${pod.facts.namespace} ${role}`;
   if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason)) {
     const { reason, detail, lacksContainer = false } = pod;
     // Pods with the same cause form one group, whichever Secrets they name.
     const unnamed = pod.secret === undefined ? pod : { ...pod, secret: '' };
-    const explanation = explainIneligible(reason, detail, { ...unnamed, managedBy });
+    const explanation = explainIneligible(reason, detail, { ...unnamed, setup });
     const about = `${detail} ${explanation.remedy}`;
     return { reason, severity, about, lacksContainer, ...explanation };
   }
@@ -132,11 +133,11 @@ function causeOf(pod: WaitingPod, role: string, managedBy: ManagedBy): Cause {
     if (reason === 'busy' || reason === 'done') return BEING_SERVED;
     const subject = 'role' in problem ? qualifiedName(problem.role) : app;
     const about = GENERAL.includes(problem.kind) ? '' : subject;
-    return { reason, severity, about, ...explainDelay(problem, pod.facts, managedBy) };
+    return { reason, severity, about, ...explainDelay(problem, pod.facts, setup) };
   }
   if (pod.facts.failure !== undefined) {
     const { reason, message } = pod.facts.failure;
-    const explanation = explainInitFailure(reason, message, pod.facts, managedBy);
+    const explanation = explainInitFailure(reason, message, pod.facts, setup);
     return { reason, severity, about: app, ...explanation };
   }
   if (pod.kind === 'waiting') return BEING_SERVED;

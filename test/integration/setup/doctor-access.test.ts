@@ -156,7 +156,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a grant that Vault lacks': [
     () => edited('grants.shop', (policy) => policy.replace(', "update"', '')),
-    /^failed namespace-roles\.grants shop: its pods are denied pki\/issue\/shop → .* script again$/,
+    /^failed namespace-roles\.grants shop: its pods are denied pki\/issue\/shop → run kubernetes-vault setup -f access\.yaml > setup\.sh && sh setup\.sh \(add the flags of setup's last run\)$/,
   ],
   'a grant that the configuration lacks': [
     { grants: grants.slice(0, 1) },
@@ -180,7 +180,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a grant for a namespace without a role, in the words for Terraform': [
     { managedBy: 'terraform', grants: [...grants, { namespaces: ['blog'], write: ['pki/x'] }] },
-    /^failed namespace-roles\.grants blog: Vault has no such role.* → .* --output terraform again/,
+    /^failed namespace-roles\.grants blog: Vault has no such role.* → .* --output terraform > printed/,
   ],
   'a login without the list of namespaces': [
     () => bound(),
@@ -230,7 +230,7 @@ test('a rule that the controllers lack is to be added by hand only if Terraform 
   assertFinds(await complaints(), /^failed vault\.keep-alive: .* → add this .*renew-accessor/);
   assertFinds(
     await complaints({ managedBy: 'terraform' }),
-    /^failed vault\.keep-alive: .* → run .* --output terraform again/,
+    /^failed vault\.keep-alive: .* → run .* --output terraform > printed/,
   );
 });
 
@@ -267,7 +267,7 @@ test('running the script again, as the doctor advises, repairs what it has found
   await bound('shop', 'billing');
   const found = await complaints();
   assert.equal(found.length, 5, found.join('\n'));
-  for (const finding of found) assert.match(finding, /→ .*setup and its script again/);
+  for (const finding of found) assert.match(finding, /→ .* && sh setup\.sh/);
   await administrator.setsUp(plan);
   assert.deepEqual(await complaints(), []);
 });

@@ -1,23 +1,21 @@
 /** The way of a grant from a denied pod's message into its Event. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { Secret } from '../../../src/base/secret.ts';
 import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
-import {
-  explainDelay,
-  explainIneligible,
-  type ManagedBy,
-} from '../../../src/delivery/reporters/explain.ts';
+import { explainDelay, explainIneligible } from '../../../src/delivery/reporters/explain.ts';
 import { compacted } from '../../../src/kube/events/events-api.ts';
 import { sanitizeKeepingGrant, withGrant } from '../../../src/wire/grant.ts';
+import type { KnownSetup } from '../../../src/wire/setup-remedy.ts';
 import { encodeFailure, parseFailure } from '../../../src/wire/termination.ts';
 
 const lacking = (namespace: string, read: readonly string[], text = 'denied') =>
   withGrant(text, { namespace, read, write: [], mayNeedEngine: true });
 
 /** The Event of a pod whose init container has ended with this message. */
-function eventOf(namespace: string, message: string, managedBy?: ManagedBy): string {
+function eventOf(namespace: string, message: string, setup?: KnownSetup): string {
   const { reason, message: detail } =
     parseFailure(encodeFailure({ reason: 'secret-denied', message })) ?? assert.fail();
   const pod = {
@@ -30,7 +28,7 @@ function eventOf(namespace: string, message: string, managedBy?: ManagedBy): str
     usesNamespaceRole: true,
   };
   const report = { kind: 'init-failed', pod, reason, detail, isReported: false } as const;
-  return compacted(eventForReport(report, managedBy) ?? assert.fail()).message;
+  return compacted(eventForReport(report, setup) ?? assert.fail()).message;
 }
 
 const grantIn = (event: string) => parse(/- \{.*\}$/.exec(event)?.[0] ?? '');
@@ -38,7 +36,9 @@ const grantIn = (event: string) => parse(/- \{.*\}$/.exec(event)?.[0] ?? '');
 test('the grant is whole at the end of the Event, however long the rest is', () => {
   const namespace = 'n'.repeat(63);
   const read = ['a'.repeat(190), 'b'.repeat(145)].map((name) => `secret/${name}`);
-  const event = eventOf(namespace, lacking(namespace, read, 'long '.repeat(2_000)), 'terraform');
+  const event = eventOf(namespace, lacking(namespace, read, 'long '.repeat(2_000)), {
+    managedBy: 'terraform',
+  });
   assert.deepEqual(grantIn(event), [{ namespaces: [namespace], read }]);
 });
 
@@ -84,13 +84,17 @@ test('a path with the wrapping token in it is dropped', () => {
 
 test('remedies name the way in which Vault is managed', () => {
   for (const [managedBy, way] of [
-    ['script', /run the script that kubernetes-vault setup -f access.yaml prints/],
+    [
+      'script',
+      /run kubernetes-vault setup -f access.yaml > setup.sh && sh setup.sh \(add the flags/,
+    ],
     [
       'terraform',
-      /apply the file that kubernetes-vault setup -f access.yaml --output terraform prints/,
+      /setup -f access.yaml --output terraform > printed && mv printed kubernetes-vault.tf/,
     ],
   ] as const) {
-    assert.match(eventOf('shop', lacking('shop', ['secret/a']), managedBy), way);
-    assert.match(explainIneligible('namespace-not-allowed', 'shop', { managedBy }).remedy, way);
+    const setup = { managedBy };
+    assert.match(eventOf('shop', lacking('shop', ['secret/a']), setup), way);
+    assert.match(explainIneligible('namespace-not-allowed', 'shop', { setup }).remedy, way);
   }
 });

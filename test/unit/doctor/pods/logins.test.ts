@@ -33,7 +33,7 @@ test('a namespace role passes without a rule, unless it belongs to another names
 });
 
 for (const [managedBy, remedy] of [
-  ['script', /gets no role of its own → .* run the script that/],
+  ['script', /gets no role of its own → .* setup -f access.yaml > setup.sh/],
   ['terraform', /gets no role of its own → .* setup -f access.yaml --output terraform/],
 ] as const) {
   test(`the remedy for a namespace that is not listed suits managedBy: ${managedBy}`, async () => {
@@ -44,7 +44,7 @@ for (const [managedBy, remedy] of [
         .withInitRunning()
         .withNamespaceRole(),
     );
-    const eligibility = { ...OPTIONS, managedBy };
+    const eligibility = { ...OPTIONS, setup: { managedBy } };
     const steps = checkSteps(
       { pod, json: {}, selected: true },
       podScope({ kind: 'one', name: 'blog' }),
