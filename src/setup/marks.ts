@@ -1,9 +1,11 @@
 /** How `setup` recognizes its own mounts and policies in Vault. */
 import type { SetupPlan } from './plan.ts';
 
+export const SETUP_MARK = 'kubernetes-vault setup: ';
+
 /** How the description of a cluster's auth mounts begins. */
 export function clusterMark({ cluster }: SetupPlan): string {
-  return `kubernetes-vault setup: cluster ${cluster.id}, `;
+  return `${SETUP_MARK}cluster ${cluster.id}, `;
 }
 
 /**

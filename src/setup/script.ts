@@ -1,114 +1,119 @@
-/** The script that `setup` prints: POSIX sh, for a Vault administrator to read before running it. */
+/** The data of the script that `setup` prints, for a Vault administrator to read. Its code begins in script/setup.sh. */
+import { stringify } from 'yaml';
+import { quoted } from '../base/shell-quote.ts';
+import { choiceFlags, withChoiceInCommands } from '../kube/api/kubeconfig-choice.ts';
 import { namespaceFolder } from '../wire/namespace-folder.ts';
+import { ALGORITHMS, IN_CLUSTER } from './issuer.ts';
+import { COMMAND_MARK, mountMark } from './marks.ts';
+import { deployAdvice } from './next-steps.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
-import { setupPolicies } from './policies.ts';
-import {
-  checkAddedRules,
-  checkEngines,
-  checkNames,
-  checkNamespaces,
-  checkRights,
-} from './script-checks.ts';
-import { compareKeys, compareRoles, writeKeys, writeRoles } from './script-logins.ts';
-import { checkValues, writeValues } from './script-values.ts';
-import { preamble, sh } from './shell.ts';
+import { setupPolicies, splitKvPath } from './policies.ts';
+import { type SetupRole, setupRoles } from './roles.ts';
+import { assemble, variables } from './script/assemble.ts';
+import { overridingValues } from './values.ts';
 
 export function setupScript(plan: SetupPlan): string {
-  const parts = [
-    introduction(plan),
-    '# PART 1 only reads. Whatever can stop the script does so here, before the first change.',
-    checkRights(plan),
-    checkNames(plan),
-    checkAddedRules(plan),
-    checkEngines(plan),
-    checkNamespaces(plan),
-    compareRoles(plan),
-    compareKeys(plan),
-    checkValues(plan),
-    '# PART 2 changes what differs.',
-    writeMounts(plan),
-    writeRoles(),
-    writePolicies(plan),
-    writeKeys(plan),
-    writeValues(plan),
-  ];
-  return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
-}
-
-function introduction(plan: SetupPlan): string {
-  const { cluster, kv, folder, namespaces } = plan;
-  const who = namespaces ? `these namespaces: ${namespaces.join(', ')}` : 'every namespace';
-  return sh`#!/bin/sh
-# Prepares Vault for kubernetes-vault in the cluster ${cluster.name}, and writes values.yaml for the chart.
-# Afterwards, pods can read ${kv}/${namespaceFolder(folder, 'NAMESPACE')}/, including what is there already, in ${who}.
-# Run it as an administrator of Vault. It is safe to run again. With --dry-run, it only prints what it would change.
-${preamble(plan)}
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-# Prints the lines that a file loses (<) and those that it gains (>).
-show_difference() { diff "$1" - | sed -n 's/^[<>]/  &/p'; }`;
-}
-
-function writeMounts({ cluster }: SetupPlan): string {
-  const { accounts, pods } = namesInVault(cluster.name);
-  return sh`# One auth mount for service account tokens, and one for the AppRoles of the namespaces.
-enable_mount() {
-  if [ -z "$(auth_mount "$1")" ] && will "enable auth/$1, of the type $2"; then
-    vault auth enable -path="$1" -description="$mark" "$2" >/dev/null
-    mounts=$(vault read sys/auth)
-  fi
-}
-enable_mount ${accounts} jwt
-enable_mount ${pods} approle
-accounts=$(accessor ${accounts}) pods=$(accessor ${pods})
-[ -n "$accounts" ] || accounts=NEW_ACCESSOR
-[ -n "$pods" ] || pods=NEW_ACCESSOR
-# With lockout, five failed logins of one pod would lock its whole namespace.
-if ! has "$(auth_mount ${pods})" 'user_lockout_disable:true' && will 'turn off the lockout of auth/${pods}'; then
-  lines '{"user_lockout_config": {"lockout_disable": true}}' | vault write sys/auth/${pods}/tune - >/dev/null
-fi`;
-}
-
-function writePolicies(plan: SetupPlan): string {
-  const { ownFolder } = namesInVault(plan.cluster.name);
-  const texts = setupPolicies(plan, {
-    accountsAccessor: '$accounts',
-    podsAccessor: '$pods',
-    dataPrefix: '$data',
-    onMetadata: '$on_metadata',
+  return assemble(plan, {
+    about: introduction(plan),
+    data: [wantedInVault, wantedKeys, wantedValues, expectedEngines, input, nextSteps].map((part) =>
+      part(plan),
+    ),
+    code: ['setup', 'changes', 'apply', 'mounts', 'roles', 'policies', 'keys', 'values', 'engines'],
   });
-  const writes = Object.entries(texts).map(
-    ([name, text]) => `write_policy ${name} <<POLICY\n${text}\nPOLICY`,
-  );
-  return sh`# The policies. Each keeps the rules below its marker.
-added_rules() { awk -v marker="$last_line" 'below; index($0, marker) == 1 { below = 1 }' "$work/policy.$1"; }
-# After a change of the folder, running pods still read the old one, so its rules move below the marker.
-# A path that differs only by the data/ of KV version 2 is the same folder.
-rules_of_old_folder() {
-  own_rules <"$work/policy.${ownFolder}" | grep "^path .*$pods.metadata.role_name" | while read -r rule; do
-    has_line "$(lines "$1" | own_rules | folders)" "$(lines "$rule" | folders)" || has_line "$1" "$rule" ||
-      lines '# An earlier folder. Delete this rule when no pod reads it any more.' "$rule"
-  done
 }
-folders() { cut -d '"' -f 2 | sed 's|^${plan.kv}/data/|${plan.kv}/|'; }
-write_policy() {
-  touch "$work/policy.$1"
-  text=$(cat; lines "$last_line"; added_rules "$1")
-  if [ "$1" = ${ownFolder} ]; then text=$(lines "$text"; rules_of_old_folder "$text"); fi
-  [ "$text" != "$(cat "$work/policy.$1")" ] || return 0
-  if will "write the policy $1"; then lines "$text" | vault policy write "$1" - >/dev/null; fi
-  if $dry_run || [ -s "$work/policy.$1" ]; then lines "$text" | show_difference "$work/policy.$1"; fi
+
+function introduction({ cluster, kv, folder, namespaces }: SetupPlan): string {
+  const who = namespaces ? `these namespaces: ${namespaces.join(', ')}` : 'every namespace';
+  return `# Prepares Vault for kubernetes-vault in the cluster ${cluster.name}, and writes values.setup.yaml for the chart.
+# Afterwards, pods can read ${kv}/${namespaceFolder(folder, 'NAMESPACE')}/, including what is there already, in ${who}.
+# Run it as an administrator of Vault. It is safe to run again.
+#   --dry-run          only print what would change
+#   --as-given         go on even if setup was given fewer flags than last time
+#   --add-policy NAME  give the controllers this policy too`;
 }
-${writes.join('\n')}
-# Grants that have left the file. The roles stay, because their tokens could not be renewed without them.
-for policy in $former_grants; do
-  if has "$(added_rules "$policy")" '[^[:space:]]'; then
-    write_policy "$policy" <<POLICY
-# This namespace has no grant any more.
-POLICY
-  else
-    if will "delete the policy $policy"; then vault policy delete "$policy" >/dev/null; fi
-    show_difference "$work/policy.$policy" </dev/null
-  fi
-done`;
+
+function wantedInVault(plan: SetupPlan): string {
+  const { accounts, pods } = namesInVault(plan.cluster.name);
+  const policies = setupPolicies(plan, {
+    accountsAccessor: '<accounts-accessor>',
+    podsAccessor: '<pods-accessor>',
+    dataPrefix: '<kv-data>',
+    onMetadata: '<on-metadata>',
+  });
+  const entries = [
+    `want_mount ${accounts} jwt\nwant_mount ${pods} approle`,
+    ...setupRoles(plan).map(({ path, settings }) =>
+      withText(`want_role ${path}`, settingLines(settings)),
+    ),
+    ...Object.entries(policies).map(([name, text]) => withText(`want_policy ${name}`, text)),
+  ];
+  return `# The auth mounts, roles and policies. The script fills in the mounts' accessors, and what depends on the KV engine:
+# in version 2, <kv-data> is ${plan.kv}/data and <on-metadata> is read. In version 1, they are ${plan.kv} and deny.
+wanted_in_vault() {\n\n${entries.join('\n\n')}\n\n}`;
+}
+
+function wantedKeys({ cluster, copyKeys = false }: SetupPlan): string {
+  return `# The issuer of the cluster's tokens, and its public keys.\n${variables({
+    ISSUER: cluster.issuer,
+    IS_LOCAL_ISSUER: IN_CLUSTER.test(cluster.issuer),
+    COPY_KEYS: copyKeys,
+    ALGORITHMS: settingLines({ jwt_supported_algs: ALGORITHMS }),
+    KEYS: settingLines({ jwt_validation_pubkeys: cluster.keys.map((key) => key.trim()) }),
+  })}`;
+}
+
+/** Helm reads YAML 1.1, in which a name such as `no` needs quotes. */
+function wantedValues(plan: SetupPlan): string {
+  const options = { lineWidth: 0, singleQuote: true, aliasDuplicateObjects: false };
+  const yaml = stringify(overridingValues(plan), { version: '1.1', ...options });
+  return `# The chart's values.\nwanted_values() {\n${withText('cat', yaml.trimEnd())}\n}`;
+}
+
+/** `setup` has no token, so it takes every path outside of the KV engines that it knows for one of another kind of engine. */
+function expectedEngines(plan: SetupPlan): string {
+  const { engines = {}, grants = [] } = plan;
+  const expectations = new Set([
+    ...Object.entries(engines).map(([mount, version]) => `expect_kv ${mount} ${version}`),
+    ...grants.flatMap(({ read, write }) => [
+      ...write.map((path) => `expect_other_engine write ${quoted(path)}`),
+      ...read
+        .filter((path) => splitKvPath(plan, path) === undefined)
+        .map((path) => `expect_other_engine read ${quoted(path)}`),
+    ]),
+  ]);
+  return `# What the grants assume about Vault's other secrets engines.
+expected_engines() {\n  ${[...expectations].join('\n  ') || ': nothing'}\n}`;
+}
+
+function input(plan: SetupPlan): string {
+  return `# What setup was given, and how Vault remembers that.\n${variables({
+    KV: plan.kv,
+    FOLDER: plan.folder,
+    NAMESPACES: plan.namespaces?.join(' ') ?? '',
+    OMITTED_FLAGS: plan.invocation?.omitted.join(' ') ?? '',
+    MARK: mountMark(plan),
+    COMMAND_MARK,
+  })}`;
+}
+
+function nextSteps({ cluster, namespace, invocation }: SetupPlan): string {
+  const { choice = {} } = cluster;
+  return `# The commands that the script prints. It runs none of them.\n${variables({
+    COMMAND: (invocation?.command ?? 'kubernetes-vault setup') + choiceFlags(choice, '--context'),
+    HELM: `helm upgrade --install kubernetes-vault deploy/helm/kubernetes-vault -n ${namespace} --create-namespace`,
+    HELM_CONTEXT: choiceFlags(choice, '--kube-context'),
+    DEPLOY_ADVICE: withChoiceInCommands(deployAdvice(cluster).join('\n'), choice),
+  })}`;
+}
+
+/** No text has a line `END`: YAML indents the lines of a value, and the other texts hold only checked names. */
+function withText(command: string, text: string): string {
+  return `${command} <<'END'\n${text}\nEND`;
+}
+
+/** The script compares settings as lines of JSON, spaced as Vault prints them. */
+function settingLines(settings: SetupRole['settings']): string {
+  return Object.entries(settings)
+    .map(([name, value]) => `"${name}": ${JSON.stringify(value).replaceAll('":[', '": [')}`)
+    .join('\n');
 }

@@ -33,12 +33,30 @@ export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' =
       policy: ownFolder,
       loginMount: accounts,
       audience: AUDIENCES.pods,
-      // Defaults are left out, so that the values.yaml of an earlier version still matches.
       ...(grants.length > 0 && { grants }),
       ...(managedBy !== 'script' && { managedBy }),
     },
     injection: { ...injectionSwitches(plan), fromVault: true },
     tokens: { keepAlive: true },
+  };
+}
+
+/**
+ * The same, for a file that may follow an outdated values.yaml on Helm's command line. It also clears that file's grants,
+ * and any other way to log in or to find the CA, because the chart refuses a second one.
+ */
+export function overridingValues(plan: SetupPlan): object {
+  const values = setupValues(plan);
+  const { auth, ca } = values.vault;
+  const noSecret = { existingSecret: '' };
+  return {
+    ...values,
+    vault: {
+      ...values.vault,
+      auth: { ...auth, token: noSecret, approle: { roleId: '', ...noSecret } },
+      ...(ca && { ca: { ...ca, existingConfigMap: '', ...noSecret } }),
+    },
+    namespaceRoles: { ...values.namespaceRoles, grants: plan.grants ?? [] },
   };
 }
 

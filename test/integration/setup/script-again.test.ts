@@ -100,7 +100,10 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
 
   const pki = { namespaces: ['team-a'], read: ['other/x'], write: ['pki/issue/a'] };
   const granted = { ...plan, engines: { other: 1 }, grants: [...mail, pki] } as const;
-  assert.match(await administrator.setsUp(granted), /helm upgrade --install .* -f values.yaml\n$/);
+  assert.match(
+    await administrator.setsUp(granted),
+    /helm upgrade --install .* -f values.setup.yaml -f values.own.yaml\n$/,
+  );
   assert.deepEqual(administrator.values().namespaceRoles.grants, granted.grants);
   assert.deepEqual(await read('auth/small-pods/role/shop/role-id'), roleId);
   const { token_policies } = await read('auth/small-pods/role/shop');
@@ -115,7 +118,10 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
     policy: `${String((await read(path))['policy'])}path "added" { capabilities = ["read"] }`,
   });
   await administrator.types('echo "replicas: 5" >>values.yaml');
-  assert.match(await administrator.setsUp(plan), /-f values.yaml -f values.setup.yaml\n$/);
+  assert.match(
+    await administrator.setsUp(plan),
+    /-f values.yaml -f values.setup.yaml -f values.own.yaml\n$/,
+  );
   assert.deepEqual([await pod.reads('shared/mail'), await pod.reads('shop/db')], [false, true]);
   assert.deepEqual(String((await read(path))['policy']).match(/^path "[^"]*/gm), ['path "added']);
   assert.deepEqual(administrator.values('values.setup.yaml').namespaceRoles.grants, []);
@@ -308,15 +314,17 @@ test('an installation with named AppRoles gets its helm command once the control
     'values.yaml',
     'watchNamespace: old\nauthorization:\n  allowAll: true\n',
   );
-  const { stdout, stderr } = await administrator.setsUp(planOf('named')).catch((error) => error);
-  assert.doesNotMatch(stdout, /helm/);
-  await administrator.types(adviceIn(stderr));
-  assert.match(await administrator.setsUp(planOf('named')), /-f values.yaml -f values.setup.yaml/);
-  const overrides = administrator.values('values.setup.yaml');
-  assert.deepEqual(
-    [overrides.watchNamespace, overrides.vault.auth.token],
-    [undefined, { existingSecret: '' }],
-  );
+  await write('sys/policies/acl/kubernetes-vault', { policy: '# theirs' });
+  const run = () => administrator.setsUp(planOf('named'));
+  assert.match(await refusal(run), /would widen .*: watchNamespace\n/);
+  administrator.folder.write('values.own.yaml', 'watchNamespace: old\n');
+  await administrator.types(adviceIn(await refusal(run)));
+  assert.match(await run(), /-f values.yaml -f values.setup.yaml -f values.own.yaml/);
+  const { token_policies } = await read('auth/named-accounts/role/controllers');
+  assert.deepEqual(token_policies, ['named-controllers', 'kubernetes-vault']);
+  assert.deepEqual(administrator.values('values.setup.yaml').vault.auth.token, {
+    existingSecret: '',
+  });
 });
 
 test('both scripts leave the mounts of Terraform alone', async () => {
@@ -375,7 +383,8 @@ test('the removal waits for the pods’ tokens, and then leaves nothing of ours 
     await changesNothing(() => remover.removes(plan, '--dry-run')),
     /entities of these logins: 2\n/,
   );
-  await remover.removes(plan);
+  await remover.removes(twin, '--dry-run --cluster-is-gone');
+  await remover.removes({ ...plan, cluster: { ...plan.cluster, id: '' } });
   const sorted = (parts: Data[]) =>
     parts.map(({ keys, ...rest }) => ({
       ...rest,

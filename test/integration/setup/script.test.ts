@@ -42,7 +42,7 @@ test('a second run takes rotated keys, and keeps the administrator’s rules and
   await assert.rejects(logIn('again', shopOf(cluster)), /signature/);
   assert.equal(await policy('again-own-folder'), extended);
   assert.equal(administrator.values().replicas, 5);
-  assert.match(printed, /< replicas: 5\nvalues.yaml was not changed/);
+  assert.match(printed, /< a key that.*values.yaml was not changed/s);
 });
 
 test('another cluster of the same name, or a forgotten flag, changes nothing', async () => {
@@ -144,7 +144,7 @@ for (const [name, refused] of Object.entries({ document: /well-known/, keys: /ke
 }
 
 test('text from the cluster and from flags stays text', async () => {
-  const text = `'"$(touch made)\`touch made\`\\n\nVALUES\ntouch made\n`;
+  const text = `'"$(touch made)\`touch made\`\\n\nEND\ntouch made\n`;
   const administrator = new Administrator(vault);
   const printed = await administrator.setsUp({ ...planOf('no', { issuer: text }), registry: text });
   assert.ok(printed.includes(text));

@@ -5,7 +5,7 @@ import {
   withChoiceInCommands,
   withChoiceInRemedies,
 } from '../../../src/kube/api/kubeconfig-choice.ts';
-import { writeValues } from '../../../src/setup/script-values.ts';
+import { setupScript } from '../../../src/setup/script.ts';
 
 // @ stands for the place of the flags.
 for (const expected of [
@@ -44,14 +44,14 @@ test("only remedies and commands get the choice, and never a pod's own words", (
 });
 
 test("setup's script passes the choice on to helm, inject and kubectl", () => {
-  const script = writeValues({
+  const script = setupScript({
     cluster: { name: 'prod', id: '1', issuer: '', keys: [], policyApi: undefined, choice: ODD },
     vault: { address: 'https://vault', addressForPods: 'https://vault' },
     kv: 'secret',
     folder: 'apps',
     namespace: 'kv',
   });
-  const input = script.slice(script.indexOf("echo 'Vault is ready."));
+  const input = script.replace(/^main "\$@"$/m, 'print_next_steps');
   const printed = execFileSync('sh', { input, encoding: 'utf8' });
   const file = "--kubeconfig '/my files/config'";
   assert.ok(printed.includes(`${file} --kube-context ${QUOTED}\n`), printed);

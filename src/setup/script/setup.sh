@@ -1,0 +1,90 @@
+# ---- The steps. Those before run_changes only read, so whatever stops the script does so before its first change.
+
+main() {
+  read_arguments "$@"
+  start
+  store_wanted
+  check_rights
+  read_mounts 'Run kubernetes-vault setup with --output terraform, and apply that file.'
+  check_mounts
+  read_policies
+  check_engines
+  check_values
+  check_flags
+  check_namespaces
+  warn_of_shared_folders
+
+  plan_mounts
+  # The roles come before the policies, so that a shorter list of namespaces is in force before a new folder is.
+  plan_roles
+  plan_policies
+  plan_former_grants
+  plan_keys
+  plan_values
+
+  run_changes
+  $DRY_RUN || print_next_steps
+}
+
+read_arguments() {
+  export DRY_RUN=false AS_GIVEN=false ADDED_POLICY=''
+  while [ $# -gt 0 ]; do
+    case $1 in
+      --dry-run) DRY_RUN=true ;;
+      --as-given) AS_GIVEN=true ;;
+      --add-policy) [ $# -gt 1 ] || usage; ADDED_POLICY=$2; shift ;;
+      *) usage ;;
+    esac
+    shift
+  done
+}
+
+usage() {
+  lines "Usage: sh $0 [--dry-run] [--as-given] [--add-policy NAME]" >&2
+  exit 2
+}
+
+# Each entry of the data becomes a file below $WORK/wanted, and a line in one of three lists.
+store_wanted() {
+  mkdir -p "$WORK/wanted/auth/$ACCOUNTS/role" "$WORK/wanted/auth/$PODS/role"
+  wanted_in_vault
+}
+want_mount() { lines "$1 $2" >>"$WORK/mounts"; }
+want_role() { lines "$1" >>"$WORK/roles"; cat >"$WORK/wanted/$1"; }
+want_policy() { lines "$1" >>"$WORK/policies"; cat >"$WORK/wanted/$1"; }
+
+check_rights() {
+  require_rights "$(
+    lines 'sys/auth read' 'sys/mounts read' 'sys/policies/acl/ list' "auth/$ACCOUNTS/config read update"
+    printf 'sys/auth/%s update sudo\n' "$ACCOUNTS" "$PODS" "$PODS/tune"
+    [ -z "$NAMESPACES" ] || lines "auth/$PODS/role/ list"
+    sed 's|$| create read update|' "$WORK/roles"
+    sed 's|.*|sys/policies/acl/& create read update|' "$WORK/policies"
+  )"
+}
+
+# A flag that is left out must not take away what it has brought.
+check_flags() {
+  if $AS_GIVEN; then return; fi
+  last=$(last_command)
+  for flag in $OMITTED_FLAGS; do
+    contains "$last " " $flag " || continue
+    refuse "The last setup had $flag, and this one lacks it, so it could take away grants or settings. Last time, it was:" \
+      "  $last" \
+      "Print the script again with $flag. To give up what that flag has brought, run: sh $0 --as-given"
+  done
+}
+
+# Vault remembers the command since 1.0.0-alpha.7. For an older setup, this prints what its traces show.
+last_command() {
+  stored_policy "$CONTROLLERS" | sed -n "s/^$COMMAND_MARK//p" | grep . && return
+  printf 'kubernetes-vault setup'
+  if has_former_grants; then printf ' -f YOUR_ACCESS_FILE'; fi
+  if is_copy_of_values; then file_text values.yaml | sed -n 's/^  imageRegistry:/ --registry/p'; fi
+}
+
+print_next_steps() {
+  file_text "$WORK/notes"
+  lines 'Vault is ready. Install or upgrade the chart with:' "  $HELM $(values_flags)$HELM_CONTEXT"
+  [ -z "$DEPLOY_ADVICE" ] || lines "$DEPLOY_ADVICE"
+}

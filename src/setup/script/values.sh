@@ -1,0 +1,84 @@
+# ---- The chart's values, in the current directory.
+#   values.setup.yaml  is the script's, and is rewritten whenever it differs.
+#   values.own.yaml    is yours. The script creates it empty, and never changes it.
+#   values.yaml        is a copy of the first, for commands that pass only this file. Once you edit it, it is yours.
+
+check_values() {
+  for file in values.setup.yaml values.yaml; do
+    mount=$(plain_yaml "$file" | sed -n 's/.*loginMount: *\([a-z0-9-]*-accounts\).*/\1/p')
+    [ "${mount:-$ACCOUNTS}" = "$ACCOUNTS" ] ||
+      refuse "$file is for the cluster ${mount%-accounts}, and this script is for $CLUSTER." \
+        "Give each cluster a directory of its own. If they are the same cluster, pass --cluster ${mount%-accounts} to setup."
+  done
+  check_own_limits
+}
+
+# values.setup.yaml overrides an edited values.yaml. Before it first does, make sure that this opens nothing.
+check_own_limits() {
+  if is_copy_of_values || [ -e values.own.yaml ] || grep -qs '^watchNamespace:' values.setup.yaml; then return; fi
+  text=$(plain_yaml values.yaml | tr -d ' \n{')
+  limits=''
+  contains "$text" 'watchNamespace:*' || limits=' watchNamespace'
+  if [ -z "$NAMESPACES" ] && contains "$text" namespaceRoles: && ! matches "$text" 'namespaces:[-[][*]'; then
+    limits="$limits namespaceRoles.namespaces"
+  fi
+  wanted=$(values | tr -d ' \n')
+  for switch in injection:enabled rollouts:enabled fromVault keepAlive; do
+    if contains "$text" "$switch:false" && contains "$wanted" "$switch:true"; then limits="$limits $switch"; fi
+  done
+  [ -z "$limits" ] ||
+    refuse "values.setup.yaml would widen these settings of your values.yaml:$(lines "$limits" | tr : .)" \
+      'Put those that you want to keep into a new file, values.own.yaml, and pass that last to Helm. To keep none, run:' \
+      '  touch values.own.yaml'
+}
+
+plan_values() {
+  plan_file values.setup.yaml "# kubernetes-vault setup rewrites this file. Put your own values into values.own.yaml." \
+    "$(values)"
+  if is_copy_of_values; then
+    plan_file values.yaml "$(values | header_of_copy)" "$(values)"
+    [ -e values.own.yaml ] || plan_file values.own.yaml '# Your own values for the chart. They override those of setup.' ''
+  else
+    # Without values.own.yaml, the manual's Helm command fails, instead of dropping what is in values.yaml.
+    note 'values.yaml was not changed, because it has your edits. values.setup.yaml overrides it.' \
+      "To use the manual's Helm command, move your own lines to values.own.yaml, and delete values.yaml."
+  fi
+}
+
+values_flags() {
+  is_copy_of_values || printf '%s' '-f values.yaml '
+  printf '%s' '-f values.setup.yaml'
+  [ ! -e values.own.yaml ] || printf '%s' ' -f values.own.yaml'
+}
+
+values() { wanted_values; lines 'rollouts:' "  enabled: $ROLLOUTS"; }
+
+# plan_file NAME FIRST_LINE TEXT
+plan_file() {
+  lines "$2" "$3" >"$WORK/file"
+  if [ -e "$1" ] && [ "$(plain_yaml "$1")" = "$(plain_yaml "$WORK/file")" ]; then return; fi
+  if [ -e "$1" ]; then place=$1; else place=.; fi
+  $DRY_RUN || [ -w "$place" ] || refuse "Cannot write $1 in $PWD."
+  details=''
+  [ ! -e "$1" ] || details=$(difference "$(file_text "$1" | sed '/^#/d')" "$3")
+  plan write-file "$1" "$(cat "$WORK/file")" "write $1" "$details"
+}
+
+# Prints a file without what formatters change: comments, quotes, empty lines, line ends and the document's start.
+plain_yaml() { file_text "$1" | tr -d "'\"" | sed '/^ *#/d; s/  *# .*//; /^---$/d; /^$/d'; }
+
+header_of_copy() {
+  lines "# setup rewrites this file for the cluster $CLUSTER until you edit it. Checksum: $(cksum | cut -d ' ' -f 1)"
+}
+
+# Whether values.yaml is missing or unedited. 1.0.0-alpha.5 wrote no checksum, so its file must lose no line instead.
+is_copy_of_values() (
+  text=$(file_text values.yaml | sed '/^---$/d')
+  if contains "$text" ' Checksum: '; then
+    [ "$(lines "$text" | sed -n 1p)" = "$(lines "$text" | sed 1d | header_of_copy)" ]
+  elif [ -n "$text" ]; then
+    contains "$text" loginMount: && ! matches "$(difference "$text" "$(values)")" '^  <'
+  fi
+)
+
+uses_named_approles() { matches "$(plain_yaml values.yaml; plain_yaml values.own.yaml)" 'approles:|allowAll: *true'; }

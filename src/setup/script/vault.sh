@@ -1,0 +1,104 @@
+# ---- Asking Vault.
+
+start() {
+  set -euf
+  export LC_ALL=C
+  unset BAO_ADDR BAO_NAMESPACE BAO_FORMAT VAULT_FORMAT BAO_WRAP_TTL VAULT_WRAP_TTL CHANGES READ
+  for tool in awk cat cksum cut grep mkdir mktemp paste rm sed tr; do
+    command -v "$tool" >/dev/null || refuse "Found no $tool on the PATH."
+  done
+  PROGRAM=$(unset -f vault; command -v vault || command -v bao) || refuse 'Found neither vault nor bao on the PATH.'
+  WORK=$(mktemp -d)
+  trap 'rm -rf "$WORK"' EXIT
+  : >"$WORK/changes"
+}
+
+# Vault's address may lead to a sealed node among others. Only a new process opens a new connection.
+vault() (
+  case " $*" in *' -') input=$(cat) ;; *) input='' ;; esac
+  for _ in 1 2 3 4 5 6; do
+    { said=$(lines "$input" | "$PROGRAM" "$@" 2>&1 >&3) && code=0 || code=$?; } 3>&1
+    case $said in *'Code: 50'[23]*) ;; *) break ;; esac
+  done
+  [ -z "$said" ] || lines "$said" >&2
+  exit "$code"
+)
+
+# Like "vault read", but it prints nothing for a path that doesn't exist.
+read_if_present() {
+  vault read "$@" 2>"$WORK/error" || grep -q '^No value found at ' "$WORK/error" || stop "$(cat "$WORK/error")"
+}
+
+# Prints the names below a path, one on each line.
+list_names() (
+  names=$(read_if_present -field=keys "$1" list=true) || exit
+  lines "$names" | tr -d '[]' | tr ' ' '\n'
+)
+
+# Prints the settings at a path, with one line of JSON for each, such as: "token_ttl": 30
+read_settings() (
+  json=$(read_if_present -format=json -field=data "$1") || exit
+  one_line_each "$json"
+)
+
+# Vault indents the members of a JSON object by two spaces, and whatever they contain by more.
+one_line_each() {
+  lines "$1" | awk '/^  "/ { print "" } sub(/^ +/, "") { printf "%s", $0 } END { print "" }' | sed '/^$/d; s/,$//'
+}
+
+# Prints the JSON value of one of those lines: setting LINES NAME
+setting() { lines "$1" | awk -v key="\"$2\": " 'index($0, key) == 1 { print substr($0, length(key) + 1) }'; }
+# Prints a string from inside such a value: member VALUE NAME
+member() { lines "$1" | sed -n "s/.*\"$2\": \"\([^\"]*\)\".*/\1/p"; }
+json_object() { lines "{$(with_commas "$@")}"; }
+
+# Stops unless the token has some rights. Each line of the argument is a path and its capabilities.
+require_rights() {
+  request="{\"paths\": \"$(lines "$1" | cut -d ' ' -f 1 | paste -s -d , -)\"}"
+  held=$(lines "$request" | vault write -format=json -field=data sys/capabilities-self -) ||
+    refuse 'Cannot ask Vault for the rights of your token.' \
+      'Log in with a token that may update sys/capabilities-self, as the policy "default" allows.'
+  needed=$1
+  if $DRY_RUN; then needed=$(only "$1" ' (read|list)' | sed -E 's/ (create|update|delete)//g'); fi
+  missing=$({ one_line_each "$held"; lines "$needed"; } | missing_rights)
+  [ -z "$missing" ] || refuse 'Your token lacks some of these rights:' "$missing" \
+    'docs/how-to/setup-script.md has the smallest policy that suffices.'
+}
+
+# Reads the rights that the token has, and then those that it needs. Prints a rule for each path that lacks one.
+missing_rights() {
+  awk '
+    /^"/ { split($0, part, "\""); held[part[2]] = $2; next }
+    index(held[$1], "\"root\"") { next }
+    {
+      all = ""; lacks = 0
+      for (i = 2; i <= NF; i++) {
+        all = all (i > 2 ? ", " : "") "\"" $i "\""
+        if (!index(held[$1], "\"" $i "\"")) lacks = 1
+      }
+      if (lacks) print "  path \"" $1 "\" { capabilities = [" all "] }"
+    }'
+}
+
+# The usual policy for administrators can read the list of auth mounts, but not a single one.
+# The accessor of a mount that doesn't exist is empty.
+read_accessors() {
+  AUTH_MOUNTS=$(read_settings sys/auth) || return
+  ACCOUNTS_ACCESSOR=$(member "$(auth_mount "$ACCOUNTS")" accessor)
+  PODS_ACCESSOR=$(member "$(auth_mount "$PODS")" accessor)
+  export ACCOUNTS_ACCESSOR PODS_ACCESSOR
+}
+auth_mount() { setting "$AUTH_MOUNTS" "$1/"; }
+has_mount() { contains "$NEWLINE$AUTH_MOUNTS" "$NEWLINE\"$1/\": "; }
+description() { member "$(auth_mount "$1")" description; }
+
+# read_mounts ADVICE_FOR_TERRAFORM
+read_mounts() {
+  read_accessors
+  for mount in "$ACCOUNTS" "$PODS"; do
+    case $(description "$mount") in *"$TERRAFORM_SUFFIX") refuse "Terraform manages auth/$mount." "$1" ;; esac
+  done
+}
+
+# Prints the names of this cluster's policies of grants, out of a list of names.
+grant_policies() { lines "$1" | awk -v prefix="$GRANTS_PREFIX" 'index($0, prefix) == 1'; }
