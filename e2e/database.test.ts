@@ -66,7 +66,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
   });
 
   test('with the rules for all namespaces, the guide’s app gets a user that can log in', async () => {
-    const { mount } = parse(await reader.typed('cat values.yaml')).namespaceRoles;
+    const { mount } = parse(await reader.typed('cat values.setup.yaml')).namespaceRoles;
     const rules = commandsIn(passage(guide('how-to/database', 'Let namespaces use the engine')));
     await reader.typed(rules.replace('=prod', `=${mount.replace(/-pods$/, '')}`));
     await reader.types(guide('how-to/database', 'Connect Vault to the database'));

@@ -72,7 +72,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     diagnosed(async () => {
       vault = await existingVault(reader);
       await installBySetup(reader);
-      const { loginMount } = parse(await reader.typed('cat values.yaml')).namespaceRoles;
+      const { loginMount } = parse(await reader.typed('cat values.setup.yaml')).namespaceRoles;
       await reader.typed(`
         echo 'path "secret/data/apps/agents/*" { capabilities = ["read"] }' | vault policy write web -
         vault write auth/${loginMount}/role/web role_type=jwt user_claim=sub bound_audiences=vault \\

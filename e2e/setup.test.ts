@@ -107,7 +107,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   });
 
   test('a StatefulSet with its namespace’s role and a DaemonSet with an existing one roll out a new value', async () => {
-    const { loginMount } = parse(await reader.typed('cat values.yaml')).namespaceRoles;
+    const { loginMount } = parse(await reader.typed('cat values.setup.yaml')).namespaceRoles;
     await reader.typed(`
       echo 'path "secret/data/apps/shop/*" { capabilities = ["read"] }' | vault policy write web -
       vault write auth/${loginMount}/role/web role_type=jwt user_claim=sub bound_audiences=vault \\

@@ -7,6 +7,7 @@ import { ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 const ROOT = join(import.meta.dirname, '..', '..');
 
 const COMMAND_LINE = `'${process.execPath}' '${join(ROOT, 'dist', 'kubernetes-vault.mjs')}'`;
+const FILES_OF_SETUP = /(?:values\.setup\.yaml -f )?values\.own\.yaml/g;
 
 /** A section of a page, or the whole page without a heading. */
 export interface Passage {
@@ -24,6 +25,8 @@ export function passage({ page, heading }: Passage): string {
 export class Reader {
   readonly #folder = new ScratchFolder('reader').path;
   readonly #environment = { ...process.env };
+  /** Types values.yaml in place of the two files of `setup`, as named-approles.md says to. */
+  hasOneValuesFile = false;
 
   constructor() {
     const prefix = process.env['E2E_IMAGE_PREFIX'];
@@ -71,7 +74,10 @@ export class Reader {
   /** Like `types`, for commands outside of code blocks. */
   async typed(commands: string): Promise<string> {
     if (commands.trim() === '') throw new Error('there is no command');
-    const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${commands}`];
+    const adapted = this.hasOneValuesFile
+      ? commands.replace(FILES_OF_SETUP, 'values.yaml')
+      : commands;
+    const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${adapted}`];
     return (await execute('bash', args, { cwd: this.#folder, env: this.#environment })).stdout;
   }
 

@@ -19,7 +19,7 @@ import { type Passage, passage, type Reader } from './reader.ts';
 import { deleteNamespaces } from './users.ts';
 
 export const SHOP = '--namespace=shop';
-export const UPGRADE = `helm upgrade kubernetes-vault deploy/helm/kubernetes-vault -n ${CONTROLLERS} -f values.yaml --wait`;
+export const UPGRADE = `helm upgrade kubernetes-vault deploy/helm/kubernetes-vault -n ${CONTROLLERS} --wait -f values.setup.yaml -f values.own.yaml`;
 const REGISTRY = 'registry.example/team';
 
 /** A container that only waits for its end. */
@@ -98,6 +98,7 @@ export async function pushImages(reader: Reader): Promise<void> {
 
 /** Follows named-approles.md up to the first app. */
 export async function install(reader: Reader): Promise<void> {
+  reader.hasOneValuesFile = true;
   await pushImages(reader);
   for (const heading of ['The AppRoles', "The controllers' policy", "The controllers' login"]) {
     await reader.types(guide('how-to/named-approles', heading));
@@ -115,6 +116,7 @@ export async function installWithPolicy(reader: Reader): Promise<void> {
 
 /** Follows install.md up to the first app, and returns what the commands print. */
 export async function installBySetup(reader: Reader, flags = ''): Promise<string> {
+  reader.hasOneValuesFile = false;
   await pushImages(reader);
   const commands = commandsIn(passage(guide('start/install', 'Prepare Vault, and install')));
   return await reader.typed(`exec 2>&1\n${commands.replace(' > setup.sh', ` ${flags}$&`)}`);

@@ -42,6 +42,29 @@ test('the README and the guides name images of this version', () => {
   assert.deepEqual([...new Set(tags)], [version()]);
 });
 
+test('every Helm command for an installation by setup ends in the same two files', () => {
+  const otherInstallations: Record<string, string> = {
+    'docs/how-to/named-approles.md': '-f values.yaml',
+    'docs/how-to/from-agent-injector.md': '-f values.yaml',
+    'docs/how-to/rollouts.md': '-f values.yaml',
+    'docs/how-to/terraform.md': '-f values.terraform.yaml',
+    // This one restores a release from the output of helm get values.
+    'docs/how-to/older-clusters.md': '-f current.yaml',
+  };
+  const commands = ['README.md', ...guides].flatMap((page) => {
+    const typed = blocksIn(read(page), 'sh').join('').replaceAll('\\\n', '');
+    const other = otherInstallations[page];
+    return found(typed, /(helm (?:install|upgrade|template) .*helm\/kubernetes-vault [^|>\n]*)/g)
+      .filter((command) => other === undefined || !command.includes(other))
+      .map((command) => `${page}: ${command.trim()}`);
+  });
+  assert.ok(commands.length > 10);
+  assertEach(
+    commands,
+    (one) => one.slice(one.indexOf(' -f ')) === ' -f values.setup.yaml -f values.own.yaml',
+  );
+});
+
 test('the README shows the app and the chart of the start pages, which the real node runs', () => {
   const guide = read('docs/start/first-app.md');
   const [app, chart] = blocksIn(readme, 'yaml').map((block) => parse(block));
