@@ -20,7 +20,12 @@ const complain = (text: string) => process.stderr.write(text);
 const onDemand = () => import('./command-line/on-demand.ts');
 
 const inputs = { environment: process.env, version: version(), readFile: readTextSync };
-process.exitCode = await carryOut(parseCommandLine(process.argv.slice(2), inputs));
+const args = process.argv.slice(2);
+const commandLine = parseCommandLine(args, inputs);
+process.exitCode = await carryOut(commandLine);
+// A mistake in a flag ends the parsing before a command is chosen.
+const isSetup = commandLine.kind === 'exit' ? args.includes('setup') : commandLine.kind === 'setup';
+if (isSetup && process.exitCode !== 0) (await onDemand()).markFailedSetup();
 
 /** The other commands are loaded on demand, so the controller does not need memory for them. */
 async function carryOut(command: CommandLine): Promise<number> {

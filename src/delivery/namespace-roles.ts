@@ -1,9 +1,17 @@
+import { formatDuration } from '../base/duration.ts';
 import type { VaultClient } from '../vault/client/vault-client.ts';
 import { FinalVaultError, vaultFailure } from '../vault/client/vault-error.ts';
 import { allows, readCapabilities } from '../vault/token.ts';
 import type { CredentialSource, VaultFailure } from './credential-source.ts';
 import type { DeliveryReport } from './delivery-report.ts';
 import { type NamespaceRole, qualifiedName } from './role.ts';
+
+/** The limits of a namespace's role, whoever creates it. The durations are in seconds, as Vault returns them. */
+export const NAMESPACE_ROLE_LIMITS = {
+  token_period: 24 * 60 * 60,
+  secret_id_num_uses: 1,
+  secret_id_ttl: 10 * 60,
+} as const;
 
 /**
  * Returns the parameters with which a namespace's role is created. The controller's Vault policy allows exactly these
@@ -12,9 +20,9 @@ import { type NamespaceRole, qualifiedName } from './role.ts';
 export function namespaceRoleParameters(policy: string): Readonly<Record<string, string>> {
   return {
     token_policies: policy,
-    token_period: '24h',
-    secret_id_num_uses: '1',
-    secret_id_ttl: '10m',
+    token_period: formatDuration(NAMESPACE_ROLE_LIMITS.token_period * 1_000),
+    secret_id_num_uses: String(NAMESPACE_ROLE_LIMITS.secret_id_num_uses),
+    secret_id_ttl: formatDuration(NAMESPACE_ROLE_LIMITS.secret_id_ttl * 1_000),
   };
 }
 

@@ -17,7 +17,7 @@ export interface SetupPlan {
   readonly cluster: {
     /** The prefix of the mounts' and policies' names. */
     readonly name: string;
-    /** The UID of kube-system, which tells two clusters of the same name apart. */
+    /** The UID of kube-system, which tells two clusters of the same name apart. Empty for the removal of a cluster that is gone. */
     readonly id: string;
     /** The issuer of its service account tokens. */
     readonly issuer: string;

@@ -1,4 +1,5 @@
 /** The roles that Vault should have. The script and the Terraform file both write exactly these. */
+import { NAMESPACE_ROLE_LIMITS } from '../delivery/namespace-roles.ts';
 import { AUDIENCES, CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE, namesInVault } from './plan.ts';
 import { grantedNamespaces, type PolicyPlan } from './policies.ts';
 
@@ -59,9 +60,7 @@ export function setupRoles(plan: PolicyPlan): SetupRole[] {
         path: `auth/${names.pods}/role/${name}`,
         settings: {
           token_policies: [names.grantsPrefix + name, names.ownFolder],
-          token_period: 24 * 60 * 60,
-          secret_id_num_uses: 1,
-          secret_id_ttl: 10 * 60,
+          ...NAMESPACE_ROLE_LIMITS,
         },
       }),
     ),

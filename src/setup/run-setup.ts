@@ -41,7 +41,9 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
   try {
     const options = loadOptions(command, readFile);
     const vault = findVault(options, variables, readFile);
-    const { version, ...cluster } = await readCluster(deps.connect());
+    const { version, ...cluster } = options.remove
+      ? await clusterToRemove(options, deps, say)
+      : await readCluster(deps.connect());
     const name = options.cluster ?? shortClusterName(contextCluster(variables) ?? '', cluster.id);
     if (!options.remove) {
       for (const warning of optionWarnings(options)) say(`warning: ${warning}`);
@@ -71,24 +73,61 @@ function render(plan: SetupPlan, options: SetupOptions): string {
 
 type ClusterFacts = Omit<SetupPlan['cluster'], 'name'> & { readonly version: string };
 
+/** A removal needs only the UID, and the cluster may have been deleted first. */
+async function clusterToRemove(
+  { cluster }: SetupOptions,
+  { connect }: SetupDeps,
+  say: (line: string) => void,
+): Promise<ClusterFacts> {
+  const unknown = { id: '', issuer: '', keys: [], version: '', policyApi: undefined };
+  try {
+    return { ...unknown, id: await readClusterId(connect()) };
+  } catch (error) {
+    const problem = `cannot read the cluster (${messageOf(error)})`;
+    if (cluster === undefined) {
+      throw new Error(
+        `${problem}. If it is gone, pass --cluster NAME. To find the name, look for NAME-pods in: vault auth list`,
+      );
+    }
+    say(
+      `note: ${problem}. The script will remove the setup named ${cluster}, without checking which cluster it belongs to`,
+    );
+    return unknown;
+  }
+}
+
+async function get(client: KubeClient, name: string, path: string) {
+  return fields(await client.json({ name, path, deadlineMs: 10_000 }));
+}
+
+async function readClusterId(client: KubeClient): Promise<string> {
+  const system = await get(
+    client,
+    'get the namespace kube-system',
+    '/api/v1/namespaces/kube-system',
+  );
+  const id = text(fields(system['metadata'])['uid']);
+  if (!id) throw new Error('the API server names no UID of kube-system');
+  return id;
+}
+
 async function readCluster(client: KubeClient): Promise<ClusterFacts> {
-  const get = async (name: string, path: string) =>
-    fields(await client.json({ name, path, deadlineMs: 10_000 }));
   const version = await readVersion(client);
   if (isTooOldFor('rollouts', version)) {
     throw new SetupError(
       `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.rollouts}: use named AppRoles and inject, as in ${OLDER_CLUSTERS_GUIDE}#before-133`,
     );
   }
-  const [system, discovery, keys] = await Promise.all([
-    get('get the namespace kube-system', '/api/v1/namespaces/kube-system'),
-    get("read the cluster's issuer", '/.well-known/openid-configuration').catch(explainNoKeys),
+  const [id, discovery, keys] = await Promise.all([
+    readClusterId(client),
+    get(client, "read the cluster's issuer", '/.well-known/openid-configuration').catch(
+      explainNoKeys,
+    ),
     readSigningKeys(client).catch(explainNoKeys),
   ]);
-  const id = text(fields(system['metadata'])['uid']);
   const issuer = text(discovery['issuer']);
-  if (id === undefined || issuer === undefined || keys.length === 0) {
-    throw new Error('the API server names no issuer, no keys, or no UID of kube-system');
+  if (issuer === undefined || keys.length === 0) {
+    throw new Error('the API server names no issuer or no keys');
   }
   return { id, issuer, keys, version, policyApi: await findPolicyApi(client) };
 }

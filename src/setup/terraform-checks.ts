@@ -1,4 +1,5 @@
 /** The data sources with which the Terraform file stops before it changes a Vault that it does not fit. None reads a secret. */
+import { NAMESPACE_PLACEHOLDER } from '../wire/namespace-folder.ts';
 import { clusterMark } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { splitKvPath } from './policies.ts';
@@ -125,12 +126,15 @@ function sameCluster(plan: SetupPlan): Check {
 /**
  * The list of namespaces guards only new logins. After a change of the layout, a token that exists already would read
  * the new folder of its role at once. The provider fails on an empty list, so the roles are listed only at such a change.
+ * A module with `depends_on` learns of the change only during the apply, which is too late for `count`. So a module
+ * always lists something: without a change, the policies, whose list is never empty.
  */
 function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: Check): Check {
   const { pods } = namesInVault(plan.cluster.name);
   const contains = (text: string) =>
     `strcontains(${descriptionIn(dataOf(mounts), pods)}, ${quoted(text)})`;
   const changes = `${contains(', folder ')} && !${contains(`, folder ${plan.kv}/${plan.folder}, `)}`;
+  const roles = quoted(`auth/${pods}/role`);
   const listed = namespaces.map((namespace) => namespace.replaceAll('*', '[^.]*'));
   const pattern = quoted(`^(${listed.join('|')})([.]|$)`);
   const unlisted = `[for role in nonsensitive(self.names) : role if !can(regex(${pattern}, role))]`;
@@ -138,10 +142,13 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: C
   const { address, text } = check(
     'vault_kv_secrets_list',
     terraformName(plan, 'roles'),
-    { count: new Expression(`${changes} ? 1 : 0`), path: `auth/${pods}/role` },
+    {
+      count: new Expression(`path.module != path.root ? 1 : (${changes} ? 1 : 0)`),
+      path: new Expression(`${changes} ? ${roles} : "sys/policies/acl"`),
+    },
     [
       {
-        holds: `length(${unlisted}) == 0`,
+        holds: `self.path != ${roles} || length(${unlisted}) == 0`,
         otherwise: new Expression(`format(${quoted(advice)}, join(", ", ${unlisted}))`),
       },
     ],
@@ -149,4 +156,34 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: C
   const comment = `# When the layout changes, this lists the roles. It fails with "no secrets found" if there is none.
 # To skip the check then: ${skipCommand(plan)}`;
   return { address, text: `${comment}\n${text}` };
+}
+
+/**
+ * A `check` block only warns. Two layouts overlap if their parts can be equal, one by one, until the shorter one ends.
+ * Clusters with the same layout share their folders on purpose.
+ */
+export function overlapWarning(plan: SetupPlan): string[] {
+  const name = terraformName(plan, 'overlaps');
+  const ours = `${plan.kv}/${plan.folder}`;
+  const any = quoted(NAMESPACE_PLACEHOLDER);
+  const overlaps = `flatten([
+  for mount, auth in ${dataOf(sameCluster(plan))} : [
+    for theirs in flatten(regexall("^kubernetes-vault setup: .*, folder ([^,]+), ", auth.description)) :
+    format("%s (%s)", trimsuffix(mount, "-pods/"), theirs) if theirs != ${quoted(ours)} && alltrue([
+      for index, part in split("/", theirs) :
+      part == ${any} || contains([part, ${any}], try(split("/", ${quoted(ours)})[index], part))
+    ])
+  ] if endswith(mount, "-pods/") && mount != ${quoted(`${namesInVault(plan.cluster.name).pods}/`)}
+])`;
+  const warning = `The folders in %s overlap those of these clusters: %s. A namespace with a matching name can read another cluster's secrets. Unless you want that, change --folder.`;
+  const assertion = block('assert', {
+    condition: new Expression(`length(local.${name}) == 0`),
+    error_message: new Expression(
+      `format(${quoted(warning)}, ${quoted(ours)}, join(", ", local.${name}))`,
+    ),
+  });
+  return [
+    block('locals', { [name]: new Expression(overlaps) }),
+    block(`check "${name}"`, assertion),
+  ];
 }

@@ -8,7 +8,7 @@ import { deployAdvice } from './next-steps.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { setupPolicies } from './policies.ts';
 import { type SetupRole, setupRoles } from './roles.ts';
-import { vaultChecks } from './terraform-checks.ts';
+import { overlapWarning, vaultChecks } from './terraform-checks.ts';
 import { terraformImports } from './terraform-imports.ts';
 import {
   loginRoleAddress,
@@ -30,6 +30,7 @@ export function setupTerraform(plan: SetupPlan, { imports }: TerraformOptions = 
   const parts = [
     introduction(plan),
     ...checks.map(({ text }) => text),
+    ...overlapWarning(plan),
     ...mounts(
       plan,
       checks.map(({ address }) => new Expression(address)),

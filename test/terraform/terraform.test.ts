@@ -1,14 +1,14 @@
 /** The Terraform file of `setup`, applied by the real OpenTofu to a real Vault. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { parse } from 'yaml';
-import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/setup/marks.ts';
+import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/setup/marks.ts';
 import type { SetupPlan } from '../../src/setup/plan.ts';
 import { setupTerraform } from '../../src/setup/terraform.ts';
 import { blocksIn, sectionOf } from '../support/docs/markdown.ts';
@@ -404,7 +404,11 @@ test('Vault discovers the keys; if it cannot reach the issuer, the apply fails, 
 
 test('text stays text, and two clusters share one configuration', async () => {
   const text = `"\${file("x")} $\${a} $$\${b} %{ if true } %%{c} \\n \\b \b\f\t\r\nEOT\n$`;
-  const plan = planOf('no', { registry: text, folder: `a\${b}$\${c}%{d}EOT` });
+  const invocation = {
+    command: `kubernetes-vault setup -f '\${a} $\${b} %{ if c } \\n EOT'`,
+    omitted: [],
+  };
+  const plan = planOf('no', { invocation, registry: text, folder: `a\${b}$\${c}%{d}EOT` });
   using tofu = await Tofu.initialized(vault);
   tofu.folder.write('second.tf', setupTerraform(planOf('1st-cluster', ACCESS)));
   await tofu.apply(setupTerraform(plan));
@@ -415,6 +419,8 @@ test('text stays text, and two clusters share one configuration', async () => {
   );
   const { data } = await vault.request<Answer>('GET', 'sys/policies/acl/no-own-folder');
   assert.ok(data['policy']?.includes(`"secret/data/${plan.folder}/{{`));
+  const controllers = await vault.request<Answer>('GET', 'sys/policies/acl/no-controllers');
+  assert.ok(controllers.data['policy']?.includes(`${invocation.command}\n`));
 });
 
 test('a file for a Vault namespace is applied only there', async (t) => {
@@ -429,4 +435,44 @@ test('a file for a Vault namespace is applied only there', async (t) => {
   await assert.rejects(tofu.apply(file), /This file is for the Vault namespace team/);
   await tofu.apply(file, { ...(await leastRights('nested', inTeam)), VAULT_NAMESPACE: 'team' });
   await vault.request('GET', 'auth/nested-accounts/role/role-id', undefined, inTeam);
+});
+
+test('a module with depends_on is applied, and still checks the roles before a new layout', async () => {
+  using tofu = await Tofu.initialized(vault);
+  const root = (input: number) => `resource "terraform_data" "first" { input = ${input} }
+module "inner" {
+  source     = "./inner"
+  depends_on = [terraform_data.first]
+}`;
+  const print = (folder: string) =>
+    tofu.folder.write('inner/main.tf', setupTerraform(planOf('inner', { ...ACCESS, folder })));
+  mkdirSync(tofu.folder.file('inner'));
+  print('apps');
+  tofu.use(root(1));
+  await tofu.run('get');
+  await tofu.apply(root(1), await leastRights('inner'));
+  await tofu.run(NO_CHANGES);
+  await createRole('inner', 'prod');
+  const before = await stateOf(vault, 'inner');
+  print(ACCESS.folder);
+  await assert.rejects(tofu.apply(root(2)), /of the new layout: prod\. /);
+  assert.deepEqual(await stateOf(vault, 'inner'), before);
+});
+
+test('a plan warns of the clusters whose folders overlap this one’s', async () => {
+  const folders = {
+    above: 'x',
+    below: 'x/y/z',
+    any: 'x/{namespace}/z',
+    beside: 'x/yz',
+    equal: 'x/y',
+  };
+  for (const [name, folder] of Object.entries(folders)) {
+    const description = mountMark(planOf(name, { folder }));
+    await post(`sys/auth/${name}-pods`, { type: 'approle', description });
+  }
+  using tofu = await Tofu.initialized(vault);
+  tofu.use(setupTerraform(planOf('overlap', { folder: 'x/y' })));
+  const [, warning = ''] = (await tofu.run('plan')).split('Warning: Check block');
+  assert.deepEqual(warning.match(/\w+(?=\s+\(secret)/g), ['above', 'any', 'below']);
 });

@@ -2,7 +2,7 @@
  * The commands that the controller does not load. They are one file of the build: each further one
  * splits the controller's own code, and slows its start.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { systemClock } from '../../base/clock.ts';
@@ -36,6 +36,8 @@ export { runStatus } from './status.ts';
 export function choiceProblem(command: CommandLine, variables: Environment): string | undefined {
   const { kind } = command;
   if (kind === 'status' && command.options.url) return undefined;
+  // The context of a deleted cluster is often gone too. The removal reports that by itself.
+  if (kind === 'setup' && command.options.remove) return undefined;
   try {
     checkChoice(choiceIn(variables), variables, kind === 'status');
     return undefined;
@@ -90,6 +92,17 @@ export async function setup(command: SetupCommand, variables: Environment): Prom
     print: (text) => process.stdout.write(text),
     complain: (text) => process.stderr.write(text),
   });
+}
+
+/**
+ * With `setup > FILE`, the shell has emptied the file already. Terraform would plan to destroy everything for an empty
+ * file, and an empty script would succeed. Both fail on this text.
+ */
+export function markFailedSetup(): void {
+  if (!fstatSync(process.stdout.fd).isFile()) return;
+  process.stdout.write(
+    'echo "kubernetes-vault setup failed. Print this file again." >&2\nexit 1\n',
+  );
 }
 
 const LARGEST_FILE = 1024 * 1024;

@@ -77,7 +77,7 @@ Examples:
   kubernetes-vault setup --context prod --registry registry.example.com/platform > setup.sh
   kubernetes-vault setup --folder 'teams/{namespace}/prod' --namespaces shop,billing > setup.sh
   kubernetes-vault setup -f access.yaml > setup.sh && sh setup.sh --dry-run
-  kubernetes-vault setup -f access.yaml --output terraform > kubernetes-vault.tf
+  kubernetes-vault setup -f access.yaml --output terraform > printed && mv printed kubernetes-vault.tf
   kubernetes-vault setup -f access.yaml --remove > remove.sh
 
 An access file (docs/reference/setup.md):

@@ -79,8 +79,8 @@ interface Walk {
 
 /**
  * Parses YAML 1.2 (core schema, one document, merge keys), and adds its mistakes to `problems`.
- * Returns no tree after a syntax error. After duplicate keys or invalid aliases it returns one, so
- * that the other checks can run.
+ * Returns no tree after a syntax error or too many values. After duplicate keys or invalid aliases
+ * it returns one, so that the other checks can run.
  */
 export function parseTree(written: string, problems: ConfigProblem[]): YamlTree | undefined {
   // No-break spaces come from web pages and word processors, code fences from Markdown.
@@ -106,7 +106,9 @@ export function parseTree(written: string, problems: ConfigProblem[]): YamlTree 
   const report: Walk['report'] = (at, path, wrong, write) =>
     problems.push({ at, key: keyPath(path), wrong, write });
   const walk: Walk = { document, positionAt, report, around: new Set(), values: 0 };
-  return toTree(walk, document.contents, [], positionAt(0));
+  const tree = toTree(walk, document.contents, [], positionAt(0));
+  // The values beyond the limit were not read, and other checks would report each of them as missing.
+  return walk.values > MOST_VALUES ? undefined : tree;
 }
 
 /** @param outerAt the position to report for an empty value */
@@ -135,7 +137,7 @@ function countValue(walk: Walk, path: ConfigPath, at: Position): void {
   walk.values += 1;
   if (walk.values === MOST_VALUES + 1) {
     const wrong = `the configuration has more than ${MOST_VALUES} values from here on`;
-    walk.report(at, path, wrong, 'use fewer aliases');
+    walk.report(at, path, wrong, 'write fewer entries, or use fewer aliases');
   }
   if (path.length === DEEPEST) {
     const wrong = `is nested ${DEEPEST} levels deep`;

@@ -16,7 +16,7 @@ import {
   SetupError,
   type SetupOptions,
 } from './options.ts';
-import { contradictions } from './rules.ts';
+import { contradictions, withShortPaths } from './rules.ts';
 
 /** The mistakes in an access file, one per line. Each line begins with the file's name and a position. */
 export class AccessFileError extends SetupError {
@@ -46,7 +46,7 @@ export function loadOptions(
       '--remove prints a script, and the output is terraform. Let Terraform remove what it has created, as in docs/how-to/terraform.md',
     );
   }
-  return options;
+  return withShortPaths(options);
 }
 
 function readAccessFile(

@@ -145,7 +145,8 @@ function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write')
     return { wrong, write: `write \`${covered}/NAME\`, or \`${covered}/FOLDER/*\`` };
   }
   const inKv = splitKvPath(options, path);
-  if (inKv === undefined) return unnamedEngineFlaw(path);
+  // Only Vault knows the other engines. The script and the Terraform file stop if this one is a KV engine.
+  if (inKv === undefined) return undefined;
   const { mount, name } = inKv;
   if (access === 'write') {
     return {
@@ -156,20 +157,29 @@ function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write')
   const [, prefix, rest] = /^(data|metadata)\/(.+)/.exec(name) ?? [];
   // In version 1, these are ordinary folders.
   if (prefix === undefined || engines[mount] === 1) return undefined;
+  if (FULL_NAME.test(name) || isInListedFolder(options, path)) return undefined;
   return {
     wrong: `has ${prefix}/ after the mount, which setup adds by itself`,
-    write: `write \`${safeToQuote(`${mount}/${rest}`)}\``,
+    write: `write \`${safeToQuote(`${mount}/${rest}`)}\`, or \`${safeToQuote(`${mount}/data/${name}`)}\` if the folder is really called ${prefix}`,
   };
 }
 
-/** Without an entry in `engines`, such a secret would not roll out, and `write` would not be refused. */
-function unnamedEngineFlaw(path: string): Flaw | undefined {
-  const [, mount, rest] = /^([^/]+)\/data\/(.+)/.exec(path) ?? [];
-  if (mount === undefined) return undefined;
-  return {
-    wrong: 'has the data/ of a KV engine',
-    write: `write \`${safeToQuote(`${mount}/${rest}`)}\`, and add \`${mount}: 2\` to \`engines\``,
+function isInListedFolder({ kv, folder, namespaces = [] }: SetupOptions, path: string): boolean {
+  return namespaces.some((name) => isBelow(path, `${kv}/${namespaceFolder(folder, name)}`));
+}
+
+/** A folder that is called `data` or `metadata` can be written as a pod writes it, after the `data/` of KV version 2. */
+const FULL_NAME = /^data\/(?=(?:data|metadata)\/)/;
+
+/** Rewrites such paths into the form of all others, which is that of `vault kv get`. */
+export function withShortPaths(options: SetupOptions): SetupOptions {
+  const shorten = (path: string) => {
+    const inKv = splitKvPath(options, path);
+    if (inKv === undefined || options.engines?.[inKv.mount] === 1) return path;
+    return `${inKv.mount}/${inKv.name.replace(FULL_NAME, '')}`;
   };
+  const grants = options.grants?.map((grant) => ({ ...grant, read: grant.read.map(shorten) }));
+  return { ...options, ...(grants && { grants }) };
 }
 
 /** Options that are valid, and probably not what was meant. */

@@ -80,6 +80,22 @@ test('in a KV engine of version 1, data/ is a folder like any other', () => {
   assert.match(policies['prod-grants.shop'] ?? '', /path "old\/data\/a"/);
 });
 
+test('the secrets and engines of a team called data can be granted', () => {
+  const granted = (path: string, more = '') =>
+    policiesOf(`${more}grants: [{ namespaces: shop, read: ${path} }]`)['prod-grants.shop']?.split(
+      '"',
+    )[1];
+  const layout = "folder: '{namespace}'\nnamespaces: [shop, data]\n";
+  assert.equal(granted('secret/data/lake', layout), 'secret/data/data/lake');
+  for (const path of [
+    'secret/data/data/lake',
+    'secret/data/metadata/*',
+    'teams/data/db/creds/ro',
+  ]) {
+    assert.equal(granted(path), path);
+  }
+});
+
 const PATHS: readonly [access: string, paths: readonly string[], says: RegExp][] = [
   [
     'read',
@@ -94,7 +110,6 @@ const PATHS: readonly [access: string, paths: readonly string[], says: RegExp][]
   ['write', ['teams/*'], /wildcard in the mount teams\/kv/],
   ['write', ['secret/a', 'teams/kv/a'], /may only read; move it to `read`/],
   ['read', ['secret/data/a', 'secret/metadata/a', 'secret/a#key'], /write `(- )?secret\/a`/],
-  ['read', ['other/data/a'], /write `other\/a`, and add `other: 2` to `engines`/],
   ['read', ['secret/a/'], /write `- secret\/a\/\*`/],
   ['read', ['secret', 'teams/kv'], /lacks the mount|is a KV engine/],
   ['read', ['secret/{namespace}/a', 'secret/{{identity.entity.id}}'], /has a placeholder/],
@@ -145,6 +160,7 @@ const MISTAKES: readonly [text: string, says: RegExp][] = [
   ['engines: { "a;b": 1 }', /is not the mount/],
   ['engines: { sys: 1 }', /is not the mount/],
   [`namespaces: ${many(2_001, 'n')}`, /more than 2000/],
+  [`grants:${'\n- { namespaces: [a], read: [a/b] }'.repeat(3_000)}`, /more than 10000 values/],
   [
     `grants: [{ namespaces: [${many(101, 'n')}], read: [${many(100, 'a/')}] }]`,
     /more than 10000 rules/,

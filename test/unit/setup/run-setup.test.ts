@@ -158,10 +158,22 @@ test('the layout and the grants of a file reach the script, and a mistake begins
 });
 
 test('--remove prints the removal, and needs no address for pods', async () => {
-  const { code, script, said } = await setUp(['--remove'], FORWARDED);
+  const { code, script, said } = await setUp(['--remove'], FORWARDED, CLUSTER.slice(1));
+  assert.ok(script.includes(UID));
   assert.deepEqual([code, said], [0, '']);
   assert.match(script, /auth disable/);
   assert.doesNotMatch(script, /auth enable/);
+});
+
+test('--remove needs only the name of a cluster that is gone', async () => {
+  const gone = [new Error('ECONNREFUSED')];
+  const named = await setUp(['--remove', '--cluster=prod'], FORWARDED, gone);
+  assert.equal(named.code, 0);
+  assert.match(named.said, /note: cannot read the cluster \(ECONNREFUSED/);
+  assert.match(named.script, /prod-pods/);
+  const unnamed = await setUp(['--remove'], FORWARDED, gone);
+  assert.deepEqual([unnamed.code, unnamed.script], [1, '']);
+  assert.match(unnamed.said, /pass --cluster NAME/);
 });
 
 test('a folder that is probably a mistake keeps its meaning, with a warning', async () => {
