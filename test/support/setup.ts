@@ -34,12 +34,12 @@ export function planFor(vault: OpenBao, issuer: TokenIssuer, name = 'prod'): Set
 /** A Vault administrator with an empty folder, and the command line under one of its two names. */
 export class Administrator {
   readonly folder = new ScratchFolder('administrator');
-  readonly #environment: NodeJS.ProcessEnv;
+  readonly environment: NodeJS.ProcessEnv;
 
   constructor(vault: OpenBao, command: 'vault' | 'bao' = 'vault', more: NodeJS.ProcessEnv = {}) {
     mkdirSync(this.folder.file('bin'));
     symlinkSync(findBinary('openbao'), this.folder.file(`bin/${command}`));
-    this.#environment = {
+    this.environment = {
       PATH: `${this.folder.file('bin')}:/usr/bin:/bin`,
       HOME: this.folder.path,
       VAULT_ADDR: vault.addr,
@@ -66,7 +66,7 @@ export class Administrator {
    * @throws Error with the output, if a command fails
    */
   async types(commands: string): Promise<string> {
-    const options = { cwd: this.folder.path, env: this.#environment };
+    const options = { cwd: this.folder.path, env: this.environment };
     return (await execute('sh', ['-ec', commands], options)).stdout;
   }
 

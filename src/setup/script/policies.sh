@@ -52,6 +52,7 @@ plan_policies() {
   while read -r policy; do
     wanted=$(sed "s|<kv-data>|$KV_DATA|; s|<on-metadata>|$ON_METADATA|" "$WORK/wanted/$policy" | with_accessors)
     plan_policy "$policy" "$wanted"
+    show_progress
   done <"$WORK/policies"
 }
 

@@ -18,10 +18,10 @@ refuse() { stop "$@" 'Nothing was changed.'; }
 # A note is printed at the end of a real run.
 note() { lines "$@" >>"$WORK/notes"; }
 
-# Call this for each role or policy that is read.
+# Call this for each role or policy that is read or compared.
 show_progress() {
-  READ=$((${READ:-0} + 1))
-  [ $((READ % 50)) != 0 ] || lines "Comparing with Vault: $READ roles and policies so far" >&2
+  STEPS=$((${STEPS:-0} + 1))
+  [ $((STEPS % 50)) != 0 ] || lines "Comparing with Vault: $STEPS steps so far" >&2
 }
 
 # Prints the lines that a text loses (<) and gains (>). The diff program is missing or different on some systems.

@@ -60,7 +60,7 @@ plan_file() {
   if [ -e "$1" ]; then place=$1; else place=.; fi
   $DRY_RUN || [ -w "$place" ] || refuse "Cannot write $1 in $PWD."
   details=''
-  [ ! -e "$1" ] || details=$(difference "$(file_text "$1" | sed '/^#/d')" "$3")
+  if $DRY_RUN || [ -e "$1" ]; then details=$(difference "$(file_text "$1" | sed '/^#/d')" "$3"); fi
   plan write-file "$1" "$(cat "$WORK/file")" "write $1" "$details"
 }
 

@@ -3,7 +3,7 @@
 start() {
   set -euf
   export LC_ALL=C
-  unset BAO_ADDR BAO_NAMESPACE BAO_FORMAT VAULT_FORMAT BAO_WRAP_TTL VAULT_WRAP_TTL CHANGES READ
+  unset BAO_ADDR BAO_NAMESPACE BAO_FORMAT VAULT_FORMAT BAO_WRAP_TTL VAULT_WRAP_TTL CHANGES STEPS
   for tool in awk cat cksum cut grep mkdir mktemp paste rm sed tr; do
     command -v "$tool" >/dev/null || refuse "Found no $tool on the PATH."
   done
