@@ -80,7 +80,7 @@ last_command() {
   stored_policy "$CONTROLLERS" | sed -n "s/^$COMMAND_MARK//p" | grep . && return
   printf 'kubernetes-vault setup'
   if has_former_grants; then printf ' -f YOUR_ACCESS_FILE'; fi
-  if is_copy_of_values; then file_text values.yaml | sed -n 's/^  imageRegistry:/ --registry/p'; fi
+  if has_mount "$PODS"; then file_text values.yaml | sed -n 's/^  imageRegistry:/ --registry/p'; fi
 }
 
 print_next_steps() {

@@ -134,3 +134,14 @@ for (const shell of ['dash', 'bash', 'busybox']) {
         await checkRun(administrator, randomPlan(`${shell}-${seed}`, random));
     }));
 }
+
+test('a grant for 1,500 namespaces can be planned, with progress', async () => {
+  const namespaces = Array.from({ length: 1_500 }, (_, at) => `team-${at}-production`);
+  const plan = {
+    ...planFor(vault, tokenIssuer(), 'large'),
+    grants: [{ namespaces, read: ['secret/mail'], write: [] }],
+  };
+  const printed = await new Administrator(vault).setsUp(plan, '--dry-run 2>&1 | cut -c -40');
+  assert.match(printed, /^Comparing with Vault: 50 /);
+  assert.equal(printed.match(/^Would write the policy large-grants/gm)?.length, 1_500);
+});

@@ -159,11 +159,3 @@ test('a folder that overlaps another cluster’s gets a warning', async () => {
     assert.equal(/^Warning: .*the cluster inner/m.test(printed), overlaps, folder);
   }
 });
-
-test('a grant for 1,500 namespaces can be planned, with progress', async () => {
-  const namespaces = Array.from({ length: 1_500 }, (_, at) => `team-${at}-production`);
-  const plan = planOf('large', { grants: grants.map((one) => ({ ...one, namespaces })) });
-  const printed = await new Administrator(vault).setsUp(plan, '--dry-run 2>&1 | cut -c -40');
-  assert.match(printed, /^Comparing with Vault: 50 /);
-  assert.equal(printed.match(/^Would write the policy large-grants/gm)?.length, 1_500);
-});
