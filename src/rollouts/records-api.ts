@@ -71,24 +71,27 @@ export async function writeRecord(
   record: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await hideFromReloader(kube, namespace, signal);
+  await hideFromOtherTools(kube, namespace, signal);
   await apply(kube, { namespace }, record, {}, signal);
 }
 
 /**
  * Stakater's Reloader restarts the workloads that mount a changed ConfigMap, and each restart changes the record again.
- * The guard of 1.0.0-alpha.6 lets the controllers neither add nor remove the annotation. So that this can't stop the
- * record itself, during an upgrade or after a downgrade, the annotation has a request and a field manager of its own.
+ * Velero would restore an old record, whose versions may have been retired since.
+ *
+ * The guard of 1.0.0-alpha.6 lets the controllers neither add nor remove these marks. So that this can't stop the
+ * record itself, during an upgrade or after a downgrade, they have a request and a field manager of their own.
  */
-async function hideFromReloader(
+async function hideFromOtherTools(
   kube: Pick<KubeClient, 'json'>,
   namespace: string,
   signal: AbortSignal,
 ): Promise<void> {
   const annotations = { 'reloader.stakater.com/ignore': 'true' };
-  const query = { fieldManager: `${FIELD_MANAGER}-annotations` };
+  const labels = { 'velero.io/exclude-from-backup': 'true' };
+  const query = { fieldManager: `${FIELD_MANAGER}-marks` };
   try {
-    await apply(kube, { namespace, annotations }, undefined, query, signal);
+    await apply(kube, { namespace, annotations, labels }, undefined, query, signal);
   } catch (error) {
     if (!asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) throw error;
   }

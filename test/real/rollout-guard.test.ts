@@ -319,7 +319,7 @@ test('the guard leaves them one key of the record, and what a tenant has added s
   await write('ours');
   assert.partialDeepStrictEqual(await kube.request('GET', RECORD), {
     metadata: {
-      labels: { more: 'theirs' },
+      labels: { more: 'theirs', 'velero.io/exclude-from-backup': 'true' },
       annotations: { 'reloader.stakater.com/ignore': 'true' },
     },
     data: { revisions: 'ours', more: 'theirs' },

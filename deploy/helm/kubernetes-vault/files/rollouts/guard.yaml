@@ -63,7 +63,7 @@ spec:
   validationActions: [Deny]
 ---
 # The controllers record each revision's versions in one ConfigMap of each namespace. This policy leaves them one key of it.
-# With a label, they could feed that ConfigMap to another tool, and with a finalizer, keep the namespace from being deleted.
+# With any label, they could feed that ConfigMap to another tool, and with a finalizer, keep the namespace from being deleted.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -89,12 +89,13 @@ spec:
     - name: the-controllers
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:kubernetes-vault$')
   variables:
-    # The old and the new object, without the key, the annotation that tells Reloader to ignore it, and what the API server itself
+    # The old and the new object, without the key, the marks that tell Velero and Reloader to ignore it, and what the API server itself
     # sets. A new one is compared with an empty one.
     - name: rest
       expression: |-
         [request.operation == 'CREATE' ? dyn({'metadata': {}}) : dyn(oldObject), dyn(object)].map(it, [
-          dyn(it.metadata.transformMap(key, value, !(key in ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVersion', 'managedFields', 'annotations']), value)),
+          dyn(it.metadata.transformMap(key, value, !(key in ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVersion', 'managedFields', 'labels', 'annotations']), value)),
+          dyn(it.metadata.?labels.orValue({}).transformMap(key, value, key != 'velero.io/exclude-from-backup', value)),
           dyn(it.metadata.?annotations.orValue({}).transformMap(key, value, key != 'reloader.stakater.com/ignore', value)),
           dyn(it.?data.orValue({}).transformMap(key, value, key != 'revisions', value)),
           dyn(it.?binaryData.orValue({})),
