@@ -28,9 +28,9 @@ plan_mounts() {
 warn_of_shared_folders() {
   ours=$(layout_of "$KV/$FOLDER")
   for other in $(lines "$AUTH_MOUNTS" | sed -n 's|^"\([^"]*\)-pods/".*|\1|p'); do
-    folder=$(description "$other-pods" | sed -n 's/^kubernetes-vault setup: .*, folder \([^,]*\),.*/\1/p')
-    if [ "$other" = "$CLUSTER" ] || [ -z "$folder" ]; then continue; fi
-    theirs=$(layout_of "$folder")
+    place=$(description "$other-pods" | sed -n 's/^kubernetes-vault setup: .*, folder \([^,]*\),.*/\1/p')
+    if [ "$other" = "$CLUSTER" ] || [ -z "$place" ]; then continue; fi
+    theirs=$(layout_of "$place")
     layouts_overlap "$ours" "$theirs" || continue
     lines "Warning: this cluster's folders, $ours, overlap those of the cluster $other, $theirs." \
       "A namespace with a matching name can read the other cluster's secrets. Unless you want that, change --folder." >&2
