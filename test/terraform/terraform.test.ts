@@ -176,6 +176,8 @@ test('the script and OpenTofu leave the same state and values, and a second run 
   assert.deepEqual(await stateOf(vault, 'same'), await stateOf(other, 'same'));
   const values = administrator.values();
   values.namespaceRoles.managedBy = 'terraform';
+  // Only the script's values may follow an older values.yaml, whose other logins they clear.
+  values.vault.auth = { kubernetes: values.vault.auth.kubernetes };
   assert.deepEqual(parse(await tofu.run('output -raw kubernetes_vault_same_values')), values);
   await tofu.run('fmt -check -diff');
   await tofu.run(NO_CHANGES);
