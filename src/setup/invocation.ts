@@ -28,19 +28,16 @@ const FLAGS = {
 } as const;
 
 export function invocationOf(flags: SetupCommand, options: Partial<SetupOptions>): Invocation {
-  const [typed, given]: Readonly<Record<string, string | boolean | object | undefined>>[] = [
-    { ...flags },
-    { ...options, ...flags },
-  ];
   const words = Object.entries(FLAGS).flatMap(([key, flag]) => {
-    const value = typed?.[key];
+    const value = flags[key as keyof typeof FLAGS];
     if (!value) return [];
     return value === true ? flag : [flag, asWord([value].flat().join())];
   });
+  const given: SetupCommand = { ...options, ...flags };
   return {
     command: ['kubernetes-vault setup', ...words].join(' '),
     omitted: Object.entries(GUARDED).flatMap(([key, flag]) =>
-      given?.[key] === undefined ? flag : [],
+      given[key as keyof typeof GUARDED] === undefined ? flag : [],
     ),
   };
 }
