@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { DEFAULT_INIT_PORT } from '../src/wire/push.ts';
+import { DEFAULT_INIT_PORT } from '../src/shared/wire/push.ts';
 import { FULL_REPORT, LAST_RUN, SUMMARY } from './report/report-file.ts';
 
 export interface Options {

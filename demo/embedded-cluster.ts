@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { systemClock, systemRandom } from '../src/base/clock.ts';
+import { systemClock, systemRandom } from '../src/shared/base/clock.ts';
 import { startVault } from '../test/embedded/vault-server/start-vault.ts';
 import { startEmbeddedPlane } from '../test/support/installation/servers/embedded-plane.ts';
 import { AdminClient } from '../test/support/real/admin-client.ts';

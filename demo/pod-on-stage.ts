@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ANNOTATION } from '../src/kube/pod-facts.ts';
-import { ENV_VOLUME } from '../src/secrets/references.ts';
-import { encodeToken } from '../src/wire/termination.ts';
+import { ENV_VOLUME } from '../src/pod/secrets/plan/references.ts';
+import { ANNOTATION } from '../src/shared/kube/pod-facts.ts';
+import { encodeToken } from '../src/shared/wire/termination.ts';
 import { injected, policyWith, prepareInitContainer } from '../test/support/inject/inject.ts';
 import { builtProgram } from '../test/support/installation/programs.ts';
 import { aPod } from '../test/support/kube/pods.ts';

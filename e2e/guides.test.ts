@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { chmodSync, cpSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { version } from '../src/base/version.ts';
+import { version } from '../src/shared/base/version.ts';
 import { definitionOf, OPERATOR_KINDS } from '../test/support/chart/chart-cluster.ts';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import { commandsIn } from '../test/support/docs/markdown.ts';

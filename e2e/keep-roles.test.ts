@@ -3,7 +3,7 @@ import { createPublicKey } from 'node:crypto';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse } from 'yaml';
-import { AGENT_LABEL } from '../src/inject/policy.ts';
+import { AGENT_LABEL } from '../src/cli/inject/policy.ts';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import { blocksIn } from '../test/support/docs/markdown.ts';
 import { agentPod, workload } from '../test/support/inject/pods.ts';

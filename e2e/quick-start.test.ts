@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, test } from 'node:test';
 import { NAMESPACES } from '../quick-start/namespaces.ts';
-import type { Status } from '../src/status/status.ts';
+import type { Status } from '../src/controller/status/status.ts';
 import { blocksIn } from '../test/support/docs/markdown.ts';
 import { pageOf, statusCommand } from '../test/support/installation/status.ts';
 import { loseSandbox, rebootNode } from './cluster/harm.ts';

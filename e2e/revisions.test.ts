@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse } from 'yaml';
-import type { WorkloadRevisions } from '../src/status/status.ts';
+import type { WorkloadRevisions } from '../src/controller/status/status.ts';
 import { keyRef } from '../test/support/inject/references.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { rebootNode } from './cluster/harm.ts';

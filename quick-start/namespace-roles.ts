@@ -1,6 +1,6 @@
-import { pemsOf } from '../src/kube/signing-keys.ts';
-import { namesInVault } from '../src/setup/plan.ts';
-import { roleIdLogin } from '../src/setup/roles.ts';
+import { namesInVault } from '../src/cli/setup/plan.ts';
+import { roleIdLogin } from '../src/cli/setup/roles.ts';
+import { pemsOf } from '../src/shared/kube/signing-keys.ts';
 import { command, type Kubectl, output } from './kubectl.ts';
 import type { Step } from './steps.ts';
 import type { Vault } from './vault.ts';

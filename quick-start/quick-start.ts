@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
-import { systemClock } from '../src/base/clock.ts';
-import { messageOf } from '../src/base/errors.ts';
-import { version } from '../src/base/version.ts';
+import { systemClock } from '../src/shared/base/clock.ts';
+import { messageOf } from '../src/shared/base/errors.ts';
+import { version } from '../src/shared/base/version.ts';
 import { HELP, readCommandLine } from './command-line.ts';
 import { spawnKubectl } from './kubectl.ts';
 import { perform } from './perform.ts';

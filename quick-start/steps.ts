@@ -1,4 +1,4 @@
-import { type Clock, pause } from '../src/base/clock.ts';
+import { type Clock, pause } from '../src/shared/base/clock.ts';
 import { type Command, CommandFailed, type Kubectl, output, Trouble } from './kubectl.ts';
 
 /** If Vault refuses one of its commands, the answer is no. */

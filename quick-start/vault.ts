@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseGoDuration } from '../src/base/duration.ts';
+import { parseGoDuration } from '../src/shared/base/duration.ts';
 import { type Command, command, type Kubectl, output } from './kubectl.ts';
 import type { Check, Step } from './steps.ts';
 import { ROOT } from './workloads.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../../src/base/clock.ts';
-import { askMembers } from '../../src/raft/members/run-members.ts';
+import { askMembers } from '../../src/controller/raft/members/run-members.ts';
+import { systemClock } from '../../src/shared/base/clock.ts';
 import type { Machine } from '../../test/support/network/machine.ts';
 import { until } from '../../test/support/until.ts';
 import type { Program } from '../rig/program.ts';

@@ -1,7 +1,7 @@
 /** The process that measures failovers, in a network of its own: one run for each message from its parent. */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEFAULT_TIMES } from '../../src/election/lease/messages.ts';
+import { DEFAULT_TIMES } from '../../src/controller/election/lease/messages.ts';
 import { until } from '../../test/support/until.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
 import type { Rig } from '../rig/rig.ts';

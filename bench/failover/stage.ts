@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LEASE_ANNOTATION } from '../../src/kube/leader-lease.ts';
+import { LEASE_ANNOTATION } from '../../src/shared/kube/leader-lease.ts';
 import { type ServicePod, serviceEndpoints } from '../../test/support/kubelet/service-endpoints.ts';
 import type { Machine } from '../../test/support/network/machine.ts';
 import { createNetwork, SERVERS } from '../../test/support/network/network.ts';

@@ -1,6 +1,6 @@
-import { ANNOTATION } from '../../src/kube/pod-facts.ts';
-import { DEFAULT_INIT_PORT } from '../../src/wire/push.ts';
-import { encodeToken } from '../../src/wire/termination.ts';
+import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { DEFAULT_INIT_PORT } from '../../src/shared/wire/push.ts';
+import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { POD_ROLE } from './names.ts';
 
 /** A pod of the benchmark. */

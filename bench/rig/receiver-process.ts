@@ -6,9 +6,9 @@
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { selfSignedCertificate } from '../../src/init/self-signed-certificate.ts';
-import { EXPIRY_PATH } from '../../src/wire/expiry.ts';
-import { parsePush } from '../../src/wire/push.ts';
+import { selfSignedCertificate } from '../../src/pod/server/self-signed-certificate.ts';
+import { EXPIRY_PATH } from '../../src/shared/wire/expiry.ts';
+import { parsePush } from '../../src/shared/wire/push.ts';
 import { monotonicMs } from './monotonic.ts';
 
 /** What the receiver tells its parent. */

@@ -1,10 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
-import { ANNOTATION } from '../../src/kube/pod-facts.ts';
-import { RECORDS_RBAC_RULE } from '../../src/rollouts/records-api.ts';
-import { parseRecord, RECORD_CONFIG_MAP, RECORD_KEY } from '../../src/wire/revision-record.ts';
-import { encodeToken } from '../../src/wire/termination.ts';
-import type { SecretVersion } from '../../src/wire/versions.ts';
+import { RECORDS_RBAC_RULE } from '../../src/controller/rollouts/records-api.ts';
+import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import {
+  parseRecord,
+  RECORD_CONFIG_MAP,
+  RECORD_KEY,
+} from '../../src/shared/wire/revision-record.ts';
+import { encodeToken } from '../../src/shared/wire/termination.ts';
+import type { SecretVersion } from '../../src/shared/wire/versions.ts';
 import { createAll } from '../../test/support/real/kube-objects.ts';
 import { addToPolicy } from '../../test/support/real/provision-vault.ts';
 import { faultyProxy } from '../../test/support/servers/faulty-proxy.ts';

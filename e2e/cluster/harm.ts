@@ -1,5 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { codeOf } from '../../src/base/errors.ts';
+import { codeOf } from '../../src/shared/base/errors.ts';
 import { command } from '../../test/support/network/own-network.ts';
 import { until } from '../../test/support/until.ts';
 import type { ServerName } from '../../tools/servers/table.ts';

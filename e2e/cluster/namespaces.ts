@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { codeOf } from '../../src/base/errors.ts';
+import { codeOf } from '../../src/shared/base/errors.ts';
 import { dyingWithUs } from '../../test/support/real/process/dying-with-us.ts';
 import { until } from '../../test/support/until.ts';
 import { Failure } from '../../tools/servers/failure.ts';

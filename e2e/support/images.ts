@@ -1,4 +1,4 @@
-import { version } from '../../src/base/version.ts';
+import { version } from '../../src/shared/base/version.ts';
 
 /** The name of this version's image in the cluster. */
 export function imageOf(program: string): string {

@@ -1,5 +1,5 @@
 /** Random pods that name Secrets, and whose containers print what they see of them. */
-import type { Random } from '../../src/base/clock.ts';
+import type { Random } from '../../src/shared/base/clock.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { pick } from '../../test/support/seeded-random.ts';
 import { imageOf } from './images.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { parse, stringify } from 'yaml';
-import { version } from '../../src/base/version.ts';
+import { version } from '../../src/shared/base/version.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { blocksIn, commandsIn } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';

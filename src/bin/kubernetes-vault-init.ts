@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 import { writeSync } from 'node:fs';
-import { version } from '../base/version.ts';
-import { asksForSecrets } from '../init/settings.ts';
-import { EXIT, USAGE } from '../init/usage.ts';
+import { asksForSecrets } from '../pod/settings.ts';
+import { EXIT, USAGE } from '../pod/usage.ts';
+import { version } from '../shared/base/version.ts';
 import { runInit } from './init/run-init.ts';
 
 const [command, ...rest] = process.argv.slice(2);

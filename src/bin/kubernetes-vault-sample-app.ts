@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf, messageOf } from '../base/errors.ts';
-import { cleanText } from '../base/user-text.ts';
-import { version } from '../base/version.ts';
-import { describeCredential, NoCredentialError } from '../sample/describe-credential.ts';
+import { describeCredential, NoCredentialError } from '../pod/sample/describe-credential.ts';
+import { codeOf, messageOf } from '../shared/base/errors.ts';
+import { cleanText } from '../shared/base/user-text.ts';
+import { version } from '../shared/base/version.ts';
 
 const USAGE = `kubernetes-vault-sample-app: prints the credential it was given (shortened), then waits for SIGTERM
 

@@ -1,14 +1,14 @@
 #!/usr/bin/env -S node --max-semi-space-size=1 --v8-pool-size=1
 import { setFlagsFromString } from 'node:v8';
-import { systemClock } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import { createLog, type Logger } from '../base/logger.ts';
-import { type Environment, readTextSync } from '../base/user-text.ts';
-import { version } from '../base/version.ts';
-import { type LoadedSettings, loadSettings } from '../config/load-settings.ts';
-import { formatProblems } from '../config/problem.ts';
-import { withChoice } from '../kube/api/kubeconfig.ts';
-import { standardOutput } from '../telemetry/standard-output.ts';
+import { systemClock } from '../shared/base/clock.ts';
+import { messageOf } from '../shared/base/errors.ts';
+import { createLog, type Logger } from '../shared/base/logger.ts';
+import { type Environment, readTextSync } from '../shared/base/user-text.ts';
+import { version } from '../shared/base/version.ts';
+import { type LoadedSettings, loadSettings } from '../shared/config/load-settings.ts';
+import { formatProblems } from '../shared/config/problem.ts';
+import { withChoice } from '../shared/kube/api/kubeconfig.ts';
+import { standardOutput } from '../shared/telemetry/standard-output.ts';
 import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
 import { loadRaft } from './controller/election.ts';
 import { startController } from './controller/start-controller.ts';

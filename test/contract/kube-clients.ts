@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemClock, systemRandom } from '../../src/base/clock.ts';
-import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
-import { isKubeError, type KubeError } from '../../src/kube/api/kube-error.ts';
-import { type KubeLease, LEADER_LEASE } from '../../src/kube/leader-lease.ts';
-import { createLeaseApi, type LeaseSight } from '../../src/kube/lease-api.ts';
-import { followPeers } from '../../src/kube/peers.ts';
-import { CLUSTER_LEASE } from '../../src/raft/cluster/cluster-lease.ts';
+import { CLUSTER_LEASE } from '../../src/controller/raft/cluster/cluster-lease.ts';
+import { systemClock, systemRandom } from '../../src/shared/base/clock.ts';
+import { createKubeClient, type KubeClient } from '../../src/shared/kube/api/kube-client.ts';
+import { isKubeError, type KubeError } from '../../src/shared/kube/api/kube-error.ts';
+import { type KubeLease, LEADER_LEASE } from '../../src/shared/kube/leader-lease.ts';
+import { createLeaseApi, type LeaseSight } from '../../src/shared/kube/lease-api.ts';
+import { followPeers } from '../../src/shared/kube/peers.ts';
 import { until } from '../support/until.ts';
 import { type KubeFixture, LEASES, SLICES, slice } from './kube-fixture.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseTemplate, renderTemplate } from '../../src/secrets/template/template.ts';
+import { parseTemplate, renderTemplate } from '../../src/pod/secrets/template/template.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startOpenBao } from '../support/real/openbao.ts';
 import { startPki } from '../support/real/pki.ts';

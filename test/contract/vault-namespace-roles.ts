@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { namespaceRoleParameters } from '../../src/delivery/namespace-roles.ts';
+import { namespaceRoleParameters } from '../../src/controller/delivery/namespace-roles.ts';
 import { AdminClient } from '../support/real/admin-client.ts';
 import { type PreparedVault, prepareLikeSetup } from '../support/vault/like-setup.ts';
 import { tokenIssuer } from '../support/vault/service-accounts.ts';

@@ -1,5 +1,5 @@
 import { after, before, describe } from 'node:test';
-import { systemClock, systemRandom } from '../../src/base/clock.ts';
+import { systemClock, systemRandom } from '../../src/shared/base/clock.ts';
 import { startVault } from '../embedded/vault-server/start-vault.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startOpenBaoPersistent } from '../support/real/openbao.ts';

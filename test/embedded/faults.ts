@@ -1,4 +1,4 @@
-import type { Cancel, Clock, Random } from '../../src/base/clock.ts';
+import type { Cancel, Clock, Random } from '../../src/shared/base/clock.ts';
 import { type Handler, type Responder, type SimRequest, send } from './exchange.ts';
 
 /** What can happen to a request instead of, or on top of, being served. */

@@ -1,4 +1,4 @@
-import type { Random } from '../../src/base/clock.ts';
+import type { Random } from '../../src/shared/base/clock.ts';
 
 const HEX = '0123456789abcdef';
 const LETTERS_AND_DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodePush, type Push } from '../../src/wire/push.ts';
+import { encodePush, type Push } from '../../src/shared/wire/push.ts';
 import { post } from '../support/init/post.ts';
 import { unwrap } from '../support/installation/exchange.ts';
 import { type Image, initWithin, startingWhen } from '../support/installation/image.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { KEEP_ALIVE } from '../../src/tokens/claim.ts';
-import { encodeToken } from '../../src/wire/termination.ts';
+import { KEEP_ALIVE } from '../../src/controller/tokens/claim.ts';
+import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { examined } from '../support/installation/doctor.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';

@@ -3,23 +3,23 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { systemClock } from '../../src/base/clock.ts';
-import { grantedVersions } from '../../src/rollouts/granted-paths.ts';
-import { readMetadata } from '../../src/rollouts/kv-metadata.ts';
-import { restoreSecret } from '../../src/rollouts/vault-commands.ts';
-import type { VaultClient } from '../../src/vault/client/vault-client.ts';
+import { grantedVersions } from '../../src/controller/rollouts/granted-paths.ts';
+import { readMetadata } from '../../src/controller/rollouts/kv-metadata.ts';
+import { restoreSecret } from '../../src/controller/rollouts/report/vault-commands.ts';
+import { systemClock } from '../../src/shared/base/clock.ts';
+import type { VaultClient } from '../../src/shared/vault/client/vault-client.ts';
 import {
   FinalVaultError,
   RetryableVaultError,
   type VaultError,
-} from '../../src/vault/client/vault-error.ts';
+} from '../../src/shared/vault/client/vault-error.ts';
 import {
   encodeExpiry,
   encodeRevisions,
   MAX_RECORD_BYTES,
   RECORD_KEY,
-} from '../../src/wire/revision-record.ts';
-import { isSameVersion, parseVersions } from '../../src/wire/versions.ts';
+} from '../../src/shared/wire/revision-record.ts';
+import { isSameVersion, parseVersions } from '../../src/shared/wire/versions.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { virtualPod } from '../support/init/virtual-pod.ts';
 import { shared } from '../support/installation/shared.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { encodePush } from '../../src/wire/push.ts';
+import { encodePush } from '../../src/shared/wire/push.ts';
 import { initProcess } from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import { receiver } from '../support/installation/receiver.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
 import { test } from 'node:test';
-import type { Status } from '../../src/status/status.ts';
-import { PROBE_WARNING_STATUS } from '../../src/wire/secret-problem.ts';
+import type { Status } from '../../src/controller/status/status.ts';
+import { PROBE_WARNING_STATUS } from '../../src/shared/wire/secret-problem.ts';
 import { post } from '../support/init/post.ts';
 import { assertFinds, examined } from '../support/installation/doctor.ts';
 import { type Image, initProcess } from '../support/installation/image.ts';

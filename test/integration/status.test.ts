@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { Status } from '../../src/status/status.ts';
+import type { Status } from '../../src/controller/status/status.ts';
 import { freePorts } from '../support/installation/config.ts';
 import { idle, initProcess } from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';

@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { DEFAULT_INIT_PORT } from '../../src/wire/push.ts';
+import { DEFAULT_INIT_PORT } from '../../src/shared/wire/push.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
 import { logIn, unwrap } from '../support/installation/exchange.ts';
 import { initProcess } from '../support/installation/image.ts';

@@ -1,6 +1,6 @@
 import { noticedBy } from '../support/planted-fault/planted-fault.ts';
 
-const CLUSTER = 'src/raft/cluster';
+const CLUSTER = 'src/controller/raft/cluster';
 /** Enough to notice each fault. */
 const FEW = { SEEDS: '8' };
 
@@ -25,7 +25,7 @@ noticedBy('simulation/cluster', FEW, [
   },
 ]);
 
-noticedBy('unit/raft/cluster/rules', {}, [
+noticedBy('unit/controller/raft/cluster/rules', {}, [
   {
     title: 'does not refute that its cluster is lost',
     file: `${CLUSTER}/cluster-core.ts`,

@@ -1,7 +1,7 @@
 import { noticedBy } from '../support/planted-fault/planted-fault.ts';
 
-const LEASE = 'src/election/lease';
-const CLAIM = 'src/raft/election/claim.ts';
+const LEASE = 'src/controller/election/lease';
+const CLAIM = 'src/controller/raft/election/claim.ts';
 /** Enough to notice each fault. */
 const FEW = { SEEDS: '10' };
 
@@ -14,7 +14,7 @@ noticedBy('simulation/fleet-storm', FEW, [
   },
 ]);
 
-noticedBy('unit/election/lease/rules', {}, [
+noticedBy('unit/controller/election/lease/rules', {}, [
   {
     title: 'waits for the Lease to expire although Raft has elected it',
     file: `${LEASE}/lease-view.ts`,
@@ -89,7 +89,7 @@ noticedBy('unit/election/lease/rules', {}, [
   },
 ]);
 
-noticedBy('unit/election/lease/terms', {}, [
+noticedBy('unit/controller/election/lease/terms', {}, [
   {
     title: 'considers a term valid that Raft has ended',
     file: `${LEASE}/lease-election.ts`,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseExpiry } from '../../src/wire/expiry.ts';
+import { parseExpiry } from '../../src/shared/wire/expiry.ts';
 import { appRoleOn } from '../support/init/app-role.ts';
 import { InitContainer } from '../support/init/init-container.ts';
 import { post } from '../support/init/post.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { systemClock } from '../../src/base/clock.ts';
-import { fields, fieldsIn } from '../../src/base/json.ts';
-import { examineApiServer } from '../../src/doctor/api-server.ts';
-import { findCredentials } from '../../src/kube/api/credentials.ts';
-import { createKubeClient } from '../../src/kube/api/kube-client.ts';
+import { examineApiServer } from '../../src/cli/doctor/cluster/api-server.ts';
+import { systemClock } from '../../src/shared/base/clock.ts';
+import { fields, fieldsIn } from '../../src/shared/base/json.ts';
+import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
+import { createKubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MembersView, MemberView } from '../../src/raft/members/members-view.ts';
+import type { MembersView, MemberView } from '../../src/controller/raft/members/members-view.ts';
 import {
   clusterKey,
   clusterSeen,

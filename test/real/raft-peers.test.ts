@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../src/raft/consensus/core/raft-io.ts';
-import type { Entry } from '../../src/raft/consensus/raft-messages.ts';
+import { DEFAULT_SETTINGS } from '../../src/controller/raft/consensus/core/raft-io.ts';
+import type { Entry } from '../../src/controller/raft/consensus/raft-messages.ts';
 import { type LiveNode, startLiveNode } from '../support/raft/live-node.ts';
 import { freePort } from '../support/real/process/free-port.ts';
 import { type MemberEntry, type RaftMember, startRaftMember } from '../support/real/raft-member.ts';

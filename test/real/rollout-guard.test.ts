@@ -3,28 +3,31 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { systemClock } from '../../src/base/clock.ts';
-import { loadSettings } from '../../src/config/load-settings.ts';
-import { examineRollouts } from '../../src/doctor/rollouts.ts';
-import { findCredentials } from '../../src/kube/api/credentials.ts';
-import { createKubeClient, type KubeClient } from '../../src/kube/api/kube-client.ts';
-import { asKubeError } from '../../src/kube/api/kube-error.ts';
-import { ANNOTATION } from '../../src/kube/pod-facts.ts';
+import { examineRollouts } from '../../src/cli/doctor/cluster/rollouts.ts';
 import {
   isRecordGuarded,
   listRecords,
   RECORDS_RBAC_RULE,
   writeRecord,
-} from '../../src/rollouts/records-api.ts';
-import { remedyForRefusal, remedyForRefusedRecord } from '../../src/rollouts/refusal-remedies.ts';
+} from '../../src/controller/rollouts/records-api.ts';
+import {
+  remedyForRefusal,
+  remedyForRefusedRecord,
+} from '../../src/controller/rollouts/report/refusal-remedies.ts';
 import {
   getWorkload,
   isGuarded,
   patchVersionsAnnotation,
   reclaimVersionsAnnotation,
   WORKLOADS_RBAC_RULE,
-} from '../../src/rollouts/workloads-api.ts';
-import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/wire/revision-record.ts';
+} from '../../src/controller/rollouts/workloads-api.ts';
+import { systemClock } from '../../src/shared/base/clock.ts';
+import { loadSettings } from '../../src/shared/config/load-settings.ts';
+import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
+import { createKubeClient, type KubeClient } from '../../src/shared/kube/api/kube-client.ts';
+import { asKubeError } from '../../src/shared/kube/api/kube-error.ts';
+import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/shared/wire/revision-record.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
 import { CHART } from '../support/chart/helm.ts';
 import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';

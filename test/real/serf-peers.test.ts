@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { suite, type TestContext, test } from 'node:test';
-import { parseClusterKeys } from '../../src/base/cluster-keys.ts';
-import { hostPort } from '../../src/base/ip.ts';
-import type { Keyring } from '../../src/raft/gossip/wire/keyring.ts';
+import type { Keyring } from '../../src/controller/raft/gossip/wire/keyring.ts';
+import { parseClusterKeys } from '../../src/shared/base/cluster-keys.ts';
+import { hostPort } from '../../src/shared/base/ip.ts';
 import { aLiveNode, type LiveNode, tagged } from '../support/raft/gossip/live-node.ts';
 import { freePort } from '../support/real/process/free-port.ts';
 import {

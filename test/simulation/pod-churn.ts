@@ -1,4 +1,4 @@
-import type { Random } from '../../src/base/clock.ts';
+import type { Random } from '../../src/shared/base/clock.ts';
 import type { ApiServer } from '../embedded/api-server/api-server.ts';
 import { KINDS } from '../embedded/api-server/kinds.ts';
 import { aPod, type PodBuilder } from '../support/kube/pods.ts';

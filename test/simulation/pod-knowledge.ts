@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { PodEvent, PodFacts } from '../../src/kube/pod-facts.ts';
+import type { PodEvent, PodFacts } from '../../src/shared/kube/pod-facts.ts';
 
 /** The existing pods: for each UID the number of the latest write, without pods that have ended. */
 export type Truth = ReadonlyMap<string, { readonly write: number; readonly phase: string }>;

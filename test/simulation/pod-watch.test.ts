@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { followPods } from '../../src/kube/follow-pods.ts';
+import { followPods } from '../../src/shared/kube/follow-pods.ts';
 import { createApiServer } from '../embedded/api-server/api-server.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { microtasksDone, virtualClock } from '../support/virtual-clock.ts';

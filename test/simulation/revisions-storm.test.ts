@@ -1,9 +1,9 @@
 /** Whatever has happened to a workload, a good value and a good release reach all its pods, and then it is left alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Random } from '../../src/base/clock.ts';
-import { conditionsOf } from '../../src/rollouts/conditions.ts';
-import { parseVersions } from '../../src/wire/versions.ts';
+import { conditionsOf } from '../../src/controller/rollouts/report/conditions.ts';
+import type { Random } from '../../src/shared/base/clock.ts';
+import { parseVersions } from '../../src/shared/wire/versions.ts';
 import type { ModelWorkload } from '../support/rollouts/model-workload.ts';
 import { API, aRunningWorkload, type RolloutWorld } from '../support/rollouts/rollout-world.ts';
 import { pick, seededRandom } from '../support/seeded-random.ts';

@@ -1,8 +1,8 @@
 /** A revision keeps the versions that it has worked with, and `kubectl rollout undo` takes a value back. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { refusalError } from '../../src/kube/api/kube-error.ts';
-import { MAX_RECORD_BYTES, parseRecord } from '../../src/wire/revision-record.ts';
+import { refusalError } from '../../src/shared/kube/api/kube-error.ts';
+import { MAX_RECORD_BYTES, parseRecord } from '../../src/shared/wire/revision-record.ts';
 import { API, aRunningWorkload, RolloutWorld } from '../support/rollouts/rollout-world.ts';
 
 const three = (value: string) => [value, value, value];

@@ -1,7 +1,7 @@
 /** Each case causes a warning, does what its remedy says, and expects all pods to end up with the latest value. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conditionsOf } from '../../src/rollouts/conditions.ts';
+import { conditionsOf } from '../../src/controller/rollouts/report/conditions.ts';
 import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
 import { API, aRunningWorkload } from '../support/rollouts/rollout-world.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
-import { registerFreshnessMetrics } from '../../src/freshness/metrics.ts';
-import { FreshnessMonitor } from '../../src/freshness/monitor.ts';
-import type { PodNotice } from '../../src/kube/events/events-api.ts';
-import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
-import { parseExpiry } from '../../src/wire/expiry.ts';
-import type { ProblemReason } from '../../src/wire/secret-problem.ts';
+import { registerFreshnessMetrics } from '../../src/controller/freshness/metrics.ts';
+import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
+import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
+import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
+import { parseExpiry } from '../../src/shared/wire/expiry.ts';
+import type { ProblemReason } from '../../src/shared/wire/secret-problem.ts';
 import type { PodJson } from './kube/pod-json.ts';
 import { aPod, PodBuilder } from './kube/pods.ts';
 import { recordedLog } from './telemetry/recorded-log.ts';

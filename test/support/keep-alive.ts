@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { Clock } from '../../src/base/clock.ts';
-import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
-import type { Accessors } from '../../src/tokens/accessors.ts';
-import { decodePodWithTokenClaim } from '../../src/tokens/claim.ts';
-import { KeepAlive } from '../../src/tokens/keep-alive.ts';
-import { RetryableVaultError } from '../../src/vault/client/vault-error.ts';
-import { encodeToken } from '../../src/wire/termination.ts';
+import type { Accessors } from '../../src/controller/tokens/accessors.ts';
+import { decodePodWithTokenClaim } from '../../src/controller/tokens/claim.ts';
+import { KeepAlive } from '../../src/controller/tokens/keep-alive.ts';
+import type { Clock } from '../../src/shared/base/clock.ts';
+import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
+import { RetryableVaultError } from '../../src/shared/vault/client/vault-error.ts';
+import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { aPod, type PodBuilder } from './kube/pods.ts';
 import { seededRandom } from './seeded-random.ts';
 import { recordedLog } from './telemetry/recorded-log.ts';

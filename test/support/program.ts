@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
-import type { Environment } from '../../src/base/user-text.ts';
+import type { Environment } from '../../src/shared/base/user-text.ts';
 import { atEnd } from './real/process/at-end.ts';
 import { dyingWithUs } from './real/process/dying-with-us.ts';
 

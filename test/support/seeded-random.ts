@@ -1,4 +1,4 @@
-import type { Random } from '../../src/base/clock.ts';
+import type { Random } from '../../src/shared/base/clock.ts';
 
 /** The same numbers from 0 to 1 for the same seed, on any machine (mulberry32). */
 export function seededRandom(seed: number): Random {

@@ -1,5 +1,5 @@
-import type { Secret } from '../../src/base/secret.ts';
-import { encodeBody, type VaultRequest } from '../../src/vault/client/vault-client.ts';
+import type { Secret } from '../../src/shared/base/secret.ts';
+import { encodeBody, type VaultRequest } from '../../src/shared/vault/client/vault-client.ts';
 import type { SimRequest } from '../embedded/exchange.ts';
 
 /** A request to an embedded server, without a network. */

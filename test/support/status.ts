@@ -1,4 +1,4 @@
-import type { DeliveredPod, Status } from '../../src/status/status.ts';
+import type { DeliveredPod, Status } from '../../src/controller/status/status.ts';
 
 export const NOW = '2030-01-01T12:00:00.000Z';
 const NO_PODS = { count: 0, problems: 0, groups: [], omittedGroups: 0 };

@@ -1,5 +1,5 @@
 import TinyQueue from 'tinyqueue';
-import type { Cancel, Clock } from '../../src/base/clock.ts';
+import type { Cancel, Clock } from '../../src/shared/base/clock.ts';
 
 /** A clock that stands still until a test moves it. */
 export interface VirtualClock extends Clock {

@@ -1,5 +1,5 @@
-import type { ConfigPath } from '../../src/config/problem.ts';
-import { schemaAt } from '../../src/config/schema/configuration.ts';
+import type { ConfigPath } from '../../src/shared/config/problem.ts';
+import { schemaAt } from '../../src/shared/config/schema/configuration.ts';
 
 /** A part of a JSON Schema (draft-07). */
 export type JsonSchema = Readonly<Record<string, unknown>>;

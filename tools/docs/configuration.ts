@@ -1,6 +1,6 @@
-import { loadSettings } from '../../src/config/load-settings.ts';
-import { type ConfigPath, formatProblems, keyPath } from '../../src/config/problem.ts';
-import { knownKeys, schemaAt } from '../../src/config/schema/configuration.ts';
+import { loadSettings } from '../../src/shared/config/load-settings.ts';
+import { type ConfigPath, formatProblems, keyPath } from '../../src/shared/config/problem.ts';
+import { knownKeys, schemaAt } from '../../src/shared/config/schema/configuration.ts';
 import { replacePart } from './replace-part.ts';
 
 interface KeyDoc {

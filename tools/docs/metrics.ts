@@ -1,5 +1,5 @@
-import type { Metric } from '../../src/telemetry/metrics/metric-kit.ts';
-import { createMetrics } from '../../src/telemetry/metrics/metrics.ts';
+import type { Metric } from '../../src/shared/telemetry/metrics/metric-kit.ts';
+import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { replacePart } from './replace-part.ts';
 
 const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };

@@ -2,10 +2,10 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { parseCommandLine } from '../../src/bin/command-line/parse.ts';
-import { keyPath } from '../../src/config/problem.ts';
-import { knownKeys } from '../../src/config/schema/configuration.ts';
-import { USAGE } from '../../src/init/usage.ts';
-import { ACCESS_FILE } from '../../src/setup/options/access-file.ts';
+import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
+import { USAGE } from '../../src/pod/usage.ts';
+import { keyPath } from '../../src/shared/config/problem.ts';
+import { knownKeys } from '../../src/shared/config/schema/configuration.ts';
 import { describedValues } from '../chart/values-file.ts';
 import { listedMetrics } from './metrics.ts';
 

@@ -1,5 +1,5 @@
-import type { ConfigPath } from '../../src/config/problem.ts';
-import { ACCESS_FILE } from '../../src/setup/options/access-file.ts';
+import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
+import type { ConfigPath } from '../../src/shared/config/problem.ts';
 import type { JsonSchema } from '../chart/config-schema.ts';
 
 export const ACCESS_SCHEMA_FILE = 'docs/access.schema.json';

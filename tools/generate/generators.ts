@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { FULL_REPORT, SUMMARY } from '../../bench/report/report-file.ts';
 import { summary } from '../../bench/report/summary.ts';
-import { version } from '../../src/base/version.ts';
+import { version } from '../../src/shared/base/version.ts';
 import { writeValuesSchema } from '../chart/write-values-schema.ts';
 import { withAdmittedPod } from '../docs/admitted-pod.ts';
 import { withCommands } from '../docs/commands.ts';

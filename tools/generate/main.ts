@@ -5,7 +5,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { version } from '../../src/base/version.ts';
+import { version } from '../../src/shared/base/version.ts';
 import lastRelease from '../../test/support/former/former-version.json' with { type: 'json' };
 import { pathOfObtained } from '../servers/cache.ts';
 import { servers } from '../servers/table.ts';

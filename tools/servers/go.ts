@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf } from '../../src/base/errors.ts';
+import { codeOf } from '../../src/shared/base/errors.ts';
 import supply from '../supply.json' with { type: 'json' };
 import { cacheFolder } from './cache.ts';
 import { requireSpace } from './disk-space.ts';

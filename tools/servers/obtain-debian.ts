@@ -1,6 +1,6 @@
 import { chmodSync, globSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { codeOf } from '../../src/base/errors.ts';
+import { codeOf } from '../../src/shared/base/errors.ts';
 import { requireSpace } from './disk-space.ts';
 import { Failure } from './failure.ts';
 import { placeAtOnce } from './place.ts';

@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { codeOf } from '../../src/base/errors.ts';
+import { codeOf } from '../../src/shared/base/errors.ts';
 
 const prefix = '.half-made-';
 const abandonedAfterMs = 6 * 60 * 60 * 1000;

@@ -1,7 +1,7 @@
 import { chmodSync, readdirSync, renameSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../../src/base/errors.ts';
+import { codeOf } from '../../src/shared/base/errors.ts';
 import { sha256Of } from '../release/checksums.ts';
 import supply from '../supply.json' with { type: 'json' };
 import { requireSpace } from './disk-space.ts';

@@ -3,8 +3,8 @@
  * serve: its script for bash needs the package bash-completion, and runs the typed line through `eval`.
  */
 import type { Command, Option } from 'commander';
-import type { Environment } from '../../base/user-text.ts';
-import { contextNames, withChoice } from '../../kube/api/kubeconfig.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { contextNames, withChoice } from '../../shared/kube/api/kubeconfig.ts';
 
 type Offer = readonly [value: string, description?: string];
 

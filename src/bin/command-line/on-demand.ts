@@ -5,27 +5,27 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import { systemClock } from '../../base/clock.ts';
-import { messageOf } from '../../base/errors.ts';
-import { patience } from '../../base/patience.ts';
-import { decodeText, decodeUnicode, type Environment } from '../../base/user-text.ts';
-import { runDoctor } from '../../doctor/run-doctor.ts';
-import { type InjectCommand, runInject } from '../../inject/run-inject.ts';
+import { runDoctor } from '../../cli/doctor/run-doctor.ts';
+import { type InjectCommand, runInject } from '../../cli/inject/run-inject.ts';
+import type { SetupCommand } from '../../cli/setup/options/options.ts';
+import { runSetup } from '../../cli/setup/run-setup.ts';
+import { systemClock } from '../../shared/base/clock.ts';
+import { messageOf } from '../../shared/base/errors.ts';
+import { patience } from '../../shared/base/patience.ts';
+import { decodeText, decodeUnicode, type Environment } from '../../shared/base/user-text.ts';
 import {
   currentNamespace,
   findCredentials,
   serviceAccountDir,
-} from '../../kube/api/credentials.ts';
+} from '../../shared/kube/api/credentials.ts';
 import {
   createKubeClient,
   type KubeClient,
   patientKubeClient,
-} from '../../kube/api/kube-client.ts';
-import { choiceIn } from '../../kube/api/kubeconfig.ts';
-import { checkChoice } from '../../kube/api/kubeconfig-choice.ts';
-import { versionInKubeconfig } from '../../kube/kubeconfig-version.ts';
-import type { SetupCommand } from '../../setup/options/options.ts';
-import { runSetup } from '../../setup/run-setup.ts';
+} from '../../shared/kube/api/kube-client.ts';
+import { choiceIn } from '../../shared/kube/api/kubeconfig.ts';
+import { checkChoice } from '../../shared/kube/api/kubeconfig-choice.ts';
+import { versionInKubeconfig } from '../../shared/kube/kubeconfig-version.ts';
 import type { CommandLine } from './parse.ts';
 
 export { complete } from './complete.ts';

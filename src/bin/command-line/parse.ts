@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
-import { codeOf } from '../../base/errors.ts';
-import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts';
-import { nearestName } from '../../base/nearest-name.ts';
-import type { Environment, ReadFile } from '../../base/user-text.ts';
-import { whyUnreadable } from '../../config/files.ts';
-import type { KubeconfigChoice } from '../../kube/api/kubeconfig.ts';
+import { codeOf } from '../../shared/base/errors.ts';
+import { LOG_LEVELS, type LogLevel } from '../../shared/base/logger.ts';
+import { nearestName } from '../../shared/base/nearest-name.ts';
+import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
+import { whyUnreadable } from '../../shared/config/files.ts';
+import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 import { addSubcommands, type Subcommand } from './subcommands.ts';
 

@@ -1,19 +1,19 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { InvalidValue, splitList } from '../../config/schema/value-types.ts';
 import {
   type ReadName,
   readFolder,
   readLabel,
   readMount,
   readNamespacePattern,
-} from '../../setup/options/names.ts';
+} from '../../cli/setup/options/names.ts';
 import {
   DEFAULT_OPTIONS,
   OUTPUTS,
   PUBLIC_CAS,
   type SetupCommand,
-} from '../../setup/options/options.ts';
-import { parseServerName } from '../../wire/vault-address.ts';
+} from '../../cli/setup/options/options.ts';
+import { InvalidValue, splitList } from '../../shared/config/schema/value-types.ts';
+import { parseServerName } from '../../shared/wire/vault-address.ts';
 import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 
 export function addSetup(program: Command, choose: (options: SetupCommand) => void): void {

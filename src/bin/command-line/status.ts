@@ -2,14 +2,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
-import { systemClock as clock, pause } from '../../base/clock.ts';
-import { messageOf } from '../../base/errors.ts';
-import { withChoiceInRemedies } from '../../kube/api/kubeconfig-choice.ts';
-import { clusterStatus, type StatusSource, statusAt } from '../../status/command/cluster.ts';
-import { type PodChoice, PortForwards } from '../../status/command/port-forwards.ts';
-import { renderStatus } from '../../status/command/terminal.ts';
-import { type ReadStatus, statusServer } from '../../status/server.ts';
-import { isOfLeader, type Status } from '../../status/status.ts';
+import { clusterStatus, type StatusSource, statusAt } from '../../cli/status/cluster.ts';
+import { type PodChoice, PortForwards } from '../../cli/status/port-forwards.ts';
+import { renderStatus } from '../../cli/status/terminal.ts';
+import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
+import { isOfLeader, type Status } from '../../controller/status/status.ts';
+import { systemClock as clock, pause } from '../../shared/base/clock.ts';
+import { messageOf } from '../../shared/base/errors.ts';
+import { withChoiceInRemedies } from '../../shared/kube/api/kubeconfig-choice.ts';
 
 export interface StatusCommand extends PodChoice {
   readonly url?: readonly string[];

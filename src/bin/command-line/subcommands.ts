@@ -1,11 +1,11 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
-import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
-import { parsePort } from '../../config/schema/value-types.ts';
-import type { DoctorCommand } from '../../doctor/deps.ts';
-import type { InjectCommand } from '../../inject/run-inject.ts';
-import type { SetupCommand } from '../../setup/options/options.ts';
-import { parseRoleName } from '../../wire/role-name.ts';
-import { parseAuthMount } from '../../wire/vault-address.ts';
+import type { DoctorCommand } from '../../cli/doctor/deps.ts';
+import type { InjectCommand } from '../../cli/inject/run-inject.ts';
+import type { SetupCommand } from '../../cli/setup/options/options.ts';
+import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
+import { parsePort } from '../../shared/config/schema/value-types.ts';
+import { parseRoleName } from '../../shared/wire/role-name.ts';
+import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import type { CompletionRequest } from './complete.ts';
 import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 import { addSetup } from './setup-flags.ts';

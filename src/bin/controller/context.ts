@@ -1,12 +1,12 @@
 import { readdirSync } from 'node:fs';
-import { systemClock, systemRandom, type Timing } from '../../base/clock.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { Environment } from '../../base/user-text.ts';
-import { version } from '../../base/version.ts';
-import type { ControllerSettings } from '../../config/settings.ts';
-import { findCredentials, serviceAccountDir } from '../../kube/api/credentials.ts';
-import { createKubeClient, type KubeClient } from '../../kube/api/kube-client.ts';
-import { createMetrics, type Metrics } from '../../telemetry/metrics/metrics.ts';
+import { systemClock, systemRandom, type Timing } from '../../shared/base/clock.ts';
+import type { Logger } from '../../shared/base/logger.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { version } from '../../shared/base/version.ts';
+import type { ControllerSettings } from '../../shared/config/settings.ts';
+import { findCredentials, serviceAccountDir } from '../../shared/kube/api/credentials.ts';
+import { createKubeClient, type KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { createMetrics, type Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 
 /** What every part of the controller works with. */
 export interface ControllerContext extends Timing {

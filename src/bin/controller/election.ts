@@ -1,19 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
-import { every } from '../../base/clock.ts';
-import { hostPort, ownAddresses } from '../../base/ip.ts';
-import type { Term } from '../../base/term.ts';
-import type { Environment } from '../../base/user-text.ts';
-import type { Election } from '../../election/election.ts';
-import { LeaseElection, type LeaseHooks } from '../../election/lease/lease-election.ts';
-import { DEFAULT_TIMES } from '../../election/lease/messages.ts';
-import { reportLease } from '../../election/lease/reporter.ts';
-import { startPeerServer, tcpTransport } from '../../election/peer-port.ts';
-import { watchPeer } from '../../election/peer-watch.ts';
-import { LEADER_LEASE, type LeasesApi } from '../../kube/leader-lease.ts';
-import { createLeaseApi } from '../../kube/lease-api.ts';
-import { followPeers, type Peer } from '../../kube/peers.ts';
+import type { Election } from '../../controller/election/election.ts';
+import { LeaseElection, type LeaseHooks } from '../../controller/election/lease/lease-election.ts';
+import { DEFAULT_TIMES } from '../../controller/election/lease/messages.ts';
+import { reportLease } from '../../controller/election/lease/reporter.ts';
+import { startPeerServer, tcpTransport } from '../../controller/election/peer-port.ts';
+import { watchPeer } from '../../controller/election/peer-watch.ts';
+import { every } from '../../shared/base/clock.ts';
+import { hostPort, ownAddresses } from '../../shared/base/ip.ts';
+import type { Term } from '../../shared/base/term.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { LEADER_LEASE, type LeasesApi } from '../../shared/kube/leader-lease.ts';
+import { createLeaseApi } from '../../shared/kube/lease-api.ts';
+import { followPeers, type Peer } from '../../shared/kube/peers.ts';
 import type { ControllerContext } from './context.ts';
 import { KEEP_CONNECTED_MS } from './vault.ts';
 
@@ -74,11 +74,11 @@ export async function startElection(
 }
 
 /**
- * Loads the election by Raft. Nothing else imports src/raft, and the build puts it into a file of its own,
+ * Loads the election by Raft. Nothing else imports src/controller/raft, and the build puts it into a file of its own,
  * so a controller with `election: lease` never loads it.
  */
-export function loadRaft(): Promise<typeof import('../../raft/raft.ts')> {
-  return import('../../raft/raft.ts');
+export function loadRaft(): Promise<typeof import('../../controller/raft/raft.ts')> {
+  return import('../../controller/raft/raft.ts');
 }
 
 /** This process, as the others see it. After a restart it counts as another one. */

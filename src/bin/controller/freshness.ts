@@ -1,10 +1,10 @@
-import { askSidecar } from '../../freshness/ask-sidecar.ts';
-import { registerFreshnessMetrics } from '../../freshness/metrics.ts';
-import { FreshnessMonitor } from '../../freshness/monitor.ts';
-import { followProbeWarnings } from '../../freshness/probe-warnings.ts';
-import type { TokenKeepAlive } from '../../freshness/problems.ts';
-import type { PodNotice } from '../../kube/events/events-api.ts';
-import { podScope } from '../../kube/follow-pods.ts';
+import { askSidecar } from '../../controller/freshness/ask-sidecar.ts';
+import { registerFreshnessMetrics } from '../../controller/freshness/metrics.ts';
+import { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
+import { followProbeWarnings } from '../../controller/freshness/probe-warnings.ts';
+import type { TokenKeepAlive } from '../../controller/freshness/problems.ts';
+import type { PodNotice } from '../../shared/kube/events/events-api.ts';
+import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
 
 /** Reports stale secrets of running pods, while this controller is the leader. */

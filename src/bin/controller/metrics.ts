@@ -1,6 +1,6 @@
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
-import { ownAddresses, unfitPodIp } from '../../base/ip.ts';
-import { readText as read } from '../../base/keep-fresh.ts';
+import { ownAddresses, unfitPodIp } from '../../shared/base/ip.ts';
+import { readText as read } from '../../shared/base/keep-fresh.ts';
 import {
   FROM_FILES,
   FROM_VAULT,
@@ -8,11 +8,11 @@ import {
   keepIdentityOfFiles,
   keepIssuedIdentity,
   type ServerIdentity,
-} from '../../telemetry/certificates.ts';
-import { serve } from '../../telemetry/http-server.ts';
-import { plainMetricsServer, TlsMetricsServer } from '../../telemetry/metrics/server.ts';
-import type { VaultClient } from '../../vault/client/vault-client.ts';
-import { issueCertificate, readCaCertificate } from '../../vault/pki.ts';
+} from '../../shared/telemetry/certificates.ts';
+import { serve } from '../../shared/telemetry/http-server.ts';
+import { plainMetricsServer, TlsMetricsServer } from '../../shared/telemetry/metrics/server.ts';
+import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
+import { issueCertificate, readCaCertificate } from '../../shared/vault/pki.ts';
 import type { ControllerContext } from './context.ts';
 
 type ServeMetricsDeps = ControllerContext & { readonly vault: VaultClient };

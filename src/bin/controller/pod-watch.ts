@@ -1,14 +1,14 @@
-import { formatDuration } from '../../base/duration.ts';
-import { eligibilityOptions } from '../../delivery/eligibility.ts';
+import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
+import { formatDuration } from '../../shared/base/duration.ts';
 import {
   createPodsApi,
   followPods,
   isExpiredVersion,
   type PodWatchReport,
   podScope,
-} from '../../kube/follow-pods.ts';
-import type { PodEvent } from '../../kube/pod-facts.ts';
-import { Readiness } from '../../telemetry/health.ts';
+} from '../../shared/kube/follow-pods.ts';
+import type { PodEvent } from '../../shared/kube/pod-facts.ts';
+import { Readiness } from '../../shared/telemetry/health.ts';
 import type { ControllerContext } from './context.ts';
 import { decodeWatchedPod } from './watched-pod.ts';
 

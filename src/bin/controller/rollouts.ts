@@ -1,6 +1,6 @@
-import type { PodNotice } from '../../kube/events/events-api.ts';
-import { registerRolloutMetrics } from '../../rollouts/metrics.ts';
-import { RolloutController } from '../../rollouts/rollout-controller.ts';
+import { registerRolloutMetrics } from '../../controller/rollouts/report/metrics.ts';
+import { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
+import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { ControllerContext } from './context.ts';
 import type { ControllerVault } from './vault.ts';
 

@@ -1,9 +1,9 @@
-import type { Term } from '../../base/term.ts';
-import type { ControllerSettings } from '../../config/settings.ts';
-import { OldKubeletMonitor } from '../../freshness/old-kubelets.ts';
-import { kubeletVersions } from '../../kube/kubelet-versions.ts';
-import type { PodEvent } from '../../kube/pod-facts.ts';
-import { type ReadinessCheck, startHealthServer } from '../../telemetry/health.ts';
+import { OldKubeletMonitor } from '../../controller/freshness/old-kubelets.ts';
+import type { Term } from '../../shared/base/term.ts';
+import type { ControllerSettings } from '../../shared/config/settings.ts';
+import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
+import type { PodEvent } from '../../shared/kube/pod-facts.ts';
+import { type ReadinessCheck, startHealthServer } from '../../shared/telemetry/health.ts';
 import { type ControllerContext, createControllerContext } from './context.ts';
 import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startElection } from './election.ts';

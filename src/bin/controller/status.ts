@@ -1,27 +1,31 @@
-import { messageOf } from '../../base/errors.ts';
-import type { GetTextOptions } from '../../base/get-text.ts';
-import { sanitize } from '../../base/sanitize.ts';
-import { DEFAULT_STATUS_PORT } from '../../config/schema/configuration.ts';
-import type { DeliveryController } from '../../delivery/delivery-controller.ts';
-import type { Election } from '../../election/election.ts';
-import type { FreshnessMonitor } from '../../freshness/monitor.ts';
-import type { RolloutController } from '../../rollouts/rollout-controller.ts';
-import { groupPods, type ListedPod, listWaiting } from '../../status/collect/causes.ts';
-import { certificatesIn, ownCredential, peerHealth } from '../../status/collect/controllers.ts';
-import type { History } from '../../status/collect/history.ts';
-import { listRevisions } from '../../status/collect/revisions.ts';
-import { listRunning } from '../../status/collect/running.ts';
-import { listWorkloads } from '../../status/collect/workloads.ts';
-import { type ReadStatus, statusServer } from '../../status/server.ts';
+import type { DeliveryController } from '../../controller/delivery/delivery-controller.ts';
+import type { Election } from '../../controller/election/election.ts';
+import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
+import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
+import { groupPods, type ListedPod, listWaiting } from '../../controller/status/collect/causes.ts';
+import {
+  certificatesIn,
+  ownCredential,
+  peerHealth,
+} from '../../controller/status/collect/controllers.ts';
+import type { History } from '../../controller/status/collect/history.ts';
+import { listRevisions } from '../../controller/status/collect/revisions.ts';
+import { listRunning } from '../../controller/status/collect/running.ts';
+import { listWorkloads } from '../../controller/status/collect/workloads.ts';
+import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
 import {
   type ControllerStatus,
   type Leadership,
   parseFilter,
   timeText,
-} from '../../status/status.ts';
-import type { ReadinessCheck } from '../../telemetry/health.ts';
-import { serve } from '../../telemetry/http-server.ts';
-import type { Metric } from '../../telemetry/metrics/metric-kit.ts';
+} from '../../controller/status/status.ts';
+import { messageOf } from '../../shared/base/errors.ts';
+import type { GetTextOptions } from '../../shared/base/get-text.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
+import type { ReadinessCheck } from '../../shared/telemetry/health.ts';
+import { serve } from '../../shared/telemetry/http-server.ts';
+import type { Metric } from '../../shared/telemetry/metrics/metric-kit.ts';
 import type { ControllerContext } from './context.ts';
 import type { Roster } from './election.ts';
 import type { ControllerVault } from './vault.ts';

@@ -1,28 +1,36 @@
-import { every } from '../../base/clock.ts';
-import { readText as read } from '../../base/keep-fresh.ts';
-import { patience } from '../../base/patience.ts';
-import type { KeyPair } from '../../base/pem.ts';
-import { TokenBucket } from '../../base/token-bucket.ts';
-import { serviceAccountDir } from '../../kube/api/credentials.ts';
-import { keepIdentityOfFiles } from '../../telemetry/certificates.ts';
-import type { CheckState, ReadinessCheck } from '../../telemetry/health.ts';
-import type { Metrics } from '../../telemetry/metrics/metrics.ts';
-import { type CaMounts, fetchCaBundle, fetchUnverifiedCaBundle } from '../../vault/ca/ca-bundle.ts';
+import { every } from '../../shared/base/clock.ts';
+import { readText as read } from '../../shared/base/keep-fresh.ts';
+import { patience } from '../../shared/base/patience.ts';
+import type { KeyPair } from '../../shared/base/pem.ts';
+import { TokenBucket } from '../../shared/base/token-bucket.ts';
+import { serviceAccountDir } from '../../shared/kube/api/credentials.ts';
+import { keepIdentityOfFiles } from '../../shared/telemetry/certificates.ts';
+import type { CheckState, ReadinessCheck } from '../../shared/telemetry/health.ts';
+import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
+import {
+  type CaMounts,
+  fetchCaBundle,
+  fetchUnverifiedCaBundle,
+} from '../../shared/vault/ca/ca-bundle.ts';
 import {
   fileTrust,
   mountTrust,
   SYSTEM_TRUST,
   untrustedCertificateHandler,
   type VaultTrust,
-} from '../../vault/ca/trust.ts';
-import { routesOf, vaultAgents } from '../../vault/client/http-agents.ts';
+} from '../../shared/vault/ca/trust.ts';
+import { routesOf, vaultAgents } from '../../shared/vault/client/http-agents.ts';
 import {
   createVaultClient,
   type VaultClient,
   type VaultRequest,
-} from '../../vault/client/vault-client.ts';
-import { FinalVaultError, isVaultError, type VaultError } from '../../vault/client/vault-error.ts';
-import { TokenKeeper } from '../../vault/own-token/keeper.ts';
+} from '../../shared/vault/client/vault-client.ts';
+import {
+  FinalVaultError,
+  isVaultError,
+  type VaultError,
+} from '../../shared/vault/client/vault-error.ts';
+import { TokenKeeper } from '../../shared/vault/own-token/keeper.ts';
 import type { ControllerContext } from './context.ts';
 
 /** The controller's access to Vault: the CA certificates that verify it, and a valid token. */

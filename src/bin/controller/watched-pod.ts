@@ -1,13 +1,13 @@
-import { fields } from '../../base/json.ts';
-import type { EligibilityOptions } from '../../delivery/eligibility.ts';
-import { decodeRunningPod } from '../../freshness/running-pod.ts';
-import { decodeRolloutPod } from '../../rollouts/rollout-pod.ts';
-import { decodePodWithTokenClaim } from '../../tokens/claim.ts';
+import type { EligibilityOptions } from '../../controller/delivery/eligibility.ts';
+import { decodeRunningPod } from '../../controller/freshness/running-pod.ts';
+import { decodeRolloutPod } from '../../controller/rollouts/rollout-pod.ts';
+import { decodePodWithTokenClaim } from '../../controller/tokens/claim.ts';
+import { fields } from '../../shared/base/json.ts';
 
 /**
  * Reduces a `v1` Pod from the watch to what the controller needs, so that the large JSON can be dropped. All parts of
- * the controller get the same object, and each stores only its own field: src/tokens stores `claim`, src/freshness
- * `running`, and src/rollouts `rollout`.
+ * the controller get the same object, and each stores only its own field: src/controller/tokens stores `claim`, src/controller/freshness
+ * `running`, and src/controller/rollouts `rollout`.
  */
 export function decodeWatchedPod(
   json: unknown,

@@ -1,4 +1,4 @@
-import { every, systemClock } from '../../base/clock.ts';
+import { every, systemClock } from '../../shared/base/clock.ts';
 
 /** By then the app has been started, so the first collection delays nothing. */
 const FIRST_COLLECTION_MS = 5_000;

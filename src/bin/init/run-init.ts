@@ -1,13 +1,13 @@
 import { writeFileSync, writeSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { systemClock, systemRandom } from '../../base/clock.ts';
-import { ownAddresses } from '../../base/ip.ts';
-import { readTextSync } from '../../base/user-text.ts';
-import { nodeFiles } from '../../init/files.ts';
-import { run } from '../../init/init-container.ts';
-import type { PlanPodSecrets } from '../../init/pod-secrets.ts';
-import { startServer } from '../../init/server.ts';
-import { createVaultClient } from '../../vault/client/vault-client.ts';
+import { nodeFiles } from '../../pod/files.ts';
+import { run } from '../../pod/init-container.ts';
+import type { PlanPodSecrets } from '../../pod/pod-secrets.ts';
+import { startServer } from '../../pod/server/server.ts';
+import { systemClock, systemRandom } from '../../shared/base/clock.ts';
+import { ownAddresses } from '../../shared/base/ip.ts';
+import { readTextSync } from '../../shared/base/user-text.ts';
+import { createVaultClient } from '../../shared/vault/client/vault-client.ts';
 import { keepMemorySmall } from './keep-memory-small.ts';
 
 /** The exit codes that shells report for these signals. */

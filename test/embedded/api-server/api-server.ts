@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../../src/base/clock.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
 import { KINDS, type Kind } from './kinds.ts';
 import { type ListQuery, list } from './list.ts';
 import type { KubeObject, ObjectInput } from './object.ts';

@@ -1,4 +1,4 @@
-import { isObject } from '../../../src/base/json.ts';
+import { isObject } from '../../../src/shared/base/json.ts';
 import { type Handler, type Responder, type SimRequest, send, sendJson } from '../exchange.ts';
 import { type Access, refusal } from './access.ts';
 import { ApiError, badRequest, methodNotAllowed, unsupportedMediaType } from './api-error.ts';

@@ -1,4 +1,4 @@
-import { fields, isObject } from '../../../src/base/json.ts';
+import { fields, isObject } from '../../../src/shared/base/json.ts';
 import { invalid } from './api-error.ts';
 import { KINDS } from './kinds.ts';
 import type { ObjectInput } from './object.ts';

@@ -1,4 +1,4 @@
-import { isObject } from '../../../src/base/json.ts';
+import { isObject } from '../../../src/shared/base/json.ts';
 import { plainText } from '../json.ts';
 
 /** An object as lists have it: the list says what kind its items are. */

@@ -1,4 +1,4 @@
-import { isObject } from '../../../src/base/json.ts';
+import { isObject } from '../../../src/shared/base/json.ts';
 
 /** JSON merge patch (RFC 7396). */
 export function mergePatch(target: unknown, patch: unknown): unknown {

@@ -1,4 +1,4 @@
-import { fields } from '../../../src/base/json.ts';
+import { fields } from '../../../src/shared/base/json.ts';
 import type { KubeObject } from './object.ts';
 
 /** A pod as the API server keeps a new one: what its author says of its status is ignored. */

@@ -1,4 +1,4 @@
-import type { Cancel } from '../../../src/base/clock.ts';
+import type { Cancel } from '../../../src/shared/base/clock.ts';
 import { expired, type Status } from './api-error.ts';
 import { apiVersionOf, type Kind } from './kinds.ts';
 import type { KubeObject } from './object.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock, Random } from '../../../src/base/clock.ts';
-import { isObject } from '../../../src/base/json.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
+import { isObject } from '../../../src/shared/base/json.ts';
 import { uuid } from '../identifiers.ts';
 import { plainText } from '../json.ts';
 import { alreadyExists, badRequest, conflict, invalid, notFound } from './api-error.ts';

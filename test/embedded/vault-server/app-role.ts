@@ -1,4 +1,4 @@
-import { parseRoleName } from '../../../src/wire/role-name.ts';
+import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 import { uuid } from '../identifiers.ts';
 import { data, listed, NOTHING, type Outcome, VaultRefusal } from './call.ts';
 import { inBlocks, notACidr } from './cidr.ts';

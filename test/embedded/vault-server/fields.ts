@@ -1,4 +1,4 @@
-import { parseGoDuration } from '../../../src/base/duration.ts';
+import { parseGoDuration } from '../../../src/shared/base/duration.ts';
 import { plainText } from '../json.ts';
 import { type Fields, VaultRefusal } from './call.ts';
 

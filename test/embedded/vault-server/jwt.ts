@@ -1,6 +1,6 @@
 /** The JWT auth method, for ES256 tokens and keys in the configuration. */
 import { verify } from 'node:crypto';
-import { fields, text } from '../../../src/base/json.ts';
+import { fields, text } from '../../../src/shared/base/json.ts';
 import { type Fields, listed, NOTHING, type Outcome, VaultRefusal } from './call.ts';
 import { flagField, listField, secondsField, textField } from './fields.ts';
 import type { JwtMount, RoutedCall } from './state.ts';

@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../../src/base/clock.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
 import { type HttpOptions, type SimServer, serveHttp } from '../http-server.ts';
 import { vaultHandler } from './handler.ts';
 import { createVaultServer, type VaultServer } from './vault-server.ts';

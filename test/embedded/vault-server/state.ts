@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../../src/base/clock.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
 import type { Fields, Outcome, VaultCall } from './call.ts';
 import type { Rule } from './policy.ts';
 import type { Token, Tokens } from './tokens.ts';

@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../../src/base/clock.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
 import { tokenText } from '../identifiers.ts';
 import type { Fields } from './call.ts';
 import type { Alias } from './policy.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/shared/base/clock.ts';
 import type { Traffic } from '../../support/network/machine.ts';
 import { PODS, SERVERS } from '../../support/network/network.ts';
 import { pick, seededRandom } from '../../support/seeded-random.ts';

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Records what Go's own hashicorp/memberlist and hashicorp/serf write, as the fixtures of the unit
-# tests of src/raft/gossip/wire and src/raft/msgpack. Takes Go; the modules come through its own client.
+# tests of src/controller/raft/gossip/wire and src/controller/raft/msgpack. Takes Go; the modules come through its own client.
 # Usage: test/go/gossip-wire/record.sh
 set -eu
 here=$(CDPATH= cd -- "$(dirname -- "$0")" && pwd)

@@ -1,5 +1,5 @@
 // Writes, one a line, the bytes that hashicorp/raft puts on a connection for the messages of
-// test/unit/raft/consensus/wire/samples.ts, by the same names. Run, in this folder:
+// test/unit/controller/raft/consensus/wire/samples.ts, by the same names. Run, in this folder:
 //
 //	go run . > ../../unit/raft/consensus/wire/golden/hashicorp-raft-1.7.3.txt
 package main

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { version } from '../../../src/base/version.ts';
+import { version } from '../../../src/shared/base/version.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');

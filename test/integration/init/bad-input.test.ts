@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlain, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { LARGEST_PUSH_BYTES } from '../../../src/wire/push.ts';
+import { LARGEST_PUSH_BYTES } from '../../../src/shared/wire/push.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
 import { goodPush, scriptedVault } from '../../support/init/scripted-vault.ts';

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fieldsOf } from '../../../src/secrets/answer.ts';
-import { isGenerated } from '../../../src/secrets/lifetime.ts';
-import { EngineChangedError } from '../../../src/secrets/read-errors.ts';
+import { fieldsOf } from '../../../src/pod/secrets/read/answer.ts';
+import { isGenerated } from '../../../src/pod/secrets/read/lifetime.ts';
+import { EngineChangedError } from '../../../src/pod/secrets/read/read-errors.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { realReader, wanted } from '../../support/secrets/real-reader.ts';

@@ -4,9 +4,9 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { capabilitiesOn } from '../../../src/doctor/policy-matching.ts';
-import { parsePolicy } from '../../../src/doctor/policy-parser.ts';
-import type { SetupPlan } from '../../../src/setup/plan.ts';
+import { capabilitiesOn } from '../../../src/cli/doctor/vault/policy-matching.ts';
+import { parsePolicy } from '../../../src/cli/doctor/vault/policy-parser.ts';
+import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
 import { changesIn, doctorComplaints } from '../../support/doctor/after-setup.ts';
 import { formerCheckout } from '../../support/former/former-dist.ts';
 import { assertFinds } from '../../support/installation/doctor.ts';
@@ -276,7 +276,7 @@ test('what the script of 1.0.0-alpha.5 has made fails no check, and the new scri
   const release = { version: '1.0.0-alpha.5', commit: '26ed80fbb1a8652ba54ea4632ffe144c9596ad85' };
   const checkout = await formerCheckout(release, administrator.folder.path);
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(checkout, 'node_modules'));
-  const former = await import(pathToFileURL(join(checkout, 'src/setup/setup-script.ts')).href);
+  const former = await import(pathToFileURL(join(checkout, 'src/cli/setup/setup-script.ts')).href);
   for (const kv of ['secret', 'legacy']) {
     const old = { ...planFor(vault, cluster, `old-${kv}`), kv };
     const its = new Administrator(vault);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { systemClock as clock } from '../../../src/base/clock.ts';
-import { parseRoleName } from '../../../src/wire/role-name.ts';
+import { systemClock as clock } from '../../../src/shared/base/clock.ts';
+import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 import { commandsIn, sectionOf } from '../../support/docs/markdown.ts';
 import { changesIn, doctorComplaints, type World } from '../../support/doctor/after-setup.ts';
 import { assertFinds } from '../../support/installation/doctor.ts';

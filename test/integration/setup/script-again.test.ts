@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../../src/setup/marks.ts';
-import type { SetupPlan } from '../../../src/setup/plan.ts';
+import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../../src/cli/setup/marks.ts';
+import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
 import { blocksIn, commandsIn, sectionOf } from '../../support/docs/markdown.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';

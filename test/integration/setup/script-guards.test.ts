@@ -4,9 +4,9 @@ import { existsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { invocationOf } from '../../../src/setup/invocation.ts';
-import type { SetupCommand } from '../../../src/setup/options/options.ts';
-import type { SetupPlan } from '../../../src/setup/plan.ts';
+import { invocationOf } from '../../../src/cli/setup/invocation.ts';
+import type { SetupCommand } from '../../../src/cli/setup/options/options.ts';
+import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
 import { formerCheckout } from '../../support/former/former-dist.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startOpenBao } from '../../support/real/openbao.ts';
@@ -49,7 +49,7 @@ async function refusal(run: Promise<string>): Promise<string> {
 async function release(version: string, commit: string, file: string) {
   const checkout = await formerCheckout({ version, commit }, new ScratchFolder('former').path);
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(checkout, 'node_modules'));
-  const { setupScript } = await import(pathToFileURL(join(checkout, 'src/setup', file)).href);
+  const { setupScript } = await import(pathToFileURL(join(checkout, 'src/cli/setup', file)).href);
   return (administrator: Administrator, plan: SetupPlan) => {
     administrator.folder.write('former.sh', setupScript(plan));
     return administrator.types('sh former.sh');

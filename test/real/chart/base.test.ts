@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { loadSettings } from '../../../src/config/load-settings.ts';
+import { loadSettings } from '../../../src/shared/config/load-settings.ts';
 import {
   configText,
   type KubeObject,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ControllerSettings } from '../../../src/config/settings.ts';
+import type { ControllerSettings } from '../../../src/shared/config/settings.ts';
 import { load, problemsOf, settingsOf } from '../../support/config/load.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { type OldManifest, podOf, readManifest } from './manifest.ts';

@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
-import { hostPort } from '../../../src/base/ip.ts';
+import { hostPort } from '../../../src/shared/base/ip.ts';
 import type { OpenBao } from '../../support/real/openbao.ts';
 
 /** The original's init containers listen there, although its manifests do not say so. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, describe, test } from 'node:test';
-import type { Finding } from '../../../src/doctor/finding.ts';
+import type { Finding } from '../../../src/cli/doctor/finding.ts';
 import { inShort } from '../../support/doctor/findings.ts';
 import { initProcess } from '../../support/installation/image.ts';
 import type { Pod } from '../../support/installation/pod.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
-import { version } from '../../../src/base/version.ts';
+import { version } from '../../../src/shared/base/version.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
 import type { Pod } from '../../support/installation/pod.ts';

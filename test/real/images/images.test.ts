@@ -3,7 +3,7 @@ import { chmodSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import lock from '../../../package-lock.json' with { type: 'json' };
-import { encodePush } from '../../../src/wire/push.ts';
+import { encodePush } from '../../../src/shared/wire/push.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
 import { joinArchives } from '../../../tools/release/images.ts';
 import { pack } from '../../../tools/release/pack.ts';

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { systemClock } from '../../../src/base/clock.ts';
-import { examineKubelets } from '../../../src/doctor/api-server.ts';
-import { AGENT_LABEL } from '../../../src/inject/policy.ts';
-import { findCredentials } from '../../../src/kube/api/credentials.ts';
-import { createKubeClient } from '../../../src/kube/api/kube-client.ts';
-import { ANNOTATION, decodePod } from '../../../src/kube/pod-facts.ts';
+import { examineKubelets } from '../../../src/cli/doctor/cluster/api-server.ts';
+import { AGENT_LABEL } from '../../../src/cli/inject/policy.ts';
+import { systemClock } from '../../../src/shared/base/clock.ts';
+import { findCredentials } from '../../../src/shared/kube/api/credentials.ts';
+import { createKubeClient } from '../../../src/shared/kube/api/kube-client.ts';
+import { ANNOTATION, decodePod } from '../../../src/shared/kube/pod-facts.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import {
   type KubeObject,

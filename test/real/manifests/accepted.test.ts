@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { version } from '../../../src/base/version.ts';
+import { version } from '../../../src/shared/base/version.ts';
 import { mountedFiles } from '../../support/chart/mounted-files.ts';
 import { configText, type KubeObject } from '../../support/chart/rendered-chart.ts';
 import { settingsOf } from '../../support/config/load.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_INIT_PORT } from '../../../src/wire/push.ts';
+import { DEFAULT_INIT_PORT } from '../../../src/shared/wire/push.ts';
 import { kustomized, type Overlay } from './kubectl.ts';
 import { type PodPlace, reaches } from './reach.ts';
 

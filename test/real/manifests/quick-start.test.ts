@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { KUBELET_ENV_FILE } from '../../../src/secrets/annotations.ts';
+import { KUBELET_ENV_FILE } from '../../../src/pod/secrets/plan/annotations.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { prepareInitContainer } from '../../support/inject/inject.ts';
 import { leaks } from '../../support/installation/secrets.ts';

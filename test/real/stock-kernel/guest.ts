@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, globSync, realpathSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildSync } from 'esbuild';
-import { codeOf } from '../../../src/base/errors.ts';
+import { codeOf } from '../../../src/shared/base/errors.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';

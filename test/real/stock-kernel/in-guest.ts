@@ -1,5 +1,5 @@
 /** The tests that files.test.ts runs in the guest: what apps see of a real sidecar's files, in volumes like the kubelet's. */
-import '../../unit/secrets/file-set.test.ts';
+import '../../unit/pod/secrets/write/file-set.test.ts';
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

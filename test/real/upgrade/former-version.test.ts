@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { version } from '../../../src/base/version.ts';
+import { version } from '../../../src/shared/base/version.ts';
 import { PROMISED_NAMES, promisedNames } from '../../../tools/docs/public-names.ts';
 import { execute } from '../../support/execute.ts';
 import { FORMER_COMMIT, FORMER_VERSION, formerDist } from '../../support/former/former-dist.ts';

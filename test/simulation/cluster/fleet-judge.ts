@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
-import { type ClusterReport, DEFAULT_CLUSTER_TIMES } from '../../../src/raft/cluster/cluster-io.ts';
-import { findServer, isMajority } from '../../../src/raft/consensus/core/configuration.ts';
-import type { ClusterName, Configuration } from '../../../src/raft/consensus/raft-messages.ts';
+import {
+  type ClusterReport,
+  DEFAULT_CLUSTER_TIMES,
+} from '../../../src/controller/raft/cluster/cluster-io.ts';
+import {
+  findServer,
+  isMajority,
+} from '../../../src/controller/raft/consensus/core/configuration.ts';
+import type {
+  ClusterName,
+  Configuration,
+} from '../../../src/controller/raft/consensus/raft-messages.ts';
 import type { Fleet } from './fleet.ts';
 import { nameOf } from './raft-groups.ts';
 import type { SimController } from './sim-controller.ts';

@@ -1,6 +1,9 @@
-import { bootstrapped } from '../../../src/raft/consensus/core/configuration.ts';
-import type { ClusterName } from '../../../src/raft/consensus/raft-messages.ts';
-import { isNothing, type KeptState } from '../../../src/raft/consensus/storage/kept-state.ts';
+import { bootstrapped } from '../../../src/controller/raft/consensus/core/configuration.ts';
+import type { ClusterName } from '../../../src/controller/raft/consensus/raft-messages.ts';
+import {
+  isNothing,
+  type KeptState,
+} from '../../../src/controller/raft/consensus/storage/kept-state.ts';
 import { Judge } from '../raft/judge.ts';
 import { GOOD_WEATHER, Network, type Weather } from '../raft/network.ts';
 import { SimServer } from '../raft/sim-server.ts';

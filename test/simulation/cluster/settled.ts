@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findServer, votersOf } from '../../../src/raft/consensus/core/configuration.ts';
+import { findServer, votersOf } from '../../../src/controller/raft/consensus/core/configuration.ts';
 import type { Fleet } from './fleet.ts';
 import type { SimController } from './sim-controller.ts';
 

@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
-import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
-import { type ClusterCore, createClusterCore } from '../../../src/raft/cluster/cluster-core.ts';
+import {
+  type ClusterCore,
+  createClusterCore,
+} from '../../../src/controller/raft/cluster/cluster-core.ts';
 import {
   type ClusterAction,
   type ClusterInput,
   DEFAULT_CLUSTER_TIMES,
-} from '../../../src/raft/cluster/cluster-io.ts';
-import type { ClusterName } from '../../../src/raft/consensus/raft-messages.ts';
+} from '../../../src/controller/raft/cluster/cluster-io.ts';
+import type { ClusterName } from '../../../src/controller/raft/consensus/raft-messages.ts';
 import {
   hasConfiguration,
   type KeptState,
   NOTHING_KEPT,
-} from '../../../src/raft/consensus/storage/kept-state.ts';
+} from '../../../src/controller/raft/consensus/storage/kept-state.ts';
+import { FinalKubeError, RetryableKubeError } from '../../../src/shared/kube/api/kube-error.ts';
 import { hold } from '../raft/hold.ts';
 import type { SimServer } from '../raft/sim-server.ts';
 import type { Fleet } from './fleet.ts';

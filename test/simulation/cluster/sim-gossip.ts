@@ -1,4 +1,7 @@
-import type { ClusterMember, Description } from '../../../src/raft/cluster/cluster-io.ts';
+import type {
+  ClusterMember,
+  Description,
+} from '../../../src/controller/raft/cluster/cluster-io.ts';
 import type { World } from '../raft/world.ts';
 
 /** A gossip member. */

@@ -1,5 +1,8 @@
-import type { ClusterSight } from '../../../src/raft/cluster/cluster-io.ts';
-import type { ClusterLease, ClusterLeaseChange } from '../../../src/raft/cluster/cluster-lease.ts';
+import type { ClusterSight } from '../../../src/controller/raft/cluster/cluster-io.ts';
+import type {
+  ClusterLease,
+  ClusterLeaseChange,
+} from '../../../src/controller/raft/cluster/cluster-lease.ts';
 
 /** A write of the Lease by a process or a person. */
 export interface LeaseWrite {

@@ -1,10 +1,10 @@
-import type { Logger } from '../../../src/base/logger.ts';
-import { writeCredential } from '../../../src/init/credential-files.ts';
-import { checkToken } from '../../../src/init/push/check-token.ts';
-import { exchange } from '../../../src/init/push/exchange.ts';
-import { PushSelector } from '../../../src/init/push/push-selector.ts';
-import { parsePush } from '../../../src/wire/push.ts';
-import type { Answer } from '../../../src/wire/push-answer.ts';
+import { writeCredential } from '../../../src/pod/credential-files.ts';
+import { checkToken } from '../../../src/pod/login/push/check-token.ts';
+import { exchange } from '../../../src/pod/login/push/exchange.ts';
+import { PushSelector } from '../../../src/pod/login/push/push-selector.ts';
+import type { Logger } from '../../../src/shared/base/logger.ts';
+import { parsePush } from '../../../src/shared/wire/push.ts';
+import type { Answer } from '../../../src/shared/wire/push-answer.ts';
 import { aTarget, EXCHANGED, filesInMemory, initSettings } from '../../support/init/parts.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import { ROLE_ID } from './sim-vault.ts';

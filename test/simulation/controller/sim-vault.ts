@@ -1,7 +1,7 @@
-import type { Clock, Random } from '../../../src/base/clock.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
-import { checkAnswer, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
+import { checkAnswer, RetryableVaultError } from '../../../src/shared/vault/client/vault-error.ts';
 import type { Handler } from '../../embedded/exchange.ts';
 import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
 import { askWhole, type WholeAnswer } from '../../embedded/in-memory.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseClaim } from '../../../src/raft/election/claim.ts';
+import { parseClaim } from '../../../src/controller/raft/election/claim.ts';
 import { assertAllServed, assertNoneTwice } from '../controller/judgement.ts';
 import type { Act, Fleet } from './fleet.ts';
 import { BY_HAND, type Commit } from './lease-history.ts';

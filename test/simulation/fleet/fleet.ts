@@ -1,4 +1,4 @@
-import type { LeaseReport } from '../../../src/election/lease/messages.ts';
+import type { LeaseReport } from '../../../src/controller/election/lease/messages.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
 import { SimCluster } from '../controller/sim-cluster.ts';
 import { leaseHistory } from './lease-history.ts';

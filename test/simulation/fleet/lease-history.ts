@@ -1,4 +1,4 @@
-import { decodeLease, type KubeLease } from '../../../src/kube/leader-lease.ts';
+import { decodeLease, type KubeLease } from '../../../src/shared/kube/leader-lease.ts';
 import type { ApiServer } from '../../embedded/api-server/api-server.ts';
 import { apiHandler } from '../../embedded/api-server/handler.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';

@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../../src/base/clock.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
 import type { Handler, SimRequest } from '../../embedded/exchange.ts';
 import { ask, type Receiver } from '../../embedded/in-memory.ts';
 

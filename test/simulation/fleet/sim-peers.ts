@@ -1,11 +1,11 @@
-import type { Clock, Random } from '../../../src/base/clock.ts';
 import {
   type ConnectionEnd,
   encodeHello,
   HEARTBEAT_MS,
   type PeerEvents,
   type PeerTransport,
-} from '../../../src/election/peer-port.ts';
+} from '../../../src/controller/election/peer-port.ts';
+import type { Clock, Random } from '../../../src/shared/base/clock.ts';
 import type { Member } from './sim-member.ts';
 
 /** Attacks on the network between controllers, as shares of the connections (0 to 1). */

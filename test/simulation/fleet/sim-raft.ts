@@ -1,4 +1,4 @@
-import { claimText } from '../../../src/raft/election/claim.ts';
+import { claimText } from '../../../src/controller/raft/election/claim.ts';
 import type { SimCluster } from '../controller/sim-cluster.ts';
 import type { Member } from './sim-member.ts';
 

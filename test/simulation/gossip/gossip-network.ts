@@ -1,5 +1,5 @@
-import type { Random } from '../../../src/base/clock.ts';
-import type { Endpoint } from '../../../src/raft/gossip/messages.ts';
+import type { Endpoint } from '../../../src/controller/raft/gossip/messages.ts';
+import type { Random } from '../../../src/shared/base/clock.ts';
 import type { VirtualClock } from '../../support/virtual-clock.ts';
 import type { Gossiper } from './gossiper.ts';
 

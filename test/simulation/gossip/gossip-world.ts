@@ -1,4 +1,4 @@
-import type { Random } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/shared/base/clock.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { type VirtualClock, virtualClock } from '../../support/virtual-clock.ts';
 import { anyClockError, startProcess } from '../sim-process.ts';

@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
-import type { Cancel, Random } from '../../../src/base/clock.ts';
-import { LAN_RULES } from '../../../src/raft/gossip/core/settings.ts';
-import type { Endpoint, Message, Ping, PushPull } from '../../../src/raft/gossip/messages.ts';
-import { createSerf, type Serf } from '../../../src/raft/gossip/serf/serf.ts';
+import { LAN_RULES } from '../../../src/controller/raft/gossip/core/settings.ts';
+import type {
+  Endpoint,
+  Message,
+  Ping,
+  PushPull,
+} from '../../../src/controller/raft/gossip/messages.ts';
+import { createSerf, type Serf } from '../../../src/controller/raft/gossip/serf/serf.ts';
 import {
   SERF_RULES,
   type SerfAction,
   type SerfChange,
   type SerfInput,
-} from '../../../src/raft/gossip/serf/serf-io.ts';
+} from '../../../src/controller/raft/gossip/serf/serf-io.ts';
+import type { Cancel, Random } from '../../../src/shared/base/clock.ts';
 import { VERSIONS } from '../../support/raft/gossip/message-text.ts';
 import { textCodec } from '../../support/raft/gossip/text-codec.ts';
 import type { SimProcess } from '../sim-process.ts';

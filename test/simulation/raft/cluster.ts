@@ -3,8 +3,8 @@ import {
   bootstrapped,
   findServer,
   votersOf,
-} from '../../../src/raft/consensus/core/configuration.ts';
-import type { RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
+} from '../../../src/controller/raft/consensus/core/configuration.ts';
+import type { RaftStatus } from '../../../src/controller/raft/consensus/core/raft-io.ts';
 import { digestOf } from './digest.ts';
 import { Judge } from './judge.ts';
 import { GOOD_WEATHER, Network } from './network.ts';

@@ -1,4 +1,4 @@
-import type { Entry, Snapshot } from '../../../src/raft/consensus/raft-messages.ts';
+import type { Entry, Snapshot } from '../../../src/controller/raft/consensus/raft-messages.ts';
 
 /** A hash of all applied entries, which differs for any two histories. */
 export function applied(digest: number, entry: Entry): number {

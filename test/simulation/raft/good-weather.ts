@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findServer } from '../../../src/raft/consensus/core/configuration.ts';
+import { findServer } from '../../../src/controller/raft/consensus/core/configuration.ts';
 import type { Cluster } from './cluster.ts';
 
 /** Enough for two elections and the pending changes of the membership, one after the other. */

@@ -1,13 +1,23 @@
 import assert from 'node:assert/strict';
-import { findServer, isVoter, votersOf } from '../../../src/raft/consensus/core/configuration.ts';
-import type { RaftOutput, RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
+import {
+  findServer,
+  isVoter,
+  votersOf,
+} from '../../../src/controller/raft/consensus/core/configuration.ts';
+import type {
+  RaftOutput,
+  RaftStatus,
+} from '../../../src/controller/raft/consensus/core/raft-io.ts';
 import type {
   Configuration,
   Entry,
   Request,
   Response,
-} from '../../../src/raft/consensus/raft-messages.ts';
-import type { KeptState, StateChange } from '../../../src/raft/consensus/storage/kept-state.ts';
+} from '../../../src/controller/raft/consensus/raft-messages.ts';
+import type {
+  KeptState,
+  StateChange,
+} from '../../../src/controller/raft/consensus/storage/kept-state.ts';
 import { restoredDigest } from './digest.ts';
 import { hold } from './hold.ts';
 import type { Release, SimServer } from './sim-server.ts';

@@ -1,4 +1,4 @@
-import type { Request, Response } from '../../../src/raft/consensus/raft-messages.ts';
+import type { Request, Response } from '../../../src/controller/raft/consensus/raft-messages.ts';
 import type { SimServer } from './sim-server.ts';
 import type { World } from './world.ts';
 

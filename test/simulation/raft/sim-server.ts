@@ -1,17 +1,17 @@
-import { createRaft, type Raft } from '../../../src/raft/consensus/core/raft-core.ts';
+import { createRaft, type Raft } from '../../../src/controller/raft/consensus/core/raft-core.ts';
 import {
   DEFAULT_SETTINGS,
   type RaftInput,
   type RaftOutput,
   type RaftStatus,
-} from '../../../src/raft/consensus/core/raft-io.ts';
-import { isHeartbeat } from '../../../src/raft/consensus/core/replicating.ts';
-import type { Request, Response } from '../../../src/raft/consensus/raft-messages.ts';
+} from '../../../src/controller/raft/consensus/core/raft-io.ts';
+import { isHeartbeat } from '../../../src/controller/raft/consensus/core/replicating.ts';
+import type { Request, Response } from '../../../src/controller/raft/consensus/raft-messages.ts';
 import {
   type KeptState,
   NOTHING_KEPT,
   withChange,
-} from '../../../src/raft/consensus/storage/kept-state.ts';
+} from '../../../src/controller/raft/consensus/storage/kept-state.ts';
 import { applied, restoredDigest } from './digest.ts';
 import { hold } from './hold.ts';
 import type { Judge } from './judge.ts';

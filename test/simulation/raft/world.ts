@@ -1,5 +1,5 @@
 import TinyQueue from 'tinyqueue';
-import type { Random } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/shared/base/clock.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 
 interface Happening {

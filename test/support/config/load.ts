@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type LoadedSettings, loadSettings } from '../../../src/config/load-settings.ts';
-import type { ControllerSettings } from '../../../src/config/settings.ts';
+import { type LoadedSettings, loadSettings } from '../../../src/shared/config/load-settings.ts';
+import type { ControllerSettings } from '../../../src/shared/config/settings.ts';
 import { CONFIG_ENVIRONMENT } from './config-text.ts';
 
 type Files = Readonly<Record<string, string>>;

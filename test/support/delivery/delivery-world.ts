@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { VaultErrorKind } from '../../../src/vault/client/vault-error.ts';
-import { PUSH_DEADLINE_MS, type Result } from '../../../src/wire/push-answer.ts';
+import type { VaultErrorKind } from '../../../src/shared/vault/client/vault-error.ts';
+import { PUSH_DEADLINE_MS, type Result } from '../../../src/shared/wire/push-answer.ts';
 import type { PodBuilder } from './pods.ts';
 import { type Call, leading, REFUSED, type Rig, replied, vaultError } from './rig.ts';
 

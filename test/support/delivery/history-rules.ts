@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { compileGlob } from '../../../src/base/pattern.ts';
-import type { WrappingToken } from '../../../src/delivery/credential-source.ts';
-import type { PushOutcome } from '../../../src/delivery/pusher.ts';
+import type { WrappingToken } from '../../../src/controller/delivery/credential-source.ts';
+import type { PushOutcome } from '../../../src/controller/delivery/pusher.ts';
+import { compileGlob } from '../../../src/shared/base/pattern.ts';
 import type { PodBuilder } from './pods.ts';
 import { type Call, Rig, SECRET_MARK } from './rig.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { PushOutcome } from '../../../src/delivery/pusher.ts';
-import { type Result, STATUS_OF } from '../../../src/wire/push-answer.ts';
+import type { PushOutcome } from '../../../src/controller/delivery/pusher.ts';
+import { type Result, STATUS_OF } from '../../../src/shared/wire/push-answer.ts';
 import { HistoryRules, isAllowed } from './history-rules.ts';
 import { aPod, type PodBuilder } from './pods.ts';
 import { type Call, REFUSED, replied, vaultError, vaultProblem } from './rig.ts';

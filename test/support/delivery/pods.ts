@@ -2,9 +2,9 @@ import type {
   ContainerStart,
   InitContainerState,
   RunningContainer,
-} from '../../../src/kube/init-facts.ts';
-import type { PodFacts } from '../../../src/kube/pod-facts.ts';
-import type { FailureReason } from '../../../src/wire/termination.ts';
+} from '../../../src/shared/kube/init-facts.ts';
+import type { PodFacts } from '../../../src/shared/kube/pod-facts.ts';
+import type { FailureReason } from '../../../src/shared/wire/termination.ts';
 
 /**
  * The facts of a pod that wants a credential. Every method returns a new builder:

@@ -1,29 +1,32 @@
 import assert from 'node:assert/strict';
-import type { AuthorizationRule } from '../../../src/base/pattern.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import type { CredentialSource, WrappingToken } from '../../../src/delivery/credential-source.ts';
-import { DeliveryController } from '../../../src/delivery/delivery-controller.ts';
 import type {
-  DeliveryReport,
-  PodRef,
-  VaultProblem,
-} from '../../../src/delivery/delivery-report.ts';
-import type { EligibilityOptions } from '../../../src/delivery/eligibility.ts';
+  CredentialSource,
+  WrappingToken,
+} from '../../../src/controller/delivery/credential-source.ts';
+import { DeliveryController } from '../../../src/controller/delivery/delivery-controller.ts';
+import type { EligibilityOptions } from '../../../src/controller/delivery/eligibility.ts';
 import type {
   ProbeOutcome,
   Pusher,
   PushOutcome,
   PushTarget,
-} from '../../../src/delivery/pusher.ts';
-import { eventForReport } from '../../../src/delivery/reporters/event-reporter.ts';
-import type { Role } from '../../../src/delivery/role.ts';
-import { decodePod, type PodEvent } from '../../../src/kube/pod-facts.ts';
+} from '../../../src/controller/delivery/pusher.ts';
+import type {
+  DeliveryReport,
+  PodRef,
+  VaultProblem,
+} from '../../../src/controller/delivery/reporters/delivery-report.ts';
+import { eventForReport } from '../../../src/controller/delivery/reporters/event-reporter.ts';
+import type { Role } from '../../../src/controller/delivery/role.ts';
+import type { AuthorizationRule } from '../../../src/shared/base/pattern.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import { decodePod, type PodEvent } from '../../../src/shared/kube/pod-facts.ts';
 import {
   FinalVaultError,
   RetryableVaultError,
   type VaultErrorKind,
-} from '../../../src/vault/client/vault-error.ts';
-import type { Reply, Result } from '../../../src/wire/push-answer.ts';
+} from '../../../src/shared/vault/client/vault-error.ts';
+import type { Reply, Result } from '../../../src/shared/wire/push-answer.ts';
 import type { PodJson } from '../kube/pod-json.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
 import { aPod, type PodBuilder } from './pods.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Role } from '../../../src/delivery/role.ts';
-import { parseRoleName } from '../../../src/wire/role-name.ts';
+import type { Role } from '../../../src/controller/delivery/role.ts';
+import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 
 export function namedRole(name: string): Role {
   return { kind: 'named', name: parseRoleName(name) ?? assert.fail(name) };

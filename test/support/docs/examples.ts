@@ -1,9 +1,9 @@
 /** Finds the examples in a page of the manual that ask for secrets, and the access files that the page shows. */
 import { isScalar, parseAllDocuments, visit } from 'yaml';
-import { parseLines, parseSecrets } from '../../../src/secrets/grammar.ts';
-import type { SecretRequest } from '../../../src/secrets/request.ts';
-import { parseTemplate } from '../../../src/secrets/template/template.ts';
-import { parseVariableLine } from '../../../src/secrets/variable-line.ts';
+import { parseLines, parseSecrets } from '../../../src/pod/secrets/plan/grammar.ts';
+import { parseVariableLine } from '../../../src/pod/secrets/plan/variable-line.ts';
+import type { SecretRequest } from '../../../src/pod/secrets/read/request.ts';
+import { parseTemplate } from '../../../src/pod/secrets/template/template.ts';
 
 export interface Example {
   readonly kind: 'files' | 'variables' | 'template' | 'from-vault';

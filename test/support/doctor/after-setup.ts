@@ -1,13 +1,13 @@
 /** Runs the doctor with the controllers' own login in a Vault that setup has prepared, and plants faults there. */
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
-import { systemClock as clock } from '../../../src/base/clock.ts';
-import { examineNamespaceRoles } from '../../../src/doctor/namespace-roles.ts';
-import type { RolesToExamine } from '../../../src/doctor/role-shapes.ts';
-import { examineVault } from '../../../src/doctor/vault.ts';
-import { examineKeepAlive } from '../../../src/doctor/vault-policy.ts';
-import type { SetupPlan } from '../../../src/setup/plan.ts';
-import { setupValues } from '../../../src/setup/values.ts';
+import { examineNamespaceRoles } from '../../../src/cli/doctor/vault/namespace-roles.ts';
+import type { RolesToExamine } from '../../../src/cli/doctor/vault/role-shapes.ts';
+import { examineVault } from '../../../src/cli/doctor/vault/vault.ts';
+import { examineKeepAlive } from '../../../src/cli/doctor/vault/vault-policy.ts';
+import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
+import { setupValues } from '../../../src/cli/setup/values.ts';
+import { systemClock as clock } from '../../../src/shared/base/clock.ts';
 import { settingsOf } from '../config/load.ts';
 import type { OpenBao } from '../real/openbao.ts';
 import type { ScratchFolder } from '../real/scratch-folder.ts';

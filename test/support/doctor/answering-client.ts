@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { KubeClient, KubeRequest } from '../../../src/kube/api/kube-client.ts';
+import type { KubeClient, KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
 
 /** An API server that gives these answers or errors in turn, and then repeats the last one. */
 export function answering(...answers: unknown[]): KubeClient & { requests: KubeRequest[] } {

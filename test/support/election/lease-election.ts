@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
-import type { Term } from '../../../src/base/term.ts';
 import {
   LeaseElection,
   type LeaseElectionDeps,
-} from '../../../src/election/lease/lease-election.ts';
+} from '../../../src/controller/election/lease/lease-election.ts';
 import {
   DEFAULT_TIMES,
   type Holder,
   type LeaseReport,
-} from '../../../src/election/lease/messages.ts';
+} from '../../../src/controller/election/lease/messages.ts';
+import type { Term } from '../../../src/shared/base/term.ts';
 import {
   FinalKubeError,
   type KubeError,
   RetryableKubeError,
-} from '../../../src/kube/api/kube-error.ts';
-import type { KubeLease, LeaseChange, LeasesApi } from '../../../src/kube/leader-lease.ts';
+} from '../../../src/shared/kube/api/kube-error.ts';
+import type { KubeLease, LeaseChange, LeasesApi } from '../../../src/shared/kube/leader-lease.ts';
 import { virtualClock } from '../virtual-clock.ts';
 
 type Asked =

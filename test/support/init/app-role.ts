@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { systemClock } from '../../../src/base/clock.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
-import { mintSecretId } from '../../../src/vault/secret-id.ts';
-import type { Push } from '../../../src/wire/push.ts';
-import { parseRoleName } from '../../../src/wire/role-name.ts';
+import { systemClock } from '../../../src/shared/base/clock.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import { createVaultClient } from '../../../src/shared/vault/client/vault-client.ts';
+import { mintSecretId } from '../../../src/shared/vault/secret-id.ts';
+import type { Push } from '../../../src/shared/wire/push.ts';
+import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 import type { OpenBao } from '../real/openbao.ts';
 
 export interface AppRoleOptions {

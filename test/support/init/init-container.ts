@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { encodePush, type Push } from '../../../src/wire/push.ts';
-import { parseReply, type Reply } from '../../../src/wire/push-answer.ts';
+import { encodePush, type Push } from '../../../src/shared/wire/push.ts';
+import { parseReply, type Reply } from '../../../src/shared/wire/push-answer.ts';
 import { podAddresses } from '../installation/addresses.ts';
 import { type LogLine, linesOf } from '../installation/controller.ts';
 import { builtProgram } from '../installation/programs.ts';

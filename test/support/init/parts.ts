@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
-import { createLog } from '../../../src/base/logger.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import type { Environment } from '../../../src/base/user-text.ts';
-import type { Files } from '../../../src/init/files.ts';
+import type { Files } from '../../../src/pod/files.ts';
 import {
   type AcceptedPush,
   PushSelector,
   type PushSelectorDeps,
-} from '../../../src/init/push/push-selector.ts';
-import type { Target } from '../../../src/init/push/target.ts';
-import { readSettings, type Settings } from '../../../src/init/settings.ts';
-import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
-import type { Push } from '../../../src/wire/push.ts';
-import type { Answer } from '../../../src/wire/push-answer.ts';
+} from '../../../src/pod/login/push/push-selector.ts';
+import type { Target } from '../../../src/pod/login/push/target.ts';
+import { readSettings, type Settings } from '../../../src/pod/settings.ts';
+import { createLog } from '../../../src/shared/base/logger.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import type { Environment } from '../../../src/shared/base/user-text.ts';
+import type { VaultClient } from '../../../src/shared/vault/client/vault-client.ts';
+import type { Push } from '../../../src/shared/wire/push.ts';
+import type { Answer } from '../../../src/shared/wire/push-answer.ts';
 import { virtualClock } from '../virtual-clock.ts';
 
 /** The target of a push without pins. */

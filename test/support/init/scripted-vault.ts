@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { Secret } from '../../../src/base/secret.ts';
-import type { Push } from '../../../src/wire/push.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import type { Push } from '../../../src/shared/wire/push.ts';
 import {
   type AnsweringServer,
   answeringServer,

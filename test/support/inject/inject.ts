@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { type InjectCommand, runInject } from '../../../src/inject/run-inject.ts';
+import { type InjectCommand, runInject } from '../../../src/cli/inject/run-inject.ts';
 import { CHART } from '../chart/helm.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 

@@ -1,4 +1,4 @@
-import type { Random } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/shared/base/clock.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { pick } from '../seeded-random.ts';
 import { APP, ENV, podAskingFor } from './pods.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../../../src/base/clock.ts';
+import type { Random } from '../../../src/shared/base/clock.ts';
 import { pick } from '../seeded-random.ts';
 
 const WORDS =

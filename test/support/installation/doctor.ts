@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Finding } from '../../../src/doctor/finding.ts';
+import type { Finding } from '../../../src/cli/doctor/finding.ts';
 import { inShort } from '../doctor/findings.ts';
 import { Program } from '../program.ts';
 import type { ConfigChange } from './config.ts';

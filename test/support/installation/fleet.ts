@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { MembersView } from '../../../src/raft/members/members-view.ts';
+import type { MembersView } from '../../../src/controller/raft/members/members-view.ts';
 import { type ServicePod, serviceEndpoints } from '../kubelet/service-endpoints.ts';
 import { Program } from '../program.ts';
 import { freePort } from '../real/process/free-port.ts';

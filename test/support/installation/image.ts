@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { type Clock, systemClock, systemRandom } from '../../../src/base/clock.ts';
-import { nodeFiles } from '../../../src/init/files.ts';
-import { run } from '../../../src/init/init-container.ts';
-import { startServer } from '../../../src/init/server.ts';
-import { asksForSecrets } from '../../../src/init/settings.ts';
-import { planPodSecrets } from '../../../src/secrets/secret-files.ts';
-import { createVaultClient } from '../../../src/vault/client/vault-client.ts';
+import { nodeFiles } from '../../../src/pod/files.ts';
+import { run } from '../../../src/pod/init-container.ts';
+import { planPodSecrets } from '../../../src/pod/secrets/secret-files.ts';
+import { startServer } from '../../../src/pod/server/server.ts';
+import { asksForSecrets } from '../../../src/pod/settings.ts';
+import { type Clock, systemClock, systemRandom } from '../../../src/shared/base/clock.ts';
+import { createVaultClient } from '../../../src/shared/vault/client/vault-client.ts';
 import type { Container } from '../kubelet/pod-on-node.ts';
 import { Program } from '../program.ts';
 import type { Printed } from './printed.ts';

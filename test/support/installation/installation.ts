@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync } from 'node:fs';
-import { DEFAULT_INIT_PORT } from '../../../src/wire/push.ts';
+import { DEFAULT_INIT_PORT } from '../../../src/shared/wire/push.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { aPod, type PodBuilder } from '../kube/pods.ts';
 import { patientApi } from '../kubelet/patient-api.ts';

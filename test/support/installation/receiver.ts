@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { type Push, parsePush } from '../../../src/wire/push.ts';
+import { type Push, parsePush } from '../../../src/shared/wire/push.ts';
 import { IDENTITY } from '../servers/tls-peer.ts';
 import type { Image } from './image.ts';
 

@@ -1,4 +1,4 @@
-import { fieldsIn } from '../../../src/base/json.ts';
+import { fieldsIn } from '../../../src/shared/base/json.ts';
 import type { Call } from '../servers/faulty-proxy.ts';
 
 /** The fields of Vault's requests and answers whose values are secrets. */

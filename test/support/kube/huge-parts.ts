@@ -1,5 +1,5 @@
 /** Makes one part of a JSON value huge at a time: a text, a list, or an object, which gets more keys. */
-import { fields, isObject } from '../../../src/base/json.ts';
+import { fields, isObject } from '../../../src/shared/base/json.ts';
 
 export interface HugePart {
   /** Such as `.metadata.ownerReferences.0.kind`. */

@@ -1,5 +1,5 @@
-import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
-import { createPodsApi, podScope } from '../../../src/kube/follow-pods.ts';
+import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
+import { createPodsApi, podScope } from '../../../src/shared/kube/follow-pods.ts';
 import { createApiServer } from '../../embedded/api-server/api-server.ts';
 import { apiHandler } from '../../embedded/api-server/handler.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';

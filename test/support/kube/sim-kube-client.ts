@@ -1,6 +1,6 @@
 import { json } from 'node:stream/consumers';
-import type { KubeClient, KubeRequest } from '../../../src/kube/api/kube-client.ts';
-import { RetryableKubeError, refusalError } from '../../../src/kube/api/kube-error.ts';
+import type { KubeClient, KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
+import { RetryableKubeError, refusalError } from '../../../src/shared/kube/api/kube-error.ts';
 import type { SimRequest } from '../../embedded/exchange.ts';
 import type { SimLink } from '../../simulation/fleet/sim-link.ts';
 import type { SimProcess } from '../../simulation/sim-process.ts';

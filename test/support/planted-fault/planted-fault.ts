@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 /** A rule that is left out on purpose, by replacing a part of a source file. */
 export interface PlantedFault {
-  /** The path from the project's folder, such as `src/raft/gossip/core/membership.ts`. */
+  /** The path from the project's folder, such as `src/controller/raft/gossip/core/membership.ts`. */
   readonly file: string;
   readonly from: string;
   readonly to: string;

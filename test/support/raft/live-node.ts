@@ -1,13 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { systemClock, systemRandom } from '../../../src/base/clock.ts';
-import { DEFAULT_SETTINGS } from '../../../src/raft/consensus/core/raft-io.ts';
-import { type RaftNode, startRaftNode } from '../../../src/raft/consensus/node/raft-node.ts';
-import type { RaftNodeParts } from '../../../src/raft/consensus/node/running-node.ts';
-import type { Entry } from '../../../src/raft/consensus/raft-messages.ts';
-import { nodeFolder } from '../../../src/raft/consensus/storage/folder.ts';
-import { openStorage } from '../../../src/raft/consensus/storage/storage.ts';
-import { tcpStreams } from '../../../src/raft/consensus/transport/streams.ts';
+import { DEFAULT_SETTINGS } from '../../../src/controller/raft/consensus/core/raft-io.ts';
+import {
+  type RaftNode,
+  startRaftNode,
+} from '../../../src/controller/raft/consensus/node/raft-node.ts';
+import type { RaftNodeParts } from '../../../src/controller/raft/consensus/node/running-node.ts';
+import type { Entry } from '../../../src/controller/raft/consensus/raft-messages.ts';
+import { nodeFolder } from '../../../src/controller/raft/consensus/storage/folder.ts';
+import { openStorage } from '../../../src/controller/raft/consensus/storage/storage.ts';
+import { tcpStreams } from '../../../src/controller/raft/consensus/transport/streams.ts';
+import { systemClock, systemRandom } from '../../../src/shared/base/clock.ts';
 
 /** A server on 127.0.0.1, with its data in a folder. */
 export interface LiveNode {

@@ -1,4 +1,4 @@
-import type { MembersView, MemberView } from '../../../src/raft/members/members-view.ts';
+import type { MembersView, MemberView } from '../../../src/controller/raft/members/members-view.ts';
 
 /** A working voter, with the given differences. */
 export function aMember(about: Partial<MemberView> = {}): MemberView {

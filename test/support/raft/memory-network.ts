@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
-import type { Streams } from '../../../src/raft/consensus/transport/streams.ts';
+import type { Streams } from '../../../src/controller/raft/consensus/transport/streams.ts';
 
 /** A network in memory without delays, so that time can be virtual. */
 export function memoryNetwork() {

@@ -1,29 +1,29 @@
-import type { LeaseHooks } from '../../../src/election/lease/lease-election.ts';
-import { DEFAULT_CLUSTER_TIMES } from '../../../src/raft/cluster/cluster-io.ts';
+import type { LeaseHooks } from '../../../src/controller/election/lease/lease-election.ts';
+import { DEFAULT_CLUSTER_TIMES } from '../../../src/controller/raft/cluster/cluster-io.ts';
 import type {
   ClusterLease,
   ClusterLeaseChange,
   ClusterLeasesApi,
-} from '../../../src/raft/cluster/cluster-lease.ts';
-import type { RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
-import type { RaftNode } from '../../../src/raft/consensus/node/raft-node.ts';
-import { NOTHING_KEPT } from '../../../src/raft/consensus/storage/kept-state.ts';
-import { type Claim, claimText, parseClaim } from '../../../src/raft/election/claim.ts';
-import { startRaftElection } from '../../../src/raft/election/raft-election.ts';
-import type { NodeRun } from '../../../src/raft/election/raft-host.ts';
-import type { RaftElectionReport } from '../../../src/raft/election/reports.ts';
+} from '../../../src/controller/raft/cluster/cluster-lease.ts';
+import type { RaftStatus } from '../../../src/controller/raft/consensus/core/raft-io.ts';
+import type { RaftNode } from '../../../src/controller/raft/consensus/node/raft-node.ts';
+import { NOTHING_KEPT } from '../../../src/controller/raft/consensus/storage/kept-state.ts';
+import { type Claim, claimText, parseClaim } from '../../../src/controller/raft/election/claim.ts';
+import { startRaftElection } from '../../../src/controller/raft/election/raft-election.ts';
+import type { NodeRun } from '../../../src/controller/raft/election/raft-host.ts';
+import type { RaftElectionReport } from '../../../src/controller/raft/election/reports.ts';
 import type {
   GossipHooks,
   RaftElectionParts,
-} from '../../../src/raft/election/running-election.ts';
+} from '../../../src/controller/raft/election/running-election.ts';
 import {
   describedBy,
   encodeDescription,
   type SelfDescription,
-} from '../../../src/raft/election/self-description.ts';
-import type { GossipNode } from '../../../src/raft/gossip/node/gossip-node.ts';
-import type { SerfChange, SerfMember } from '../../../src/raft/gossip/serf/serf-io.ts';
-import type { CheckState } from '../../../src/telemetry/health.ts';
+} from '../../../src/controller/raft/election/self-description.ts';
+import type { GossipNode } from '../../../src/controller/raft/gossip/node/gossip-node.ts';
+import type { SerfChange, SerfMember } from '../../../src/controller/raft/gossip/serf/serf-io.ts';
+import type { CheckState } from '../../../src/shared/telemetry/health.ts';
 import { virtualClock } from '../virtual-clock.ts';
 import { aRaftStatus } from './raft-status.ts';
 

@@ -1,4 +1,4 @@
-import type { RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
+import type { RaftStatus } from '../../../src/controller/raft/consensus/core/raft-io.ts';
 
 /** The status of a Raft server that has just started, with the given differences. */
 export function aRaftStatus(but: Partial<RaftStatus> = {}): RaftStatus {

@@ -1,4 +1,7 @@
-import type { DataFolder, OpenFile } from '../../../src/raft/consensus/storage/folder.ts';
+import type {
+  DataFolder,
+  OpenFile,
+} from '../../../src/controller/raft/consensus/storage/folder.ts';
 import { pick } from '../seeded-random.ts';
 
 /** A folder on a disk that loses everything without an fsync when the machine stops. */

@@ -1,4 +1,4 @@
-import { hostPort } from '../../../src/base/ip.ts';
+import { hostPort } from '../../../src/shared/base/ip.ts';
 import type { ScratchFolder } from './scratch-folder.ts';
 
 /** The name of the audit device's file. */

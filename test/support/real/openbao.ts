@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
-import { hostPort } from '../../../src/base/ip.ts';
+import { hostPort } from '../../../src/shared/base/ip.ts';
 import { AdminClient, RequestFailed } from './admin-client.ts';
 import {
   AUDIT_DEVICE,

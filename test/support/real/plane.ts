@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { hostPort } from '../../../src/base/ip.ts';
+import { hostPort } from '../../../src/shared/base/ip.ts';
 import { AdminClient } from './admin-client.ts';
 import { replaceFile, type ScratchFolder } from './scratch-folder.ts';
 

@@ -1,5 +1,5 @@
-import { hostPort } from '../../../src/base/ip.ts';
-import type { Endpoint } from '../../../src/raft/gossip/messages.ts';
+import type { Endpoint } from '../../../src/controller/raft/gossip/messages.ts';
+import { hostPort } from '../../../src/shared/base/ip.ts';
 import { execute } from '../execute.ts';
 import { findBinary } from './process/binaries.ts';
 import { freePort } from './process/free-port.ts';

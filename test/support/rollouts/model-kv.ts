@@ -1,7 +1,10 @@
-import type { Clock } from '../../../src/base/clock.ts';
-import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
-import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
-import { type KvVersion, NO_VERSION } from '../../../src/wire/versions.ts';
+import type { Clock } from '../../../src/shared/base/clock.ts';
+import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+} from '../../../src/shared/vault/client/vault-error.ts';
+import { type KvVersion, NO_VERSION } from '../../../src/shared/wire/versions.ts';
 
 interface StoredVersion extends KvVersion {
   readonly value: string;

@@ -1,9 +1,9 @@
 import { hash as digest } from 'node:crypto';
-import type { Clock } from '../../../src/base/clock.ts';
-import { ANNOTATION } from '../../../src/kube/pod-facts.ts';
-import { pinnedVersions } from '../../../src/wire/revision-record.ts';
-import { encodeToken } from '../../../src/wire/termination.ts';
-import type { VersionReport } from '../../../src/wire/versions.ts';
+import type { Clock } from '../../../src/shared/base/clock.ts';
+import { ANNOTATION } from '../../../src/shared/kube/pod-facts.ts';
+import { pinnedVersions } from '../../../src/shared/wire/revision-record.ts';
+import { encodeToken } from '../../../src/shared/wire/termination.ts';
+import type { VersionReport } from '../../../src/shared/wire/versions.ts';
 import type { ModelKv } from './model-kv.ts';
 
 export interface WorkloadSpec {

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
-import { createClusterCore } from '../../../src/raft/cluster/cluster-core.ts';
+import { createClusterCore } from '../../../src/controller/raft/cluster/cluster-core.ts';
 import {
   type ClusterInput,
   type ClusterMember,
   DEFAULT_CLUSTER_TIMES,
-} from '../../../src/raft/cluster/cluster-io.ts';
-import type { ClusterLease } from '../../../src/raft/cluster/cluster-lease.ts';
-import type { RaftStatus } from '../../../src/raft/consensus/core/raft-io.ts';
-import type { ClusterName, ServerInfo } from '../../../src/raft/consensus/raft-messages.ts';
+} from '../../../src/controller/raft/cluster/cluster-io.ts';
+import type { ClusterLease } from '../../../src/controller/raft/cluster/cluster-lease.ts';
+import type { RaftStatus } from '../../../src/controller/raft/consensus/core/raft-io.ts';
+import type {
+  ClusterName,
+  ServerInfo,
+} from '../../../src/controller/raft/consensus/raft-messages.ts';
 import { apiServerInputs } from './lease.ts';
 import { type Inputs, option, type Subject, type Words } from './rules.ts';
 

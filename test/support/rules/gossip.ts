@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
-import { createGossipCore } from '../../../src/raft/gossip/core/gossip-core.ts';
-import type { GossipAction, GossipInput } from '../../../src/raft/gossip/core/gossip-io.ts';
-import { type GossipSettings, LAN_RULES } from '../../../src/raft/gossip/core/settings.ts';
-import { createSerf } from '../../../src/raft/gossip/serf/serf.ts';
+import { createGossipCore } from '../../../src/controller/raft/gossip/core/gossip-core.ts';
+import type {
+  GossipAction,
+  GossipInput,
+} from '../../../src/controller/raft/gossip/core/gossip-io.ts';
+import {
+  type GossipSettings,
+  LAN_RULES,
+} from '../../../src/controller/raft/gossip/core/settings.ts';
+import { createSerf } from '../../../src/controller/raft/gossip/serf/serf.ts';
 import {
   SERF_RULES,
   type SerfAction,
   type SerfInput,
-} from '../../../src/raft/gossip/serf/serf-io.ts';
+} from '../../../src/controller/raft/gossip/serf/serf-io.ts';
 import {
   bytes,
   endpointOf,

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { LeaseCore } from '../../../src/election/lease/core.ts';
+import { LeaseCore } from '../../../src/controller/election/lease/core.ts';
 import {
   DEFAULT_TIMES,
   type LeaseAction,
   type LeaseInput,
-} from '../../../src/election/lease/messages.ts';
+} from '../../../src/controller/election/lease/messages.ts';
+import { supersedes } from '../../../src/controller/raft/election/claim.ts';
 import {
   FinalKubeError,
   type KubeError,
   RetryableKubeError,
-} from '../../../src/kube/api/kube-error.ts';
-import type { KubeLease } from '../../../src/kube/leader-lease.ts';
-import { supersedes } from '../../../src/raft/election/claim.ts';
+} from '../../../src/shared/kube/api/kube-error.ts';
+import type { KubeLease } from '../../../src/shared/kube/leader-lease.ts';
 import { type Inputs, numbers, option, type Subject, type Words } from './rules.ts';
 
 /** A Lease core whose identity is `us`. Renewals each second make its rules easier to follow. */

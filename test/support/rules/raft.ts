@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { createRaft, type Raft } from '../../../src/raft/consensus/core/raft-core.ts';
+import { createRaft, type Raft } from '../../../src/controller/raft/consensus/core/raft-core.ts';
 import {
   DEFAULT_SETTINGS,
   type RaftInput,
   type RaftOutput,
-} from '../../../src/raft/consensus/core/raft-io.ts';
+} from '../../../src/controller/raft/consensus/core/raft-io.ts';
 import type {
   Configuration,
   Entry,
@@ -13,7 +13,7 @@ import type {
   Response,
   ServerInfo,
   Snapshot,
-} from '../../../src/raft/consensus/raft-messages.ts';
+} from '../../../src/controller/raft/consensus/raft-messages.ts';
 import { type Inputs, numbers, option, type Subject, type Words } from './rules.ts';
 
 const NOTHING = new Uint8Array();

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, every, pause, stoppable } from '../../../src/base/clock.ts';
-import type { VaultClient } from '../../../src/vault/client/vault-client.ts';
-import { parseExpiry } from '../../../src/wire/expiry.ts';
-import type { SecretProblem } from '../../../src/wire/secret-problem.ts';
-import { InitError } from '../../../src/wire/termination.ts';
+import { type Clock, every, pause, stoppable } from '../../../src/shared/base/clock.ts';
+import type { VaultClient } from '../../../src/shared/vault/client/vault-client.ts';
+import { parseExpiry } from '../../../src/shared/wire/expiry.ts';
+import type { SecretProblem } from '../../../src/shared/wire/secret-problem.ts';
+import { InitError } from '../../../src/shared/wire/termination.ts';
 import { virtualPod } from '../init/virtual-pod.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
 import type { ModelVault } from './model-vault.ts';

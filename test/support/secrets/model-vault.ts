@@ -1,8 +1,11 @@
-import type { Clock } from '../../../src/base/clock.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import type { VaultClient, VaultRequest } from '../../../src/vault/client/vault-client.ts';
-import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
-import type { ClientToken } from '../../../src/vault/token.ts';
+import type { Clock } from '../../../src/shared/base/clock.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+} from '../../../src/shared/vault/client/vault-error.ts';
+import type { ClientToken } from '../../../src/shared/vault/token.ts';
 
 /** All times are in seconds. */
 export interface Lifetimes {

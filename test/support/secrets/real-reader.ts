@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
-import { systemClock } from '../../../src/base/clock.ts';
-import { createLog } from '../../../src/base/logger.ts';
-import { Secret } from '../../../src/base/secret.ts';
-import { fieldsOf } from '../../../src/secrets/answer.ts';
-import { SecretReader } from '../../../src/secrets/reader.ts';
-import { type RequestedSecret, requestKey } from '../../../src/secrets/request.ts';
-import { createVaultClient, type VaultClient } from '../../../src/vault/client/vault-client.ts';
-import { InitError } from '../../../src/wire/termination.ts';
+import { fieldsOf } from '../../../src/pod/secrets/read/answer.ts';
+import { SecretReader } from '../../../src/pod/secrets/read/reader.ts';
+import { type RequestedSecret, requestKey } from '../../../src/pod/secrets/read/request.ts';
+import { systemClock } from '../../../src/shared/base/clock.ts';
+import { createLog } from '../../../src/shared/base/logger.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import {
+  createVaultClient,
+  type VaultClient,
+} from '../../../src/shared/vault/client/vault-client.ts';
+import { InitError } from '../../../src/shared/wire/termination.ts';
 import type { OpenBao } from '../real/openbao.ts';
 
 interface ReaderOptions {

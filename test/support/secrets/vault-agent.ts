@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import type { ReadSecret } from '../../../src/secrets/template/template.ts';
+import type { ReadSecret } from '../../../src/pod/secrets/template/template.ts';
 import { execute } from '../execute.ts';
 import type { OpenBao } from '../real/openbao.ts';
 import { findBinary } from '../real/process/binaries.ts';

@@ -2,7 +2,7 @@ import { createServer, type IncomingHttpHeaders, type RequestListener } from 'no
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { selfSignedCertificate } from '../../../src/init/self-signed-certificate.ts';
+import { selfSignedCertificate } from '../../../src/pod/server/self-signed-certificate.ts';
 
 export interface RecordedRequest {
   readonly method: string;

@@ -1,4 +1,4 @@
-import { systemClock, systemRandom } from '../../../src/base/clock.ts';
+import { systemClock, systemRandom } from '../../../src/shared/base/clock.ts';
 import type { Responder, SimRequest } from '../../embedded/exchange.ts';
 import { type FaultPlan, faultPlan, withFaults } from '../../embedded/faults.ts';
 import { type HttpOptions, type SimServer, serveHttp } from '../../embedded/http-server.ts';

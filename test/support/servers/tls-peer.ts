@@ -6,7 +6,7 @@ import {
   type Socket,
 } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import { selfSignedCertificate } from '../../../src/init/self-signed-certificate.ts';
+import { selfSignedCertificate } from '../../../src/pod/server/self-signed-certificate.ts';
 
 /** A process that listens on loopback in place of an init container. */
 export interface Peer extends AsyncDisposable {

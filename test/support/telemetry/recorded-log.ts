@@ -1,5 +1,5 @@
-import type { Clock } from '../../../src/base/clock.ts';
-import { createLog, type LogFields, type Logger } from '../../../src/base/logger.ts';
+import type { Clock } from '../../../src/shared/base/clock.ts';
+import { createLog, type LogFields, type Logger } from '../../../src/shared/base/logger.ts';
 import { virtualClock } from '../virtual-clock.ts';
 
 export interface RecordedLog {

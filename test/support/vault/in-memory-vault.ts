@@ -1,11 +1,11 @@
-import type { Clock } from '../../../src/base/clock.ts';
-import { Secret } from '../../../src/base/secret.ts';
+import type { Clock } from '../../../src/shared/base/clock.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
 import type {
   CallOptions,
   VaultClient,
   VaultRequest,
-} from '../../../src/vault/client/vault-client.ts';
-import { checkAnswer, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+} from '../../../src/shared/vault/client/vault-client.ts';
+import { checkAnswer, RetryableVaultError } from '../../../src/shared/vault/client/vault-error.ts';
 import type { Handler } from '../../embedded/exchange.ts';
 import { faultPlan, withFaults } from '../../embedded/faults.ts';
 import { ask } from '../../embedded/in-memory.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { Secret } from '../../../src/base/secret.ts';
-import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
-import { TokenKeeper } from '../../../src/vault/own-token/keeper.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
+import { TokenKeeper } from '../../../src/shared/vault/own-token/keeper.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, type VirtualClock, virtualClock } from '../virtual-clock.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { Secret } from '../../../src/base/secret.ts';
-import { parseRoleName } from '../../../src/wire/role-name.ts';
+import { Secret } from '../../../src/shared/base/secret.ts';
+import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 
 /** The arguments for calls of the Vault API. */
 export const ROLE = parseRoleName('Web') ?? assert.fail('a role name');

@@ -1,14 +1,14 @@
 /** What a pod costs the controller, whatever is written in it. The pods pass through the controller's own watch. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fields } from '../../../src/base/json.ts';
 import { podReadiness, watchPods } from '../../../src/bin/controller/pod-watch.ts';
 import type { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
-import type { KubeRequest } from '../../../src/kube/api/kube-client.ts';
-import { ANNOTATION, type PodEvent } from '../../../src/kube/pod-facts.ts';
-import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
-import { KEEP_ALIVE } from '../../../src/tokens/claim.ts';
-import { encodeFailure, encodeToken } from '../../../src/wire/termination.ts';
+import { KEEP_ALIVE } from '../../../src/controller/tokens/claim.ts';
+import { fields } from '../../../src/shared/base/json.ts';
+import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
+import { ANNOTATION, type PodEvent } from '../../../src/shared/kube/pod-facts.ts';
+import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
+import { encodeFailure, encodeToken } from '../../../src/shared/wire/termination.ts';
 import { atTheEnd } from '../../support/config/config-text.ts';
 import { settingsOf } from '../../support/config/load.ts';
 import { hugePartsOf, longList } from '../../support/kube/huge-parts.ts';

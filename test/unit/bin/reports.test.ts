@@ -2,12 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { podReadiness, reportPodWatch } from '../../../src/bin/controller/pod-watch.ts';
 import { measureVaultUp } from '../../../src/bin/controller/vault.ts';
-import type { LeaseReport } from '../../../src/election/lease/messages.ts';
-import { reportLease } from '../../../src/election/lease/reporter.ts';
-import { FinalKubeError, RetryableKubeError } from '../../../src/kube/api/kube-error.ts';
-import type { PodWatchReport } from '../../../src/kube/follow-pods.ts';
-import { createMetrics } from '../../../src/telemetry/metrics/metrics.ts';
-import { FinalVaultError, RetryableVaultError } from '../../../src/vault/client/vault-error.ts';
+import type { LeaseReport } from '../../../src/controller/election/lease/messages.ts';
+import { reportLease } from '../../../src/controller/election/lease/reporter.ts';
+import { FinalKubeError, RetryableKubeError } from '../../../src/shared/kube/api/kube-error.ts';
+import type { PodWatchReport } from '../../../src/shared/kube/follow-pods.ts';
+import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+} from '../../../src/shared/vault/client/vault-error.ts';
 import { sampleOf } from '../../support/telemetry/read-metrics.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 import { answering, ownTokenRig, tokenOf } from '../../support/vault/own-token-rig.ts';

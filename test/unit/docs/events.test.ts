@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { RISKS } from '../../../src/tokens/accessors.ts';
-import { PROBLEM_REASONS } from '../../../src/wire/secret-problem.ts';
+import { RISKS } from '../../../src/controller/tokens/accessors.ts';
+import { PROBLEM_REASONS } from '../../../src/shared/wire/secret-problem.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
 import { sources } from '../../support/docs/source-text.ts';
 import { monitoringFile } from '../../support/telemetry/monitoring-files.ts';
@@ -30,7 +30,10 @@ test('the reference lists every Event reason in the source with its type, and no
   assert.deepEqual(found(events, /^\| (`Vault\w+` \| \w+) \|/gm), written.toSorted());
 });
 
-const leadersReasons = found(read('src/freshness/problems.ts'), /'((?:secret|token)-[a-z-]+)'/g);
+const leadersReasons = found(
+  read('src/controller/freshness/problems.ts'),
+  /'((?:secret|token)-[a-z-]+)'/g,
+);
 const staleReasons = [...PROBLEM_REASONS, ...Object.keys(RISKS), ...leadersReasons].toSorted();
 
 test('the reference lists every reason for a stale secret, and no others', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { checkSecrets } from '../../../src/secrets/check.ts';
+import { checkSecrets } from '../../../src/pod/secrets/plan/check.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
 import { envOf, injected, policyWith, prepareInitContainer } from '../../support/inject/inject.ts';

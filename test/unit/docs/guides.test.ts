@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseDocument } from 'yaml';
-import { version } from '../../../src/base/version.ts';
-import { keyPath } from '../../../src/config/problem.ts';
-import { knownKeys } from '../../../src/config/schema/configuration.ts';
-import { USAGE } from '../../../src/init/usage.ts';
-import { describeProblem } from '../../../src/wire/secret-problem.ts';
+import { USAGE } from '../../../src/pod/usage.ts';
+import { version } from '../../../src/shared/base/version.ts';
+import { keyPath } from '../../../src/shared/config/problem.ts';
+import { knownKeys } from '../../../src/shared/config/schema/configuration.ts';
+import { describeProblem } from '../../../src/shared/wire/secret-problem.ts';
 import { anchorsOf, deadLink, linksOf } from '../../../tools/docs/links.ts';
 import {
   readScenarios,
@@ -217,7 +217,7 @@ const checks = [...sources('src/**/*.ts').values()]
 
 const FINDING =
   /'(config|pods|(?:kubernetes|namespace-roles|raft|rollouts|vault|pods?)\.[a-z-]+)'/g;
-const findings = found([...sources('src/doctor/**/*.ts').values()].join(), FINDING);
+const findings = found([...sources('src/cli/doctor/**/*.ts').values()].join(), FINDING);
 
 test('the page explains every readiness check', () => {
   assert.deepEqual(checks.toSorted(), ['config', 'election', 'pods', 'vault-token']);

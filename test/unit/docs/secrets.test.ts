@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parse as parseYaml } from 'yaml';
-import { checkSecrets } from '../../../src/secrets/check.ts';
-import { functions, SPECIAL_FUNCTIONS } from '../../../src/secrets/template/functions.ts';
-import { parseTemplate, renderTemplate } from '../../../src/secrets/template/template.ts';
+import { checkSecrets } from '../../../src/pod/secrets/plan/check.ts';
+import { functions, SPECIAL_FUNCTIONS } from '../../../src/pod/secrets/template/functions.ts';
+import { parseTemplate, renderTemplate } from '../../../src/pod/secrets/template/template.ts';
 import { blocksIn } from '../../support/docs/markdown.ts';
 
 function read(path: string): string {

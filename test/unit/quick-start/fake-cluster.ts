@@ -4,7 +4,7 @@ import { readCommandLine } from '../../../quick-start/command-line.ts';
 import type { Answer, Kubectl } from '../../../quick-start/kubectl.ts';
 import { perform } from '../../../quick-start/perform.ts';
 import type { World } from '../../../quick-start/steps.ts';
-import type { Clock } from '../../../src/base/clock.ts';
+import type { Clock } from '../../../src/shared/base/clock.ts';
 import { tokenIssuer } from '../../support/vault/service-accounts.ts';
 import { FakeVault } from './fake-vault.ts';
 

@@ -20,21 +20,21 @@ for (const statement of [
 ]) {
   test(`a forbidden import is reported with its line: ${statement}`, () => {
     const source = (path: string) => `// …\n${statement.replace('PATH', path)}`;
-    assert.deepEqual(check('wire/a.ts', source('../base/b.ts')), []);
-    assert.deepEqual(check('wire/a.ts', source('../kube/b.ts')), [
-      'src/wire/a.ts:2: wire/ may not import kube/b.ts (see src/README.md)',
+    assert.deepEqual(check('shared/wire/a.ts', source('../base/b.ts')), []);
+    assert.deepEqual(check('shared/wire/a.ts', source('../kube/b.ts')), [
+      'src/shared/wire/a.ts:2: shared/wire/ may not import shared/kube/b.ts (see src/README.md)',
     ]);
   });
 }
 
 for (const [file, allowed, forbidden] of [
-  ['init/push/a.ts', '../../vault/client/b.ts', '../../secrets/b.ts'],
-  ['init/a.ts', 'node:fs', 'yaml'],
-  ['config/a.ts', 'yaml', './../kube/b.ts'],
-  ['status/page/a.tsx', '../status.ts', '../collect/b.ts'],
-  ['raft/gossip/core/a.ts', '../../msgpack/b.ts', '../../../kube/b.ts'],
-  ['bin/controller/a.ts', '../../doctor/b.ts', '../../raft/raft.ts'],
-  ['bin/controller/election.ts', '../../raft/raft.ts', '../../../test/support/b.ts'],
+  ['pod/login/a.ts', '../../shared/vault/client/b.ts', '../secrets/b.ts'],
+  ['pod/a.ts', 'node:fs', 'yaml'],
+  ['shared/config/a.ts', 'yaml', './../kube/b.ts'],
+  ['controller/status/page/a.tsx', '../status.ts', '../collect/b.ts'],
+  ['controller/raft/gossip/a.ts', '../msgpack/b.ts', '../../../shared/kube/b.ts'],
+  ['bin/controller/a.ts', '../../cli/doctor/b.ts', '../../controller/raft/raft.ts'],
+  ['bin/controller/election.ts', '../../controller/raft/raft.ts', '../../../test/support/b.ts'],
 ] as const) {
   test(`${file} may import ${allowed}, but not ${forbidden}`, () => {
     assert.deepEqual(check(file, `import '${allowed}';`), []);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../../src/base/errors.ts';
+import { messageOf } from '../../../src/shared/base/errors.ts';
 import { buildahEnvironment } from '../../servers/buildah.ts';
 import { pathOfInstalled } from '../../servers/cache.ts';
 import { Failure } from '../../servers/failure.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { systemClock, systemRandom } from '../../../../src/base/clock.ts';
+import { systemClock, systemRandom } from '../../../../src/shared/base/clock.ts';
 import { createApiServer } from '../../../embedded/api-server/api-server.ts';
 import { apiHandler } from '../../../embedded/api-server/handler.ts';
 import { ADMIN, rbacOf } from '../../../embedded/api-server/rbac.ts';

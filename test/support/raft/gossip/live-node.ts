@@ -1,11 +1,17 @@
 import { createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
-import { systemClock, systemRandom } from '../../../../src/base/clock.ts';
-import { hostPort } from '../../../../src/base/ip.ts';
-import { startGossipNode } from '../../../../src/raft/gossip/node/gossip-node.ts';
-import type { GossipNodeParts, NodeReport } from '../../../../src/raft/gossip/node/node-parts.ts';
-import type { SerfChange, SerfMember } from '../../../../src/raft/gossip/serf/serf-io.ts';
-import { decodeTags, encodeTags } from '../../../../src/raft/gossip/wire/serf-codec.ts';
+import { startGossipNode } from '../../../../src/controller/raft/gossip/node/gossip-node.ts';
+import type {
+  GossipNodeParts,
+  NodeReport,
+} from '../../../../src/controller/raft/gossip/node/node-parts.ts';
+import type {
+  SerfChange,
+  SerfMember,
+} from '../../../../src/controller/raft/gossip/serf/serf-io.ts';
+import { decodeTags, encodeTags } from '../../../../src/controller/raft/gossip/wire/serf-codec.ts';
+import { systemClock, systemRandom } from '../../../../src/shared/base/clock.ts';
+import { hostPort } from '../../../../src/shared/base/ip.ts';
 import { freePort } from '../../real/process/free-port.ts';
 
 export const LOOPBACK = '127.0.0.1';

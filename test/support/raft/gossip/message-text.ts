@@ -5,7 +5,7 @@ import type {
   PushPull,
   RemoteNode,
   Versions,
-} from '../../../../src/raft/gossip/messages.ts';
+} from '../../../../src/controller/raft/gossip/messages.ts';
 
 /** The versions of members in scripts, unless the script gives others. */
 export const VERSIONS: Versions = [1, 5, 2, 2, 5, 4];

@@ -2,7 +2,7 @@ import type {
   SerfCodec,
   SerfMessage,
   SerfState,
-} from '../../../../src/raft/gossip/serf/serf-io.ts';
+} from '../../../../src/controller/raft/gossip/serf/serf-io.ts';
 import { bytes, textOf } from './message-text.ts';
 
 /**

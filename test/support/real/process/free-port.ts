@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import { codeOf } from '../../../../src/base/errors.ts';
+import { codeOf } from '../../../../src/shared/base/errors.ts';
 
 const LOWEST = 15_000;
 const COUNT = 7_500;

@@ -266,7 +266,7 @@ spec:
             .exists(mode, mode % 8 < 4)))).map(c, int(c.user))[?0].orValue(-1)
 
     # The description, as JSON: the init container's variable SECRET_REFERENCES. Nothing has validated the pod yet, so every
-    # text is quoted, and src/secrets/references.ts checks it.
+    # text is quoted, and src/pod/secrets/plan/references.ts checks it.
     - name: referencesJson
       expression: |-
         '{"folder":' + strings.quote(variables.fromVault) +

@@ -409,7 +409,7 @@ spec:
             ': choose another one with pod.boostport.com/vault-init-port')
     - name: problems
       expression: variables.conflicts
-    # The functions and keywords of src/secrets/template.
+    # The functions and keywords of src/pod/secrets/template.
     - name: templateWords
       expression: |-
         '''if else with range end break continue nil true false and or secret pkiCert env mustEnv envOrDefault not eq

@@ -210,7 +210,7 @@ spec:
             .exists(mode, mode % 8 < 4)))).map(c, int(c.user))[?0].orValue(-1)
 
     # The description, as JSON: the init container's variable SECRET_REFERENCES. Nothing has validated the pod yet, so every
-    # text is quoted, and src/secrets/references.ts checks it.
+    # text is quoted, and src/pod/secrets/plan/references.ts checks it.
     - name: referencesJson
       expression: |-
         '{"folder":' + strings.quote(variables.fromVault) +
@@ -800,7 +800,7 @@ spec:
             ': choose another one with pod.boostport.com/vault-init-port')
     - name: injector_problems
       expression: variables.injector_conflicts
-    # The functions and keywords of src/secrets/template.
+    # The functions and keywords of src/pod/secrets/template.
     - name: injector_templateWords
       expression: |-
         '''if else with range end break continue nil true false and or secret pkiCert env mustEnv envOrDefault not eq

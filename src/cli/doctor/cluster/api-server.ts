@@ -1,0 +1,122 @@
+import http from 'node:http';
+import https from 'node:https';
+import type { Clock } from '../../../shared/base/clock.ts';
+import { CONNECTION_REMEDY } from '../../../shared/base/connection-problem.ts';
+import { messageOf } from '../../../shared/base/errors.ts';
+import { type Fields, fields, fieldsIn, text } from '../../../shared/base/json.ts';
+import { PROXY_DEADLINE_MS, throughProxy } from '../../../shared/base/proxy.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { KubeCredentials } from '../../../shared/kube/api/credentials.ts';
+import type { KubeClient, KubeRequest } from '../../../shared/kube/api/kube-client.ts';
+import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import type { KubeAccess } from '../../../shared/kube/api/kubeconfig.ts';
+import { KubeconfigError } from '../../../shared/kube/api/kubeconfig-user.ts';
+import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
+import { isTooOldFor } from '../../../shared/kube/versions.ts';
+import { about, type Finding } from '../finding.ts';
+import {
+  checkCertificate,
+  checkClock,
+  examineNodes,
+  httpProbe,
+  type SeenCertificate,
+} from '../probe.ts';
+
+const DEADLINE_MS = 10_000;
+
+/** Returns the error instead of throwing it: for the doctor, it is one more thing to report. */
+export async function askApiServer(
+  client: KubeClient,
+  request: Omit<KubeRequest, 'deadlineMs'>,
+): Promise<Fields | KubeError> {
+  return await client.json({ ...request, deadlineMs: DEADLINE_MS }).then(fields, asKubeError);
+}
+
+const it = about('kubernetes.api');
+
+/** Checks that the API server responds, its certificate and its clock. Sends no credentials. */
+export async function examineApiServer(
+  credentials: KubeCredentials,
+  clock: Clock,
+): Promise<Finding[]> {
+  let access: KubeAccess;
+  try {
+    access = await credentials.access();
+  } catch (error) {
+    const usual = 'set KUBECONFIG, or run this in a controller pod';
+    const { problem, remedy } =
+      error instanceof KubeconfigError ? error : { problem: messageOf(error), remedy: usual };
+    const reason = `there are no credentials for it: ${sanitize(problem)}`;
+    return [it.failed(reason, sanitize(remedy))];
+  }
+  return await examineNodes(() => examineNode(access, clock), clock, { searches: false });
+}
+
+async function examineNode({ server, proxy, tls }: KubeAccess, clock: Clock): Promise<Finding[]> {
+  const url = new URL(`${server.href.replace(/\/$/, '')}/version`);
+  const { Agent } = url.protocol === 'https:' ? https : http;
+  const agent = new Agent({ ...throughProxy(proxy), timeout: PROXY_DEADLINE_MS });
+  const probe = await httpProbe(url, { agent, ca: tls.ca, servername: tls.servername }, clock);
+  const origin = proxy === undefined ? url.origin : `${url.origin} through ${proxy.name}`;
+  if (probe.kind === 'failed') {
+    const { problem, detail } = probe;
+    return [it.failed(`${origin} cannot be reached: ${detail}`, CONNECTION_REMEDY[problem])];
+  }
+  const { certificate, status, body, skewMs } = probe;
+  const unverified = tls.rejectUnauthorized === false;
+  const now = clock.wallClock();
+  return [
+    checkVersion(origin, status, body),
+    ...(certificate === undefined ? [] : [checkShown(certificate, unverified, now)]),
+    checkClock('kubernetes.clock', 'the API server', skewMs),
+  ];
+}
+
+const TRUST = {
+  by: 'the cluster CA',
+  remedy: 'correct certificate-authority in the kubeconfig, or check what answers at that address',
+};
+
+function checkShown(certificate: SeenCertificate, unverified: boolean, now: number): Finding {
+  const check = 'kubernetes.certificate';
+  if (!unverified) return checkCertificate(check, certificate, TRUST, now);
+  const remedy = 'remove insecure-skip-tls-verify from the kubeconfig';
+  return about(check).warning('the kubeconfig turns its verification off', remedy);
+}
+
+function checkVersion(origin: string, status: number, body: string): Finding {
+  const version = text(fieldsIn(body)['gitVersion']);
+  if (version !== undefined) return it.ok(`${origin} serves Kubernetes ${sanitize(version)}`);
+  // A server that refuses anonymous requests does not tell its version.
+  if (status === 401 || status === 403) return it.ok(`${origin} answers`);
+  const remedy = 'check what is running at that address: it is not a working API server';
+  return it.failed(`${origin} answers with HTTP ${status} and no version`, remedy);
+}
+
+/**
+ * Names the nodes that would leave variables from Vault empty: those of `vault-env`, and those with a `secretKeyRef`.
+ * There is no finding without the right to list nodes, which comes with the admission policy, or if the API server is
+ * old enough to refuse such pods itself.
+ */
+export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
+  if (client === undefined) return [];
+  const server = await askApiServer(client, { name: 'get the version', path: '/version' });
+  if (isKubeError(server) || isTooOldFor('variables', text(server['gitVersion']))) return [];
+  const all = collectionAt(client, '/api/v1/nodes', (node) => ({
+    name: text(fields(fields(node)['metadata'])['name']),
+    version: text(fields(fields(fields(node)['status'])['nodeInfo'])['kubeletVersion']),
+  }));
+  const nodes = await listAll(all).catch(asKubeError);
+  if (isKubeError(nodes) || nodes.length === 0) return [];
+  const it = about('kubernetes.kubelets');
+  const old = nodes.filter(({ version }) => isTooOldFor('variables', version));
+  if (old.length === 0) return [it.ok('all of them support variables from Vault')];
+  const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));
+  const reason = `${old.length} of ${nodes.length} do not support variables from Vault (vault-env, or a secretKeyRef that we serve): ${names}`;
+  return [
+    it.warning(
+      reason,
+      'upgrade these nodes to 1.35, or ask for files, with vault-secrets or a secret volume',
+    ),
+  ];
+}

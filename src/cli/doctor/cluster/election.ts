@@ -1,0 +1,132 @@
+import { access, constants } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { type Clock, pause } from '../../../shared/base/clock.ts';
+import { formatDuration } from '../../../shared/base/duration.ts';
+import { codeOf } from '../../../shared/base/errors.ts';
+import { fields, text, time } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { ControllerSettings } from '../../../shared/config/settings.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { about, type Finding } from '../finding.ts';
+import { askApiServer } from './api-server.ts';
+
+/** The Lease has the name of the controllers' Service. */
+type OwnService = Pick<ControllerSettings['kubernetes'], 'serviceNamespace' | 'service'>;
+
+interface HeldLease {
+  /** The name of the leader's pod, sanitised. */
+  readonly holder: string;
+  /** Milliseconds since the Unix epoch, by the leader's clock. Undefined if missing. */
+  readonly acquiredAt: number | undefined;
+  readonly renewedAt: number | undefined;
+}
+
+const it = about('kubernetes.election');
+/** The leader renews every 1.5 s. The Lease expires after 5 s (docs/adr/0010). */
+const EXPIRY_MS = 5_000;
+const LOOK_EACH_MS = 1_000;
+
+/**
+ * Reads the Lease (coordination.k8s.io/v1). Its timestamps are by the leader's clock. If they look
+ * old, the Lease is watched until it would expire, so that a wrong clock is not mistaken for a dead
+ * leader.
+ */
+export async function examineElection(
+  client: KubeClient | undefined,
+  own: OwnService,
+  clock: Clock,
+): Promise<Finding> {
+  if (client === undefined) return it.skipped('cannot query the API server');
+  const first = await readLease(client, own);
+  if ('result' in first) return first;
+  if (isFresh(first, clock.wallClock())) return it.ok(describeLeader(first, clock.wallClock()));
+  for (let waited = 0; waited < EXPIRY_MS; waited += LOOK_EACH_MS) {
+    await pause(clock, LOOK_EACH_MS);
+    const later = await readLease(client, own);
+    if ('result' in later) return later;
+    if (later.renewedAt !== first.renewedAt) return it.ok(describeLeader(later, clock.wallClock()));
+  }
+  const lease = `the Lease ${own.serviceNamespace}/${own.service}`;
+  return noLeader(describeSilent(first, lease, clock.wallClock()));
+}
+
+function isFresh({ renewedAt }: HeldLease, now: number): boolean {
+  return renewedAt !== undefined && Math.abs(now - renewedAt) <= EXPIRY_MS;
+}
+
+/** The Lease if it has a holder, and otherwise the finding. */
+async function readLease(client: KubeClient, own: OwnService): Promise<HeldLease | Finding> {
+  const [namespace, name] = [own.serviceNamespace, own.service].map(encodeURIComponent);
+  const path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
+  const lease = await askApiServer(client, { name: 'get the Lease', path });
+  if (isKubeError(lease)) {
+    if (lease.kind === 'notFound') return noLeader(`there is no Lease ${namespace}/${name}`);
+    return it.skipped(`the leader is unknown: ${lease.message}`);
+  }
+  const { holderIdentity, acquireTime, renewTime } = fields(lease['spec']);
+  const holder = text(holderIdentity);
+  if (holder === undefined) return noLeader(`no controller holds the Lease ${namespace}/${name}`);
+  return { holder: podOf(holder), acquiredAt: time(acquireTime), renewedAt: time(renewTime) };
+}
+
+/** An identity is the pod's name, `_`, and a suffix for the process. Pod names have no `_`. */
+function podOf(identity: string): string {
+  const [pod = ''] = identity.split('_', 1);
+  return sanitize(pod === '' ? identity : pod);
+}
+
+const REMEDY =
+  'start the controllers, or check the other findings, and /readyz?verbose and the log of a running controller';
+
+function noLeader(why: string): Finding {
+  return it.warning(`there is no leader: ${why}`, REMEDY);
+}
+
+function describeSilent({ holder, renewedAt }: HeldLease, lease: string, now: number): string {
+  const since = `${holder} holds ${lease}, and has not renewed it for ${formatDuration(EXPIRY_MS)}`;
+  if (renewedAt === undefined || renewedAt > now) return since;
+  return `${since}; the last renewal was ${formatDuration(now - renewedAt)} ago, by this machine's clock`;
+}
+
+function describeLeader(lease: HeldLease, now: number): string {
+  const { holder, acquiredAt, renewedAt } = lease;
+  const ago = (at = now) => formatDuration(Math.max(0, now - at));
+  if (!isFresh(lease, now)) {
+    return `${holder} is the leader, and is renewing its Lease; its clock differs from this machine's`;
+  }
+  const leads =
+    acquiredAt === undefined ? 'is the leader' : `has been the leader for ${ago(acquiredAt)}`;
+  return `${holder} ${leads}, and renewed its Lease ${ago(renewedAt)} ago`;
+}
+
+/** Without a leader, a waiting pod gets no credential, so the warning becomes a failure. */
+export function checkElectionForPod(found: Finding): Finding {
+  if (found.result !== 'warning') return found;
+  return it.failed(`the pod is waiting because ${found.reason}`, found.remedy);
+}
+
+const UNWRITABLE: Readonly<Record<string, string>> = {
+  EACCES: 'this user cannot write there',
+  EROFS: 'the file system is read-only',
+  ENOTDIR: 'a part of the path is a file',
+};
+
+/** Without this directory Raft cannot start, and this controller never becomes the leader. */
+export async function examineRaftDir(raftDir: string, inPod: boolean): Promise<Finding> {
+  const it = about('raft.dir');
+  if (!inPod) return it.skipped('it can only be checked in the pod');
+  for (let path = raftDir; ; path = dirname(path)) {
+    try {
+      await access(path, constants.W_OK | constants.X_OK);
+      return it.ok(`${sanitize(raftDir)} is writable`);
+    } catch (error) {
+      const code = codeOf(error) || 'unknown';
+      // Raft creates what is missing, so the first parent that exists decides.
+      if (code === 'ENOENT' && dirname(path) !== path) continue;
+      const reason = UNWRITABLE[code] ?? `error ${sanitize(code)}`;
+      const remedy = `mount a volume at ${sanitize(raftDir)} that the controller's user can write to`;
+      return it.failed(`Raft cannot store its data in ${sanitize(path)}: ${reason}`, remedy);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+/** Checks that the admission policy is in effect. Without it, new pods start without their secrets. */
+import type { WatchedNamespaces } from '../../../shared/base/pattern.ts';
+import {
+  isKubeError,
+  isNamespaceTerminating,
+  type KubeError,
+} from '../../../shared/kube/api/kube-error.ts';
+import { EVENTS_RBAC_RULE } from '../../../shared/kube/events/events-api.ts';
+import { ANNOTATION } from '../../../shared/kube/pod-facts.ts';
+import type { PolicyProbe, PolicyState } from '../../../shared/kube/policy-probe.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../../../shared/kube/versions.ts';
+import { about, type Finding } from '../finding.ts';
+
+const it = about('injection');
+
+/**
+ * An installation without the policy has no finding.
+ * @param withPods the watched namespaces that have pods. The controllers may not list namespaces.
+ */
+export async function examineInjection(
+  policy: PolicyProbe,
+  watch: WatchedNamespaces,
+  withPods: readonly string[],
+): Promise<Finding[]> {
+  const finding = await tryInFirstOf(new Set([...withPods, ...likelyNamespaces(watch)]), policy);
+  return policy.isInstalled || finding.result === 'ok' ? [finding] : [];
+}
+
+async function tryInFirstOf(namespaces: Iterable<string>, policy: PolicyProbe): Promise<Finding> {
+  for (const namespace of namespaces) {
+    const state = await policy.stateFor(namespace, [ANNOTATION.approle]);
+    if (state === 'namespace-excluded' || (isKubeError(state) && isGone(state))) continue;
+    return checkState(state, namespace);
+  }
+  return it.skipped(
+    'no watched namespace has a pod yet, so there is none to try the admission policy in',
+  );
+}
+
+function checkState(state: PolicyState | KubeError, namespace: string): Finding {
+  if (state === 'serves') return it.ok(`the admission policy is in effect in ${namespace}`);
+  if (isKubeError(state)) {
+    return it.failed(
+      `cannot find out whether the admission policy is in effect: ${state.message}`,
+      `the dry run needs the rule ${EVENTS_RBAC_RULE}, and no webhook or policy may refuse it`,
+    );
+  }
+  if (state === 'unsupported') {
+    return it.failed(
+      'the admission policy needs Kubernetes 1.36, and this cluster is older, so new pods start without their secrets',
+      `set injection.enabled=false and injection.manual=true in the chart, and pass manifests through kubernetes-vault inject: ${OLDER_CLUSTERS_GUIDE}`,
+    );
+  }
+  return it.failed(
+    `the admission policy is not in effect in ${namespace}, so new pods start without their secrets`,
+    'apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, and check that the policy covers this namespace. Before Kubernetes 1.36, the API server also needs the feature gate MutatingAdmissionPolicy',
+  );
+}
+
+function isGone(error: KubeError): boolean {
+  return error.kind === 'notFound' || isNamespaceTerminating(error);
+}
+
+/** The names in a list or a pattern, and the namespace that every cluster has. */
+function likelyNamespaces(watch: WatchedNamespaces): string[] {
+  if (watch.kind === 'one') return [watch.name];
+  const words = watch.regex.source.match(/[a-z0-9][a-z0-9-]*/g) ?? [];
+  return ['default', ...words].filter((name) => watch.regex.test(name));
+}

@@ -1,0 +1,126 @@
+import {
+  GUARD_GUIDE,
+  remedyForRefusal,
+} from '../../../controller/rollouts/report/refusal-remedies.ts';
+import { asksForRollouts, type Owner, ownerOf } from '../../../controller/rollouts/rollout-pod.ts';
+import {
+  dryRunVersionsPatch,
+  isGuarded,
+  isSupportedKind,
+  WORKLOADS_RBAC_RULE,
+} from '../../../controller/rollouts/workloads-api.ts';
+import { fields } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { listAll } from '../../../shared/kube/collections.ts';
+import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
+import { decodePod } from '../../../shared/kube/pod-facts.ts';
+import type { DoctorDeps } from '../deps.ts';
+import { about, type Finding } from '../finding.ts';
+import { examineRight } from './kubernetes.ts';
+import { examineLeftoverRecordRight, examineRecord } from './revision-record.ts';
+
+type RolloutDeps = Pick<DoctorDeps, 'settings' | 'command' | 'inPod'>;
+
+interface Sample {
+  readonly owner: Owner;
+  readonly asks: boolean;
+}
+
+const it = about('rollouts.guard');
+
+/** Proves with dry runs that the controllers can set their one annotation in a workload and write their record, and nothing else. */
+export async function examineRollouts(
+  client: KubeClient | undefined,
+  deps: RolloutDeps,
+): Promise<Finding[]> {
+  const { settings, command, inPod } = deps;
+  const isController = inPod || command.as !== undefined;
+  if (command.pre) return [];
+  if (!settings.rollouts.enabled) {
+    if (client === undefined || !isController) return [];
+    return [
+      ...(await examineLeftoverRight(client, deps)),
+      ...(await examineLeftoverRecordRight(client, settings.kubernetes)),
+    ];
+  }
+  if (client === undefined) return [it.skipped('the API server cannot be asked')];
+  if (!isController) {
+    return [
+      it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
+    ];
+  }
+  const sample = await sampleOf(client, deps);
+  return [
+    ...(await examineGuard(client, sample)),
+    ...(await examineRecord(client, settings.kubernetes, sample?.owner.namespace)),
+  ];
+}
+
+async function examineGuard(client: KubeClient, sample: Sample | undefined): Promise<Finding[]> {
+  if (sample === undefined) return [it.skipped('there is no workload yet to try it on')];
+  const { owner, asks } = sample;
+  const name = nameOf(owner);
+  const { signal } = new AbortController();
+  try {
+    if (!(await isGuarded(client, owner, signal))) {
+      const reason = `the controllers could change anything in the ${name}, so they start no rollout`;
+      const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or turn rollouts off and remove their right to patch workloads: ${GUARD_GUIDE}`;
+      return [it.failed(reason, remedy)];
+    }
+    if (asks) await dryRunVersionsPatch(client, owner, signal);
+    const allowed = asks ? ', and accepts vault-versions' : '';
+    return [it.ok(`in a dry run on the ${name}, it refuses another annotation${allowed}`)];
+  } catch (error) {
+    const { kind, detail } = asKubeError(error);
+    if (kind === 'notFound') return [it.skipped(`the ${name} is not there to try it on`)];
+    const remedy = remedyForRefusal(detail, WORKLOADS_RBAC_RULE);
+    return [it.failed(`a dry run on the ${name} has failed: ${detail}`, remedy)];
+  }
+}
+
+/** With rollouts off, the only finding is a right to patch that has no guard. */
+async function examineLeftoverRight(client: KubeClient, deps: RolloutDeps): Promise<Finding[]> {
+  const { watch } = deps.settings.kubernetes;
+  const namespace = watch.kind === 'one' ? watch.name : undefined;
+  const right = { verb: 'patch', group: 'apps', resource: 'deployments', namespace };
+  if ((await examineRight(client, right)).result !== 'ok') return [];
+  const sample = await sampleOf(client, deps);
+  if (sample === undefined) return [];
+  const guarded = await isGuarded(client, sample.owner, new AbortController().signal).catch(
+    asKubeError,
+  );
+  if (guarded !== false) return [];
+  const reason = `rollouts are off, but the controllers could change anything in the ${nameOf(sample.owner)}`;
+  return [
+    it.warning(reason, `remove the rule ${WORKLOADS_RBAC_RULE} from their roles: ${GUARD_GUIDE}`),
+  ];
+}
+
+function nameOf({ kind, namespace, name }: Owner): string {
+  return sanitize(`${kind} ${namespace}/${name}`);
+}
+
+/** A workload that asks for rollouts, or else any other that the controllers have the right to patch. */
+async function sampleOf(
+  client: KubeClient,
+  { settings }: RolloutDeps,
+): Promise<Sample | undefined> {
+  const { watch, podSelector, serviceNamespace, service } = settings.kubernetes;
+  const scope = podScope(watch);
+  const decode = (json: unknown) => {
+    const pod = decodePod(json);
+    const metadata = fields(fields(json)['metadata']);
+    if (pod === undefined || pod.deleting || !scope.includes(pod.namespace)) return undefined;
+    const owner = ownerOf(pod, metadata);
+    return isSupportedKind(owner) ? { owner, asks: asksForRollouts(metadata) } : undefined;
+  };
+  const pods = { ...createPodsApi(client, scope, podSelector), decode };
+  const listed = await listAll(pods).catch(asKubeError);
+  // Another check reports that.
+  const samples = isKubeError(listed) ? [] : listed;
+  const own = { namespace: serviceNamespace, kind: 'Deployment', name: service };
+  const last = watch.kind === 'one' ? undefined : { owner: own, asks: false };
+  return samples.find(({ asks }) => asks) ?? samples[0] ?? last;
+}

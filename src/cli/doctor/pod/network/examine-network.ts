@@ -1,0 +1,149 @@
+/** Names the NetworkPolicies that keep a pod waiting, and offers policies that allow what it needs. */
+
+import { networkDoctorCommand } from '../../../../controller/delivery/reporters/doctor-command.ts';
+import { type Fields, text } from '../../../../shared/base/json.ts';
+import { sanitize } from '../../../../shared/base/sanitize.ts';
+import type { KubeClient } from '../../../../shared/kube/api/kube-client.ts';
+import type { DoctorDeps } from '../../deps.ts';
+import { about, type Finding } from '../../finding.ts';
+import type { FoundPod } from '../pod-steps.ts';
+import { allowingPolicy } from './allowing-policy.ts';
+import {
+  type ClusterObjects,
+  metadata,
+  objectsFromApiServer,
+  objectsFromList,
+  readList,
+} from './cluster-objects.ts';
+import { findNeeds, type Need } from './needed-connections.ts';
+import { judge } from './policy-rules.ts';
+
+/** What the doctor saw when it connected to the pod's port from a controller's pod. */
+export type PortSeen = 'answers' | 'silent' | 'unknown';
+
+const OTHER_CAUSES = [
+  "look for other kinds of policies: kubectl api-resources | grep -i 'network.*polic' lists them, such as Cilium's and Calico's.",
+  'Also check service meshes, firewalls between the nodes, and whether the network plugin ignores endPort',
+].join(' ');
+
+/**
+ * The controllers may not list policies, so in their pod the user passes them in.
+ * @param client has the rights of the user who runs the doctor
+ */
+export async function examineNetwork(
+  { command, settings }: Pick<DoctorDeps, 'command' | 'settings'>,
+  client: KubeClient,
+  { pod, json }: FoundPod,
+  push: { readonly port: number | undefined; readonly seen: PortSeen },
+): Promise<Finding[]> {
+  const it = about('pod.network');
+  const remedy = `run this with the right to read them: ${networkDoctorCommand(settings.kubernetes, pod)}`;
+  let objects = objectsFromApiServer(client);
+  if (command.networkPolicies !== undefined) {
+    const items = await readList(command.networkPolicies);
+    if (items instanceof Error) {
+      const reason = `the input of --network-policies cannot be used: ${sanitize(items.message)}`;
+      return [it.warning(reason, remedy)];
+    }
+    objects = objectsFromList(items, objects);
+  }
+  const own = await objects.policies(pod.namespace);
+  if (own instanceof Error) {
+    const reason = `the NetworkPolicies cannot be read (${own.message})`;
+    return [
+      push.seen === 'silent' ? it.warning(reason, remedy) : it.skipped(`${reason}; ${remedy}`),
+    ];
+  }
+  const waiting = { json, initContainer: pod.initContainer, pushPort: push.port };
+  const installation = { ...settings.kubernetes, vaultUrl: settings.vault.url };
+  return await checkNeeds(objects, await findNeeds(objects, waiting, installation), push.seen);
+}
+
+/** Returns one finding for each need. */
+export async function checkNeeds(
+  objects: ClusterObjects,
+  needs: readonly Need[],
+  seen: PortSeen,
+): Promise<Finding[]> {
+  const policies: Fields[] = [];
+  const unread = new Set<string>();
+  for (const namespace of new Set(needs.flatMap(namespacesOf))) {
+    const found = await objects.policies(namespace);
+    if (found instanceof Error) unread.add(namespace);
+    else policies.push(...found);
+  }
+  const isIgnored =
+    seen === 'answers' &&
+    needs.some((need) => need.subject === 'push' && blocksOf(policies, need).some(isCertain));
+  return needs.map((need) => {
+    const it = about('pod.network', need.subject);
+    const blocks = blocksOf(policies, need);
+    const [isPush, isBlocked] = [need.subject === 'push', blocks.some(isCertain)];
+    if (isPush && seen === 'answers' && !isBlocked) return it.ok(`nothing keeps ${need.words}`);
+    if (blocks.length > 0) return blockedFinding(need, blocks, isIgnored);
+    const missing = [...new Set(namespacesOf(need))].filter((one) => unread.has(one));
+    const but = missing.length > 0 ? `, but those in ${missing.join(' and ')} cannot be read` : '';
+    const reason = `no NetworkPolicy keeps ${need.words}${but}`;
+    if (isPush && seen === 'silent') return it.warning(reason, OTHER_CAUSES);
+    return missing.length > 0 ? it.skipped(reason) : it.ok(reason);
+  });
+}
+
+function namespacesOf({ connections }: Need): string[] {
+  return connections.flatMap(({ from, to }) =>
+    [from, to].flatMap(({ pod }) => pod?.namespace ?? []),
+  );
+}
+
+/** One end of a connection that its policies don't allow, or may not allow. */
+interface Block {
+  readonly isCertain: boolean;
+  /** Such as `shop/deny-all (ingress)`. */
+  readonly names: readonly string[];
+  readonly manifests: readonly Fields[];
+}
+
+function isCertain(block: Block): boolean {
+  return block.isCertain;
+}
+
+function blocksOf(policies: readonly Fields[], { connections }: Need): Block[] {
+  return connections.flatMap((connection) =>
+    (['Egress', 'Ingress'] as const).flatMap((direction) => {
+      const { allowed, isolating } = judge(policies, direction, connection);
+      if (allowed === 'yes') return [];
+      // If it is unknown which of the policies select the pod, each of them needs its own addition.
+      const models = allowed === 'no' ? isolating.slice(0, 1) : isolating;
+      return {
+        isCertain: allowed === 'no',
+        names: isolating.map((policy) => `${nameOf(policy)} (${direction.toLowerCase()})`),
+        manifests: models.map((model) => allowingPolicy(model, direction, connection)),
+      };
+    }),
+  );
+}
+
+/** @param isIgnored whether the pod's port answers although policies forbid that */
+function blockedFinding(need: Need, blocks: readonly Block[], isIgnored: boolean): Finding {
+  const it = about('pod.network', need.subject);
+  const names = [...new Set(blocks.flatMap((block) => block.names))];
+  const byName = new Map(blocks.flatMap((one) => one.manifests).map((one) => [nameOf(one), one]));
+  const manifests = [...byName.values()];
+  const [kind, keep] = names.length > 1 ? ['NetworkPolicies', 'keep'] : ['NetworkPolicy', 'keeps'];
+  const which = `the ${kind} ${names.join(', ')}`;
+  const apply = `apply ${[...byName.keys()].join(' and ')} from this report, which isolates no other pod`;
+  if (!blocks.some(isCertain)) {
+    const reason = `${which} may keep ${need.words}: that depends on the network plugin, or on addresses and labels that the doctor cannot see`;
+    return { ...it.warning(reason, `if that connection fails, ${apply}`), manifests };
+  }
+  if (isIgnored) {
+    const reason = `${which} would keep ${need.words}, but the pod's port answers, so the network plugin seems to ignore policies`;
+    return { ...it.warning(reason, `before policies are enforced, ${apply}`), manifests };
+  }
+  return { ...it.failed(`${which} ${keep} ${need.words}`, apply), manifests };
+}
+
+function nameOf(policy: Fields): string {
+  const { namespace, name } = metadata(policy);
+  return `${sanitize(text(namespace) ?? '')}/${sanitize(text(name) ?? '')}`;
+}

@@ -1,0 +1,183 @@
+/** Finds the ends of the connections that a waiting pod needs: the push, Vault and DNS. */
+import { isIP } from 'node:net';
+import { count, type Fields, fields, listOf, text } from '../../../../shared/base/json.ts';
+import { findByName } from '../../../../shared/kube/init-facts.ts';
+import { NAMESPACE_LABEL, type NeededConnection } from './allowing-policy.ts';
+import { type ClusterObjects, metadata } from './cluster-objects.ts';
+import { type Connection, type Endpoint, portNamed } from './policy-rules.ts';
+
+/** One purpose, with a connection for each pair of pods that may serve it. */
+export interface Need {
+  readonly subject: 'push' | 'controllers-to-vault' | 'dns' | 'vault';
+  /** Such as "the pod from reaching Vault". */
+  readonly words: string;
+  readonly connections: readonly NeededConnection[];
+}
+
+export interface WaitingPod {
+  readonly json: Fields;
+  readonly initContainer: string | undefined;
+  /** Undefined if the pod gets no push. */
+  readonly pushPort: number | undefined;
+}
+
+export interface Installation {
+  readonly serviceNamespace: string;
+  readonly service: string;
+  readonly vaultUrl: URL;
+}
+
+type Destination = Omit<NeededConnection, 'from' | 'fromLabels'>;
+
+/** The chart and the manifests give this label to the controllers. */
+const CONTROLLER_LABELS = { app: 'kubernetes-vault' };
+const DNS_SERVICES = [
+  ['kube-system', 'kube-dns'],
+  ['openshift-dns', 'dns-default'],
+] as const;
+
+export async function findNeeds(
+  objects: ClusterObjects,
+  { json, initContainer, pushPort }: WaitingPod,
+  { serviceNamespace: home, service, vaultUrl }: Installation,
+): Promise<Need[]> {
+  const namespace = text(metadata(json)['namespace']) ?? '';
+  const pod = endpointOf(json, namespace, await objects.namespace(namespace));
+  const fromPod = (all: readonly Destination[]) => all.map((one) => ({ ...one, from: pod }));
+  const needs: Need[] = [];
+  if (pushPort !== undefined) {
+    const fromLabels = selectorOf(await objects.service(home, service)) ?? CONTROLLER_LABELS;
+    const controllers = await podsWith(objects, home, fromLabels);
+    const fromControllers = (all: readonly Destination[]) =>
+      controllers.flatMap((from) => all.map((one) => ({ ...one, from, fromLabels })));
+    needs.push(
+      {
+        subject: 'push',
+        words: `the controllers from reaching port ${pushPort} of the pod`,
+        connections: fromControllers([{ to: pod, port: pushPort, protocol: 'TCP' }]),
+      },
+      {
+        subject: 'controllers-to-vault',
+        words: 'the controllers from reaching Vault',
+        connections: fromControllers(await findVault(objects, vaultUrl, home)),
+      },
+    );
+  }
+  const url = ownVaultUrl(json, initContainer) ?? vaultUrl;
+  if (ipOf(url) === undefined) {
+    const connections = fromPod(await findDns(objects, json));
+    needs.push({ subject: 'dns', words: 'the pod from reaching DNS', connections });
+  }
+  const connections = fromPod(await findVault(objects, url, namespace));
+  return [...needs, { subject: 'vault', words: 'the pod from reaching Vault', connections }];
+}
+
+function ownVaultUrl(pod: Fields, initContainer: string | undefined): URL | undefined {
+  const container = findByName(initContainer, fields(pod['spec'])['initContainers']);
+  const address = text(findByName('VAULT_ADDR', container?.['env'])?.['value']);
+  return URL.parse(address ?? '') ?? undefined;
+}
+
+function ipOf({ hostname }: URL): string | undefined {
+  const host = hostname.replace(/^\[|\]$/g, '');
+  return isIP(host) === 0 ? undefined : host;
+}
+
+/** @param caller the namespace in which a name without a dot is looked up */
+async function findVault(
+  objects: ClusterObjects,
+  url: URL,
+  caller: string,
+): Promise<Destination[]> {
+  const port = Number(url.port || (url.protocol === 'https:' ? 443 : 80));
+  const ip = ipOf(url);
+  // The pods of a StatefulSet have names such as vault-0.vault-internal.vault.svc.
+  const inCluster =
+    /(?:^|\.)([^.]+)\.([^.]+)\.svc(?:\.|$)/.exec(url.hostname) ??
+    /^([^.]+)(?:\.([^.]+))?$/.exec(url.hostname);
+  const [, name, namespace = caller] = (ip === undefined && inCluster) || [];
+  const pods = name && (await behindService(objects, namespace, name, { port, protocol: 'TCP' }));
+  if (pods) return pods;
+  if (name === undefined || !/\.svc(\.|$)/.test(url.hostname)) {
+    return [{ to: { ip }, port, protocol: 'TCP' }];
+  }
+  // The Service cannot be read, or has no selector, so only its namespace is known.
+  const to = endpointOf(undefined, namespace, await objects.namespace(namespace));
+  return [{ to, port, protocol: 'TCP' }];
+}
+
+async function findDns(objects: ClusterObjects, pod: Fields): Promise<Destination[]> {
+  const dns = { port: 53, protocol: 'UDP', isDns: true } as const;
+  const { dnsPolicy } = fields(pod['spec']);
+  if (dnsPolicy === 'Default' || dnsPolicy === 'None') return [{ ...dns, to: { ip: undefined } }];
+  for (const [namespace, name] of DNS_SERVICES) {
+    const pods = await behindService(objects, namespace, name, dns);
+    if (pods) return pods.map((one) => ({ ...one, isDns: true }));
+  }
+  const to = endpointOf(undefined, 'kube-system', await objects.namespace('kube-system'));
+  return [{ ...dns, to }];
+}
+
+/** The pods to which a Service leads, each with its target port. Undefined without such a Service. */
+async function behindService(
+  objects: ClusterObjects,
+  namespace: string,
+  name: string,
+  { port, protocol }: Pick<Connection, 'port' | 'protocol'>,
+): Promise<Destination[] | undefined> {
+  const service = await objects.service(namespace, name);
+  const toLabels = selectorOf(service);
+  if (toLabels === undefined) return undefined;
+  const spec = fields(service?.['spec']);
+  // The name of a headless Service stands for the pods' own addresses, so nothing translates the port.
+  const target = (spec['clusterIP'] === 'None' ? [] : listOf(spec, 'ports')).find(
+    (one) => one['port'] === port && (one['protocol'] ?? 'TCP') === protocol,
+  )?.['targetPort'];
+  return (await podsWith(objects, namespace, toLabels)).map((to) => {
+    const named = portNamed(to.pod?.ports ?? [], text(target) ?? '', protocol);
+    return { to, toLabels, protocol, port: count(target) ?? named ?? port };
+  });
+}
+
+function selectorOf(service: Fields | undefined): Fields | undefined {
+  const selector = fields(fields(service?.['spec'])['selector']);
+  return Object.keys(selector).length > 0 ? selector : undefined;
+}
+
+/** If no pod can be read, one endpoint with these labels stands for them all. */
+async function podsWith(
+  objects: ClusterObjects,
+  namespace: string,
+  labels: Fields,
+): Promise<Endpoint[]> {
+  const home = await objects.namespace(namespace);
+  const running = ((await objects.pods(namespace, labels)) ?? []).filter(
+    (pod) => fields(pod['status'])['phase'] === 'Running',
+  );
+  if (running.length === 0) return [endpointOf(undefined, namespace, home, labels)];
+  return running.map((pod) => endpointOf(pod, namespace, home));
+}
+
+function endpointOf(
+  pod: Fields | undefined,
+  namespace: string,
+  home: Fields | undefined,
+  knownLabels: Fields = {},
+): Endpoint {
+  const spec = fields(pod?.['spec']);
+  const labelsOf = (object: Fields | undefined, known: Fields) => ({
+    known: { ...known, ...fields(metadata(object)['labels']) },
+    isComplete: object !== undefined,
+  });
+  return {
+    ip: text(fields(pod?.['status'])['podIP']),
+    pod: {
+      namespace,
+      namespaceLabels: labelsOf(home, { [NAMESPACE_LABEL]: namespace }),
+      labels: labelsOf(pod, knownLabels),
+      hostNetwork: spec['hostNetwork'] === true,
+      // Not all plugins resolve the names of an init container's ports, so those don't count.
+      ports: pod && listOf(spec, 'containers').flatMap((container) => listOf(container, 'ports')),
+    },
+  };
+}

@@ -1,0 +1,59 @@
+import { askSidecar } from '../../../controller/freshness/ask-sidecar.ts';
+import {
+  type PodProblem,
+  problemsWithoutSidecar,
+  problemsWithSidecar,
+} from '../../../controller/freshness/problems.ts';
+import { decodeRunningPod } from '../../../controller/freshness/running-pod.ts';
+import type { DoctorDeps } from '../deps.ts';
+import { about, type Finding } from '../finding.ts';
+import type { FoundPod } from './pod-steps.ts';
+
+export interface SecretsDeps extends Pick<DoctorDeps, 'eligibility' | 'inPod' | 'clock'> {
+  readonly settings: { readonly tokens: { readonly keepAlive: boolean } };
+}
+
+const CHECK = 'pod.secrets';
+/** The leader's view of the token is not known here. The check `pod.token` asks Vault instead. */
+const KEPT_ALIVE = { outlook: () => undefined };
+
+/** Checks that the secrets of a running pod are current, by the leader's rules. No finding while it has none. */
+export async function examinePodSecrets(
+  { eligibility, settings, inPod, clock }: SecretsDeps,
+  { pod: facts, json }: Pick<FoundPod, 'pod' | 'json'>,
+): Promise<Finding[]> {
+  const it = about(CHECK);
+  const pod = decodeRunningPod(facts, json, eligibility);
+  if (pod === undefined) return [];
+  if (pod === 'unknown') {
+    return [
+      it.skipped('its init image is too old to say, or the controller may not connect to it'),
+    ];
+  }
+  if (pod.kind === 'no-sidecar') {
+    const tokens = settings.tokens.keepAlive ? KEPT_ALIVE : undefined;
+    const problems = problemsWithoutSidecar(pod, tokens, clock.wallClock());
+    return findingsOf(problems === 'unknown' ? [] : problems, 'none of them is known to expire');
+  }
+  if (pod.target === undefined) return [];
+  const answer = await askSidecar(pod.target, { clock });
+  if (answer) return findingsOf(problemsWithSidecar(pod, answer), 'the sidecar keeps them current');
+  if (pod.logsInByItself) {
+    return [
+      it.skipped('its sidecar does not answer here, which a pod with vault-role need not do'),
+    ];
+  }
+  if (!inPod)
+    return [it.skipped("its sidecar does not answer here; run this in a controller's pod")];
+  const remedy =
+    'update its init image, and check network policies between the controller and the pod';
+  return [it.warning('its sidecar does not answer, so a stale secret raises no alert', remedy)];
+}
+
+function findingsOf(problems: readonly PodProblem[], ifNone: string): Finding[] {
+  if (problems.length === 0) return [about(CHECK).ok(ifNone)];
+  return problems.map(({ reason, impact, message, remedy }) => {
+    const { failed, warning } = about(CHECK, reason);
+    return (impact === 'broken' ? failed : warning)(message, remedy);
+  });
+}

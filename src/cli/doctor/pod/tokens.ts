@@ -1,0 +1,148 @@
+/** Checks of the tokens of running pods that have no sidecar. They need the rights of `tokens.keepAlive`. */
+
+import { type Accessors, RISKS, vaultAccessors } from '../../../controller/tokens/accessors.ts';
+import {
+  decodePodWithTokenClaim,
+  isWorthChecking,
+  KEEP_ALIVE,
+  type PodWithTokenClaim,
+  type TokenClaim,
+  terminationMessageOf,
+} from '../../../controller/tokens/claim.ts';
+import { type Clock, pause } from '../../../shared/base/clock.ts';
+import { formatDuration } from '../../../shared/base/duration.ts';
+import { fields } from '../../../shared/base/json.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { listAll } from '../../../shared/kube/collections.ts';
+import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
+import { hasEnded } from '../../../shared/kube/pod-facts.ts';
+import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { parseToken } from '../../../shared/wire/termination.ts';
+import type { DoctorDeps } from '../deps.ts';
+import { about, type Finding } from '../finding.ts';
+import { examineVault } from '../vault/vault.ts';
+import { examineKeepAlive } from '../vault/vault-policy.ts';
+import type { FoundPod } from './pod-steps.ts';
+
+/** Enough to notice a restore of Vault. The leader checks all tokens. */
+const MOST_LOOKUPS = 50;
+/** A node of Vault that lags does not know a new token yet. */
+const SECOND_LOOK_MS = 1_000;
+
+/** Checks that Vault still knows the tokens that the controllers keep alive, or an even sample of them. */
+export async function examineTokens(
+  deps: DoctorDeps,
+  kube: KubeClient | undefined,
+  client: VaultClient | undefined,
+): Promise<Finding[]> {
+  const { settings, command, clock } = deps;
+  if (!settings.tokens.keepAlive || command.pre) return [];
+  const it = about('pods.tokens');
+  if (kube === undefined) return [it.skipped('cannot query the API server')];
+  if (client === undefined) return [it.skipped('cannot query Vault')];
+  const claims = await listClaims(deps, kube).catch(asKubeError);
+  if (isKubeError(claims)) return [it.skipped(`the pods cannot be listed: ${claims.message}`)];
+  if (claims.length === 0)
+    return [it.ok('no running pod depends on the controllers for its token')];
+
+  const step = Math.ceil(claims.length / MOST_LOOKUPS);
+  const sample = claims.filter((_, at) => at % step === 0);
+  const dead = await findDead(accessorsOf(deps, client), sample, clock).catch(vaultFailure);
+  if (isVaultError(dead)) return [it.skipped(`a lookup failed: ${dead.detail}`)];
+  const rest = step === 1 ? '' : `; kubernetes-vault status covers all ${claims.length}`;
+  const summary = `${sample.length} looked up, ${dead.length} dead${rest}`;
+  const [reason, remedy] = RISKS.gone;
+  return [
+    it.ok(summary),
+    ...dead.map(({ namespace, name }) =>
+      about('pods.tokens', `${namespace}/${name}`).failed(reason, remedy),
+    ),
+  ];
+}
+
+function listClaims({ settings }: DoctorDeps, kube: KubeClient) {
+  const { watch, podSelector } = settings.kubernetes;
+  const api = createPodsApi(kube, podScope(watch), podSelector, decodePodWithTokenClaim);
+  const decode = (object: unknown) => {
+    const pod: PodWithTokenClaim | undefined = api.decode(object);
+    if (pod === undefined || pod.deleting || hasEnded(pod)) return undefined;
+    return typeof pod.claim === 'object' && isWorthChecking(pod.claim) ? pod.claim : undefined;
+  };
+  return listAll({ ...api, decode }, {});
+}
+
+/** @throws VaultError */
+async function findDead<T extends { readonly accessor: string }>(
+  vault: Accessors,
+  tokens: readonly T[],
+  clock: Clock,
+): Promise<T[]> {
+  const unknownOf = async (some: readonly T[]) => {
+    const unknown: T[] = [];
+    for (const one of some) {
+      if ((await vault.timeLeft(one.accessor)) === undefined) unknown.push(one);
+    }
+    return unknown;
+  };
+  const doubtful = await unknownOf(tokens);
+  if (doubtful.length > 0) await pause(clock, SECOND_LOOK_MS);
+  return await unknownOf(doubtful);
+}
+
+/** Checks that the token of a served pod will last as long as the pod, without renewing it. */
+export async function examinePodToken(
+  deps: DoctorDeps,
+  { pod, json }: FoundPod,
+): Promise<Finding[]> {
+  if (!deps.settings.tokens.keepAlive || hasEnded(pod)) return [];
+  const it = about('pod.token');
+  const claim = typeof pod.claim === 'object' ? pod.claim : undefined;
+  const { accessor = '', use } =
+    parseToken(terminationMessageOf(pod, fields(json['status']))) ?? {};
+  if (use === 'none') return [it.skipped('it has its secrets, and no longer needs its token')];
+  if (claim === undefined && accessor === '') {
+    return [it.skipped('its sidecar or its app looks after the token')];
+  }
+  const { client, findings } = await examineVault(deps);
+  const before = [...findings, await examineKeepAlive(client, deps.settings.namespaceRoles)];
+  if (client === undefined) return [...before, it.skipped('cannot query Vault')];
+  const vault = accessorsOf(deps, client);
+  const examining = claim ? examineKept(vault, claim) : examineLeftAlone(vault, pod, accessor);
+  const found = await examining.catch(vaultFailure);
+  return [
+    ...before,
+    isVaultError(found) ? it.skipped(`its lookup failed: ${found.detail}`) : found,
+  ];
+}
+
+async function examineKept(vault: Accessors, claim: TokenClaim): Promise<Finding> {
+  const it = about('pod.token');
+  const found = await vault.lookUp(claim);
+  const left = found.isOwn ? `; it has ${formatDuration(found.leftMs)} left` : '';
+  if (found.risk === undefined) return it.ok(`its token can be kept alive${left}`);
+  const [reason, remedy] = RISKS[found.risk];
+  return (found.risk === 'gone' ? it.failed : it.warning)(reason + left, remedy);
+}
+
+/** Only a warning, because the app may be done with this token, or have another by now. */
+async function examineLeftAlone(
+  vault: Accessors,
+  { claim }: PodWithTokenClaim,
+  accessor: string,
+): Promise<Finding> {
+  const it = about('pod.token');
+  const why = claim === 'opted-out' ? `it opts out with ${KEEP_ALIVE}` : 'it logs in by itself';
+  if ((await vault.timeLeft(accessor)) !== undefined) {
+    return it.ok(`its token is valid; the controllers do not renew it, because ${why}`);
+  }
+  return it.warning(
+    `the controllers' Vault does not know the token that the pod got at its start, and they do not watch it, because ${why}`,
+    'recreate the pod if the app still needs that token or its leases',
+  );
+}
+
+function accessorsOf({ settings }: DoctorDeps, client: VaultClient): Accessors {
+  return vaultAccessors(client, settings.vault.appRoleMount, settings.namespaceRoles?.mount);
+}

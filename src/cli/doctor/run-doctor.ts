@@ -1,0 +1,166 @@
+import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
+import { systemClock } from '../../shared/base/clock.ts';
+import { type Environment, readTextSync } from '../../shared/base/user-text.ts';
+import { type LoadedSettings, loadSettings } from '../../shared/config/load-settings.ts';
+import type { ControllerSettings } from '../../shared/config/settings.ts';
+import {
+  findCredentials,
+  type KubeCredentials,
+  serviceAccountDir,
+  usesServiceAccount,
+} from '../../shared/kube/api/credentials.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { choiceIn } from '../../shared/kube/api/kubeconfig.ts';
+import { createPodsApi, podScope } from '../../shared/kube/follow-pods.ts';
+import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
+import { parseRoleName } from '../../shared/wire/role-name.ts';
+import { examineKubelets } from './cluster/api-server.ts';
+import { examineElection, examineRaftDir } from './cluster/election.ts';
+import { examineInjection } from './cluster/injection.ts';
+import { examineKubernetes } from './cluster/kubernetes.ts';
+import { examineRollouts } from './cluster/rollouts.ts';
+import type { DoctorCommand, DoctorDeps } from './deps.ts';
+import {
+  about,
+  type Finding,
+  hasFailed,
+  podHeadline,
+  renderJson,
+  renderTable,
+  withChoiceInAdvice,
+} from './finding.ts';
+import { examinePod } from './pod/one-pod.ts';
+import { examineTokens } from './pod/tokens.ts';
+import { examineUnwatchedPods } from './pod/unwatched-pods.ts';
+import { type ExaminedPods, examinePods } from './pod/waiting-pods.ts';
+import { examineNamespaceRoles } from './vault/namespace-roles.ts';
+import { examineVault } from './vault/vault.ts';
+import { examineAppRole, examineKeepAlive, examinePki } from './vault/vault-policy.ts';
+
+interface DoctorEnvironment {
+  readonly variables: Environment;
+  /** Whether the output goes to a terminal. */
+  readonly isTerminal: boolean;
+  readonly print: (text: string) => void;
+  /** For progress, which must not get into the JSON. */
+  readonly complain: (text: string) => void;
+}
+
+const EXIT = { fine: 0, failed: 1, badConfiguration: 2 } as const;
+
+/** Runs the doctor, prints its findings, and returns the exit code. */
+export async function runDoctor(
+  command: DoctorCommand,
+  { configName, configText }: { readonly configName: string; readonly configText: string },
+  { variables, isTerminal, print, complain }: DoctorEnvironment,
+): Promise<number> {
+  const { pod, output } = command;
+  const loaded = loadSettings(configText, variables, readTextSync);
+  const findings = configFindings(configName, loaded);
+  const progress = (line: string) => complain(`kubernetes-vault: ${line}\n`);
+  if (loaded.ok) findings.push(...(await examine(command, loaded.settings, variables, progress)));
+  const choice = choiceIn(variables);
+  const found = findings.map((finding) => withChoiceInAdvice(finding, choice));
+  const colours = isTerminal && !variables['NO_COLOR'];
+  const first = pod && podHeadline(`${pod.namespace}/${pod.name}`, found);
+  print(
+    output === 'json'
+      ? renderJson(found)
+      : renderTable(found, { headline: first, colours, choice }),
+  );
+  if (!loaded.ok) return EXIT.badConfiguration;
+  return hasFailed(found) ? EXIT.failed : EXIT.fine;
+}
+
+function configFindings(name: string, loaded: LoadedSettings): Finding[] {
+  if (loaded.ok) {
+    const warnings = loaded.warnings.map(({ key, text }) =>
+      about('config', key).warning(text, 'change it, unless that is what you want'),
+    );
+    return [about('config').ok(`${name} is valid`), ...warnings];
+  }
+  return loaded.problems.map(({ at, key, wrong, write }) =>
+    about('config', key).failed(`${name}:${at.line}:${at.column}: ${wrong}`, write),
+  );
+}
+
+async function examine(
+  command: DoctorCommand,
+  settings: ControllerSettings,
+  variables: Environment,
+  progress: DoctorDeps['progress'],
+): Promise<Finding[]> {
+  await using atEnd = new AsyncDisposableStack();
+  const deps = {
+    atEnd,
+    command,
+    settings,
+    variables,
+    eligibility: {
+      ...eligibilityOptions(settings, variables),
+      setup: settings.namespaceRoles,
+    },
+    inPod: usesServiceAccount(variables),
+    credentials: credentialsFrom(variables),
+    clock: systemClock,
+    progress,
+  };
+  return await (command.pod === undefined ? examineAll(deps) : examinePod(deps, command.pod));
+}
+
+/** Missing credentials become a finding, and do not end the examination. */
+function credentialsFrom(variables: Environment): KubeCredentials {
+  try {
+    return findCredentials(variables, serviceAccountDir(variables), systemClock);
+  } catch (error) {
+    return { access: () => Promise.reject(error), refused: () => {} };
+  }
+}
+
+/** Checks everything that pods need to get their credentials. Mints, issues and pushes nothing. */
+async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
+  const { settings, command, inPod, clock } = deps;
+  const [kubernetes, vault] = await Promise.all([examineKubernetes(deps), examineVault(deps)]);
+  const client = kubernetes.clients?.controller;
+  const leader = command.pre ? [] : [await examineElection(client, settings.kubernetes, clock)];
+  const { election } = settings;
+  const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
+  const pods = command.pre ? { findings: [] } : await examineAllPods(client, deps);
+  const named = command.roles.map(parseRoleName).filter((role) => role !== undefined);
+  const roles = [...new Set([...named, ...(pods.roles ?? [])])].map((role) =>
+    examineAppRole(vault.client, settings.vault.appRoleMount, role),
+  );
+  return [
+    ...kubernetes.findings,
+    ...(await examineKubelets(kubernetes.clients?.own)),
+    ...(await examineRollouts(client, deps)),
+    ...leader,
+    ...raftDir,
+    ...vault.findings,
+    ...(await examineNamespaceRoles(vault.client, client, settings)),
+    ...(await Promise.all(roles)),
+    ...(settings.tokens.keepAlive
+      ? [await examineKeepAlive(vault.client, settings.namespaceRoles)]
+      : []),
+    ...(await examinePki(vault.client, settings.prometheus)),
+    ...pods.findings,
+    ...(await examineTokens(deps, client, vault.client)),
+  ];
+}
+
+/** The admission policy, and the pods that have no credential. */
+async function examineAllPods(
+  client: KubeClient | undefined,
+  deps: DoctorDeps,
+): Promise<ExaminedPods> {
+  if (client === undefined) {
+    return { findings: [about('pods').skipped('cannot query the API server')] };
+  }
+  const { kubernetes } = deps.settings;
+  const policy = new PolicyProbe({ ...deps, client });
+  const api = createPodsApi(client, podScope(kubernetes.watch), kubernetes.podSelector);
+  const pods = await examinePods(api, { ...deps, policy });
+  const injection = await examineInjection(policy, kubernetes.watch, pods.namespaces ?? []);
+  const unwatched = await examineUnwatchedPods(client, kubernetes);
+  return { ...pods, findings: [...injection, ...pods.findings, ...unwatched] };
+}

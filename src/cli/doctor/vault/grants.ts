@@ -1,0 +1,172 @@
+/** Whether each namespace has in Vault what `namespaceRoles.grants` gives it, and no more. */
+import { elements } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
+import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../../setup/policies.ts';
+import { about, type Finding } from '../finding.ts';
+import {
+  describeEngine,
+  type Engines,
+  engineOf,
+  policyPathsOf,
+  whyNoEngineServes,
+} from './engines.ts';
+import { type Access, type Client, permits, rulesFor } from './policy-matching.ts';
+import { describeDeadRules, describeRule } from './shared-policies.ts';
+import {
+  firstOf,
+  grantsPrefix,
+  type NamespaceRoleSettings,
+  namespaceOfRole,
+  readPolicy,
+} from './vault-settings.ts';
+
+export interface GrantsDeps {
+  readonly vault: VaultClient;
+  readonly roles: NamespaceRoleSettings;
+  readonly engines: Engines;
+  /** The template for a role's name, with the accessor that the mount has today. */
+  readonly placeholder: string;
+}
+
+/**
+ * Has findings for the roles that have or should have grants.
+ * @param policiesByRole the roles that have been read already
+ * @param only the one role to look at
+ */
+export async function examineGrants(
+  deps: GrantsDeps,
+  policiesByRole: ReadonlyMap<string, readonly string[]>,
+  only: string | undefined,
+): Promise<Finding[]> {
+  const { vault, roles } = deps;
+  const holders = [...policiesByRole]
+    .filter(([, policies]) => policies.some((name) => name.startsWith(grantsPrefix(roles))))
+    .map(([role]) => role);
+  const names = [...new Set([...grantedNamespaces(roles), ...holders])];
+  const findings: Finding[] = [];
+  for (const role of names.filter((name) => only === undefined || name === only)) {
+    try {
+      const policies =
+        policiesByRole.get(role) ??
+        (await readRoleSetting(vault, roles.mount, role, 'token_policies'));
+      findings.push(...(await examineRole(deps, role, policies)));
+    } catch (error) {
+      const reason = `cannot read the role or its policies: ${vaultFailure(error).detail}`;
+      findings.push(about('namespace-roles.grants', sanitize(role)).skipped(reason));
+    }
+  }
+  return findings;
+}
+
+/**
+ * @param policies undefined if there is no such role
+ * @throws VaultError
+ */
+async function examineRole(deps: GrantsDeps, role: string, policies: unknown): Promise<Finding[]> {
+  const { vault, roles, engines, placeholder } = deps;
+  const it = about('namespace-roles.grants', sanitize(role));
+  if (policies === undefined) {
+    const reason = 'Vault has no such role, and the controllers can create it only without grants';
+    return [it.failed(reason, setUpAgain(roles))];
+  }
+  const client = { placeholder, name: role };
+  const prefix = grantsPrefix(roles);
+  const names = elements(policies).map(String);
+  const { all, ofGrants, unread } = await readRules(vault, names, prefix);
+  const missing = missingPaths(deps, role, rulesFor(client, all));
+  if (missing.length > 0) {
+    const hasPolicy = names.includes(prefix + role);
+    const cause = hasPolicy ? '' : `the role lacks the policy ${prefix}${role}, so `;
+    const reason = `${cause}its pods are denied ${firstOf(missing.map((path) => withEngine(engines, path)))}`;
+    const remedy = remedyForMissing(deps, missing, hasPolicy);
+    const caveat = `, unless the policy ${firstOf(unread)} allows that, which the token may not read`;
+    return [unread.length === 0 ? it.failed(reason, remedy) : it.warning(reason + caveat, remedy)];
+  }
+  const ofDeadRules = checkDeadRules(deps, client, ofGrants);
+  const surplus = surplusRules(deps, client, ofGrants);
+  if (surplus.length === 0) return [it.ok('it has its grants, and no others'), ...ofDeadRules];
+  const sources = names.filter((name) => name.startsWith(prefix)).map((name) => sanitize(name));
+  const reason = `it has ${firstOf(surplus.map(describeRule))}, which namespaceRoles.grants does not give it`;
+  const remedy = `if the grant is new, upgrade the chart with the values from setup. Otherwise, ${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(sources)}`;
+  return [it.warning(reason, remedy), ...ofDeadRules];
+}
+
+function checkDeadRules(
+  { roles, engines }: GrantsDeps,
+  client: Client,
+  rules: readonly Access[],
+): Finding[] {
+  const reason = describeDeadRules(rules, client, engines);
+  if (reason === undefined) return [];
+  const remedy = `enable the engine, or correct the grant and ${setUpAgain(roles)}`;
+  return [about('namespace-roles.rules', sanitize(client.name)).warning(reason, remedy)];
+}
+
+/** @throws VaultError */
+async function readRules(vault: VaultClient, policies: readonly string[], prefix: string) {
+  const [all, ofGrants, unread]: [Access[], Access[], string[]] = [[], [], []];
+  for (const name of policies.filter((one) => one !== 'default')) {
+    const rules = await readPolicy(vault, name);
+    if (!isVaultError(rules)) {
+      all.push(...rules);
+      if (name.startsWith(prefix)) ofGrants.push(...rules);
+    } else if (rules.kind === 'denied') unread.push(sanitize(name));
+    // A role keeps the name of its policy after the last grant has been taken away.
+    else if (rules.kind !== 'missing') throw rules;
+  }
+  return { all, ofGrants, unread };
+}
+
+/** Grants are given to the role that is named like the namespace, and not to one such as `shop.ledger`. */
+function missingPaths({ roles, engines }: GrantsDeps, role: string, rules: Access[]): string[] {
+  const isGiven = ({ path, capabilities }: Access) =>
+    policyPathsOf(engines, path).some((form) => permits(rules, { path: form, capabilities }));
+  return grantedPaths(roles.grants, role)
+    .filter((granted) => !isGiven(granted))
+    .map(({ path }) => path);
+}
+
+function withEngine(engines: Engines, path: string): string {
+  const engine = describeEngine(engines, path);
+  return engine === undefined ? path : `${path} (${engine})`;
+}
+
+function remedyForMissing(
+  { roles, engines }: GrantsDeps,
+  missing: readonly string[],
+  hasPolicy: boolean,
+): string {
+  const versions = missing.flatMap((path) => {
+    const { mount = '', kvVersion } = engineOf(engines, path) ?? {};
+    return kvVersion === undefined ? [] : [`${sanitize(mount.slice(0, -1))}: ${kvVersion}`];
+  });
+  const settings =
+    versions.length === 0
+      ? ''
+      : `. The access file needs engines: {${[...new Set(versions)].join(', ')}}`;
+  // A token keeps the policies that its role had at the login.
+  return `${setUpAgain(roles)}${hasPolicy ? '' : ", and restart the namespace's pods"}${settings}`;
+}
+
+function surplusRules(
+  { roles, engines }: GrantsDeps,
+  client: Client,
+  rules: readonly Access[],
+): Access[] {
+  const expected = [
+    ...grantedPaths(roles.grants, namespaceOfRole(client.name)),
+    ...ownFolderPaths(roles.folder, client.name).map((path) => ({ path, capabilities: ['read'] })),
+  ].flatMap(({ path, capabilities }) =>
+    policyPathsOf(engines, path).map((form) => ({ path: form, capabilities })),
+  );
+  return rulesFor(client, rules).filter(
+    (rule) =>
+      !rule.capabilities.includes('deny') &&
+      !whyNoEngineServes(engines, rule.path) &&
+      !permits(expected, rule),
+  );
+}

@@ -1,0 +1,39 @@
+/** Whether the controllers may see the versions of the secrets that rollouts follow. */
+import type { ControllerSettings } from '../../../shared/config/settings.ts';
+import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { allows, readCapabilities } from '../../../shared/vault/token.ts';
+import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { ownFolderPaths } from '../../setup/policies.ts';
+import { about, type Finding } from '../finding.ts';
+import { type Engines, metadataPathOf } from './engines.ts';
+import { exampleNamespace, listedGlobs } from './listed-namespaces.ts';
+import { example } from './policy-matching.ts';
+import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
+
+const it = about('rollouts.metadata');
+
+/** Only KV version 2 has versions, so the paths in other engines are left out. */
+export async function examineMetadataRights(
+  vault: VaultClient,
+  roles: NamespaceRoleSettings,
+  rollouts: ControllerSettings['rollouts'],
+  engines: Engines,
+): Promise<Finding[]> {
+  if (!rollouts.enabled) return [];
+  const followed = [
+    ...listedGlobs(roles).flatMap((glob) => ownFolderPaths(roles.folder, exampleNamespace(glob))),
+    ...roles.grants.flatMap(({ read }) => read),
+  ];
+  const paths = [...new Set(followed.flatMap((path) => metadataPathOf(engines, path) ?? []))];
+  if (paths.length === 0)
+    return [it.skipped('found no folder or grant in a KV engine of version 2')];
+  const granted = await readCapabilities(vault, paths.map(example)).catch(vaultFailure);
+  if (isVaultError(granted)) {
+    return [it.skipped(`cannot check what the token may do: ${granted.detail}`)];
+  }
+  const denied = paths.filter((_, at) => !allows(granted[at] ?? [], 'read'));
+  if (denied.length === 0) return [it.ok('the token sees the versions in the folders and grants')];
+  const reason = `the controller's token may not read ${firstOf(denied)}, so a change there starts no rollout`;
+  return [it.warning(reason, setUpAgain(roles))];
+}

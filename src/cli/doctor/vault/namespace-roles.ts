@@ -1,0 +1,208 @@
+/** Whether Vault has what namespace roles need. Reads settings only: no secret, and no role_id. */
+import { systemClock } from '../../../shared/base/clock.ts';
+import { elements, type Fields, fields, text } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { ControllerSettings } from '../../../shared/config/settings.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { readSigningKeys } from '../../../shared/kube/signing-keys.ts';
+import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
+import { namespacePlaceholder, rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
+import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { NAMESPACE_CLAIM } from '../../setup/roles.ts';
+import { about, type Finding, type FindingBuilder } from '../finding.ts';
+import { examineRights } from './controllers-rights.ts';
+import { type Engines, readEngines } from './engines.ts';
+import { examineGrants } from './grants.ts';
+import { checkBoundClaims, checkRolesAreListed } from './listed-namespaces.ts';
+import { examineMetadataRights } from './metadata-rights.ts';
+import { parsePolicy } from './policy-parser.ts';
+import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
+import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
+import { type NamespaceRoleSettings, readInVault, withSetupCommand } from './vault-settings.ts';
+
+interface Deps {
+  readonly vault: VaultClient;
+  readonly roles: NamespaceRoleSettings;
+  readonly engines: Engines;
+}
+
+/** Has no findings if namespace roles are off. */
+export async function examineNamespaceRoles(
+  vault: VaultClient | undefined,
+  kube: KubeClient | undefined,
+  { namespaceRoles, rollouts }: Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'>,
+  which: RolesToExamine = { clock: systemClock },
+): Promise<Finding[]> {
+  if (namespaceRoles === undefined) return [];
+  if (vault === undefined) return [about('namespace-roles').skipped('cannot query Vault')];
+  const roles = await withSetupCommand(vault, namespaceRoles);
+  const [engines, { finding: ofShapes, policiesByRole }] = await Promise.all([
+    readEngines(vault),
+    examineRoleShapes(vault, roles, which),
+  ]);
+  const deps = { vault, roles, engines };
+  const findings = await Promise.all([
+    examineLoginMount(deps, kube),
+    examineRoleMount(deps, (placeholder) =>
+      examineGrants({ ...deps, placeholder }, policiesByRole, which.only),
+    ),
+    examineRights(vault, roles, engines),
+    examineMetadataRights(vault, roles, rollouts, engines),
+  ]);
+  return [
+    ...findings.flat(),
+    ...checkRolesAreListed([...policiesByRole.keys()], roles),
+    ofShapes,
+    ...checkEnginesAreKnown(deps),
+  ];
+}
+
+function checkEnginesAreKnown({ roles, engines }: Deps): Finding[] {
+  if (engines.isComplete) return [];
+  const reason = `the token cannot read sys/mounts, so rules for a missing or changed engine may go unnoticed. To allow that, ${setUpAgain(roles)}`;
+  return [about('namespace-roles.rules').skipped(reason)];
+}
+
+/** Passes what is stored at a path to `check`, or reports why it cannot be read. */
+async function inspect(
+  { vault, roles }: Deps,
+  it: FindingBuilder,
+  { path, what }: { readonly path: string; readonly what: string },
+  check: (found: Fields) => Finding[] | Promise<Finding[]>,
+): Promise<Finding[]> {
+  const found = await readInVault(vault, path);
+  if (!isVaultError(found)) return await check(found);
+  if (found.kind === 'denied') return [it.skipped(`the token may not read ${path}`)];
+  if (found.retryable) {
+    return [it.failed(`cannot read ${path}: ${found.detail}`, 'check that Vault is healthy')];
+  }
+  return [it.failed(`Vault has no ${what}`, setUpAgain(roles))];
+}
+
+/** The way from a service account token to a role_id. */
+function examineLoginMount(deps: Deps, kube: KubeClient | undefined): Promise<Finding[]> {
+  const name = `auth/${deps.roles.loginMount}`;
+  const it = about('namespace-roles.mount', name);
+  const place = { path: `sys/mounts/${name}`, what: 'auth method at this path' };
+  return inspect(deps, it, place, async ({ type, accessor }) => [
+    it.ok(`it is enabled, with the type ${sanitize(String(type))}`),
+    ...(await examineKeys(deps, kube, name)),
+    ...(await examineLoginRole(deps, String(accessor))),
+  ]);
+}
+
+function examineKeys(deps: Deps, kube: KubeClient | undefined, mount: string) {
+  const it = about('namespace-roles.keys');
+  const place = { path: `${mount}/config`, what: `keys for ${mount}` };
+  return inspect(deps, it, place, async (config) => {
+    const copied = elements(config['jwt_validation_pubkeys']).map(String);
+    if (copied.length === 0) return [it.ok('Vault holds no copy that could become outdated')];
+    const current = await (kube && readSigningKeys(kube).catch(asKubeError));
+    if (current === undefined) return [it.skipped('cannot query the API server')];
+    if (isKubeError(current)) return [it.skipped(current.message)];
+    return [compareKeys(it, copied, current, setUpAgain(deps.roles))];
+  });
+}
+
+function compareKeys(
+  it: FindingBuilder,
+  copied: string[],
+  current: string[],
+  remedy: string,
+): Finding {
+  const bare = (pem: string) => pem.replace(/\s/g, '');
+  const inVault = copied.map(bare);
+  const inCluster = current.map(bare);
+  if (inCluster.some((key) => !inVault.includes(key))) {
+    const reason =
+      "the cluster has rotated its keys, and Vault's copy lacks the new one: no pod logs in with a token that this key has signed";
+    return it.failed(reason, remedy);
+  }
+  if (inVault.every((key) => inCluster.includes(key)))
+    return it.ok("Vault's copy of the cluster's keys is current");
+  return it.warning('Vault still trusts a key that the cluster has retired', remedy);
+}
+
+function examineLoginRole(deps: Deps, accessor: string) {
+  const { roles } = deps;
+  const it = about('namespace-roles.login');
+  const path = `auth/${roles.loginMount}/role/role-id`;
+  return inspect(deps, it, { path, what: `role ${path}, at which pods log in` }, async (role) => {
+    const audiences = elements(role['bound_audiences']).map(String);
+    if (!audiences.includes(roles.audience)) {
+      const reason = `the pods' tokens have the audience ${roles.audience}, but ${path} accepts ${sanitize(audiences.join(', ')) || 'none'}`;
+      return [it.failed(reason, `correct namespaceRoles.audience, or ${setUpAgain(roles)}`)];
+    }
+    const policies = elements(role['token_policies']).map(String);
+    if (role['user_claim'] !== NAMESPACE_CLAIM || policies.length === 0) {
+      const reason = `${path} needs a policy, and the user_claim ${NAMESPACE_CLAIM}`;
+      return [it.failed(reason, setUpAgain(roles))];
+    }
+    const placeholder = namespacePlaceholder(accessor);
+    const purpose = `each namespace its role_id at auth/${roles.mount}`;
+    const each = policies.map((name) =>
+      examinePolicy(deps, { name, placeholder, purpose }, checkRoleIdPolicy),
+    );
+    const ofPolicies = (await Promise.all(each)).flat();
+    // One policy with the rule is enough.
+    const isGiven = ofPolicies.some(({ result }) => result === 'ok');
+    return [
+      it.ok(`${path} accepts the pods' audience`),
+      checkBoundClaims(role, roles),
+      ...ofPolicies.filter(({ result }) => !isGiven || result === 'ok' || result === 'warning'),
+    ];
+  });
+}
+
+/** The way from a role to its folder and its grants. */
+function examineRoleMount(
+  deps: Deps,
+  examineItsGrants: (placeholder: string) => Promise<Finding[]>,
+): Promise<Finding[]> {
+  const { roles } = deps;
+  const name = `auth/${roles.mount}`;
+  const it = about('namespace-roles.mount', name);
+  const place = { path: `sys/mounts/${name}`, what: 'auth method at this path' };
+  return inspect(deps, it, place, async ({ type, accessor, config }) => {
+    if (type !== 'approle') {
+      return [it.failed('it is not an AppRole method', 'correct namespaceRoles.mount')];
+    }
+    const placeholder = rolePlaceholder(String(accessor));
+    const purpose = `each role of ${name} its folder in ${roles.folder}`;
+    return [
+      it.ok('it is enabled, with the type approle'),
+      checkLockout(roles, fields(config)),
+      ...(await examinePolicy(
+        deps,
+        { name: roles.policy, placeholder, purpose },
+        checkFolderPolicy,
+      )),
+      ...(await examineItsGrants(placeholder)),
+    ];
+  });
+}
+
+function checkLockout(roles: NamespaceRoleSettings, config: Fields): Finding {
+  const it = about('namespace-roles.lockout');
+  const lockout = fields(config['user_lockout_config']);
+  if (lockout['user_lockout_disable'] === true) return it.ok('it is off');
+  const reason = `it is on at auth/${roles.mount}, so five failed logins of one pod lock its whole namespace for 15 minutes`;
+  // Terraform cannot read this setting, so an apply does not notice that it has changed.
+  const command = `echo '{"user_lockout_config": {"lockout_disable": true}}' | vault write sys/auth/${roles.mount}/tune -`;
+  return it.warning(reason, roles.managedBy === 'terraform' ? command : setUpAgain(roles));
+}
+
+function examinePolicy(
+  deps: Deps,
+  { name, placeholder, purpose }: Omit<SharedPolicy, 'rules'>,
+  check: (policy: SharedPolicy, roles: NamespaceRoleSettings, engines: Engines) => Finding[],
+): Promise<Finding[]> {
+  const it = about('namespace-roles.policy', sanitize(name));
+  const place = { path: `sys/policies/acl/${name}`, what: `such policy, which gives ${purpose}` };
+  return inspect(deps, it, place, ({ policy }) => {
+    const rules = parsePolicy(text(policy) ?? '');
+    return check({ name: sanitize(name), rules, placeholder, purpose }, deps.roles, deps.engines);
+  });
+}

@@ -1,0 +1,101 @@
+/** Whether a role at the mount of the namespaces lacks a limit that the controllers always set. */
+import type { Clock } from '../../../shared/base/clock.ts';
+import { elements } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import {
+  listRoles,
+  type RoleSetting,
+  readRoleSetting,
+} from '../../../shared/vault/role-settings.ts';
+import type { RoleName } from '../../../shared/wire/role-name.ts';
+import { about, type Finding } from '../finding.ts';
+import { firstOf, type NamespaceRoleSettings, setUpAgain } from './vault-settings.ts';
+
+export interface RolesToExamine {
+  readonly clock: Clock;
+  /** Without it, all roles of the mount. */
+  readonly only?: RoleName | undefined;
+}
+
+/** Someone with the controllers' token can create any number of roles, and each one takes four requests. */
+const TIME_LIMIT_MS = 20_000;
+const GUIDE = 'docs/how-to/upgrading.md#find-and-remove-roles-of-the-wrong-shape';
+
+const it = about('namespace-roles.shape');
+
+export interface ExaminedRoles {
+  readonly finding: Finding;
+  /** The policies of the roles that exist and that there was time for, for other checks. */
+  readonly policiesByRole: ReadonlyMap<string, readonly string[]>;
+}
+
+export async function examineRoleShapes(
+  vault: VaultClient,
+  settings: NamespaceRoleSettings,
+  { clock, only }: RolesToExamine,
+): Promise<ExaminedRoles> {
+  const { mount } = settings;
+  const policiesByRole = new Map<string, readonly string[]>();
+  const end = clock.now() + TIME_LIMIT_MS;
+  const wrong: string[] = [];
+  let whyIncomplete: string | undefined;
+  try {
+    const roles = only === undefined ? await listRoles(vault, mount) : [only];
+    for (const [checked, role] of roles.entries()) {
+      if (clock.now() >= end) {
+        whyIncomplete = `there was time for only ${checked} of ${roles.length} roles. To check all: ${GUIDE}`;
+        break;
+      }
+      const policies = await readRoleSetting(vault, mount, role, 'token_policies');
+      if (policies === undefined) continue;
+      policiesByRole.set(role, elements(policies).map(String));
+      const faults = await faultsOf(vault, mount, role, elements(policies).length > 0);
+      if (faults.length > 0) wrong.push(`${sanitize(role)} (${faults.join(', ')})`);
+    }
+  } catch (error) {
+    const { kind, detail } = vaultFailure(error);
+    whyIncomplete =
+      kind === 'denied'
+        ? `the token may not read the settings of the roles at auth/${mount}. To allow that, ${setUpAgain(settings)}`
+        : `cannot read the roles at auth/${mount}: ${detail}`;
+  }
+  if (wrong.length > 0) return { finding: warnOf(mount, wrong, whyIncomplete), policiesByRole };
+  if (whyIncomplete !== undefined) return { finding: it.skipped(whyIncomplete), policiesByRole };
+  const which = only === undefined ? `at auth/${mount}` : `named ${only}`;
+  return { finding: it.ok(`no role ${which} lacks a policy or a limit`), policiesByRole };
+}
+
+/** An administrator may choose other policies and other limits, so only their absence counts. */
+async function faultsOf(
+  vault: VaultClient,
+  mount: string,
+  role: string,
+  hasPolicy: boolean,
+): Promise<string[]> {
+  const isUnset = async (setting: RoleSetting) => {
+    const value = await readRoleSetting(vault, mount, role, setting);
+    return value === 0 || value === null;
+  };
+  const faults: string[] = [];
+  if (await isUnset('secret_id_ttl')) faults.push('its secret_ids never expire');
+  if (await isUnset('secret_id_num_uses')) faults.push('its secret_ids can be reused');
+  if (!hasPolicy) faults.push('it has no policy');
+  if ((await isUnset('token_period')) && (await isUnset('token_ttl'))) {
+    faults.push('its tokens have no period or TTL');
+  }
+  return faults;
+}
+
+function warnOf(
+  mount: string,
+  wrong: readonly string[],
+  whyIncomplete: string | undefined,
+): Finding {
+  const caveat = whyIncomplete === undefined ? '' : `. There may be others: ${whyIncomplete}`;
+  return it.warning(
+    `auth/${mount} has roles of a shape that the controllers never create: ${firstOf(wrong)}${caveat}`,
+    `unless an administrator meant this, someone else has used the controllers' token. Delete each role, because a change would leave its secret_ids valid, and revoke its tokens: ${GUIDE}`,
+  );
+}

@@ -1,0 +1,141 @@
+/** Whether the controller's token may do all that it needs to. Nothing is minted or issued. */
+
+import { ACCESSOR_PATHS } from '../../../controller/tokens/accessors.ts';
+import type { ControllerSettings } from '../../../shared/config/settings.ts';
+import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import {
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
+import { readCaCertificate } from '../../../shared/vault/pki.ts';
+import { allows, readCapabilities } from '../../../shared/vault/token.ts';
+import { type RoleName, secretIdPath } from '../../../shared/wire/role-name.ts';
+import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { about, type Finding, type FindingBuilder } from '../finding.ts';
+import { type NamespaceRoleSettings, withSetupCommand } from './vault-settings.ts';
+
+/** @param roles only for a role of a namespace */
+export async function examineAppRole(
+  client: VaultClient | undefined,
+  mount: string,
+  role: RoleName,
+  roles?: NamespaceRoleSettings,
+): Promise<Finding> {
+  const it = about('vault.role', role);
+  if (client === undefined) return it.skipped('cannot query Vault');
+  const path = `auth/${mount}/role/${role}`;
+  const mint = secretIdPath(mount, role);
+  const destroy = `${mint}-accessor/destroy`;
+  const access = await accessTo(client, path, [mint, destroy]).catch(vaultFailure);
+  if (isVaultError(access)) {
+    const reason = `cannot check what the controller's token may do: ${access.detail}`;
+    return it.failed(reason, "check Vault and the controller's token");
+  }
+  if (access.exists === false) {
+    return it.failed('Vault has no such AppRole', `create it: vault write ${path} …`);
+  }
+  if (access.denied.includes(mint)) {
+    const reason = "the controller's token is not allowed to mint secret_ids for it";
+    return it.failed(reason, await restore(client, roles, mint));
+  }
+  if (access.denied.includes(destroy)) {
+    const reason =
+      'unused secret_ids stay valid until their TTL ends, because the token may not destroy them';
+    return it.warning(reason, await restore(client, roles, destroy));
+  }
+  if (access.exists) return it.ok('it exists, and the token may mint secret_ids');
+  return it.ok('the token may mint secret_ids, but is not allowed to check that the role exists');
+}
+
+/** Checks that the controller's policy has what `tokens.keepAlive` needs. */
+export async function examineKeepAlive(
+  client: VaultClient | undefined,
+  roles: NamespaceRoleSettings | undefined,
+): Promise<Finding> {
+  const it = about('vault.keep-alive');
+  if (client === undefined) return it.skipped('cannot query Vault');
+  const granted = await readCapabilities(client, ACCESSOR_PATHS).catch(vaultFailure);
+  if (isVaultError(granted)) return cannotCheck(it, granted);
+  const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
+  if (denied.length === 0) return it.ok('the token may renew and revoke pod tokens');
+  const reason = "the controller's token lacks permissions that tokens.keepAlive needs";
+  return it.failed(reason, await restore(client, roles, ...denied));
+}
+
+/** Checks what the metrics server needs from Vault's PKI. */
+export async function examinePki(
+  client: VaultClient | undefined,
+  { certificate, clients }: ControllerSettings['prometheus'],
+): Promise<Finding[]> {
+  if (client === undefined) return [];
+  const issuers = certificate.kind === 'vault' ? [certificate] : [];
+  const mounts = clients.kind === 'signed-by-mounts' ? clients.mounts : [];
+  return await Promise.all([
+    ...issuers.map(({ mount, role }) => examineIssuer(client, mount, role)),
+    ...mounts.map((mount) => examineClientCa(client, mount)),
+  ]);
+}
+
+async function examineIssuer(client: VaultClient, mount: string, role: string): Promise<Finding> {
+  const path = `${mount}/roles/${role}`;
+  const issue = `${mount}/issue/${role}`;
+  const it = about('vault.pki', issue);
+  const access = await accessTo(client, path, [issue]).catch(vaultFailure);
+  if (isVaultError(access)) return cannotCheck(it, access);
+  if (access.exists === false) {
+    const remedy = `create it (vault write ${path} …), or correct prometheus.tls.vaultCertRole`;
+    return it.failed('Vault has no such PKI role', remedy);
+  }
+  if (access.denied.length === 0) return it.ok('the token may issue a certificate for the metrics');
+  return it.failed("the controller's token may not issue a certificate", allow(issue));
+}
+
+async function examineClientCa(client: VaultClient, mount: string): Promise<Finding> {
+  const it = about('vault.pki', `${mount}/cert/ca`);
+  const ca = await readCaCertificate(client, mount).catch(vaultFailure);
+  if (!isVaultError(ca)) return it.ok('client certificates can be verified');
+  const remedy = 'correct prometheus.tls.vaultCABackends, or check that mount';
+  return it.failed(`the CA for client certificates cannot be read: ${ca.detail}`, remedy);
+}
+
+interface Access {
+  /** The paths that the token may not update. */
+  readonly denied: readonly string[];
+  /** Undefined where the token may not read the role. */
+  readonly exists: boolean | undefined;
+}
+
+/** @throws VaultError */
+async function accessTo(client: VaultClient, role: string, paths: string[]): Promise<Access> {
+  const [onRole = [], ...onPaths] = await readCapabilities(client, [role, ...paths]);
+  const denied = paths.filter((_, at) => !allows(onPaths[at] ?? [], 'update'));
+  if (!allows(onRole, 'read')) return { denied, exists: undefined };
+  try {
+    await client.send({ name: `read ${role}`, method: 'GET', path: role });
+    return { denied, exists: true };
+  } catch (error) {
+    if (vaultFailure(error).kind === 'missing') return { denied, exists: false };
+    throw error;
+  }
+}
+
+function cannotCheck(it: FindingBuilder, { detail }: VaultError): Finding {
+  return it.failed(`cannot check what the token may do: ${detail}`, 'check that Vault is healthy');
+}
+
+/** The remedy for rights that `setup` gives the controllers. Terraform would undo a rule that is added by hand. */
+async function restore(
+  client: VaultClient,
+  roles: NamespaceRoleSettings | undefined,
+  ...paths: string[]
+): Promise<string> {
+  return roles?.managedBy === 'terraform'
+    ? setUpAgain(await withSetupCommand(client, roles))
+    : allow(...paths);
+}
+
+function allow(...paths: string[]): string {
+  const rules = paths.map((path) => `path "${path}" { capabilities = ["update"] }`);
+  return `add this to one of the token's policies: ${rules.join(' ')}`;
+}

@@ -1,0 +1,71 @@
+/** What the checks of namespace roles share. */
+import { type Fields, fields, fieldsIn, text } from '../../../shared/base/json.ts';
+import type { ControllerSettings } from '../../../shared/config/settings.ts';
+import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import {
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
+import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
+import { COMMAND_MARK } from '../../setup/marks.ts';
+import { namesInVault } from '../../setup/plan.ts';
+import { parsePolicy, type Rule } from './policy-parser.ts';
+
+export { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+
+export type NamespaceRoleSettings = NonNullable<ControllerSettings['namespaceRoles']> &
+  Pick<KnownSetup, 'command'>;
+
+/** An administrator will paste the command, so it must be one call of `setup`, with plain or quoted words. */
+const SETUP_COMMAND = /^kubernetes-vault setup(?: (?:[\w@+=:,./-]|'[^'\p{C}]*'|\\')+)*$/u;
+/** Input from a pipe is gone. */
+const PIPED_INPUT = / (?:-(?: |$)|\/dev\/|\/proc\/)/;
+
+/** Adds the command with which Vault was set up, if the controllers' policy shows one that can be run again. */
+export async function withSetupCommand(
+  vault: VaultClient,
+  roles: NamespaceRoleSettings,
+): Promise<NamespaceRoleSettings> {
+  const found = await readInVault(vault, `sys/policies/acl/${namesOf(roles).controllers}`);
+  if (isVaultError(found)) return roles;
+  const lines = text(found['policy'])?.split('\n');
+  const command = lines?.find((line) => line.startsWith(COMMAND_MARK))?.slice(COMMAND_MARK.length);
+  const isUsable = command && SETUP_COMMAND.test(command) && !PIPED_INPUT.test(command);
+  return isUsable ? { ...roles, command } : roles;
+}
+
+/** `setup` names the policies and the mount after the cluster. */
+function namesOf({ mount }: NamespaceRoleSettings) {
+  return namesInVault(mount.replace(/-pods$/, ''));
+}
+
+/** How the names of the policies with grants begin. */
+export function grantsPrefix(roles: NamespaceRoleSettings): string {
+  return namesOf(roles).grantsPrefix;
+}
+
+/** The roles `shop` and `shop.ledger` belong to the namespace `shop`. */
+export function namespaceOfRole(role: string): string {
+  return role.replace(/\..*/, '');
+}
+
+const MOST_NAMED = 10;
+
+/** Joins the first ten items, and counts the rest. */
+export function firstOf(items: readonly string[]): string {
+  const more = items.length > MOST_NAMED ? `, and ${items.length - MOST_NAMED} more` : '';
+  return items.slice(0, MOST_NAMED).join(', ') + more;
+}
+
+/** The `data` at a path. Returns the error instead of throwing it. */
+export function readInVault(vault: VaultClient, path: string): Promise<Fields | VaultError> {
+  const answer = vault.send({ name: `read ${path}`, method: 'GET', path });
+  return answer.then((body) => fields(fieldsIn(body)['data']), vaultFailure);
+}
+
+/** The rules of a policy. Returns the error instead of throwing it. */
+export async function readPolicy(vault: VaultClient, name: string): Promise<Rule[] | VaultError> {
+  const found = await readInVault(vault, `sys/policies/acl/${name}`);
+  return isVaultError(found) ? found : parsePolicy(text(found['policy']) ?? '');
+}

@@ -1,0 +1,76 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type Fields, fields, fieldsIn, text } from '../../shared/base/json.ts';
+import { editDocument } from './yaml/edit.ts';
+import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
+import { jsonAsYaml } from './yaml/write.ts';
+
+/** A YAML or JSON file. */
+export interface Manifest {
+  /** The file's objects, with each List replaced by its items. Callers change their nested fields in place. */
+  readonly objects: readonly Fields[];
+  /**
+   * Returns the file's original text with the changes applied. It begins with `---`, so that files can be concatenated.
+   */
+  print(): string;
+}
+
+/**
+ * Reads a file as kubectl does.
+ * @throws InputError
+ */
+export function parseManifest(content: string, file: string): Manifest {
+  // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
+  const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
+  const source = toYamlDocuments(content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
+  const documents = parseDocuments(source).map((document) => {
+    const readValue = () => new DocumentValues(document, file).toJson(document.contents);
+    return { document, readValue, root: readValue() };
+  });
+  return {
+    objects: documents.flatMap(({ root }) => flattenLists(fields(root))),
+    print() {
+      let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
+      let copiedUpTo = 0;
+      for (const { document, readValue, root } of documents) {
+        if (isDeepStrictEqual(root, readValue())) continue;
+        printed +=
+          source.slice(copiedUpTo, document.range[0]) + editDocument(source, document, root);
+        copiedUpTo = document.range[2];
+      }
+      return (printed + source.slice(copiedUpTo)).replaceAll('\n', lineEnd);
+    },
+  };
+}
+
+/**
+ * A JSON file can hold several objects in a row, as `jq` prints them. This turns each into a YAML document. Any other
+ * text is returned unchanged.
+ */
+function toYamlDocuments(source: string): string {
+  if (!/^\s*\{/.test(source)) return source;
+  const objects: string[] = [];
+  let depth = 0;
+  let start = 0;
+  // Strings are matched as whole tokens, so that braces inside them are not counted.
+  for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
+    if (token === '{') depth += 1;
+    if (token !== '}' || --depth > 0) continue;
+    objects.push(source.slice(start, index + 1).trim());
+    start = index + 1;
+  }
+  const isJson = objects.every((json) => Object.keys(fieldsIn(json)).length > 0);
+  if (!isJson || source.slice(start).trim() !== '') return source;
+  return objects.map((json) => `---\n${jsonAsYaml(json)}\n`).join('');
+}
+
+/**
+ * kubectl treats any object with `items` as a list. The items of a typed list, such as a PodList, may omit their kind.
+ */
+function flattenLists(object: Fields): Fields[] {
+  const { items, apiVersion } = object;
+  if (!Array.isArray(items)) return [object];
+  const kind = text(object['kind'])?.replace(/List$/, '');
+  return items
+    .map(fields)
+    .flatMap((item) => flattenLists('kind' in item ? item : { apiVersion, kind, ...item }));
+}

@@ -1,0 +1,330 @@
+/**
+ * Removes what an earlier run of the `inject` command has added to a pod by applying our admission policy, so that the
+ * policy can be applied again to the pod as its author wrote it. That run may have used another release, so the
+ * additions are recognized by their connection to our init container instead of by a fixed list.
+ */
+
+import { parseReferences } from '../../pod/secrets/plan/references.ts';
+import { elements, type Fields, fields, listOf, text } from '../../shared/base/json.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import type { PossibleAdditions } from './policy.ts';
+import { restoreMeshAnnotations } from './restore-mesh-annotations.ts';
+import { restoreReferences } from './restore-references.ts';
+import { annotationsOf } from './workloads.ts';
+
+const OUR_NAME = 'kubernetes-vault';
+const DEFAULT_FOLDER = '/var/run/secrets/boostport.com';
+const OUR_PREFIX = 'pod.boostport.com/vault-';
+const AGENT_PREFIX = 'vault.hashicorp.com/';
+const BACKUP_EXCLUDES = 'backup.velero.io/backup-volumes-excludes';
+const EXTRA_FOLDER_VOLUME = /^kubernetes-vault-folder-\d+$/;
+const ROLE_VARIABLES = ['VAULT_APPROLE', 'VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN'];
+
+export interface UninjectResult {
+  /** Whether the earlier run acted on the annotations of the Vault Agent Injector, instead of on ours. */
+  readonly usedAgentAnnotations: boolean;
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Changes the pod in place. Call `dropEmptyProbes` after the policy has run again.
+ * @returns undefined if the pod has no init container of ours, or if its author has declared that container
+ */
+export function uninject(pod: Fields, additions: PossibleAdditions): UninjectResult | undefined {
+  const spec = fields(pod['spec']);
+  const injected = injectedContainer(pod);
+  if (injected === undefined) return undefined;
+  const isOurs = (container: Fields) =>
+    hasOurName(container) && container['image'] === injected['image'];
+  const ourContainers = remove(spec, 'initContainers', isOurs);
+  const mountedNames = ourContainers
+    .flatMap((container) => listOf(container, 'volumeMounts'))
+    .filter((mount) => !mountsAppVolume(mount))
+    .map(nameOf);
+  const volumes = listOf(spec, 'volumes').filter(
+    (volume) => hasOurName(volume) && mountedNames.includes(nameOf(volume)),
+  );
+  const usedAgentAnnotations = volumes
+    .flatMap((volume) => listOf(fields(volume['downwardAPI']), 'items'))
+    .some(({ path }) => String(path).startsWith(AGENT_PREFIX));
+  removeAnnotations(annotationsOf(pod), additions.annotations, usedAgentAnnotations);
+  restoreMeshAnnotations(annotationsOf(pod), variableLines([injected], 'MESH_ADDITIONS'));
+  restoreBackupExcludes(annotationsOf(pod), mountedNames);
+  const pullSecrets = variableLines([injected], 'ADDED_PULL_SECRETS');
+  remove(spec, 'imagePullSecrets', (secret) => pullSecrets.includes(nameOf(secret)));
+
+  const references = parseReferences(variableLines([injected], 'SECRET_REFERENCES').join('\n'));
+  if (references !== undefined) restoreReferences(spec, references);
+
+  const diagnostics = { errors: [], warnings: lostVariableWarnings(injected, additions) };
+  // With the injector's annotations, the folder is configurable and may have changed since, so a mount at any path
+  // matches.
+  const folder = usedAgentAnnotations
+    ? undefined
+    : (variableLines([injected], 'APP_FOLDER')[0] ?? DEFAULT_FOLDER);
+  const excluded = usedAgentAnnotations ? excludedContainers(pod) : [];
+  for (const app of containersOf(pod)) {
+    if (!excluded.includes(app)) removeVariablesAndMount(app, volumes.map(nameOf), folder);
+    if (usedAgentAnnotations) restoreAgentMounts(app, !usesOurAnnotations(annotationsOf(pod)));
+    restoreProbe(app, ourContainers, diagnostics);
+  }
+  // If an app still mounts our volume, for example for a single file, the manifest's author has declared that volume,
+  // perhaps with a sizeLimit. It stays.
+  const isVolumeDeclaredByAuthor = containersOf(pod).some((app) =>
+    listOf(app, 'volumeMounts').some((mount) => nameOf(mount) === OUR_NAME),
+  );
+  const addedVolumes = volumes.filter(
+    (volume) => !(isVolumeDeclaredByAuthor && nameOf(volume) === OUR_NAME),
+  );
+  remove(spec, 'volumes', (volume) => addedVolumes.includes(volume));
+  return { usedAgentAnnotations, ...diagnostics };
+}
+
+/**
+ * Finds the container that the policy added. It has our name, our volume, and a variable that names its role. Any other
+ * container is the author's own.
+ */
+function injectedContainer(pod: Fields): Fields | undefined {
+  const name = annotationsOf(pod)[`${OUR_PREFIX}init-container`];
+  const container = listOf(fields(pod['spec']), 'initContainers').find(
+    (candidate) => nameOf(candidate) === name,
+  );
+  if (container === undefined || !hasOurName(container)) return undefined;
+  const hasVolume = listOf(container, 'volumeMounts').some((mount) => {
+    return hasOurName(mount) && mount['mountPath'] === DEFAULT_FOLDER;
+  });
+  const hasRoleVariable = listOf(container, 'env').some((variable) =>
+    ROLE_VARIABLES.includes(nameOf(variable)),
+  );
+  return hasVolume && hasRoleVariable ? container : undefined;
+}
+
+/**
+ * Warns about environment variables of our old container that the current policy does not set, which means that their
+ * names are not among the `words` of its expressions. They were either removed from the settings or added by hand.
+ */
+function lostVariableWarnings(container: Fields, { words }: PossibleAdditions): string[] {
+  const lost = listOf(container, 'env')
+    .map(nameOf)
+    .filter((name) => !words.has(name));
+  if (lost.length === 0) return [];
+  const advice = "to keep a variable, add it to the chart's injection.env";
+  return [`our init container is replaced, and loses ${sanitize(lost.join(', '))}: ${advice}`];
+}
+
+function removeAnnotations(
+  annotations: Fields,
+  policyAnnotations: readonly string[],
+  usedAgentAnnotations: boolean,
+): void {
+  // An author who has switched to our annotations still needs the role annotation that was added, so it stays.
+  const added = [
+    ...policyAnnotations,
+    ...(usedAgentAnnotations ? [`${AGENT_PREFIX}agent-inject-status`] : []),
+    ...(usedAgentAnnotations && !usesOurAnnotations(annotations)
+      ? [`${OUR_PREFIX}approle`, `${OUR_PREFIX}role`]
+      : []),
+  ];
+  for (const key of added) Reflect.deleteProperty(annotations, key);
+}
+
+/** Takes our volumes off the list of those that Velero skips (deploy/policies/pieces/backups.yaml). */
+function restoreBackupExcludes(annotations: Fields, ourVolumes: readonly string[]): void {
+  const listed = text(annotations[BACKUP_EXCLUDES])?.split(',') ?? [];
+  const kept = listed.filter((name) => !ourVolumes.includes(name));
+  if (kept.length === 0) Reflect.deleteProperty(annotations, BACKUP_EXCLUDES);
+  else Reflect.set(annotations, BACKUP_EXCLUDES, kept.join(','));
+}
+
+/** Whether the author has replaced the injector's annotations with ours. */
+function usesOurAnnotations(annotations: Fields): boolean {
+  return (
+    !(`${AGENT_PREFIX}agent-inject` in annotations) ||
+    ['env', 'secrets', 'templates'].some((key) => OUR_PREFIX + key in annotations)
+  );
+}
+
+/**
+ * Whether our container's mount is of one of the app's volumes, which it mounts to read templates. Such a volume can
+ * have any name, even one like ours.
+ */
+function mountsAppVolume(mount: Fields): boolean {
+  const isOurs = /^kubernetes-vault-(tls-secret|agent-extra-secret|folder-\d+)$/.test(
+    nameOf(mount),
+  );
+  return !isOurs && String(mount['mountPath']).startsWith('/var/run/kubernetes-vault/agent/');
+}
+
+/**
+ * Returns the containers that `agent-inject-containers` excludes, whose mounts are all the author's. A container that
+ * was taken off that list after the last run is not among them: it still has the policy's mount, which is recognized by
+ * its explicit `readOnly: false`.
+ */
+function excludedContainers(pod: Fields): Fields[] {
+  const chosen = text(annotationsOf(pod)[`${AGENT_PREFIX}agent-inject-containers`])?.match(
+    /[^,\s]+/g,
+  );
+  if (!chosen) return [];
+  const isAdded = (mount: Fields) => nameOf(mount) === OUR_NAME && mount['readOnly'] === false;
+  return listOf(fields(pod['spec']), 'containers').filter(
+    (app) => !chosen.includes(nameOf(app)) && !listOf(app, 'volumeMounts').some(isAdded),
+  );
+}
+
+/**
+ * Removes the mounts for secrets that have a folder of their own. The app's remaining mounts of our volume were
+ * originally mounts of the Vault Agent Injector's volume, `vault-secrets`. They get that name back if the pod still has
+ * the injector's annotations.
+ */
+function restoreAgentMounts(app: Fields, hasAgentAnnotations: boolean): void {
+  remove(app, 'volumeMounts', (mount) => EXTRA_FOLDER_VOLUME.test(nameOf(mount)));
+  for (const mount of hasAgentAnnotations ? listOf(app, 'volumeMounts') : []) {
+    if (nameOf(mount) === OUR_NAME) Reflect.set(mount, 'name', 'vault-secrets');
+  }
+}
+
+/**
+ * Removes the variables and the mount that the policy added. An author can also use our volume, for a variable with
+ * another name or for a mount at another path, and those uses stay.
+ */
+function removeVariablesAndMount(
+  app: Fields,
+  volumes: readonly string[],
+  folder: string | undefined,
+): void {
+  const names = remove(app, 'env', ({ name, valueFrom }) => {
+    const { volumeName, key, path } = fields(fields(valueFrom)['fileKeyRef']);
+    return volumes.includes(String(volumeName)) && key === name && path === '.vault-env';
+  }).map(nameOf);
+  // The policy never adds a variable that the app already has. So an empty variable of the same name is the fallback
+  // that the policy added.
+  const isEmpty = ({ value, valueFrom }: Fields) => !(value || valueFrom);
+  remove(app, 'env', (variable) => names.includes(nameOf(variable)) && isEmpty(variable));
+  const added = listOf(app, 'volumeMounts').findLast((mount) => {
+    const isAtFolder = folder === undefined ? !mount['subPath'] : mount['mountPath'] === folder;
+    return (
+      volumes.includes(nameOf(mount)) && !EXTRA_FOLDER_VOLUME.test(nameOf(mount)) && isAtFolder
+    );
+  });
+  remove(app, 'volumeMounts', (mount) => mount === added);
+}
+
+const PROBE_ACTIONS = ['httpGet', 'tcpSocket', 'exec', 'grpc'];
+
+/**
+ * Restores the app's own liveness probe. With vault-on-change, the policy points that probe at the sidecar, and saves
+ * its original target in RESTART_CONTAINERS. The period and the threshold stay as they are, since the author may have
+ * changed them.
+ */
+function restoreProbe(
+  app: Fields,
+  ourContainers: readonly Fields[],
+  diagnostics: { errors: string[]; warnings: string[] },
+): void {
+  const probe = fields(app['livenessProbe']);
+  const { path, port, httpHeaders } = fields(probe['httpGet']);
+  // A line has the container's name, its failure threshold and its original probe: `app 3 HTTP 8080 /healthz`.
+  const lines = variableLines(ourContainers, 'RESTART_CONTAINERS');
+  const line = lines.find((candidate) => path === `/livez/${candidate.split(' ')[0]}`);
+  const targetsSidecar =
+    lines.length > 0 && ourContainers.some((container) => portsOf(container).includes(port));
+  if (line === undefined && !targetsSidecar) return;
+
+  const subject = `the liveness probe of the container ${sanitize(nameOf(app))}`;
+  Reflect.deleteProperty(probe, 'httpGet');
+  if (PROBE_ACTIONS.some((action) => probe[action])) return;
+  if (line === undefined || !targetsSidecar) {
+    const advice = "replace its whole httpGet with the app's own path, port and scheme";
+    diagnostics.errors.push(
+      `${subject} was led through the sidecar, and then partly changed: ${advice}`,
+    );
+    return;
+  }
+  const [, scheme, digits, appPath] = /^\S+ .*?\b(HTTPS?|TCP) (\d+)(?: (.*))?$/.exec(line) ?? [];
+  if (scheme === undefined) return;
+  const appPort = Number(digits);
+  const httpGet = {
+    path: appPath,
+    port: appPort,
+    ...(scheme !== 'HTTP' && { scheme }),
+    ...(elements(httpHeaders).length > 0 && { httpHeaders }),
+  };
+  Object.assign(probe, scheme === 'TCP' ? { tcpSocket: { port: appPort } } : { httpGet });
+  restoreTimeout(probe, variableLines(ourContainers, 'RESTART_PROBES'), line.split(' ')[0]);
+  // The policy replaced a named port with its number, so the probe does not follow if the app's port changes.
+  if (listOf(app, 'ports').some(nameOf) && !portsOf(app).includes(appPort)) {
+    const advice = "if the app's port has changed, write its own probe again";
+    diagnostics.warnings.push(
+      `${subject} goes to port ${appPort}, which it does not list: ${advice}`,
+    );
+  }
+}
+
+/**
+ * The policy adds one second to the timeout, for the detour through the sidecar, and saves the original in
+ * RESTART_PROBES, whose lines read `CONTAINER PERIOD TIMEOUT GRACE`. Any other timeout stays: the author has changed
+ * it, or an older release added nothing.
+ */
+function restoreTimeout(
+  probe: Fields,
+  lines: readonly string[],
+  container: string | undefined,
+): void {
+  const originalTimeout = Number(
+    lines.map((line) => line.split(' ')).find(([name]) => name === container)?.[2],
+  );
+  if (probe['timeoutSeconds'] !== originalTimeout + 1) return;
+  // One second is the default in Kubernetes, so the field can be left out.
+  if (originalTimeout === 1) Reflect.deleteProperty(probe, 'timeoutSeconds');
+  else Reflect.set(probe, 'timeoutSeconds', originalTimeout);
+}
+
+/** Returns the lines of an environment variable as the container sees them, with `$$` unescaped. */
+function variableLines(containers: readonly Fields[], name: string): string[] {
+  const variable = containers
+    .flatMap((container) => listOf(container, 'env'))
+    .find((candidate) => nameOf(candidate) === name);
+  return text(variable?.['value'])?.split('$$').join('$').split('\n') ?? [];
+}
+
+/**
+ * Removes the liveness probes that have no action. `uninject` leaves only the timings of a probe that the policy had
+ * added, and the policy may not have filled it in again.
+ */
+export function dropEmptyProbes(pod: Fields): void {
+  for (const container of containersOf(pod)) {
+    const probe = fields(container['livenessProbe']);
+    if (!PROBE_ACTIONS.some((action) => probe[action])) {
+      Reflect.deleteProperty(container, 'livenessProbe');
+    }
+  }
+}
+
+/**
+ * Removes the matching items from the list `owner[key]`, and returns them. If the list becomes empty, it is removed
+ * too.
+ */
+function remove(owner: Fields, key: string, matches: (item: Fields) => boolean): Fields[] {
+  const removed = listOf(owner, key).filter(matches);
+  const kept = elements(owner[key]).filter((item) => !removed.includes(fields(item)));
+  if (removed.length > 0 && kept.length === 0) Reflect.deleteProperty(owner, key);
+  else if (removed.length > 0) Reflect.set(owner, key, kept);
+  return removed;
+}
+
+function containersOf(pod: Fields): Fields[] {
+  return ['initContainers', 'containers'].flatMap((key) => listOf(fields(pod['spec']), key));
+}
+
+function portsOf(container: Fields): unknown[] {
+  return listOf(container, 'ports').map(({ containerPort }) => containerPort);
+}
+
+function nameOf({ name }: Fields): string {
+  return text(name) ?? '';
+}
+
+function hasOurName(item: Fields): boolean {
+  return `${nameOf(item)}-`.startsWith(`${OUR_NAME}-`);
+}

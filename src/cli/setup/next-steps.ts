@@ -1,0 +1,38 @@
+/** What `setup` says about the cluster's limits, and about the commands that follow it there. */
+import {
+  FIRST_MINOR,
+  isTooOldFor,
+  OLDER_CLUSTERS_GUIDE,
+  type PolicyApi,
+} from '../../shared/kube/versions.ts';
+import type { SetupPlan } from './plan.ts';
+
+/** One sentence for each thing that works differently in this cluster than in a current one. */
+export function clusterLimits(version: string, policyApi: PolicyApi | undefined): string[] {
+  const limits: string[] = [];
+  if (policyApi === undefined) {
+    limits.push(
+      `Kubernetes ${version} cannot run our admission policies (they need 1.${FIRST_MINOR.policies}, or 1.${FIRST_MINOR.betaPolicies} with their beta API), so pass each app through kubernetes-vault inject: ${OLDER_CLUSTERS_GUIDE}`,
+    );
+  }
+  if (policyApi === 'v1beta1') {
+    limits.push(
+      `Kubernetes ${version} serves the admission policies as v1beta1. Keep that API on until you have run helm upgrade on 1.${FIRST_MINOR.policies}: ${OLDER_CLUSTERS_GUIDE}#upgrade-the-cluster`,
+    );
+  }
+  if (isTooOldFor('variables', version)) {
+    limits.push(
+      `Variables from Vault (vault-env, or a secretKeyRef to from-vault.NAME) need Kubernetes 1.${FIRST_MINOR.variables}, and this cluster has ${version}. Ask for files, with vault-secrets or a secret volume`,
+    );
+  }
+  return limits;
+}
+
+/** The lines that follow the command which installs the chart. A cluster with admission policies needs none. */
+export function deployAdvice({ policyApi }: SetupPlan['cluster']): string[] {
+  if (policyApi !== undefined) return [];
+  return [
+    'Then deploy each app with:',
+    '  kubernetes-vault inject -f app.yaml | kubectl apply -f -',
+  ];
+}

@@ -1,0 +1,198 @@
+/** The rules that concern several options at once. Each value is already valid by itself. */
+import { type ConfigPath, type Flaw, safeToQuote } from '../../../shared/config/problem.ts';
+import { hasPlaceholder, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import type { Grant } from '../plan.ts';
+import { splitKvPath } from '../policies.ts';
+import { FORMS, isVaultsOwn } from './names.ts';
+import type { SetupOptions } from './options.ts';
+
+/** A broken rule, with the path of the value in the access file. */
+export interface Contradiction extends Flaw {
+  readonly path: ConfigPath;
+}
+
+/** The names and paths are copied into the controllers' configuration, which must fit into a ConfigMap. */
+const MOST_ENTRIES = 2_000;
+/** A grant becomes one rule for each of its namespaces and paths. */
+const MOST_RULES = 10_000;
+
+export function contradictions(options: SetupOptions): Contradiction[] {
+  const tooMany = [...sizeProblems(options)];
+  if (tooMany.length > 0) return tooMany;
+  return [
+    ...folderProblems(options),
+    ...engineProblems(options),
+    ...(options.grants ?? []).flatMap((grant, index) => [
+      ...grantProblems(options, grant, ['grants', index]),
+    ]),
+  ];
+}
+
+function* sizeProblems(options: SetupOptions): Iterable<Contradiction> {
+  const { namespaces = [], engines = {}, grants = [] } = options;
+  let entries = namespaces.length + Object.keys(engines).length;
+  let rules = 0;
+  const tooLarge = (path: ConfigPath, wrong: string) => ({
+    path,
+    wrong,
+    write: 'use patterns in `namespaces`, and grant whole folders with /*',
+  });
+  const tooManyEntries = `brings the names and paths to more than ${MOST_ENTRIES}`;
+  if (entries > MOST_ENTRIES) {
+    return yield tooLarge(
+      [namespaces.length > MOST_ENTRIES / 2 ? 'namespaces' : 'engines'],
+      tooManyEntries,
+    );
+  }
+  for (const [index, grant] of grants.entries()) {
+    const paths = grant.read.length + grant.write.length;
+    entries += grant.namespaces.length + paths;
+    rules += grant.namespaces.length * paths;
+    if (entries > MOST_ENTRIES) return yield tooLarge(['grants', index], tooManyEntries);
+    if (rules > MOST_RULES) {
+      return yield tooLarge(
+        ['grants', index],
+        `brings the policies to more than ${MOST_RULES} rules`,
+      );
+    }
+  }
+}
+
+function* folderProblems({ kv, folder, namespaces }: SetupOptions): Iterable<Contradiction> {
+  if (!hasPlaceholder(folder) || namespaces !== undefined) return;
+  yield {
+    path: ['folder'],
+    wrong: `has a placeholder, so anyone who creates a namespace "prod" could read ${kv}/${namespaceFolder(folder, 'prod')}`,
+    write:
+      'list the namespaces that get a role, with --namespaces shop,billing or, in the file, `namespaces: [shop, billing]`',
+  };
+}
+
+function* engineProblems({ kv, engines = {} }: SetupOptions): Iterable<Contradiction> {
+  const earlier = [kv];
+  for (const mount of Object.keys(engines)) {
+    const path = ['engines', mount];
+    const other = earlier.find((one) => isBelow(mount, one) || isBelow(one, mount));
+    if (!FORMS.mount.test(mount) || isVaultsOwn(mount)) {
+      const write = 'write the mount without slashes at its ends, as in `teams/kv: 2`';
+      yield { path, wrong: 'is not the mount of a KV engine', write };
+    } else if (other !== undefined) {
+      const wrong = `overlaps the engine ${other}, and Vault has no mount inside another`;
+      yield {
+        path,
+        wrong,
+        write: 'write the mounts as `vault secrets list` shows them, also in `kv`',
+      };
+    } else earlier.push(mount);
+  }
+}
+
+function isBelow(path: string, folder: string): boolean {
+  return path.startsWith(`${folder}/`);
+}
+
+function* grantProblems(
+  options: SetupOptions,
+  grant: Grant,
+  at: ConfigPath,
+): Iterable<Contradiction> {
+  if (grant.read.length + grant.write.length === 0) {
+    const write = 'add `read: [secret/shared/mail]`, or remove the grant';
+    yield { path: at, wrong: 'grants no path', write };
+  }
+  for (const [index, name] of grant.namespaces.entries()) {
+    const flaw = namespaceFlaw(options, name);
+    if (flaw !== undefined) yield { path: [...at, 'namespaces', index], ...flaw };
+  }
+  for (const access of ['read', 'write'] as const) {
+    for (const [index, path] of grant[access].entries()) {
+      const flaw = pathFlaw(options, path, access);
+      if (flaw === undefined) continue;
+      const wrong = `"${safeToQuote(path)}" ${flaw.wrong}`;
+      yield { path: [...at, access, index], wrong, write: flaw.write };
+    }
+  }
+}
+
+function namespaceFlaw(
+  { namespace, namespaces = ['*'] }: SetupOptions,
+  name: string,
+): Flaw | undefined {
+  if (name === namespace) {
+    return {
+      wrong: `"${name}" is the controllers' namespace, which gets no role`,
+      write: 'run the app in another namespace',
+    };
+  }
+  const covers = (one: string) =>
+    one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : one === name;
+  if (namespaces.some(covers)) return undefined;
+  return {
+    wrong: `"${name}" is not among the namespaces that get a role`,
+    write:
+      'add it to `namespaces` at the top of the file, or to --namespaces if you pass that flag',
+  };
+}
+
+function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write'): Flaw | undefined {
+  const { kv, engines = {} } = options;
+  const covered = [kv, ...Object.keys(engines)].find(
+    (mount) => mount === path || (path.endsWith('/*') && isBelow(mount, path.slice(0, -2))),
+  );
+  if (covered !== undefined) {
+    const wrong =
+      covered === path ? 'is a KV engine, not a secret' : `has a wildcard in the mount ${covered}`;
+    return { wrong, write: `write \`${covered}/NAME\`, or \`${covered}/FOLDER/*\`` };
+  }
+  const inKv = splitKvPath(options, path);
+  // Only Vault knows the other engines. The script and the Terraform file stop if this one is a KV engine.
+  if (inKv === undefined) return undefined;
+  const { mount, name } = inKv;
+  if (access === 'write') {
+    return {
+      wrong: `is in the KV engine ${mount}, where pods may only read`,
+      write: 'move it to `read`',
+    };
+  }
+  const [, prefix, rest] = /^(data|metadata)\/(.+)/.exec(name) ?? [];
+  // In version 1, these are ordinary folders.
+  if (prefix === undefined || engines[mount] === 1) return undefined;
+  if (FULL_NAME.test(name) || isInListedFolder(options, path)) return undefined;
+  return {
+    wrong: `has ${prefix}/ after the mount, which setup adds by itself`,
+    write: `write \`${safeToQuote(`${mount}/${rest}`)}\`, or \`${safeToQuote(`${mount}/data/${name}`)}\` if the folder is really called ${prefix}`,
+  };
+}
+
+function isInListedFolder({ kv, folder, namespaces = [] }: SetupOptions, path: string): boolean {
+  return namespaces.some((name) => isBelow(path, `${kv}/${namespaceFolder(folder, name)}`));
+}
+
+/** A folder that is called `data` or `metadata` can be written as a pod writes it, after the `data/` of KV version 2. */
+const FULL_NAME = /^data\/(?=(?:data|metadata)\/)/;
+
+/** Rewrites such paths into the form of all others, which is that of `vault kv get`. */
+export function withShortPaths(options: SetupOptions): SetupOptions {
+  const shorten = (path: string) => {
+    const inKv = splitKvPath(options, path);
+    if (inKv === undefined || options.engines?.[inKv.mount] === 1) return path;
+    return `${inKv.mount}/${inKv.name.replace(FULL_NAME, '')}`;
+  };
+  const grants = options.grants?.map((grant) => ({ ...grant, read: grant.read.map(shorten) }));
+  return { ...options, ...(grants && { grants }) };
+}
+
+/** Options that are valid, and probably not what was meant. */
+export function optionWarnings({ kv, folder, namespaces = [] }: SetupOptions): string[] {
+  const result = `so the namespace shop will read ${kv}/${namespaceFolder(folder, 'shop')}/, as vault kv get writes it`;
+  const prefix = [kv, 'data'].find((one) => isBelow(`${folder}/`, one));
+  const isOpen = hasPlaceholder(folder) && namespaces.includes('*');
+  return [
+    prefix !== undefined &&
+      `the folder begins with ${prefix}/, ${result}. If you don't mean that, leave ${prefix}/ out`,
+    folder.split('/').includes('NAMESPACE') &&
+      `NAMESPACE is no placeholder, ${result}. If you don't mean that, write {namespace}`,
+    isOpen &&
+      `every namespace gets a role, so anyone who creates a namespace "prod" can read ${kv}/${namespaceFolder(folder, 'prod')}. List the namespaces instead of *`,
+  ].filter((warning) => warning !== false);
+}

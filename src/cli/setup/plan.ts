@@ -1,0 +1,77 @@
+import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
+import type { PolicyApi } from '../../shared/kube/versions.ts';
+import type { Invocation } from './invocation.ts';
+
+/** Gives namespaces access to paths outside of their folders. */
+export interface Grant {
+  /** Exact names. */
+  readonly namespaces: readonly string[];
+  /** Paths as for `vault kv get` or `vault read`, so without the `data/` of KV version 2. A final `/*` means a folder. */
+  readonly read: readonly string[];
+  /** Paths that take arguments, such as `pki/issue/shop`. They can be read too. */
+  readonly write: readonly string[];
+}
+
+/** Everything that the script and the Terraform file are made from. Names and paths hold no character that is special to a shell or a policy. */
+export interface SetupPlan {
+  readonly cluster: {
+    /** The prefix of the mounts' and policies' names. */
+    readonly name: string;
+    /** The UID of kube-system, which tells two clusters of the same name apart. Empty for the removal of a cluster that is gone. */
+    readonly id: string;
+    /** The issuer of its service account tokens. */
+    readonly issuer: string;
+    /** The keys that verify those tokens, as PEM. */
+    readonly keys: readonly string[];
+    /** The version in which it takes our MutatingAdmissionPolicies, if it does. */
+    readonly policyApi: PolicyApi | undefined;
+    /** How the user has named it, for the commands that the script prints. This alone can hold any character. */
+    readonly choice?: KubeconfigChoice;
+  };
+  readonly vault: {
+    /** Where the script reaches Vault. */
+    readonly address: string;
+    /** Where pods reach Vault. */
+    readonly addressForPods: string;
+    readonly namespace?: string | undefined;
+    /** The CA that the controllers and pods trust, as PEM. Without it, the roots in the images verify Vault. */
+    readonly ca?: string | undefined;
+    /** The name that the controllers and pods expect in Vault's certificate, if that is not the host of `addressForPods`. */
+    readonly serverName?: string | undefined;
+  };
+  readonly invocation?: Invocation;
+  /** The mount of the KV engine. */
+  readonly kv: string;
+  /** The layout of the namespaces' folders below `kv`: their parent, or a path with `{namespace}`. */
+  readonly folder: string;
+  /** The namespaces that get a role, as names or with a `*` at the end. Without the list, all do. */
+  readonly namespaces?: readonly string[] | undefined;
+  /** The versions of the KV engines that the grants name, by their mounts. It may have the version of `kv` too. */
+  readonly engines?: Readonly<Record<string, 1 | 2>> | undefined;
+  readonly grants?: readonly Grant[] | undefined;
+  /** The controllers' namespace. */
+  readonly namespace: string;
+  readonly registry?: string | undefined;
+  /** Give Vault a copy of the keys, even if it can reach the issuer. */
+  readonly copyKeys?: boolean;
+}
+
+/** The controllers' service account, whatever the release is called. */
+export const CONTROLLERS_ACCOUNT = 'kubernetes-vault';
+/** The controllers' role at the JWT mount. */
+export const CONTROLLERS_ROLE = 'controllers';
+/** Each token is good for one of the two roles only, and not for the API server. */
+export const AUDIENCES = { pods: 'kubernetes-vault', controllers: 'kubernetes-vault-controllers' };
+
+/** The mounts and policies of a cluster. */
+export function namesInVault(cluster: string) {
+  return {
+    accounts: `${cluster}-accounts`,
+    pods: `${cluster}-pods`,
+    ownRoleId: `${cluster}-own-role-id`,
+    ownFolder: `${cluster}-own-folder`,
+    controllers: `${cluster}-controllers`,
+    /** Followed by a namespace's name, this is the policy with that namespace's grants. */
+    grantsPrefix: `${cluster}-grants.`,
+  };
+}

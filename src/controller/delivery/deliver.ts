@@ -1,0 +1,350 @@
+import { type Backoff, backoffDelay } from '../../shared/base/backoff.ts';
+import type { KubeletVersionOf } from '../../shared/kube/kubelet-versions.ts';
+import { type Reply, type Result, saysSecretIdRejected } from '../../shared/wire/push-answer.ts';
+import { isSafelyWithinTtl, toVaultFailure, type WrappingToken } from './credential-source.ts';
+import type { Delivery, LeadershipGuard, PositiveAnswer } from './delivery.ts';
+import type { Pusher } from './pusher.ts';
+import { mayLogInAt, type PodMintLimit, withRejectedLogin } from './queue/limits.ts';
+import type { QueueDeps } from './queue/mint-queue.ts';
+import type { Turn, WorkQueue } from './queue/work-queue.ts';
+import type { DelayReason } from './reporters/delivery-report.ts';
+import type { PodReports } from './reporters/pod-reports.ts';
+import type { SecretIds } from './secret-ids.ts';
+
+/** The delay after the pod has answered with an error, or has not answered. */
+const POD_BACKOFF: Backoff = { baseMs: 1_000, capMs: 60_000 };
+/**
+ * The delay while the init container is not listening yet. Most listen within milliseconds, but on a busy node it takes
+ * seconds.
+ */
+const LISTEN_BACKOFF: Backoff = { baseMs: 20, capMs: 2_000 };
+/** The delay while another hostNetwork pod is being served at the same address. */
+const ADDRESS_RETRY_MS = 1_000;
+/** How long the pod's status may take to show success after the init container has answered. */
+const CONFIRMATION_TIMEOUT_MS = 30_000;
+/**
+ * A Job's pod can have both an init container, which logs in and can fail the pod, and a sidecar, which then keeps the
+ * secrets fresh. The sidecar normally takes over the init container's Vault token and needs no push, so the controller
+ * gives it this long before probing it.
+ */
+const INHERITED_TOKEN_WAIT_MS = 10_000;
+/**
+ * These failures can occur after the init container has unwrapped the token, so a used token is no sign of
+ * interception.
+ */
+const FAILURES_AFTER_UNWRAP: readonly Result[] = [
+  'login-refused',
+  'vault-unreachable',
+  'write-failed',
+];
+
+export interface DeliveryDeps extends QueueDeps {
+  readonly pusher: Pusher;
+  readonly kubeletVersionOf: KubeletVersionOf;
+}
+
+/** The dependencies and state that all deliveries of one controller share. */
+export interface SharedDeliveryDeps extends DeliveryDeps, LeadershipGuard {
+  readonly queue: WorkQueue;
+  readonly mintLimit: PodMintLimit;
+  readonly secretIds: SecretIds;
+  readonly reports: PodReports;
+  /** Ends the delivery, because the init container has its credential. */
+  readonly succeeded: (delivery: Delivery) => void;
+  /** Ends the delivery if the pod's last known status already shows success. */
+  readonly recheck: (delivery: Delivery) => void;
+}
+
+/** How long the pod must wait before the next attempt, and why. Undefined means that there is no wait. */
+type Wait = { readonly ms: number; readonly reason: DelayReason } | undefined;
+
+/**
+ * Delivers a credential to one start of a pod's init container, and retries until the delivery succeeds or is
+ * cancelled. During any `await`, the pod can change or disappear, and this controller can lose its leadership.
+ */
+export async function deliver(delivery: Delivery, deps: SharedDeliveryDeps): Promise<void> {
+  if (delivery.target.inheritsToken) await delivery.pause(deps.clock, INHERITED_TOKEN_WAIT_MS);
+  const { variables } = delivery.pod.facts;
+  if (variables) delivery.kubeletVersion = await deps.kubeletVersionOf(variables.node);
+  while (delivery.outcome === undefined) {
+    delivery.beginAttempt();
+    const wait = await attempt(delivery, deps);
+    if (wait !== undefined && !delivery.isInterrupted && delivery.outcome === undefined) {
+      delivery.step = { kind: wait.ms === Infinity ? 'given-up' : 'waiting', reason: wait.reason };
+      deps.reports.waiting(delivery, wait.reason);
+      await delivery.pause(deps.clock, wait.ms);
+    }
+    if (delivery.isInterrupted) discardUnsent(delivery, deps);
+  }
+}
+
+/**
+ * Waits for the pod's turn, gets a wrapped secret_id from Vault (`mint`), sends it to the init container (`push`), and
+ * waits until the pod's status confirms the delivery.
+ */
+async function attempt(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wait> {
+  const { queue, reports, clock } = deps;
+  const { unsentToken, mustProbe, address } = delivery;
+  const task = unsentToken !== undefined ? 'push' : mustProbe ? 'probe' : 'mint';
+  const limitMs = task === 'mint' ? mintLimitDelayMs(delivery, deps) : 0;
+  if (limitMs > 0) return { ms: limitMs, reason: { kind: 'mint-limit' } };
+
+  const turnOrReason = await queue.waitForTurn(delivery, task, (problem) =>
+    reports.waiting(delivery, problem),
+  );
+  if (turnOrReason === 'interrupted') return undefined;
+  if (turnOrReason === 'address-shared') {
+    return { ms: ADDRESS_RETRY_MS, reason: { kind: 'address-shared', address } };
+  }
+  using turn = turnOrReason;
+
+  if (task === 'probe') return await probe(delivery, deps);
+  if (unsentToken !== undefined && !isSafelyWithinTtl(unsentToken, clock.now())) {
+    return handleExpiry(delivery, deps);
+  }
+  const token = unsentToken ?? (await mint(delivery, turn, deps));
+  if (token === undefined) return undefined;
+  delivery.unsentToken = token;
+  deps.stepDownIfExpired();
+  if (!deps.isLeading() || delivery.isInterrupted) return discardUnsent(delivery, deps);
+  return await push(delivery, token, turn, deps);
+}
+
+/**
+ * Returns how long the pod must wait for a new secret_id, because of its rate limit or because Vault rejected its
+ * recent logins.
+ */
+function mintLimitDelayMs({ pod }: Delivery, { mintLimit, clock }: SharedDeliveryDeps): number {
+  const now = clock.now();
+  const at = Math.max(mintLimit.mayMintAt(pod.facts.uid, now), mayLogInAt(pod.rejectedLogins, now));
+  return at - now;
+}
+
+/** Returns undefined if the request to Vault failed. The queue then decides when the pod may try again. */
+async function mint(
+  delivery: Delivery,
+  turn: Turn,
+  deps: SharedDeliveryDeps,
+): Promise<WrappingToken | undefined> {
+  const { queue, mintLimit, vault, report, clock } = deps;
+  const { pod, role } = delivery.podAndRole;
+  const requestedAt = clock.now();
+  delivery.step = { kind: 'minting' };
+  mintLimit.record(pod.uid, requestedAt);
+  const minted = await vault.mint(role, pod).catch(toVaultFailure);
+  turn.release('minting');
+  if ('secret' in minted) {
+    queue.mints.succeeded(turn.ticket);
+    delivery.recordTime('minted', clock.now());
+    report({ kind: 'minted', pod, role, accessor: minted.accessor });
+    return minted;
+  }
+  // A pod can name any role, so a role appears in the metrics only once Vault has accepted it.
+  const acceptedRole = queue.mints.wasAccepted(role) ? role : undefined;
+  report({ kind: 'mint-failed', pod, role: acceptedRole, detail: minted.detail });
+  mintLimit.undoRecord(pod.uid, requestedAt);
+  queue.mints.failed(turn.ticket, minted);
+  return undefined;
+}
+
+async function push(
+  delivery: Delivery,
+  token: WrappingToken,
+  turn: Turn,
+  deps: SharedDeliveryDeps,
+): Promise<Wait> {
+  const { pusher, secretIds, report, clock } = deps;
+  const { target, podAndRole, kubeletVersion, accessor: previousAccessor } = delivery;
+  const onConnected = () => {
+    // If this process was paused, it may have lost the leadership meanwhile. Stepping down then aborts the push.
+    deps.stepDownIfExpired();
+    if (delivery.isInterrupted) return;
+    turn.release('connecting');
+    secretIds.track(token, podAndRole.pod.uid, target.start);
+    delivery.markSent(token, clock.now());
+  };
+  delivery.step = { kind: 'connecting' };
+  const outcome = await pusher.push({ ...target, kubeletVersion }, token, {
+    signal: delivery.newSignal(),
+    onConnected,
+  });
+  turn.release('connecting', 'answering');
+  if (outcome.kind === 'unsent') return handleUnsent(delivery, outcome.detail, deps);
+  if (outcome.kind === 'unanswered') {
+    return handleUnanswered(delivery, token, outcome.detail, deps);
+  }
+
+  delivery.recordTime('answered', clock.now());
+  const { reply } = outcome;
+  // `exchanged` means that the init container has exchanged the pushed token for its credential. `taken` means that the
+  // token was only received: the init container of the original Boostport/kubernetes-vault sends a bare 2xx, and logs
+  // in afterwards.
+  if (reply.kind === 'taken' || (reply.kind === 'answered' && reply.result === 'exchanged')) {
+    report({ kind: 'pushed', ...podAndRole });
+    return await confirm(delivery, token, reply.kind === 'taken' ? 'taken' : 'exchanged', deps);
+  }
+
+  // The push has not given the pod a credential, so the secret_id is no longer needed.
+  delivery.accessor = previousAccessor;
+  secretIds.forget(token, podAndRole.pod.uid);
+  void secretIds.destroy(token);
+  const isUsedByPod =
+    reply.kind === 'answered' && reply.tokenUsed && FAILURES_AFTER_UNWRAP.includes(reply.result);
+  if (!isUsedByPod) void checkForInterception(delivery, token, 'suspected', deps);
+  const reason = toDelayReason(reply);
+  report({ kind: 'push-failed', ...podAndRole, reason });
+  // `done` means that the init container already has a credential from an earlier push.
+  if (reply.kind === 'answered' && reply.result === 'done') {
+    return await confirm(delivery, token, 'done', deps);
+  }
+  return handleErrorAnswer(delivery, reason, deps);
+}
+
+/**
+ * Waits for the pod's status to show success, which ends the delivery and interrupts this wait. The answer to the push
+ * is no proof, because any process at the pod's address could have sent it.
+ */
+async function confirm(
+  delivery: Delivery,
+  token: WrappingToken,
+  answer: PositiveAnswer,
+  deps: SharedDeliveryDeps,
+): Promise<Wait> {
+  const { pusher, reports, secretIds, clock } = deps;
+  if (delivery.outcome !== undefined) return undefined;
+  delivery.step = { kind: 'sent', token, answer };
+  deps.recheck(delivery);
+  for (;;) {
+    await delivery.pause(clock, CONFIRMATION_TIMEOUT_MS);
+    if (delivery.isInterrupted) return undefined;
+    // If the user has left `restartPolicy: Always` off a sidecar by mistake, it has its credential but never exits, so
+    // the status never shows success. Another secret_id would not help, so report that and keep waiting.
+    const { kind } = await pusher.probe(delivery.target, delivery.newSignal());
+    if (delivery.isInterrupted) return undefined;
+    if (kind !== 'ready' || answer === 'taken') break;
+    reports.waiting(delivery, { kind: 'keeps-running' });
+  }
+  reports.notFinished(delivery);
+  secretIds.forget(token, delivery.pod.facts.uid);
+  return backOff(delivery, { kind: 'not-finished' }, deps);
+}
+
+/**
+ * The connection failed before the token left the controller, so the leader can push the same token again until it
+ * expires.
+ */
+function handleUnsent(delivery: Delivery, detail: string, deps: SharedDeliveryDeps): Wait {
+  const wait = handleNotListening(delivery, detail, deps);
+  deps.report({ kind: 'push-failed', ...delivery.podAndRole, reason: wait.reason });
+  deps.stepDownIfExpired();
+  return deps.isLeading() ? wait : discardUnsent(delivery, deps);
+}
+
+/**
+ * The token was sent, but no answer came. The init container or someone else may be using the token, so it is never
+ * pushed again.
+ */
+function handleUnanswered(
+  delivery: Delivery,
+  token: WrappingToken,
+  detail: string,
+  deps: SharedDeliveryDeps,
+): Wait {
+  if (delivery.outcome === 'succeeded') return undefined;
+  const reason = { kind: 'no-answer', address: delivery.address, detail } as const;
+  deps.report({ kind: 'push-failed', ...delivery.podAndRole, reason });
+  deps.secretIds.markUnanswered(token, delivery.pod.facts.uid);
+  void checkForInterception(delivery, token, 'possible', deps);
+  return backOff(delivery, reason, deps);
+}
+
+function handleErrorAnswer(
+  delivery: Delivery,
+  reason: DelayReason,
+  deps: SharedDeliveryDeps,
+): Wait {
+  if (reason.kind !== 'answered') return backOff(delivery, reason, deps);
+  if (saysSecretIdRejected(reason.detail)) {
+    delivery.pod.rejectedLogins = withRejectedLogin(delivery.pod.rejectedLogins, deps.clock.now());
+  }
+  // A new token would not help: the init container has to restart first.
+  if (reason.result === 'write-failed') return { ms: Infinity, reason };
+  if (reason.result !== 'busy') return backOff(delivery, reason, deps);
+  delivery.busyAnswers += 1;
+  return { ms: backoffDelay(POD_BACKOFF, delivery.busyAnswers, 1), reason };
+}
+
+/**
+ * The token expired before it could be sent. To avoid wasting more tokens, a probe must first show that the init
+ * container is listening.
+ */
+function handleExpiry(delivery: Delivery, deps: SharedDeliveryDeps): Wait {
+  deps.report({ kind: 'undelivered', ...delivery.podAndRole });
+  delivery.mustProbe = true;
+  return discardUnsent(delivery, deps);
+}
+
+async function probe(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wait> {
+  delivery.step = { kind: 'probing' };
+  const outcome = await deps.pusher.probe(delivery.target, delivery.newSignal());
+  if (delivery.isInterrupted) return undefined;
+  if (outcome.kind === 'unreachable') return handleNotListening(delivery, outcome.detail, deps);
+  // A sidecar may have its credential from an earlier start or from a Job's init container. If it is ready, it has.
+  if (outcome.kind === 'ready' && delivery.target.mayAlreadyHaveCredential)
+    deps.succeeded(delivery);
+  delivery.mustProbe = false;
+  delivery.failedConnections = 0;
+  return undefined;
+}
+
+function handleNotListening(
+  delivery: Delivery,
+  detail: string,
+  { random, clock }: SharedDeliveryDeps,
+): NonNullable<Wait> {
+  if (delivery.failedConnections === 0) delivery.failingSince = clock.now();
+  delivery.failedConnections += 1;
+  const reason = { kind: 'not-listening', address: delivery.address, detail } as const;
+  return { ms: backoffDelay(LISTEN_BACKOFF, delivery.failedConnections, random()), reason };
+}
+
+/**
+ * Counts a failure of the pod itself, and returns the growing delay before the next attempt, which needs a new token.
+ */
+function backOff(delivery: Delivery, reason: DelayReason, { random }: SharedDeliveryDeps): Wait {
+  delivery.failures += 1;
+  return { ms: backoffDelay(POD_BACKOFF, delivery.failures, random()), reason };
+}
+
+function discardUnsent(delivery: Delivery, { secretIds }: SharedDeliveryDeps): undefined {
+  if (delivery.unsentToken !== undefined) void secretIds.destroy(delivery.unsentToken);
+  delivery.unsentToken = undefined;
+}
+
+/**
+ * Reports a possible interception if a token was used although the init container did not say that it used it. The
+ * answer alone proves nothing, because any process in the pod can send one, so this asks Vault. If the token is gone
+ * before it has expired, someone has used it.
+ * @param certainty `suspected` is the stronger sign: the pod answered, and its answer does not account for the token.
+ *   `possible` means that no answer came, so the init container itself may have used the token.
+ */
+async function checkForInterception(
+  { podAndRole }: Delivery,
+  token: WrappingToken,
+  certainty: 'suspected' | 'possible',
+  { vault, clock, report }: SharedDeliveryDeps,
+): Promise<void> {
+  if (!isSafelyWithinTtl(token, clock.now())) return;
+  const isGone = await vault.isGone(token);
+  if (!isGone || !isSafelyWithinTtl(token, clock.now())) return;
+  report({ kind: 'interception', certainty, ...podAndRole, accessor: token.accessor });
+}
+
+/** The texts in the reply come from the pod. The pusher has already sanitised them and removed the token from them. */
+function toDelayReason(reply: Exclude<Reply, { kind: 'taken' }>): DelayReason {
+  if (reply.kind === 'answered') {
+    return { kind: 'answered', result: reply.result, detail: reply.reason };
+  }
+  // The response is not in the init container's format, so another program is probably listening on that port.
+  return { kind: 'foreign-answer', status: reply.status, detail: reply.text };
+}

@@ -1,0 +1,266 @@
+import { type Cancel, pause, stoppable } from '../../shared/base/clock.ts';
+import type { Term } from '../../shared/base/term.ts';
+import { exitCodeOf, sameStart } from '../../shared/kube/init-facts.ts';
+import type { PodEvent, PodFacts } from '../../shared/kube/pod-facts.ts';
+import { type DeliveryDeps, deliver, type SharedDeliveryDeps } from './deliver.ts';
+import { Delivery, type KnownPod, type LeadershipGuard } from './delivery.ts';
+import {
+  checkEligibility,
+  type EligibilityOptions,
+  type EligiblePod,
+  type Ineligible,
+} from './eligibility.ts';
+import { PodMintLimit } from './queue/limits.ts';
+import { WorkQueue } from './queue/work-queue.ts';
+import type { DelayReason, WaitingPod } from './reporters/delivery-report.ts';
+import { ManifestWarnings } from './reporters/manifest-warnings.ts';
+import { PodReports, type ReportDeps } from './reporters/pod-reports.ts';
+import { qualifiedName } from './role.ts';
+import { SecretIds } from './secret-ids.ts';
+
+/**
+ * Follows the pods, and runs `deliver` for each start of an init container that needs a credential. A standby
+ * controller does the same, so that it can take over at once, but its deliveries wait in the queue until it leads.
+ */
+export class DeliveryController {
+  readonly #options: EligibilityOptions;
+  readonly #deps: SharedDeliveryDeps;
+  readonly #pods = new Map<string, KnownPod>();
+  readonly #running = new Set<Delivery>();
+  readonly #warnings: ManifestWarnings;
+  readonly #stopTimers: Cancel;
+  /** While the watch lists all pods again, these are the known pods that the list has not included yet. */
+  #notYetRelisted = new Set<string>();
+  /** The leadership term. It is set while this controller leads, and during the grace period of `stop`. */
+  #term: Pick<Term, 'isValid'> | undefined;
+  #isStopping = false;
+
+  constructor(dependencies: DeliveryDeps & ReportDeps & EligibilityOptions) {
+    const { stop, ...clock } = stoppable(dependencies.clock);
+    const deps = { ...dependencies, clock };
+    const leadership: LeadershipGuard = {
+      isLeading: () => this.#isLeading(),
+      stepDownIfExpired: () => this.stepDownIfExpired(),
+    };
+    const queue = new WorkQueue(deps, leadership);
+    this.#options = dependencies;
+    this.#warnings = new ManifestWarnings(deps.report, clock, leadership);
+    this.#stopTimers = stop;
+    this.#deps = {
+      ...deps,
+      ...leadership,
+      queue,
+      mintLimit: new PodMintLimit(),
+      secretIds: new SecretIds({ ...deps, queue }),
+      reports: new PodReports(deps, leadership),
+      succeeded: (delivery) => this.#succeeded(delivery),
+      recheck: ({ pod }) => this.#update(pod.facts),
+    };
+  }
+
+  /** Handles one event from the pod watch. */
+  take(event: PodEvent): void {
+    switch (event.kind) {
+      case 'pod':
+        this.#notYetRelisted.delete(event.facts.uid);
+        this.#warnings.update(event.facts);
+        return this.#update(event.facts);
+      case 'gone':
+        return this.#podDeleted(event.uid);
+      case 'sync-started':
+        this.#notYetRelisted = new Set([
+          ...this.#pods.keys(),
+          ...this.#deps.secretIds.podUids,
+          ...this.#warnings.uids,
+        ]);
+        return;
+      case 'sync-finished':
+        for (const uid of this.#notYetRelisted) this.#podDeleted(uid);
+        return this.#notYetRelisted.clear();
+      case 'pending-listed':
+        return;
+    }
+  }
+
+  /** Starts, continues or ends the pod's delivery according to the pod's current state. */
+  #update(observed: PodFacts): void {
+    const { reports, secretIds } = this.#deps;
+    this.stepDownIfExpired();
+    const delivery = this.#pods.get(observed.uid)?.delivery;
+    const facts = delivery?.withSidecarDoubt(observed, this.#isLeading()) ?? observed;
+    if (delivery !== undefined) {
+      delivery.pod.facts = facts;
+      // Only exit code 0 proves that the pod has its credential. `exitCodeOf` also returns 0 for a sidecar that has
+      // started.
+      const exitCode = exitCodeOf(delivery.target.start, facts);
+      if (exitCode === 0) this.#succeeded(delivery);
+      else if (exitCode !== undefined) reports.notFinished(delivery, exitCode);
+    }
+    secretIds.update(facts, delivery?.usesKnownToken ?? false);
+    const eligibility = checkEligibility(facts, this.#options);
+    // A delivery gives up only after the init container has answered with the reason for its failure. That answer has
+    // already been reported.
+    const isFailureReported = delivery?.step.kind === 'given-up';
+    if (eligibility.kind === 'not-needed') {
+      const known = this.#pods.get(facts.uid);
+      // With restartPolicy Never, the pod ends with the first failure of its init container.
+      if (known && facts.phase === 'Failed')
+        reports.initFailed({ ...known, facts }, isFailureReported);
+      return this.#cancelAndForget(facts.uid);
+    }
+    const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#deps.clock.now() };
+    this.#pods.set(facts.uid, pod);
+    pod.facts = facts;
+    if (eligibility.kind === 'eligible') this.#ensureDelivery(pod, eligibility.pod);
+    else this.#markIneligible(pod, eligibility);
+    reports.initFailed(pod, isFailureReported);
+  }
+
+  #ensureDelivery(pod: KnownPod, target: EligiblePod): void {
+    if (pod.delivery !== undefined && isSameTarget(pod.delivery.target, target)) {
+      pod.delivery.target = target;
+      pod.delivery.mustProbe ||= target.mayAlreadyHaveCredential;
+      return;
+    }
+    pod.delivery?.finish('cancelled');
+    const delivery = new Delivery(pod, target, this.#deps.clock.now());
+    pod.delivery = delivery;
+    pod.ineligible = undefined;
+    this.#running.add(delivery);
+    // `deliver` throws only if it has a bug. The unhandled rejection then ends the process, as intended.
+    void deliver(delivery, this.#deps).then(() => this.#running.delete(delivery));
+  }
+
+  #markIneligible(pod: KnownPod, ineligible: Ineligible): void {
+    const previous = pod.ineligible;
+    pod.delivery?.finish('cancelled');
+    pod.delivery = undefined;
+    if (previous?.reason === ineligible.reason && previous.detail === ineligible.detail) return;
+    pod.ineligible = ineligible;
+    this.#deps.reports.ineligible(pod);
+  }
+
+  #succeeded(delivery: Delivery): void {
+    delivery.finish('succeeded');
+    this.#pods.delete(delivery.pod.facts.uid);
+    this.#deps.reports.succeeded(delivery);
+  }
+
+  #podDeleted(uid: string): void {
+    this.#cancelAndForget(uid);
+    this.#warnings.forget(uid);
+    this.#deps.mintLimit.forget(uid);
+    this.#deps.secretIds.podDeleted(uid);
+  }
+
+  #cancelAndForget(uid: string): void {
+    this.#pods.get(uid)?.delivery?.finish('cancelled');
+    this.#pods.delete(uid);
+  }
+
+  /** Acts as the leader until the term ends or another term starts. Has no effect after `stop`. */
+  lead(term: Term): void {
+    const { clock, queue, reports } = this.#deps;
+    if (this.#isStopping) return;
+    if (this.#term !== undefined) this.#stepDown();
+    if (term.signal.aborted || !term.isValid(clock.now())) return;
+    this.#term = term;
+    term.signal.addEventListener('abort', () => {
+      if (this.#term === term) this.#stepDown();
+    });
+    reports.takeOver(this.#pods);
+    this.#warnings.takeOver();
+    // A new leader retries the waiting pods at once, and reports again why they are waiting.
+    for (const delivery of this.#running) {
+      delivery.reportedReasons.clear();
+      if (delivery.step.kind === 'waiting' || this.#mintProblemOf(delivery)) delivery.interrupt();
+    }
+    queue.scheduleDispatch();
+  }
+
+  /**
+   * Shuts down gracefully: no new work starts, and the promise resolves when the work in flight has ended and its
+   * unused secret_ids are destroyed. Whatever remains after `withinMs` is aborted. Call it once, before giving up the
+   * leadership; from then on, the end of the term has no effect.
+   */
+  async stop(withinMs: number): Promise<void> {
+    const { clock, queue } = this.#deps;
+    const endsAt = clock.now() + withinMs;
+    this.stepDownIfExpired();
+    this.#isStopping = true;
+    this.#stepDown(({ step }) => step.kind === 'connecting');
+    this.#term = { isValid: (now) => now <= endsAt };
+    // The pause of 0 ms lets the interrupted deliveries first queue the cleanup of the wrapping tokens that they have
+    // not sent.
+    await Promise.race([pause(clock, 0).then(() => queue.waitUntilIdle()), pause(clock, withinMs)]);
+    for (const delivery of this.#running) delivery.finish('cancelled');
+    this.#stopTimers();
+  }
+
+  #isLeading(): boolean {
+    return !this.#isStopping && this.#term?.isValid(this.#deps.clock.now()) === true;
+  }
+
+  /**
+   * Interrupts all deliveries if the term has expired before its abort signal fired, as when the process was suspended.
+   */
+  stepDownIfExpired(): void {
+    if (this.#term?.isValid(this.#deps.clock.now()) === false) this.#stepDown();
+  }
+
+  /**
+   * Gives up the term, and interrupts each delivery that `mayFinish` does not accept. Another controller may be leading
+   * by now, so no further secret_id is requested or pushed, and unsent wrapping tokens are destroyed.
+   */
+  #stepDown(mayFinish?: (delivery: Delivery) => boolean): void {
+    this.#term = undefined;
+    for (const delivery of this.#running) if (!mayFinish?.(delivery)) delivery.interrupt();
+  }
+
+  /**
+   * Yields every pod that asks for a credential and has none. A standby yields nothing, because only the leader knows
+   * why pods wait.
+   */
+  *waitingPods(): Generator<WaitingPod> {
+    if (!this.#isLeading()) return;
+    for (const { facts, seenAt, ineligible, delivery } of this.#pods.values()) {
+      if (ineligible !== undefined) yield { ...ineligible, facts, sinceMs: seenAt };
+      if (delivery === undefined) continue;
+      const reason = this.#mintProblemOf(delivery)?.kind ?? delivery.waitReason;
+      const needsMint = delivery.step.kind === 'queued' || delivery.step.kind === 'minting';
+      const mintProblem = this.#deps.queue.mints.lastProblemFor(
+        facts.namespace,
+        delivery.target.role,
+      );
+      const problem = (needsMint && mintProblem) || delivery.problem;
+      yield { kind: 'waiting', reason, problem, facts, sinceMs: delivery.seenAt };
+    }
+  }
+
+  /** If the pod is queued for a secret_id, returns the problem with Vault or with its role that holds it up. */
+  #mintProblemOf({ step, unsentToken, pod, target }: Delivery): DelayReason | undefined {
+    if (step.kind !== 'queued' || unsentToken !== undefined) return undefined;
+    return this.#deps.queue.mints.problemFor(pod.facts.namespace, target.role);
+  }
+
+  /** Returns the sizes of the internal collections, so that tests can detect leaks. */
+  counts(): Record<string, number> {
+    const { queue, secretIds, mintLimit } = this.#deps;
+    return {
+      pods: this.#pods.size,
+      deliveries: this.#running.size,
+      ...queue.counts(),
+      sentSecretIds: secretIds.podUids.length,
+      mintedFor: mintLimit.size,
+    };
+  }
+}
+
+function isSameTarget(a: EligiblePod, b: EligiblePod): boolean {
+  return (
+    sameStart(a.start, b.start) &&
+    qualifiedName(a.role) === qualifiedName(b.role) &&
+    a.ip === b.ip &&
+    a.port === b.port
+  );
+}

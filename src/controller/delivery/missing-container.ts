@@ -1,0 +1,134 @@
+/** Explains why a pod that asks for secrets did not get our init container, and what to do about it in this cluster. */
+
+import { isKubeError } from '../../shared/kube/api/kube-error.ts';
+import { ANNOTATION, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { PolicyProbe, PolicyState } from '../../shared/kube/policy-probe.ts';
+import { SEARCH_LIMITS, type UnservedReference } from '../../shared/kube/unserved-reference.ts';
+import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
+import type { Ineligible } from './eligibility.ts';
+
+/**
+ * The cause is `unknown` until the API server has been asked, or if that request fails. `serves` means that the
+ * admission policy would add the container to a new pod.
+ */
+export type MissingCause =
+  | Exclude<PolicyState, 'login-off'>
+  | 'vault-role-off'
+  | 'no-role'
+  | 'from-vault-off'
+  | NonNullable<UnservedReference['blocker']>
+  | 'unknown';
+
+export type PolicyStates = Pick<PolicyProbe, 'stateFor'>;
+
+/**
+ * Fills in `cause` by asking the cluster about the admission policy. Only a missing init container has a `cause`, so
+ * a pod that is ineligible for another reason is returned unchanged.
+ */
+export async function withCause(
+  ineligible: Ineligible,
+  { namespace, unserved }: PodFacts,
+  policy: PolicyStates,
+): Promise<Ineligible> {
+  if (ineligible.cause === undefined || unserved === undefined) return ineligible;
+  return { ...ineligible, cause: await findCause(namespace, unserved, policy) };
+}
+
+async function findCause(
+  namespace: string,
+  { annotations, reference }: UnservedRequest,
+  policy: PolicyStates,
+): Promise<MissingCause> {
+  const state = await policy.stateFor(namespace, annotations, reference?.kind);
+  if (isKubeError(state)) return 'unknown';
+  if (state === 'serves') return reference?.blocker ?? state;
+  if (state !== 'login-off') return state;
+  // The admission policy is in effect, but something that the pod needs is disabled. If the policy would serve a Secret
+  // that vault-as-secret defines, then that is not the login.
+  if (reference?.kind === 'from-vault') {
+    const ifDefined = await policy.stateFor(namespace, annotations, 'defined');
+    if (isKubeError(ifDefined)) return 'unknown';
+    if (ifDefined === 'serves') return 'from-vault-off';
+  }
+  return annotations.includes(ANNOTATION.role) ? 'vault-role-off' : 'no-role';
+}
+
+const REPLACE_POD_REMEDY = 'replace the pod';
+const RUN_INJECT_REMEDY = 'pass its manifest through kubernetes-vault inject';
+const BETA_COMPONENT = '(before Kubernetes 1.36, also v1beta1)';
+
+/** `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
+type Wording = readonly [why: string, remedy: string];
+
+export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
+  serves: [
+    'because it was created before the admission policy took effect, or annotated afterwards',
+    `the policy is in effect now, so ${REPLACE_POD_REMEDY}, for example with kubectl rollout restart. The annotations must be in the pod template`,
+  ],
+  'not-in-effect': [
+    'because the admission policy is not in effect in its namespace',
+    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, check that the policy covers this namespace, and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.36, the API server also needs the feature gate MutatingAdmissionPolicy`,
+  ],
+  'not-installed': [
+    'because the admission policy is not installed',
+    `set injection.enabled in the chart, add the component injection to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+  ],
+  unsupported: [
+    'because the admission policy needs Kubernetes 1.36, and this cluster is older',
+    `${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
+  ],
+  'namespace-excluded': [
+    "because the admission policy never changes pods in kube-system or in the controllers' namespace",
+    `run the pod in another namespace, or declare the init container yourself and name it in ${ANNOTATION.initContainer}`,
+  ],
+  'vault-role-off': [
+    'because vault-role is not switched on in this cluster',
+    `set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then ${REPLACE_POD_REMEDY}`,
+  ],
+  'no-role': [
+    'because it names no role, and this cluster has no namespace roles',
+    `add ${ANNOTATION.approle} to the pod template`,
+  ],
+  'from-vault-off': [
+    'because the names from-vault.NAME are not switched on in this cluster',
+    `set injection.fromVault in the chart, or add the component from-vault to the overlay; then ${REPLACE_POD_REMEDY}. If it is meant to be a real Secret, give it another name`,
+  ],
+  'too-large': [
+    'because it is too large for the admission policy to search',
+    `give it at most ${SEARCH_LIMITS.containers} containers, ${SEARCH_LIMITS.volumes} volumes, and ${SEARCH_LIMITS.entries} entries in env, envFrom and projected volumes together`,
+  ],
+  'agent-annotations': [
+    'because it has the annotations of the Vault Agent Injector, or was created before the admission policy took effect',
+    `${REPLACE_POD_REMEDY}. If the new one is reported too, replace the injector's annotations with vault-secrets`,
+  ],
+  unknown: [
+    'for a reason that the API server did not tell',
+    `unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+  ],
+};
+
+/** What differs for a pod that names a Secret from Vault. */
+export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>> = {
+  ...MISSING_CAUSES,
+  serves: [
+    'because it was created before the admission policy served that name, or a webhook added the name afterwards',
+    `the policy serves it now, so ${REPLACE_POD_REMEDY}: delete it, because a StatefulSet does not roll out over a pod that is not ready. The name must be in the pod template`,
+  ],
+  'not-installed': [
+    MISSING_CAUSES['not-installed'][0],
+    `set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+  ],
+  unsupported: [
+    MISSING_CAUSES.unsupported[0],
+    `${RUN_INJECT_REMEDY}, with injection.manual and injection.fromVault set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
+  ],
+  'namespace-excluded': [
+    MISSING_CAUSES['namespace-excluded'][0],
+    'run the pod in another namespace, or use a real Secret with another name',
+  ],
+  'no-role': [
+    MISSING_CAUSES['no-role'][0],
+    `${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with kubernetes-vault setup. A name from-vault.NAME also needs injection.fromVault in the chart`,
+  ],
+};

@@ -1,0 +1,141 @@
+import { formatDuration } from '../../shared/base/duration.ts';
+import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
+import { FinalVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
+import { allows, readCapabilities } from '../../shared/vault/token.ts';
+import type { CredentialSource, VaultFailure } from './credential-source.ts';
+import type { DeliveryReport } from './reporters/delivery-report.ts';
+import { type NamespaceRole, qualifiedName } from './role.ts';
+
+/** The limits of a namespace's role, whoever creates it. The durations are in seconds, as Vault returns them. */
+export const NAMESPACE_ROLE_LIMITS = {
+  token_period: 24 * 60 * 60,
+  secret_id_num_uses: 1,
+  secret_id_ttl: 10 * 60,
+} as const;
+
+/**
+ * Returns the parameters with which a namespace's role is created. The controller's Vault policy allows exactly these
+ * values, and Vault compares them as text, so it would refuse `86400` in place of `24h`.
+ */
+export function namespaceRoleParameters(policy: string): Readonly<Record<string, string>> {
+  return {
+    token_policies: policy,
+    token_period: formatDuration(NAMESPACE_ROLE_LIMITS.token_period * 1_000),
+    secret_id_num_uses: String(NAMESPACE_ROLE_LIMITS.secret_id_num_uses),
+    secret_id_ttl: formatDuration(NAMESPACE_ROLE_LIMITS.secret_id_ttl * 1_000),
+  };
+}
+
+interface RoleCreationDeps {
+  readonly client: VaultClient;
+  /** The Vault policy that the new roles get, from the setting `namespaceRoles.policy`. */
+  readonly policy: string;
+  readonly report: (report: DeliveryReport) => void;
+}
+
+/** An error from Vault, together with the specific problem of the namespace role that caused it. */
+class RoleError extends FinalVaultError implements VaultFailure {
+  readonly roleProblem: 'mount-missing' | 'role-not-created';
+
+  constructor(
+    roleProblem: RoleError['roleProblem'],
+    { request, detail }: FinalVaultError,
+    explanation = '',
+  ) {
+    super('rejected', request, detail + explanation);
+    this.roleProblem = roleProblem;
+  }
+}
+
+/**
+ * Wraps `source`, so that a namespace's role is created when a pod needs it and Vault does not have it. Only the role
+ * that is named exactly like the namespace is created.
+ */
+export function withRoleCreation(
+  source: CredentialSource,
+  deps: RoleCreationDeps,
+): CredentialSource {
+  // Pods share one request for each role. Vault would accept two concurrent creations, and the second would replace the
+  // role_id.
+  const creations = new Map<string, Promise<FinalVaultError | undefined>>();
+  const createOnce = (role: NamespaceRole) => {
+    const key = qualifiedName(role);
+    const creation =
+      creations.get(key) ?? createRole(deps, role).finally(() => creations.delete(key));
+    creations.set(key, creation);
+    return creation;
+  };
+  return {
+    ...source,
+    async mint(role, pod) {
+      // A `named` role is one that an administrator manages, so the controller never creates it.
+      if (role.kind === 'named') return await source.mint(role, pod);
+      try {
+        return await source.mint(role, pod);
+      } catch (error) {
+        if (isMountMissing(error)) throw new RoleError('mount-missing', error);
+        if (!isRoleMissing(error) || role.name !== pod.namespace) throw error;
+      }
+      // Vault may refuse only because another leader has just created the role, so try to mint in any case.
+      const refusal = await createOnce(role);
+      try {
+        return await source.mint(role, pod);
+      } catch (error) {
+        throw refusal && isRoleMissing(error) ? await explainRefusal(deps, role, refusal) : error;
+      }
+    },
+  };
+}
+
+function isRoleMissing(error: unknown): boolean {
+  return error instanceof FinalVaultError && /role ".*" does not exist/.test(error.detail);
+}
+
+/** Whether the role's path has no auth method mounted, or one that is not AppRole. */
+function isMountMissing(error: unknown): error is FinalVaultError {
+  return error instanceof FinalVaultError && error.kind === 'missing' && !isRoleMissing(error);
+}
+
+function rolePath({ mount, name }: NamespaceRole): string {
+  return `auth/${mount}/role/${name}`;
+}
+
+/**
+ * Creates the role (Vault API: AppRole, "Create/Update AppRole").
+ * @returns Vault's error if it refuses, or else undefined
+ * @throws RetryableVaultError
+ */
+async function createRole(
+  { client, policy, report }: RoleCreationDeps,
+  role: NamespaceRole,
+): Promise<FinalVaultError | undefined> {
+  const name = `create the role ${qualifiedName(role)}`;
+  const body = namespaceRoleParameters(policy);
+  try {
+    await client.send({ name, method: 'POST', path: rolePath(role), body });
+  } catch (error) {
+    if (error instanceof FinalVaultError) return error;
+    throw error;
+  }
+  report({ kind: 'role-created', role });
+  return undefined;
+}
+
+/**
+ * Finds out why Vault refused to create the role. It answers "permission denied" both if the controller's policy lacks
+ * the path and if the policy allows only other parameters.
+ */
+async function explainRefusal(
+  { client, policy }: RoleCreationDeps,
+  role: NamespaceRole,
+  refusal: FinalVaultError,
+): Promise<RoleError> {
+  if (refusal.kind !== 'denied') return new RoleError('role-not-created', refusal);
+  const granted = await readCapabilities(client, [rolePath(role)]).catch(vaultFailure);
+  if (granted instanceof Error) return new RoleError('role-not-created', refusal);
+  const parameters = Object.entries(namespaceRoleParameters(policy)).map((pair) => pair.join('='));
+  const cause = allows(granted[0] ?? [], 'create')
+    ? `the controller's policy allows this path, but not the parameters ${parameters.join(' ')}`
+    : `the controller's policy lacks "create" on ${rolePath(role)}`;
+  return new RoleError('role-not-created', refusal, `; ${cause}`);
+}

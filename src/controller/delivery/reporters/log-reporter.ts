@@ -1,0 +1,104 @@
+import { formatDuration } from '../../../shared/base/duration.ts';
+import type { LogFields, Logger } from '../../../shared/base/logger.ts';
+import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
+import { isNormalAtStart } from '../eligibility.ts';
+import { qualifiedName } from '../role.ts';
+import type { DeliveryReport, PodRef } from './delivery-report.ts';
+import { type Explanation, explain, explainDelay } from './explain.ts';
+
+export function logDeliveryReport(
+  logger: Logger,
+  report: DeliveryReport,
+  setup?: KnownSetup,
+): void {
+  if (!('pod' in report)) return logVaultReport(logger, report, setup);
+  const { namespace, name, uid } = report.pod;
+  const role = 'role' in report && report.role ? qualifiedName(report.role) : undefined;
+  const accessor = 'accessor' in report ? report.accessor : undefined;
+  const fields = { pod: `${namespace}/${name}`, uid, role, accessor };
+  logPodReport(logger, report, fields, setup);
+}
+
+function logPodReport(
+  logger: Logger,
+  report: Extract<DeliveryReport, { pod: PodRef }>,
+  fields: LogFields,
+  setup: KnownSetup | undefined,
+): void {
+  switch (report.kind) {
+    case 'ineligible':
+      if (isNormalAtStart(report.reason)) return logger.debug(fields, explain(report).message);
+      return warn(logger, fields, explain(report, setup));
+    case 'waiting':
+      return warn(logger, { ...fields, reason: report.reason.kind }, explain(report, setup));
+    case 'minted':
+      return logger.info(fields, 'minted a wrapped secret_id');
+    case 'mint-failed':
+      return logger.debug({ ...fields, words: report.detail }, 'failed to mint a secret_id');
+    case 'pushed':
+      return logger.debug(fields, 'pushed');
+    case 'push-failed':
+      return logger.debug(fields, explainDelay(report.reason).message);
+    case 'undelivered':
+      return logger.debug(
+        fields,
+        'the wrapping token expired before the init container was listening',
+      );
+    case 'delivered':
+      return logger.info(
+        { ...fields, ...report.times },
+        `delivered, ${formatDuration(report.times.delivered)} after the init container started`,
+      );
+    case 'delivered-by-another':
+      return logger.debug(fields, 'the init container succeeded without a push from this leader');
+    case 'not-finished':
+      return warn(logger, { ...fields, exitCode: report.exitCode }, explain(report, setup));
+    case 'init-failed':
+      return warn(logger, fields, explain(report, setup));
+    case 'manifest-warning':
+      return logger.warn(
+        { ...fields, words: report.detail },
+        "a part of the pod's annotations has no effect",
+      );
+    case 'interception': {
+      const { message, remedy } = explain(report);
+      return logger.error({ ...fields, certainty: report.certainty, remedy }, message);
+    }
+  }
+}
+
+function logVaultReport(
+  logger: Logger,
+  report: Exclude<DeliveryReport, { pod: PodRef }>,
+  setup: KnownSetup | undefined,
+): void {
+  switch (report.kind) {
+    case 'role-problem': {
+      const { problem, retryInMs } = report;
+      return warn(
+        logger,
+        { role: qualifiedName(problem.role), retryInMs },
+        explainDelay(problem, {}, setup),
+      );
+    }
+    case 'role-accepted':
+      return logger.info({ role: qualifiedName(report.role) }, 'Vault accepts the role');
+    case 'role-created':
+      return logger.info({ role: qualifiedName(report.role) }, 'created the role of a namespace');
+    case 'vault-paused': {
+      const { namespace, problem, retryInMs } = report;
+      return warn(logger, { namespace, retryInMs }, explainDelay(problem, {}, setup));
+    }
+    case 'vault-resumed':
+      return logger.info({ namespace: report.namespace }, 'Vault is responding again');
+    case 'clean-up-failed': {
+      const { role, accessor, detail } = report;
+      const message = `an unused secret_id could not be destroyed (${detail}); it will expire at the end of its TTL`;
+      return logger.warn({ role: qualifiedName(role), accessor }, message);
+    }
+  }
+}
+
+function warn(logger: Logger, fields: LogFields, { message, remedy }: Explanation): void {
+  logger.warn({ ...fields, remedy }, message);
+}

@@ -1,0 +1,192 @@
+import type { Clock } from '../../../shared/base/clock.ts';
+import { blamesOldKubelet } from '../../../shared/wire/old-kubelet.ts';
+import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
+import { isNormalAtStart } from '../eligibility.ts';
+import { type PolicyStates, withCause } from '../missing-container.ts';
+import {
+  type DelayReason,
+  type DeliveryReport,
+  type PodAndRole,
+  waitReasonOf,
+} from './delivery-report.ts';
+
+export interface ReportDeps {
+  readonly report: (report: DeliveryReport) => void;
+  readonly clock: Clock;
+  readonly policy: PolicyStates;
+}
+
+/**
+ * With the delays between retries, this many failed connections take about 5 s. An earlier report could be a false
+ * alarm, because on a busy node a healthy init container needs seconds to start listening.
+ */
+const FAILED_CONNECTIONS_BEFORE_REPORT = 9;
+/** If a NetworkPolicy drops the packets, each connection takes seconds to fail, so the time counts too. */
+const FAILING_MS_BEFORE_REPORT = 5_000;
+/** A change of leader takes less time than this. */
+const MAX_TAKEOVER_MS = 15_000;
+/** The leader writes one Event in this interval, and queues at most `EVENT_QUEUE_LENGTH` of them (docs/adr/0007). */
+const EVENT_INTERVAL_MS = 100;
+const EVENT_QUEUE_LENGTH = 1_000;
+
+/**
+ * Decides what is reported about a pod, and by which controller, so that each problem and each success is reported
+ * once.
+ */
+export class PodReports {
+  readonly #report: (report: DeliveryReport) => void;
+  readonly #clock: Clock;
+  readonly #policy: PolicyStates;
+  readonly #leadership: LeadershipGuard;
+  #leadingSince = 0;
+  /**
+   * On a standby, these are the pods that the leader has served, each with the time by which the leader should have
+   * written its Event. If this controller takes over around that time or earlier, it reports them itself.
+   */
+  readonly #servedByLeader: {
+    readonly report: DeliveryReport & PodAndRole;
+    readonly dueAt: number;
+  }[] = [];
+
+  constructor({ report, clock, policy }: ReportDeps, leadership: LeadershipGuard) {
+    this.#report = report;
+    this.#clock = clock;
+    this.#policy = policy;
+    this.#leadership = leadership;
+  }
+
+  /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
+  takeOver(pods: ReadonlyMap<string, KnownPod>): void {
+    this.#leadingSince = this.#clock.now();
+    this.#clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
+  }
+
+  #catchUp(pods: ReadonlyMap<string, KnownPod>): void {
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading()) return;
+    for (const pod of pods.values()) {
+      this.initFailed(pod, false);
+      if (pod.ineligible && !isNormalAtStart(pod.ineligible.reason)) this.ineligible(pod);
+      if (pod.delivery?.step.kind === 'given-up') {
+        this.waiting(pod.delivery, pod.delivery.step.reason);
+      }
+    }
+    for (const { report, dueAt } of this.#servedByLeader.splice(0).reverse()) {
+      const isWaitingAgain = pods.has(report.pod.uid);
+      if (!isWaitingAgain && dueAt + MAX_TAKEOVER_MS > this.#leadingSince) this.#report(report);
+    }
+  }
+
+  ineligible(pod: KnownPod): void {
+    const { facts, ineligible } = pod;
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading() || ineligible === undefined) return;
+    if (ineligible.cause === undefined) return this.#report({ ...ineligible, pod: podRef(facts) });
+    // A short Job may have ended by the time the cause is known. Its pod still gets the Event.
+    void withCause(ineligible, facts, this.#policy).then((explained) => {
+      if (pod.ineligible !== ineligible || !this.#leadership.isLeading()) return;
+      pod.ineligible = explained;
+      this.#report({ ...explained, pod: podRef(facts) });
+    });
+  }
+
+  /**
+   * Reports why a pod is waiting. Each leader reports each kind of reason once for each start of the init container.
+   */
+  waiting(delivery: Delivery, reason: DelayReason): void {
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading()) return;
+    if (
+      reason.kind === 'not-listening' &&
+      delivery.failedConnections < FAILED_CONNECTIONS_BEFORE_REPORT &&
+      this.#clock.now() - delivery.failingSince < FAILING_MS_BEFORE_REPORT
+    )
+      return;
+    // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
+    if (delivery.step.kind !== 'queued') delivery.problem = reason;
+    const waitReason = waitReasonOf(reason);
+    if (delivery.reportedReasons.has(waitReason)) return;
+    delivery.reportedReasons.add(waitReason);
+    this.#report({ kind: 'waiting', ...delivery.podAndRole, reason });
+  }
+
+  /**
+   * Reports each failure for which the init container has left a termination message, once.
+   * @param isReported whether the init container's answer to a push has already given the same reason. If so, the
+   *   failure gets no second Event.
+   */
+  initFailed(pod: KnownPod, isReported: boolean): void {
+    const { failure } = pod.facts;
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading() || failure === undefined) return;
+    if (pod.reportedFailure?.containerId === failure.containerId) return;
+    pod.reportedFailure = failure;
+    const { reason, message: detail } = failure;
+    this.#report({ kind: 'init-failed', pod: podRef(pod.facts), reason, detail, isReported });
+  }
+
+  /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */
+  notFinished({ pod, target, step, podAndRole }: Delivery, exitCode?: number): void {
+    // A standby reports only the containers to which it has pushed. The leader reports the others.
+    const hasPushed = step.kind === 'sent' || step.kind === 'connecting';
+    this.#leadership.stepDownIfExpired();
+    if (!this.#leadership.isLeading() && !hasPushed) return;
+    const { failure } = pod.facts;
+    const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
+    if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode });
+    if (step.kind !== 'sent' || step.answer !== 'exchanged') return;
+    // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
+    // its termination message, which only the real container can write.
+    if (isExplained && blamesOldKubelet(failure.message)) return;
+    // The answer to the push claimed success, but the init container did not succeed. Someone else may have intercepted
+    // the token and sent that answer.
+    const certainty = 'delivered-but-not-seen-to-finish';
+    this.#report({ kind: 'interception', certainty, ...podAndRole, accessor: step.token.accessor });
+  }
+
+  succeeded(delivery: Delivery): void {
+    const { podAndRole, accessor, target, times, seenAt } = delivery;
+    const now = this.#clock.now();
+    if (times.pushed === undefined) return this.#servedByAnother(delivery, now);
+    this.#report({
+      kind: 'delivered',
+      ...podAndRole,
+      accessor,
+      containerStartedAt: target.startedAt,
+      times: { ...times, delivered: now - seenAt },
+    });
+  }
+
+  /**
+   * Handles a pod that succeeded without a push from this controller. The controller that pushed may exit before it
+   * writes the Event, and a warning would then remain the pod's last Event.
+   */
+  #servedByAnother(delivery: Delivery, now: number): void {
+    const { podAndRole, target, seenAt, reportedReasons, hadNoCredential } = delivery;
+    const hasWarned = reportedReasons.size > 0;
+    if (!hadNoCredential && !hasWarned) return;
+    this.#leadership.stepDownIfExpired();
+    // The init container had no credential when the delivery began. If this controller has led ever since, no other one
+    // can have pushed, so the container has succeeded without any push.
+    if (
+      hadNoCredential &&
+      this.#leadership.isLeading() &&
+      seenAt > this.#leadingSince + MAX_TAKEOVER_MS
+    )
+      return;
+    const report: DeliveryReport = {
+      kind: 'delivered-by-another',
+      ...podAndRole,
+      containerStartedAt: target.startedAt,
+    };
+    if (this.#leadership.isLeading() || hasWarned) return this.#report(report);
+    // Estimate when the leader will have written this Event, given that it writes its queued Events one by one.
+    const served = this.#servedByLeader;
+    const nextWriteAt = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;
+    served.push({
+      report,
+      dueAt: Math.min(nextWriteAt, now + EVENT_QUEUE_LENGTH * EVENT_INTERVAL_MS),
+    });
+    if (served.length > EVENT_QUEUE_LENGTH) served.shift();
+  }
+}

@@ -1,0 +1,149 @@
+/** Both ends of a connection to the peer port, which shows a standby whether the leader's process runs. */
+import { connect, createServer } from 'node:net';
+import { type Clock, every } from '../../shared/base/clock.ts';
+import { connectionLimit } from '../../shared/base/connection-limit.ts';
+import { codeOf } from '../../shared/base/errors.ts';
+import type { HostPort } from '../../shared/base/ip.ts';
+import { fieldsIn } from '../../shared/base/json.ts';
+import type { Logger } from '../../shared/base/logger.ts';
+import { type ListenAddress, listenOn } from '../../shared/telemetry/http-server.ts';
+
+const MOST_CONNECTIONS = 200;
+/** A missing heartbeat speeds up a takeover, so this and `MISSED_HEARTBEATS` decide how fast one can be. */
+export const HEARTBEAT_MS = 400;
+/** Peers send nothing. A port scanner may send a little. */
+const MOST_BYTES_HEARD = 1_024;
+/** A hello is shorter: an identity has at most 290 characters. */
+export const LONGEST_HELLO_BYTES = 1_024;
+/** Detects a machine that has vanished, so that no dead connection stays open. */
+const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const;
+
+/** The first line that a peer server sends. Empty lines follow it as heartbeats. */
+export interface Hello {
+  readonly identity: string;
+  /** The peer sends a heartbeat this often. Undefined: it sends none, like versions before 1.0.0-alpha.3. */
+  readonly heartbeatMs: number | undefined;
+}
+
+export function encodeHello(identity: string): string {
+  return `${JSON.stringify({ identity, heartbeatMs: HEARTBEAT_MS })}\n`;
+}
+
+/** Undefined if the line is not a hello. */
+export function readHello(line: string): Hello | undefined {
+  const { identity, heartbeatMs } = fieldsIn(line);
+  if (typeof identity !== 'string' || identity === '') return undefined;
+  const isInterval = typeof heartbeatMs === 'number' && heartbeatMs >= 100;
+  return { identity, heartbeatMs: isInterval ? heartbeatMs : undefined };
+}
+
+interface PeerServerDeps {
+  readonly endpoint: ListenAddress;
+  /** Names this process. No other process has the same. */
+  readonly identity: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * Sends this process's identity to each client, and then heartbeats. The end of the connection shows the
+ * client that the process has ended. Disposing of the server closes the port and all connections.
+ * @throws ListenError
+ */
+export async function startPeerServer(deps: PeerServerDeps): Promise<Disposable> {
+  const { endpoint, identity, clock, logger } = deps;
+  const hello = encodeHello(identity);
+  const connections = connectionLimit(MOST_CONNECTIONS);
+  const server = createServer({ ...KEEP_ALIVE, noDelay: true }, (socket) => {
+    connections.add(socket);
+    socket.on('error', () => {});
+    socket.on('data', () => {
+      if (socket.bytesRead > MOST_BYTES_HEARD) socket.destroy();
+    });
+    socket.write(hello);
+    const heartbeats = every(clock, HEARTBEAT_MS, () => socket.write('\n'));
+    socket.once('close', () => heartbeats[Symbol.dispose]());
+  });
+  await listenOn(server, endpoint);
+  server.on('error', (error) =>
+    logger.warn({ error }, 'cannot accept a connection from a standby'),
+  );
+  return {
+    [Symbol.dispose]() {
+      server.close();
+      connections[Symbol.dispose]();
+    },
+  };
+}
+
+export interface PeerTransport {
+  /**
+   * Opens a connection; disposing of it closes it. Calls no event before `connect` has returned, and
+   * none after the connection was disposed of.
+   */
+  connect(address: HostPort, events: PeerEvents): Disposable;
+}
+
+export interface PeerEvents {
+  /** Called once, with the first line, or with the start of a line that is too long. */
+  readonly onHello: (line: string) => void;
+  /** Called for whatever comes after the hello. */
+  readonly onHeartbeat: () => void;
+  /** Called once. No event follows. */
+  readonly onEnded: (end: ConnectionEnd) => void;
+}
+
+/** How a connection ended that the other side closed, or that was never established. */
+export type ConnectionEnd =
+  /** Nothing listens on the port (ECONNREFUSED). */
+  | 'refused'
+  /** An established connection was closed or reset. */
+  | 'closed'
+  /** No answer or no route: this says nothing about the process. */
+  | 'failed';
+
+export const tcpTransport: PeerTransport = {
+  connect(address, events) {
+    const socket = connect({ ...address, ...KEEP_ALIVE, noDelay: true });
+    let isDisposed = false;
+    let isEstablished = false;
+    socket.once('connect', () => {
+      isEstablished = true;
+    });
+    socket.on('error', () => {});
+    const read = helloReader(events);
+    socket.on('data', (bytes: Buffer) => {
+      if (!isDisposed && !read(bytes)) socket.destroy();
+    });
+    socket.once('close', () => {
+      if (isDisposed) return;
+      if (isEstablished) events.onEnded('closed');
+      else events.onEnded(codeOf(socket.errored) === 'ECONNREFUSED' ? 'refused' : 'failed');
+    });
+    return {
+      [Symbol.dispose]() {
+        isDisposed = true;
+        socket.destroy();
+      },
+    };
+  },
+};
+
+/** Returns false when the peer has sent more at once than any peer does. */
+function helloReader({ onHello, onHeartbeat }: PeerEvents): (bytes: Buffer) => boolean {
+  let received: Buffer | undefined = Buffer.alloc(0);
+  return (bytes) => {
+    if (received === undefined) {
+      onHeartbeat();
+      return bytes.length <= LONGEST_HELLO_BYTES;
+    }
+    received = Buffer.concat([received, bytes]);
+    const end = received.indexOf('\n');
+    const isTooLong = received.length > LONGEST_HELLO_BYTES;
+    if (end < 0 && !isTooLong) return true;
+    const line = received.toString('utf8', 0, end >= 0 ? end : received.length);
+    received = undefined;
+    onHello(line);
+    return !isTooLong;
+  };
+}

@@ -1,0 +1,228 @@
+import { setMaxListeners } from 'node:events';
+import { inBackground } from '../../shared/base/background.ts';
+import { type Clock, every } from '../../shared/base/clock.ts';
+import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
+import type { Term } from '../../shared/base/term.ts';
+import type { PushTarget } from '../delivery/pusher.ts';
+import { EventReporter, type EventReporterDeps } from './event-reporter.ts';
+import { PollSchedule } from './poll-schedule.ts';
+import {
+  canExpire,
+  needsAction,
+  type PodProblem,
+  problemsWithoutSidecar,
+  problemsWithSidecar,
+  type SidecarAnswer,
+  type TokenKeepAlive,
+} from './problems.ts';
+import type { PodIdentity, PodWithSidecar, RunningPod } from './running-pod.ts';
+
+export interface CheckerDeps extends EventReporterDeps {
+  readonly clock: Clock;
+  readonly tokens: TokenKeepAlive;
+  /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
+  readonly ask: (sidecar: PushTarget, signal: AbortSignal) => Promise<SidecarAnswer | undefined>;
+  /**
+   * Calls `onWarning` with a pod's UID whenever its sidecar reports a warning in its response to a kubelet probe, until
+   * the signal aborts.
+   */
+  readonly followWarnings: (
+    onWarning: (uid: string) => void,
+    signal: AbortSignal,
+  ) => Promise<never>;
+}
+
+interface PodWithProblems {
+  readonly pod: PodIdentity;
+  readonly problems: readonly PodProblem[];
+}
+
+export interface Findings {
+  readonly podsWithProblems: readonly PodWithProblems[];
+  /**
+   * The number of pods that could not be checked: the sidecar does not answer, the leader is not allowed to connect, or
+   * the init container did not report what it delivered.
+   */
+  readonly unchecked: number;
+  /** The number of sidecars that this leader has not polled yet. */
+  readonly notYetPolled: number;
+  /** No pod's last check is older than this (ms since the Unix epoch). Undefined until each sidecar has been polled once. */
+  readonly checkedAt: number | undefined;
+}
+
+/** Pods without a sidecar are evaluated this often, because their secrets expire without any event. */
+const RESYNC_MS = 15_000;
+/** The limits for polls and Events are per second. */
+const TICK_MS = 1_000;
+
+/**
+ * Polls the sidecars, and keeps a list of the problems of all running pods, for as long as this controller is the
+ * leader. All maps and sets use the pod's UID as their key. A pod is 'unknown' if it cannot be checked.
+ */
+export class Checker implements Disposable {
+  readonly #deps: CheckerDeps;
+  readonly #pods: ReadonlyMap<string, RunningPod | 'unknown'>;
+  readonly #cleanup = new DisposableStack();
+  /** Aborts the polls in flight, so that an unresponsive sidecar cannot delay the controller's exit. */
+  readonly #stop = this.#cleanup.adopt(new AbortController(), (stop) => stop.abort());
+  readonly #schedule = new PollSchedule();
+  readonly #events: EventReporter;
+  readonly #ticker: WakeTimer;
+  /** An answer is kept while the sidecar restarts or is unresponsive, because neither of those solves its problems. */
+  readonly #lastAnswers = new Map<string, SidecarAnswer>();
+  readonly #podsWithProblems = new Map<string, PodWithProblems>();
+  readonly #unchecked = new Set<string>();
+  /** Holds only the latest poll of each sidecar. The answer to an earlier poll is ignored. */
+  readonly #pollsInFlight = new Map<string, Promise<unknown>>();
+  /** True until every sidecar has been polled once. */
+  #isFirstPass: boolean;
+
+  constructor(deps: CheckerDeps, pods: ReadonlyMap<string, RunningPod | 'unknown'>, term: Term) {
+    const { clock, followWarnings } = deps;
+    this.#deps = deps;
+    this.#pods = pods;
+    setMaxListeners(0, this.#stop.signal);
+    this.#events = new EventReporter(deps);
+    const tickWhileLeading = () => {
+      if (term.isValid(clock.now())) this.#tick();
+      this.#planTick();
+    };
+    this.#ticker = this.#cleanup.adopt(wakeTimer(clock, tickWhileLeading), (timer) => timer.stop());
+    for (const pod of pods.values()) {
+      if (pod === 'unknown') continue;
+      this.update(pod, undefined);
+      if (pod.kind === 'sidecar' && !pod.isReady) this.#schedule.pollSoon(pod);
+    }
+    this.#isFirstPass = this.#schedule.notYetPolled > 0;
+    const onWarning = (uid: string) => {
+      const pod = this.#podWithSidecar(uid);
+      if (pod !== undefined) this.#schedule.pollSoon(pod);
+    };
+    this.#cleanup.use(every(clock, RESYNC_MS, () => this.#resync()));
+    this.#cleanup.use(inBackground((signal) => followWarnings(onWarning, signal)));
+  }
+
+  /** @param previous the pod's last known state, or undefined for a new pod */
+  update(pod: RunningPod, previous: RunningPod | undefined): void {
+    if (pod.kind === 'sidecar') {
+      const old = previous?.kind === 'sidecar' ? previous : undefined;
+      // The role comes from an annotation, which can change. The schedule files pods by role, so add the pod again.
+      if (old !== undefined && old.role !== pod.role) this.#schedule.remove(old);
+      if (old?.role !== pod.role) this.#schedule.add(pod);
+      if (old !== undefined && needsUrgentPoll(pod, old)) this.#schedule.pollSoon(pod);
+      this.#planTick();
+    }
+    this.#evaluate(pod);
+  }
+
+  forget(pod: RunningPod): void {
+    this.#schedule.remove(pod);
+    this.#events.forget(pod.uid);
+    this.#lastAnswers.delete(pod.uid);
+    this.#podsWithProblems.delete(pod.uid);
+    this.#unchecked.delete(pod.uid);
+    this.#pollsInFlight.delete(pod.uid);
+  }
+
+  findings(): Findings {
+    const { clock } = this.#deps;
+    const { notYetPolled, oldestPollAt } = this.#schedule;
+    let unchecked = this.#unchecked.size;
+    for (const pod of this.#pods.values()) if (pod === 'unknown') unchecked += 1;
+    const ageMs = Math.max(0, clock.now() - oldestPollAt);
+    const checkedAt = this.#isFirstPass && notYetPolled > 0 ? undefined : clock.wallClock() - ageMs;
+    const podsWithProblems = [...this.#podsWithProblems.values()];
+    return { podsWithProblems, unchecked, notYetPolled, checkedAt };
+  }
+
+  [Symbol.dispose](): void {
+    this.#cleanup.dispose();
+  }
+
+  /** Without sidecars or Events there are no ticks, because waking up is most of what an idle process costs. */
+  #planTick(): void {
+    if (this.#schedule.isEmpty && !this.#events.hasQueuedEvents) return;
+    this.#ticker.set(this.#deps.clock.now() + TICK_MS);
+  }
+
+  #tick(): void {
+    const now = this.#deps.clock.now();
+    this.#isFirstPass &&= this.#schedule.notYetPolled > 0;
+    const isInFlight = (uid: string) => this.#pollsInFlight.has(uid);
+    for (const uid of this.#schedule.takeBatch(now, isInFlight)) {
+      const pod = this.#podWithSidecar(uid);
+      if (pod === undefined) continue;
+      // A sidecar has no `target` address while it restarts. It counts as unhealthy until it can be polled.
+      if (pod.target === undefined) this.#schedule.markPolled(pod, true, now);
+      else void this.#poll(uid, pod.target);
+    }
+    this.#events.writeEvents(now);
+  }
+
+  async #poll(uid: string, target: PushTarget): Promise<void> {
+    const { ask, clock } = this.#deps;
+    const request = ask(target, this.#stop.signal);
+    this.#pollsInFlight.set(uid, request);
+    const answer = await request;
+    const pod = this.#podWithSidecar(uid);
+    if (pod === undefined || this.#pollsInFlight.get(uid) !== request) return;
+    this.#pollsInFlight.delete(uid);
+
+    // A pod with the `vault-role` annotation logs in by itself and needs no connection from the controllers. Its
+    // network policy may block the poll on purpose, so it does not count as unchecked.
+    if (answer === undefined && !pod.logsInByItself) this.#unchecked.add(uid);
+    else this.#unchecked.delete(uid);
+    // If the sidecar has restarted during the poll, its answer is ignored: a new process has not noticed any problem yet.
+    if (answer !== undefined && pod.target !== undefined) this.#lastAnswers.set(uid, answer);
+    this.#evaluate(pod);
+    const problems = this.#podsWithProblems.get(uid)?.problems ?? [];
+    this.#schedule.markPolled(pod, !pod.isReady || problems.some(needsAction), clock.now());
+  }
+
+  #resync(): void {
+    for (const pod of this.#pods.values()) {
+      if (pod === 'unknown' || pod.kind === 'sidecar') continue;
+      // A problem that stays the same is evaluated too, so that its warning is repeated.
+      if (canExpire(pod) || this.#podsWithProblems.has(pod.uid)) this.#evaluate(pod);
+    }
+  }
+
+  /** Determines the pod's problems from what is already known, without contacting the pod. */
+  #evaluate(pod: RunningPod): void {
+    const { tokens, clock } = this.#deps;
+    let problems: PodProblem[] = [];
+    if (pod.kind === 'sidecar') {
+      const answer = this.#lastAnswers.get(pod.uid);
+      if (answer !== undefined) problems = problemsWithSidecar(pod, answer);
+    } else {
+      const result = problemsWithoutSidecar(pod, tokens, clock.wallClock());
+      if (result === 'unknown') {
+        this.#unchecked.add(pod.uid);
+      } else {
+        this.#unchecked.delete(pod.uid);
+        problems = result;
+      }
+    }
+
+    if (problems.length === 0 && !this.#podsWithProblems.has(pod.uid)) return;
+    if (problems.length === 0) this.#podsWithProblems.delete(pod.uid);
+    else this.#podsWithProblems.set(pod.uid, { pod, problems });
+    this.#events.update(pod, problems, clock.now());
+    this.#planTick();
+  }
+
+  #podWithSidecar(uid: string): PodWithSidecar | undefined {
+    const pod = this.#pods.get(uid);
+    return typeof pod === 'object' && pod.kind === 'sidecar' ? pod : undefined;
+  }
+}
+
+/**
+ * Returns true if the sidecar has just restarted or become unready. An unready sidecar cannot warn through its probe,
+ * because the kubelet then records only that the probe failed.
+ */
+function needsUrgentPoll(pod: PodWithSidecar, previous: PodWithSidecar): boolean {
+  if (pod.target === undefined) return false;
+  const hasRestarted = previous.target === undefined || previous.restartCount !== pod.restartCount;
+  return hasRestarted || (previous.isReady && !pod.isReady);
+}

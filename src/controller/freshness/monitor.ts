@@ -1,0 +1,51 @@
+import type { Term } from '../../shared/base/term.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
+import { Checker, type CheckerDeps, type Findings } from './checker.ts';
+import type { RunningPod } from './running-pod.ts';
+
+/**
+ * Stores the running pods that have secrets. Every controller does this, so that a new leader can start at once. Only
+ * the leader runs a Checker (`this.work`), which polls the sidecars and writes Events about stale secrets.
+ * A pod is stored as 'unknown' if it cannot be checked: the leader may not connect to its sidecar, or its init
+ * container did not report what it delivered.
+ */
+export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checker> {
+  readonly #deps: CheckerDeps;
+
+  constructor(deps: CheckerDeps) {
+    super();
+    this.#deps = deps;
+  }
+
+  /** Returns undefined unless this controller is the leader and has listed all pods. */
+  findings(): Findings | undefined {
+    return this.work?.findings();
+  }
+
+  protected startWork(term: Term): Checker {
+    return new Checker(this.#deps, this.pods, term);
+  }
+
+  protected see({ uid, running }: PodFacts & { readonly running?: RunningPod | 'unknown' }): void {
+    if (running === undefined) return this.forget(uid);
+    const previous = this.pods.get(uid);
+    if (running === 'unknown') {
+      this.forget(uid);
+      this.pods.set(uid, running);
+      return;
+    }
+    // A sidecar has no `target` address until it has started. Before its first start, src/controller/delivery reports the pod's
+    // problems.
+    if (running.kind === 'sidecar' && running.target === undefined && previous === undefined)
+      return;
+    this.pods.set(uid, running);
+    this.work?.update(running, previous === 'unknown' ? undefined : previous);
+  }
+
+  protected forget(uid: string): void {
+    const pod = this.pods.get(uid);
+    this.pods.delete(uid);
+    if (typeof pod === 'object') this.work?.forget(pod);
+  }
+}

@@ -1,0 +1,71 @@
+import type { Term } from '../../shared/base/term.ts';
+import type { PodNotice } from '../../shared/kube/events/events-api.ts';
+import type { KubeletVersionOf, VariablesOnNode } from '../../shared/kube/kubelet-versions.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
+import { oldKubeletProblem } from '../../shared/wire/old-kubelet.ts';
+
+interface StartedPod extends VariablesOnNode, Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
+  /** The kubelet's version is known, or is being read. */
+  isChecked: boolean;
+}
+
+/**
+ * Warns about each pod whose app has started on a kubelet that is too old for its variables. A sidecar prevents that,
+ * and so does an init container that learns the version from a push. But a pod with `vault-role` gets no push, and an
+ * older init container ignores the version.
+ */
+export class OldKubeletMonitor extends PodKeeper<StartedPod, Disposable> {
+  readonly #versionOf: KubeletVersionOf;
+  readonly #write: (notice: PodNotice) => void;
+
+  constructor(versionOf: KubeletVersionOf, write: (notice: PodNotice) => void) {
+    super();
+    this.#versionOf = versionOf;
+    this.#write = write;
+  }
+
+  protected see({ uid, namespace, name, variables, initState, initContainer }: PodFacts): void {
+    const hasSucceeded = initState.kind === 'ended' && initState.exitCode === 0;
+    // In a Job, a sidecar may follow the init container. It holds the app back, and reports the kubelet itself.
+    if (variables === undefined || !hasSucceeded || initContainer?.endsWith('-sidecar')) return;
+    const pod = this.pods.get(uid) ?? { uid, namespace, name, ...variables, isChecked: false };
+    this.pods.set(uid, pod);
+    if (this.work !== undefined) void this.#check(pod);
+  }
+
+  protected forget(uid: string): void {
+    this.pods.delete(uid);
+  }
+
+  protected startWork(term: Term): Disposable {
+    const stop = new AbortController();
+    void this.#checkAll(AbortSignal.any([term.signal, stop.signal]));
+    return { [Symbol.dispose]: () => stop.abort() };
+  }
+
+  /** The pods take turns, so that a new leader does not ask about all nodes at once. */
+  async #checkAll(signal: AbortSignal): Promise<void> {
+    for (const pod of this.pods.values()) if (!signal.aborted) await this.#check(pod);
+  }
+
+  async #check(pod: StartedPod): Promise<void> {
+    if (pod.isChecked) return;
+    pod.isChecked = true;
+    const version = await this.#versionOf(pod.node);
+    // Without an answer, the pod's next change or the next term tries again.
+    pod.isChecked = version !== undefined;
+    const problem = oldKubeletProblem(version, pod.origin);
+    if (problem === undefined) return;
+    const { uid, namespace, name } = pod;
+    this.#write({
+      pod: { uid, namespace, name },
+      type: 'Warning',
+      reason: 'VaultSecretFailed',
+      topic: 'old-kubelet',
+      sharedId: 'old-kubelet',
+      message: `The app's variables from Vault are empty or have stray quotes, because ${problem}. Then replace the pod`,
+      urgency: 'usual',
+    });
+  }
+}

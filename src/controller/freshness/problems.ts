@@ -1,0 +1,210 @@
+/** Determines the problems with a running pod's secrets and token, and how serious each of them is. */
+
+import { type Expiry, expiresSoon } from '../../shared/wire/expiry.ts';
+import {
+  describeProblem,
+  fitNames,
+  type ProblemReason,
+  type SecretProblem,
+} from '../../shared/wire/secret-problem.ts';
+import type { Explanation } from '../delivery/reporters/explain.ts';
+import { RISKS } from '../tokens/accessors.ts';
+import { KEEP_ALIVE } from '../tokens/claim.ts';
+import type { KeepAlive } from '../tokens/keep-alive.ts';
+import type { PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
+
+/**
+ * How serious a problem is, worst first. These are also the values of the metric label `impact`.
+ * - `broken`: the app holds a secret that no longer works.
+ * - `at-risk`: the secret may still work, but is not kept current.
+ * - `notice`: the pod works as configured, but its owner should know about a consequence of that configuration.
+ */
+export const IMPACTS = ['broken', 'at-risk', 'notice'] as const;
+
+export type Impact = (typeof IMPACTS)[number];
+
+export interface PodProblem extends Explanation {
+  readonly reason: string;
+  readonly impact: Impact;
+  /** The affected files and variables, as listed in the message. Empty if the pod did not name them. */
+  readonly names: string;
+  /** When the problem began, or when it will occur, in milliseconds since the Unix epoch. */
+  readonly time: number;
+  /** A renewal is overdue, and `time` is when the secret or token expires. */
+  readonly isOverdue?: true;
+  /** Shown by the status page and `doctor`, but not in Events or metrics, because it may be wrong or a duplicate. */
+  readonly skipsEventsAndMetrics?: true;
+}
+
+/** Every reason that is not listed has the impact `at-risk`. */
+const IMPACT_BY_REASON: Readonly<Partial<Record<ProblemReason, Impact>>> = {
+  expired: 'broken',
+  revoked: 'broken',
+  'variable-expired': 'broken',
+  'restart-postponed': 'notice',
+  'variable-outdated': 'notice',
+  'variable-expires': 'notice',
+  'variable-empty': 'notice',
+};
+
+export function needsAction({ impact }: PodProblem): boolean {
+  return impact !== 'notice';
+}
+
+/** A sidecar's response when the leader polls it for problems and overdue renewals. */
+export interface SidecarAnswer extends Expiry {
+  /** When the answer arrived, in milliseconds since the Unix epoch. */
+  readonly at: number;
+}
+
+/** The controllers' renewal of pods' tokens. Undefined if the setting `tokens.keepAlive` is off. */
+export type TokenKeepAlive = Pick<KeepAlive, 'outlook'> | undefined;
+
+/** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */
+const MAX_NAMES_BYTES = 500;
+
+const ADD_SIDECAR_REMEDY =
+  'set the annotation pod.boostport.com/vault-renew to "true" (in your own init container: KEEP_RENEWING), and recreate the pod';
+
+const NO_ROLLOUT_REMEDY =
+  "no rollout has replaced the pod: its workload's Events say why, if the controllers have rollouts.enabled";
+
+export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): PodProblem[] {
+  const {
+    problems = [],
+    tokenMs: tokenRemainingMs = Infinity,
+    secretMs: secretRemainingMs = Infinity,
+    at,
+  } = answer;
+  // A restart gives the app the new values of its variables. The sidecar cannot see restarts, but the leader can.
+  const isFixedByRestart = ({ reason, time }: SecretProblem) =>
+    (reason === 'variable-expired' || reason === 'variable-outdated') && pod.appStartedAt >= time;
+  const reported = problems.filter((problem) => !isFixedByRestart(problem)).map(toPodProblem);
+
+  // The sidecar reports a remaining lifetime only if a renewal is overdue.
+  const remainingMs = Math.min(tokenRemainingMs, secretRemainingMs);
+  if (remainingMs === Infinity) return reported;
+  const isToken = tokenRemainingMs <= secretRemainingMs;
+  const overdue = overdueRenewal(at + remainingMs, at, {
+    reason: isToken ? 'token-renewal-failing' : 'secret-renewal-failing',
+    message: `the sidecar cannot renew ${isToken ? "the pod's token" : 'a secret of the pod'}`,
+    remedy: "the sidecar's log says why; check Vault, and the role's access",
+  });
+  // If the sidecar has also reported the cause, a second Event would only repeat it.
+  return [
+    ...reported,
+    reported.some(needsAction) ? { ...overdue, skipsEventsAndMetrics: true } : overdue,
+  ];
+}
+
+/**
+ * Works out the problems from the lifetimes in the init container's termination message.
+ * @param now milliseconds since the Unix epoch
+ * @returns `unknown` if the leader cannot tell whether the token is still valid
+ */
+export function problemsWithoutSidecar(
+  pod: PodWithoutSidecar,
+  keepAlive: TokenKeepAlive,
+  now: number,
+): PodProblem[] | 'unknown' {
+  const {
+    problems: reported = [],
+    secretTtlSeconds = Infinity,
+    ttlSeconds,
+    use: tokenNeededFor,
+  } = pod.token;
+  // This is the leader's record of renewing the token: when the token expires, and what endangers its renewal.
+  const renewal = keepAlive?.outlook(pod.uid);
+  // The risk `unconfirmed` means that Vault does not confirm that the token belongs to this pod.
+  const isExcludedFromKeepAlive =
+    pod.appRenewsToken || pod.logsInByItself || renewal?.risk === 'unconfirmed';
+  const controllersRenewToken = keepAlive !== undefined && !isExcludedFromKeepAlive;
+
+  // Vault revokes a token's leases when the token expires, so the token's TTL can limit the secrets' lifetime.
+  const leasesEndWithToken =
+    tokenNeededFor === 'leases' && ttlSeconds > 0 && !controllersRenewToken;
+  const secretTtlMs =
+    Math.min(secretTtlSeconds, leasesEndWithToken ? ttlSeconds : Infinity) * 1_000;
+  const expiring = secretTtlMs === Infinity ? [] : expiringSecret(pod, secretTtlMs, now);
+  const problems = [...expiring, ...reported.map(toPodProblem)];
+
+  // Report the token separately only if it is in use and expires soon, and no expiring secret already reports that.
+  const tokenTtlMs = ttlSeconds * 1_000;
+  const expiresAt = renewal?.endsAt ?? pod.deliveredAt + tokenTtlMs;
+  const isTokenFine =
+    tokenNeededFor === 'none' || tokenTtlMs === 0 || !expiresSoon(expiresAt - now, tokenTtlMs);
+  if (isTokenFine || leasesEndWithToken || expiring.some(needsAction)) return problems;
+
+  if (!controllersRenewToken) {
+    // An app that is still running long after its token would have expired most likely renews the token itself.
+    const isRenewedByApp = pod.appRenewsToken || !expiresSoon(now - expiresAt, tokenTtlMs);
+    return isRenewedByApp ? problems : [...problems, tokenNotRenewed(pod, expiresAt)];
+  }
+  if (renewal?.risk === undefined) return problems;
+  // This leader has never renewed the token, but a previous leader may have, so the time of expiry is unknown.
+  if (renewal.risk === 'failing' && renewal.endsAt === undefined) {
+    return problems.length === 0 ? 'unknown' : problems;
+  }
+  const [message, remedy] = RISKS[renewal.risk];
+  return [overdueRenewal(expiresAt, now, { reason: renewal.risk, message, remedy }), ...problems];
+}
+
+/** If this is false, the result of `problemsWithoutSidecar` does not change as time passes. */
+export function canExpire({ token }: PodWithoutSidecar): boolean {
+  return token.secretTtlSeconds !== undefined || (token.use !== 'none' && token.ttlSeconds > 0);
+}
+
+function toPodProblem({ reason, names: allNames, time }: SecretProblem): PodProblem {
+  const names = fitNames(allNames, MAX_NAMES_BYTES);
+  return {
+    reason,
+    impact: IMPACT_BY_REASON[reason] ?? 'at-risk',
+    names: names.join(', '),
+    time,
+    ...describeProblem({ reason, names, time }),
+  };
+}
+
+function overdueRenewal(
+  expiresAt: number,
+  now: number,
+  cause: Explanation & { reason: string },
+): PodProblem {
+  const impact = expiresAt <= now ? 'broken' : 'at-risk';
+  return { ...cause, impact, names: '', time: expiresAt, isOverdue: true };
+}
+
+/** This problem gets no Event, because an app without a sidecar is expected to renew its own token. */
+function tokenNotRenewed({ logsInByItself }: PodWithoutSidecar, expiresAt: number): PodProblem {
+  const howToRenew = logsInByItself
+    ? ADD_SIDECAR_REMEDY
+    : 'set tokens.keepAlive and recreate the pod';
+  return {
+    reason: 'token-not-renewed',
+    impact: 'at-risk',
+    names: '',
+    time: expiresAt,
+    message: "the pod's token and its leases expire unless the app renews the token",
+    remedy: `${howToRenew}; if the app does renew it, set the annotation ${KEEP_ALIVE} to "false"`,
+    isOverdue: true,
+    skipsEventsAndMetrics: true,
+  };
+}
+
+/** A secret that nothing renews is only a notice at first, and needs action when it is about to expire. */
+function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number): PodProblem[] {
+  const expiresAt = pod.deliveredAt + lifetimeMs;
+  const date = new Date(expiresAt).toISOString().replace(/\.\d+/, '');
+  const names = fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES).join(', ');
+  const verb = expiresAt <= now ? 'expired' : 'expires';
+  const message = `${names && `${names}: `}a secret ${verb} at ${date}, and the pod has no sidecar to renew it`;
+  const remedy = pod.usesRollouts ? NO_ROLLOUT_REMEDY : ADD_SIDECAR_REMEDY;
+  // `expiresSoon` is true in the last third of a lifetime, which is also when a rollout starts. Halving the lifetime
+  // delays the warning until the last sixth, so that the rollout has time to finish.
+  if (expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs)) {
+    const cause = { reason: 'secret-not-renewed', message, remedy };
+    return [{ ...overdueRenewal(expiresAt, now, cause), names }];
+  }
+  if (pod.usesRollouts) return [];
+  return [{ reason: 'secret-expires', impact: 'notice', names, time: expiresAt, message, remedy }];
+}

@@ -1,0 +1,146 @@
+/**
+ * Decodes what a controller stores about a pod that has received its credential. There can be tens of thousands of
+ * such pods, so the types here have as few fields as possible.
+ */
+
+import { elements, type Fields, fields, text, time } from '../../shared/base/json.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { findByName } from '../../shared/kube/init-facts.ts';
+import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import { type DeliveredToken, NO_TOKEN, parseToken } from '../../shared/wire/termination.ts';
+import { hasVersions } from '../../shared/wire/versions.ts';
+import {
+  checkEligibility,
+  type EligibilityOptions,
+  pushTargetOf,
+} from '../delivery/eligibility.ts';
+import type { PushTarget } from '../delivery/pusher.ts';
+import type { PodWithTokenClaim } from '../tokens/claim.ts';
+
+export interface PodIdentity extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
+  /** The pod's Vault role, sanitised. */
+  readonly role: string;
+  /** The pod has the annotation `vault-role`, so it logs in to Vault by itself and needs no controller. */
+  readonly logsInByItself?: boolean;
+}
+
+/** Only the sidecar knows whether its renewals succeed, so the leader has to poll it. */
+export interface PodWithSidecar extends PodIdentity {
+  readonly kind: 'sidecar';
+  /** The sidecar's address. Undefined until the sidecar has started, and again while it restarts. */
+  readonly target: PushTarget | undefined;
+  readonly isReady: boolean;
+  readonly restartCount: number;
+  /**
+   * The earliest start time among the running containers that get environment variables from the sidecar, in
+   * milliseconds since the Unix epoch. Infinity if none of them is running.
+   */
+  readonly appStartedAt: number;
+}
+
+/** The init container has exited, so its termination message is all that the leader can learn from this pod. */
+export interface PodWithoutSidecar extends PodIdentity {
+  readonly kind: 'no-sidecar';
+  readonly token: Omit<DeliveredToken, 'accessor'>;
+  /** When the init container exited, in milliseconds since the Unix epoch by the node's clock. */
+  readonly deliveredAt: number;
+  /** The pod has `vault-keep-alive: "false"`, so the controllers leave its token to the app. */
+  readonly appRenewsToken: boolean;
+  /**
+   * The pod has `vault-on-change: rollout`. It is replaced before its certificates expire, and src/controller/rollouts warns about
+   * its other expiring secrets.
+   */
+  readonly usesRollouts?: boolean;
+}
+
+export type RunningPod = PodWithSidecar | PodWithoutSidecar;
+
+/**
+ * Returns undefined if the pod has no secrets to check, and `unknown` if it has some but they cannot be checked.
+ * @param facts the decoded pod. Its `claim` is what the pod says about its Vault token, or `opted-out` if the pod has
+ *   `vault-keep-alive: "false"`.
+ * @param json the `v1` Pod
+ */
+export function decodeRunningPod(
+  facts: PodWithTokenClaim,
+  json: Fields,
+  options: EligibilityOptions,
+): RunningPod | 'unknown' | undefined {
+  const { initContainer, initState, uid, namespace, name } = facts;
+  const role = roleOf(facts);
+  if (!role || facts.deleting || hasEnded(facts)) return undefined;
+  const spec = findByName(initContainer, fields(json['spec'])['initContainers']);
+  const status = findByName(initContainer, fields(json['status'])['initContainerStatuses']) ?? {};
+  const pod = {
+    uid,
+    namespace,
+    name,
+    role: sanitize(role),
+    ...(facts.vaultRole !== undefined && { logsInByItself: true }),
+  };
+  if (spec?.['restartPolicy'] === 'Always') {
+    const target = sidecarAddress(facts, options);
+    if (target === 'unknown') return target;
+    const isReady = status['ready'] === true;
+    const restartCount = 'start' in initState ? initState.start.restartCount : 0;
+    const appStartedAt = earliestAppStart(json, spec);
+    return { kind: 'sidecar', ...pod, target, isReady, restartCount, appStartedAt };
+  }
+  const { message, finishedAt } = fields(fields(status['state'])['terminated']);
+  // `NO_TOKEN` means that the app received a secret_id and logs in by itself, so there is no token to check.
+  if (initState.kind !== 'ended' || initState.exitCode !== 0 || message === NO_TOKEN) return;
+  const delivered = parseToken(text(message) ?? '');
+  const deliveredAt = time(finishedAt);
+  if (delivered === undefined || deliveredAt === undefined) return 'unknown';
+  const { accessor: _accessor, ...token } = delivered;
+  const appRenewsToken = facts.claim === 'opted-out';
+  const rollouts = hasVersions(text(message) ?? '') && { usesRollouts: true };
+  return { kind: 'no-sidecar', ...pod, token, deliveredAt, appRenewsToken, ...rollouts };
+}
+
+/**
+ * Returns the sidecar's address, undefined if it has not started, or `unknown` if the controller may not connect to it.
+ * For a pod with an AppRole, the same rules apply as for pushing a credential to it.
+ */
+function sidecarAddress(
+  facts: PodFacts,
+  options: EligibilityOptions,
+): PushTarget | 'unknown' | undefined {
+  const { initState } = facts;
+  if (initState.kind !== 'running' || !initState.sidecarStarted) return undefined;
+  if (facts.vaultRole !== undefined) {
+    const address = pushTargetOf(facts, initState, options);
+    return 'reason' in address ? 'unknown' : address;
+  }
+  // Only a pod whose sidecar has not started is eligible for a push, so check the pod as if that were the case.
+  const waiting = { ...facts, initState: { ...initState, sidecarStarted: false } };
+  const eligibility = checkEligibility(waiting, options);
+  return eligibility.kind === 'eligible'
+    ? { ip: eligibility.pod.ip, port: eligibility.pod.port }
+    : 'unknown';
+}
+
+/**
+ * Returns the earliest start time of the running containers that have a `fileKeyRef` to one of the sidecar's volumes.
+ * If no container has one, all app containers count, because any of them may load the variables from the file itself.
+ */
+function earliestAppStart(json: Fields, sidecar: Fields): number {
+  const spec = fields(json['spec']);
+  const status = fields(json['status']);
+  const volumes = new Set(elements(sidecar['volumeMounts']).map((mount) => fields(mount)['name']));
+  const isFromSidecar = (variable: unknown) => {
+    const { volumeName } = fields(fields(fields(variable)['valueFrom'])['fileKeyRef']);
+    return volumeName !== undefined && volumes.has(volumeName);
+  };
+  const apps = elements(spec['containers']).map(fields);
+  const consumers = [...elements(spec['initContainers']).map(fields), ...apps].filter(({ env }) =>
+    elements(env).some(isFromSidecar),
+  );
+  const names = new Set((consumers.length > 0 ? consumers : apps).map(({ name }) => name));
+  return [status['initContainerStatuses'], status['containerStatuses']]
+    .flatMap(elements)
+    .map(fields)
+    .filter(({ name }) => names.has(name))
+    .map(({ state }) => time(fields(fields(state)['running'])['startedAt']) ?? Infinity)
+    .reduce((earliest, start) => Math.min(earliest, start), Infinity);
+}

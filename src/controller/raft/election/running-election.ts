@@ -1,0 +1,199 @@
+import type { Clock, Random } from '../../../shared/base/clock.ts';
+import type { WakeTimer } from '../../../shared/base/driver.ts';
+import { requestLease } from '../../../shared/kube/lease-api.ts';
+import type { LeaseElection, LeaseHooks } from '../../election/lease/lease-election.ts';
+import type { ClusterCore } from '../cluster/cluster-core.ts';
+import type {
+  ClusterAction,
+  ClusterInput,
+  ClusterSettings,
+  Description,
+} from '../cluster/cluster-io.ts';
+import type { ClusterLeasesApi } from '../cluster/cluster-lease.ts';
+import type { RaftNode } from '../consensus/node/raft-node.ts';
+import type { ClusterName } from '../consensus/raft-messages.ts';
+import type { GossipNode } from '../gossip/node/gossip-node.ts';
+import type { SerfChange, SerfMember } from '../gossip/serf/serf-io.ts';
+import type { CampaignPolicy } from './campaign-policy.ts';
+import { claimText, parseClaim } from './claim.ts';
+import type { NodeRun, RaftHost, RaftHostParts } from './raft-host.ts';
+import type { RaftElectionReport, statusNews } from './reports.ts';
+import { clusterMember, describedBy, encodeDescription } from './self-description.ts';
+
+/** The election by Lease, which Raft controls by claims. */
+export type Fence = Pick<LeaseElection, keyof LeaseElection>;
+
+export interface RaftElectionParts {
+  readonly settings: RaftElectionSettings;
+  /** The newest cluster that the disk has data of. */
+  readonly kept: ClusterName | undefined;
+  /** The Lease that names the current cluster. */
+  readonly api: ClusterLeasesApi;
+  /** Starts the election by the Lease whose holder serves pods. */
+  readonly startFence: (hooks: LeaseHooks) => Fence;
+  readonly startGossip: (hooks: GossipHooks) => Promise<GossipNode>;
+  readonly open: RaftHostParts['open'];
+  /** `changed` is called when the server's status may have changed. */
+  readonly startNode: (run: NodeRun, changed: () => void) => Promise<RaftNode>;
+  /** Calls `see` with the addresses of the pods behind the Service, whenever they may have changed. */
+  readonly followPods: (see: (ips: readonly string[]) => void) => Disposable;
+  readonly report: (report: RaftElectionReport) => void;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+interface RaftElectionSettings extends ClusterSettings {
+  readonly pod: string;
+  readonly version: string;
+  readonly raftPort: number;
+  readonly gossipPort: number;
+}
+
+export interface GossipHooks {
+  readonly meta: Uint8Array;
+  readonly member: (change: SerfChange, member: SerfMember) => void;
+}
+
+/** The parts of the election by Raft in this process, and their shared state. */
+export interface RunningElection {
+  readonly parts: RaftElectionParts;
+  readonly core: ClusterCore;
+  readonly fence: Fence;
+  readonly host: RaftHost;
+  readonly policy: CampaignPolicy;
+  readonly news: ReturnType<typeof statusNews>;
+  readonly timer: WakeTimer;
+  /** Aborts when the election is stopped. */
+  readonly abort: AbortController;
+  /** Resolves when this process has left the cluster. */
+  readonly left: PromiseWithResolvers<void>;
+  /** Undefined until it has started. */
+  gossip: GossipNode | undefined;
+  description: Description;
+  /** The cluster whose server runs or is starting. */
+  cluster: ClusterName | undefined;
+  canServe: boolean;
+  /** When the Lease was last taken or renewed (ms, monotonic). */
+  heldAt: number | undefined;
+  /** Why no Raft server runs. */
+  trouble: Error | undefined;
+}
+
+/** Gives the core an input, and carries out the actions that it returns. */
+export function feedCluster(running: RunningElection, input: ClusterInput): void {
+  const { parts, core, abort, timer } = running;
+  if (abort.signal.aborted) return;
+  for (const action of core.step(input, parts.clock.now(), parts.random())) {
+    perform(running, action);
+    if (abort.signal.aborted) return;
+  }
+  timer.set(core.nextWake());
+}
+
+function perform(running: RunningElection, action: ClusterAction): void {
+  const { host, parts } = running;
+  switch (action.kind) {
+    case 'open':
+      return host.open(action.cluster);
+    case 'run':
+      running.cluster = action.cluster;
+      return host.run(action.cluster, action.bootstrap);
+    case 'stop':
+      running.cluster = undefined;
+      void host.stop();
+      return campaignOrStepDown(running);
+    case 'change':
+      return void host.node()?.change(action.change);
+    case 'transfer':
+      return void host.node()?.transfer(action.to);
+    case 'describe':
+      running.description = action.description;
+      return describe(running);
+    case 'left':
+      return void leave(running);
+    case 'report':
+      return parts.report(action.report);
+    default:
+      return void requestLease(parts.api, action, running.abort.signal).then((answer) => {
+        if (answer !== undefined) feedCluster(running, answer);
+      });
+  }
+}
+
+/** The longest wait for a disk that hangs. The Raft server is silent by then. */
+const DISK_MS = 500;
+
+async function leave({ host, gossip, left, parts: { clock } }: RunningElection): Promise<void> {
+  const hung = Promise.withResolvers<void>();
+  const cancel = clock.callAt(clock.now() + DISK_MS, hung.resolve);
+  await Promise.race([host.stop(), hung.promise]);
+  cancel();
+  await gossip?.leave();
+  left.resolve();
+}
+
+/** Called when the Raft server's status may have changed. Taking the Lease comes before all other work of a leader. */
+export function lookAtRaft(running: RunningElection): void {
+  const { host, news, parts, cluster, abort } = running;
+  if (abort.signal.aborted) return;
+  campaignOrStepDown(running);
+  if (cluster === undefined) return;
+  const status = host.node()?.status();
+  if (status !== undefined) for (const report of news(status, cluster.epoch)) parts.report(report);
+  feedCluster(running, { kind: 'raft', status });
+}
+
+/** Only the Raft leader campaigns for the Lease, and not if it is about to leave. */
+export function campaignOrStepDown(running: RunningElection): void {
+  const { host, fence, policy, parts, timer, canServe, cluster, heldAt } = running;
+  if (running.description.isLeaving) return;
+  const status = host.node()?.status();
+  const situation = { canServe, cluster, status, heldAt, candidates: transferCandidates(running) };
+  const decision = policy.decide(situation, parts.clock.now());
+  if (decision.kind === 'campaign') fence.campaign(claimText(decision.claim));
+  else fence.stepDown();
+  if (decision.kind === 'transfer') {
+    parts.report({ kind: 'handing-on', to: decision.to });
+    host.node()?.transfer(decision.to);
+  }
+  timer.set(policy.nextWake());
+}
+
+/** The voters that could serve pods, as their gossip says. */
+function transferCandidates({ gossip, host }: RunningElection): string[] {
+  const able = new Set<string | undefined>();
+  for (const member of gossip?.members() ?? []) {
+    const described = member.status === 'alive' ? describedBy(member) : undefined;
+    if (described?.canServe && !described.isLeaving) able.add(described.serverId);
+  }
+  const { servers = [] } = host.node()?.status().configuration ?? {};
+  return servers.flatMap(({ id, suffrage }) => (suffrage === 'voter' && able.has(id) ? id : []));
+}
+
+/** The leader's process has ended: Raft can elect another without waiting for the election timeout. */
+export function missLeader({ host, cluster }: RunningElection, tag: string): void {
+  const claim = parseClaim(tag);
+  const node = host.node();
+  const status = node?.status();
+  if (status?.leader === undefined || claim?.term !== status.term) return;
+  if (claim.cluster !== cluster?.id || claim.epoch !== cluster.epoch) return;
+  node?.missLeader(status.leader);
+}
+
+export function tellMembers(running: RunningElection): void {
+  const members = running.gossip?.members() ?? [];
+  feedCluster(running, { kind: 'members', members: members.map(clusterMember) });
+  campaignOrStepDown(running);
+}
+
+export function describe(running: RunningElection): void {
+  running.gossip?.describe(metaOf(running));
+}
+
+export function metaOf({
+  description,
+  canServe,
+  parts,
+}: Pick<RunningElection, 'description' | 'canServe' | 'parts'>) {
+  return encodeDescription({ ...parts.settings, ...description, canServe });
+}

@@ -1,0 +1,96 @@
+import type { Socket } from 'node:net';
+import type { Clock } from '../../../../shared/base/clock.ts';
+import type { StreamDecoder } from '../wire/stream-decoder.ts';
+import type { StreamMessage } from '../wire/stream-messages.ts';
+import { GossipWireError } from '../wire/wire-error.ts';
+import { StreamError } from './node-parts.ts';
+
+/** Room for two messages of the largest size. The state of 20 controllers takes some kilobytes. */
+const MOST_BYTES_WAITING = 8 * 1024 * 1024;
+
+export function streamBudget(): ByteBudget<Socket> {
+  const refusal = () => new GossipWireError('too-large', 'too much data is waiting on all streams');
+  return byteBudget(MOST_BYTES_WAITING, refusal);
+}
+
+/** Closes `socket` after `ms`, in any case. */
+export function closeAfter(socket: Socket, clock: Clock, ms: number): void {
+  const cancel = clock.callAt(clock.now() + ms, () =>
+    socket.destroy(new StreamError('late', `no complete message within ${ms} ms`)),
+  );
+  socket.once('close', cancel);
+}
+
+/**
+ * Reads the one message that the other end sends. Undefined: it closed the stream without one. Bytes after the message
+ * are dropped.
+ * @throws GossipWireError, StreamError, or the socket's error
+ */
+export function readMessage(
+  socket: Socket,
+  decoder: StreamDecoder,
+  budget: ByteBudget<Socket>,
+): Promise<StreamMessage | undefined> {
+  return new Promise<StreamMessage | undefined>((resolve, reject) => {
+    let isDecided = false;
+    const decide = (act: () => void) => {
+      isDecided = true;
+      budget.release(socket);
+      act();
+    };
+    socket.on('data', (chunk: Buffer) => {
+      if (isDecided) return;
+      budget.spend(socket, chunk.length);
+      try {
+        const message = decoder.push(chunk);
+        if (message !== undefined) decide(() => resolve(message));
+      } catch (error) {
+        decide(() => reject(error as Error));
+      }
+    });
+    socket.on('error', (error) => decide(() => reject(error)));
+    socket.once('close', () => {
+      if (socket.bytesRead === 0) return decide(() => resolve(undefined));
+      decide(() => reject(new StreamError('cut', 'the stream ended within the message')));
+    });
+  });
+}
+
+/** The part of a socket that is needed here. */
+interface Spender {
+  destroy(error: Error): unknown;
+}
+
+/** A limit for the unprocessed bytes of all streams together. */
+export interface ByteBudget<One extends Spender> {
+  spend(one: One, bytes: number): void;
+  /** The bytes of this stream are processed or dropped. */
+  release(one: One): void;
+}
+
+/**
+ * An encrypted stream can only be checked when it is complete, so strangers could fill the memory. If all streams
+ * together exceed `most` bytes, the largest one is closed.
+ */
+export function byteBudget<One extends Spender>(
+  most: number,
+  refusal: () => Error,
+): ByteBudget<One> {
+  const spent = new Map<One, number>();
+  let total = 0;
+  const release = (one: One) => {
+    total -= spent.get(one) ?? 0;
+    spent.delete(one);
+  };
+  return {
+    release,
+    spend(one, bytes) {
+      spent.set(one, (spent.get(one) ?? 0) + bytes);
+      total += bytes;
+      if (total <= most) return;
+      const [greediest] = [...spent].reduce((a, b) => (b[1] > a[1] ? b : a));
+      release(greediest);
+      greediest.destroy(refusal());
+    },
+  };
+}

@@ -1,0 +1,84 @@
+/** What the leader concludes about one workload. evaluate.ts decides it, and conditions.ts puts it into words. */
+import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
+import type { Unfollowed } from '../../../shared/wire/versions.ts';
+import type { VaultView } from '../vault-view.ts';
+import type { Change } from '../versions-annotation.ts';
+import type { BlockingSetting } from '../workloads-api.ts';
+
+/** The reasons appear in logs and on the status page. */
+interface Cause<Reason extends string> {
+  readonly reason: Reason;
+  /** The path, pod name or error that the message mentions. */
+  readonly detail?: string;
+}
+
+/** Why no rollout of a workload can start, whichever secret changes. */
+export type Blocker = Cause<BlockingSetting | 'no-workload' | 'job' | 'refused'>;
+
+/** Warns that a change to a secret would not start a rollout (and why), or that pods have a version which they should not. */
+export type SecretWarning = Cause<
+  | Unfollowed['reason']
+  | 'no-report'
+  | 'report-cut'
+  | 'not-granted'
+  | 'too-many'
+  | 'unreadable'
+  | 'deleted'
+  | 'version-lost'
+  | 'wrong-version'
+>;
+
+export type StuckReason = 'pod-unready' | 'pod-not-running' | 'pod-to-delete' | 'no-new-pod';
+
+/** Why a workload's revisions are not in its namespace's ConfigMap, so that all of its new pods read the latest versions. */
+export type RecordProblem = Cause<'not-recorded' | 'record-full'>;
+
+/**
+ * - `current`: the pods have the latest versions.
+ * - `due`: a rollout should start now.
+ * - `rolling`: Kubernetes is replacing the pods.
+ * - `waiting`: a rollout is needed, and will start without anyone's help.
+ * - `stuck`: a rollout has started but makes no progress, so someone has to act.
+ * - `outdated`: a rollout is needed but cannot start, so someone has to act.
+ */
+export type Progress =
+  | { readonly state: 'current' | 'due' | 'rolling' }
+  | ({ readonly state: 'waiting' } & Cause<'more-writes' | 'turn' | 'vault-away' | 'release'>)
+  | ({ readonly state: 'stuck' } & Cause<StuckReason>)
+  | ({ readonly state: 'outdated' } & Cause<
+      | Blocker['reason']
+      | 'needs-deleted'
+      | 'held-back'
+      | 'failing-release'
+      | 'undone'
+      | 'owned'
+      | 'too-often'
+      | 'unguarded'
+      | 'halted'
+      | 'read-again'
+    >);
+
+/** How the current revision differs from the last good one, or from the one before it if none was good. */
+export interface Comparison {
+  /** The current revision's versions of the secrets that differ. */
+  readonly secrets: readonly RecordedVersion[];
+  readonly isSameRelease: boolean;
+  /** The revision to return to, if there is one. */
+  readonly lastGood: Revision | undefined;
+}
+
+export interface WorkloadStatus {
+  readonly progress: Progress;
+  /** The changes that at least one pod does not have yet, newest first. */
+  readonly changes: readonly Change[];
+  readonly warnings: readonly SecretWarning[];
+  readonly vault: VaultView;
+  /** The pod template's annotation `vault-versions`. The leader starts a rollout by listing the changes in it. */
+  readonly versionsAnnotation: string;
+  /** All pods are ready. */
+  readonly isReady: boolean;
+  /** The rollout of the current revision has been complete once, even if the revision has failed since. */
+  readonly hasCompleted: boolean;
+  /** Undefined unless the leader knows the current revision and an earlier one. */
+  readonly comparison: Comparison | undefined;
+}

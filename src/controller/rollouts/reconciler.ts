@@ -1,0 +1,316 @@
+import { inBackground } from '../../shared/base/background.ts';
+import { pause } from '../../shared/base/clock.ts';
+import type { Term } from '../../shared/base/term.ts';
+import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
+import { lookupSelf } from '../../shared/vault/token.ts';
+import { evaluate } from './decide/evaluate.ts';
+import { pace } from './decide/pacing.ts';
+import { roundRobin } from './decide/round-robin.ts';
+import type { Progress, WorkloadStatus } from './decide/workload-status.ts';
+import type { GrantSettings } from './granted-paths.ts';
+import { Recorder, type RecorderDeps } from './recorder.ts';
+import { EventReporter, type EventReporterDeps } from './report/event-reporter.ts';
+import type { RolloutPod } from './rollout-pod.ts';
+import type { TrackedWorkload } from './tracked-workload.ts';
+import { TrackedWorkloads } from './tracked-workloads.ts';
+import { type PollerDeps, VersionPoller } from './version-poller.ts';
+import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
+import {
+  getWorkload,
+  isGuarded,
+  patchVersionsAnnotation,
+  reclaimVersionsAnnotation,
+} from './workloads-api.ts';
+
+export interface ReconcilerDeps extends PollerDeps, EventReporterDeps, RecorderDeps {
+  readonly settings: GrantSettings;
+  /** Is called for each rollout that has been started. */
+  readonly onStart: (cause: Change['kind']) => void;
+}
+
+const TICK_MS = 1_000;
+/**
+ * Every this many ticks, idle workloads are evaluated too, because a certificate nears its expiry without any event.
+ */
+const RESYNC_EVERY_TICKS = 15;
+/** Workloads without pods are dropped after a while, even if no pod changes. */
+const REGROUP_EVERY_TICKS = 300;
+const MAX_FETCHES_PER_TICK = 10;
+/**
+ * How long to wait before setting the annotation `vault-versions` again after something has removed it. Without this
+ * delay, a deployment tool that removes it at each sync would keep the workload rolling.
+ */
+const RETRY_AFTER_UNDO_MS = 600_000;
+/** The delay after Vault or the API server has been unavailable. */
+const RETRY_MS = 5_000;
+
+/**
+ * The loop that runs during one leadership term. It polls Vault for new versions of secrets. If a workload's pods are
+ * outdated, it starts a rollout by patching the annotation `vault-versions` in the workload's pod template.
+ */
+export class Reconciler implements Disposable {
+  readonly #deps: ReconcilerDeps;
+  readonly #pods: ReadonlyMap<string, RolloutPod>;
+  readonly #term: Term;
+  readonly #poller: VersionPoller;
+  readonly #events: EventReporter;
+  readonly #recorder: Recorder;
+  readonly #loop: Disposable;
+  readonly #workloads = new TrackedWorkloads();
+  #havePodsChanged = true;
+
+  constructor(deps: ReconcilerDeps, pods: ReadonlyMap<string, RolloutPod>, term: Term) {
+    this.#deps = deps;
+    this.#pods = pods;
+    this.#term = term;
+    this.#poller = new VersionPoller(deps);
+    this.#events = new EventReporter(deps);
+    this.#recorder = new Recorder(deps);
+    this.#loop = inBackground((signal) => this.#run(signal));
+  }
+
+  markPodsChanged(): void {
+    this.#havePodsChanged = true;
+  }
+
+  workloads(): TrackedWorkload[] {
+    return this.#workloads.withPods();
+  }
+
+  [Symbol.dispose](): void {
+    this.#loop[Symbol.dispose]();
+  }
+
+  async #run(signal: AbortSignal): Promise<never> {
+    const { clock, intervalMs } = this.#deps;
+    await this.#restoreRevisions(signal);
+    for (let tick = 0; ; tick += 1) {
+      const nextTickAt = clock.now() + TICK_MS;
+      if (this.#term.isValid(clock.now())) {
+        if (this.#havePodsChanged || tick % REGROUP_EVERY_TICKS === 0) this.#groupPodsByOwner();
+        const [hasNewVersions] = await Promise.all([
+          this.#poller.poll(signal),
+          this.#fetchWorkloads(signal),
+        ]);
+
+        const isResync = hasNewVersions || tick % RESYNC_EVERY_TICKS === 0;
+        const workloads = this.#workloads
+          .all()
+          .filter((workload) => isResync || !workload.isIdle());
+        this.#updateStatuses(workloads);
+        if (this.#term.isValid(clock.now()))
+          await this.#recorder.save(() => this.#workloads.all(), signal);
+        const due = workloads.filter(({ status }) => status.progress.state === 'due');
+        await this.#startRollouts(due, signal);
+
+        // A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
+        const now = clock.now();
+        const recentlyFetched = workloads.filter(
+          (workload) => workload.pods.length > 0 && !workload.needsFetch(now, intervalMs),
+        );
+        this.#events.writeWarnings(recentlyFetched, now);
+      }
+      await pause(clock, nextTickAt - clock.now(), signal);
+    }
+  }
+
+  /** Nothing may roll before this has succeeded, because only the records tell which versions are held back. */
+  async #restoreRevisions(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps;
+    for (;;) {
+      const records = await this.#recorder.load(signal);
+      if (records !== undefined) return this.#workloads.restore(records, clock.wallClock());
+      await pause(clock, RETRY_MS, signal);
+    }
+  }
+
+  /** Gives the workloads their current pods, and tells the poller which secrets those pods use. */
+  #groupPodsByOwner(): void {
+    this.#havePodsChanged = false;
+    const { settings, clock } = this.#deps;
+    this.#workloads.setPods(this.#pods.values(), settings, clock.wallClock());
+    this.#poller.setPaths(this.#workloads.pathsByNamespace());
+  }
+
+  /** Workloads that are not up to date go first, beginning with the one that was fetched longest ago. */
+  async #fetchWorkloads(signal: AbortSignal): Promise<void> {
+    const { clock, intervalMs } = this.#deps;
+    const now = clock.now();
+    const sortKey = ({ status, fetchedAt = 0 }: TrackedWorkload) =>
+      status.progress.state === 'current' ? now : fetchedAt;
+    const candidates = this.#workloads
+      .all()
+      .filter((workload) => workload.needsFetch(now, intervalMs));
+    candidates.sort((a, b) => sortKey(a) - sortKey(b));
+    const batch = roundRobin(candidates, ({ owner }) => owner.namespace, MAX_FETCHES_PER_TICK);
+    await Promise.all(batch.map((workload) => this.#fetch(workload, signal)));
+  }
+
+  /** Returns whether the request succeeded. */
+  async #fetch(workload: TrackedWorkload, signal: AbortSignal): Promise<boolean> {
+    workload.fetchedAt = this.#deps.clock.now();
+    try {
+      const facts = await getWorkload(this.#deps.kube, workload.owner, signal);
+      workload.setFacts(facts, this.#deps.clock.wallClock());
+      await this.#reclaimAnnotation(workload, signal);
+      return true;
+    } catch (error) {
+      const { retryable, kind, detail } = asKubeError(error);
+      // A temporary error is retried without a log line, because the pod watch already reports API server outages.
+      if (retryable) workload.fetchedAt = undefined;
+      else if (kind === 'notFound') workload.blocker = { reason: 'no-workload' };
+      else workload.blocker = { reason: 'refused', detail };
+      return false;
+    }
+  }
+
+  /** Makes the result of `kubectl rollout undo` outlast Flux's next sync. */
+  async #reclaimAnnotation(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
+    const { kube, clock } = this.#deps;
+    const { owner, facts, blocker } = workload;
+    if (facts?.syncedBy !== 'Flux' || !facts.isAnnotationOfKubectl || blocker) return;
+    try {
+      if (!(await isGuarded(kube, owner, signal)) || !this.#term.isValid(clock.now())) return;
+      workload.setFacts(
+        await reclaimVersionsAnnotation(kube, owner, facts, signal),
+        clock.wallClock(),
+      );
+    } catch (error) {
+      // A refusal would also meet the next rollout, which reports it.
+      const { kind, retryable } = asKubeError(error);
+      if (retryable || kind === 'conflict') workload.fetchedAt = undefined;
+    }
+  }
+
+  /** Afterwards, a workload is `due` only if the pacing limits allow its rollout to start now. */
+  #updateStatuses(workloads: readonly TrackedWorkload[]): void {
+    const evaluated = workloads.map((workload) => {
+      const { owner, facts } = workload;
+      return { workload, owner, facts, status: this.#evaluate(workload) };
+    });
+    const decisions = pace(evaluated, this.#deps.clock.wallClock());
+    for (const entry of evaluated) {
+      const progress = decisions.get(entry);
+      this.#setStatus(entry.workload, progress ? { ...entry.status, progress } : entry.status);
+    }
+  }
+
+  #evaluate(workload: TrackedWorkload): WorkloadStatus {
+    const lookUp = (path: string) => this.#poller.lastResult(path);
+    const now = this.#deps.clock.wallClock();
+    const previous = workload.revisions.at(-1);
+    if (workload.updateRevisions(lookUp, now)) this.#recorder.markChanged(workload.owner.namespace);
+    const status = evaluate(workload, lookUp, now);
+    const current = workload.revisions.at(-1);
+    if (current && current.hash !== previous?.hash)
+      this.#events.revisionChanged(workload, current, status.vault);
+    return status;
+  }
+
+  #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
+    const {
+      progress: { state: previousState },
+      hasCompleted,
+    } = workload.status;
+    const { state } = status.progress;
+    workload.status = status;
+    workload.isDirty = false;
+    if (state === previousState) return;
+    workload.lastTransitionAt = this.#deps.clock.wallClock();
+    const wasInProgress = previousState === 'rolling' || previousState === 'stuck';
+    const isComplete =
+      state === 'current' &&
+      status.isReady &&
+      !workload.facts?.isScaledToZero &&
+      workload.blocker === undefined;
+    if (wasInProgress && isComplete && !hasCompleted) this.#events.rolloutCompleted(workload);
+  }
+
+  /** Checks first that Vault is available, because new pods could not start without it. */
+  async #startRollouts(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
+    if (due.length === 0) return;
+    const answer = await lookupSelf(this.#deps.vault, undefined, { signal }).catch(vaultFailure);
+    if (isVaultError(answer) && answer.retryable) {
+      const progress = { state: 'waiting', reason: 'vault-away', detail: answer.detail } as const;
+      for (const workload of due) this.#backOff(workload, progress, RETRY_MS);
+      return;
+    }
+    await Promise.all(due.map((workload) => this.#startRollout(workload, signal)));
+  }
+
+  async #startRollout(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
+    const { kube, clock, intervalMs, onStart } = this.#deps;
+    const { owner } = workload;
+
+    // The workload may have changed since it was last fetched, so check that the rollout is still needed.
+    if (!(await this.#fetch(workload, signal)) || workload.facts === undefined) return;
+    this.#setStatus(workload, this.#evaluate(workload));
+    const { progress, changes, isReady } = workload.status;
+    if (progress.state !== 'due') return;
+
+    try {
+      // A workload is patched only if an admission policy restricts what the controllers can change in it.
+      if (!(await isGuarded(kube, owner, signal))) {
+        return this.#backOff(workload, { state: 'outdated', reason: 'unguarded' }, intervalMs);
+      }
+      if (!this.#term.isValid(clock.now())) return;
+      const versionsAnnotation = formatVersionsAnnotation(changes, isReady);
+      const desired = { resourceVersion: workload.facts.resourceVersion, versionsAnnotation };
+      const patched = await patchVersionsAnnotation(kube, owner, desired, signal);
+      workload.setPatched(patched, changes, clock.wallClock());
+    } catch (error) {
+      const { kind, detail } = asKubeError(error);
+      // The next tick fetches the workload again. That also shows whether a patch that got no response was applied.
+      if (kind === 'conflict' || kind === 'unreachable') return;
+      return this.#backOff(workload, { state: 'outdated', reason: 'refused', detail }, intervalMs);
+    }
+
+    this.#backOffAfterPatch(workload);
+    this.#events.rolloutStarted(workload, changes);
+    onStart(changes[0]?.kind ?? 'version');
+  }
+
+  /**
+   * This backoff takes effect only if another rollout becomes due. If that rollout is for the same changes, something
+   * must have removed the annotation. An operator that owns the workload would do so every time.
+   */
+  #backOffAfterPatch(workload: TrackedWorkload): void {
+    const { rateLimiter, facts } = workload;
+    const now = this.#deps.clock.now();
+    rateLimiter.take(now);
+    const throttledMs = rateLimiter.allowsAt(now) - now;
+    if (throttledMs > 0) {
+      this.#backOff(
+        workload,
+        { state: 'outdated', reason: 'too-often' },
+        throttledMs,
+        'all-changes',
+      );
+    } else if (facts?.controlledBy !== undefined) {
+      this.#backOff(
+        workload,
+        { state: 'outdated', reason: 'owned', detail: facts.controlledBy },
+        Infinity,
+      );
+    } else {
+      this.#backOff(workload, { state: 'outdated', reason: 'undone' }, RETRY_AFTER_UNDO_MS);
+    }
+  }
+
+  /**
+   * Starts no rollout of the workload for `delayMs`, and shows `progress` if one is due in that time.
+   * @param scope with `current-changes`, a newer change does not have to wait
+   */
+  #backOff(
+    workload: TrackedWorkload,
+    progress: Progress,
+    delayMs: number,
+    scope: 'current-changes' | 'all-changes' = 'current-changes',
+  ): void {
+    const { changes } = workload.status;
+    const changeIds = scope === 'all-changes' ? undefined : changes.map(({ id }) => id);
+    workload.backoff = { changeIds, progress, retryAt: this.#deps.clock.wallClock() + delayMs };
+    this.#setStatus(workload, this.#evaluate(workload));
+  }
+}

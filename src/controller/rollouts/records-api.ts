@@ -1,0 +1,157 @@
+/**
+ * Lists and writes the ConfigMaps that hold the records of revisions. Each request names the ConfigMap, so that RBAC
+ * can limit the controllers to that one name. A POST would not, which is why server-side apply creates it.
+ */
+import { randomUUID } from 'node:crypto';
+import { type Fields, fields, text } from '../../shared/base/json.ts';
+import type { WatchedNamespaces } from '../../shared/base/pattern.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { listEach } from '../../shared/kube/collections.ts';
+import { podScope } from '../../shared/kube/follow-pods.ts';
+import {
+  parseRecord,
+  RECORD_CONFIG_MAP,
+  RECORD_KEY,
+  type RevisionRecord,
+} from '../../shared/wire/revision-record.ts';
+import { DRY_RUN, FIELD_MANAGER, GUARD_DENIAL_PREFIX } from './workloads-api.ts';
+
+export interface RecordsDeps {
+  readonly kube: Pick<KubeClient, 'json' | 'stream'>;
+  /** The setting `kubernetes.watchNamespace`. */
+  readonly watch: WatchedNamespaces;
+}
+
+export const RECORDS_RBAC_RULE = `{apiGroups: [""], resources: [configmaps], resourceNames: [${RECORD_CONFIG_MAP}], verbs: [list, create, patch]}`;
+
+const DEADLINE_MS = 10_000;
+
+/**
+ * Returns the valid records of the watched namespaces, by namespace.
+ * @param now milliseconds since the Unix epoch
+ * @throws KubeError if the request fails
+ * @throws the abort reason if the signal is aborted
+ */
+export async function listRecords(
+  { kube, watch }: RecordsDeps,
+  now: number,
+  signal: AbortSignal,
+): Promise<Map<string, RevisionRecord>> {
+  const records = new Map<string, RevisionRecord>();
+  const store = (json: unknown) => {
+    const namespace = text(fields(fields(json)['metadata'])['namespace']) ?? '';
+    if (!podScope(watch).includes(namespace)) return;
+    const record = parseRecord(text(fields(fields(json)['data'])[RECORD_KEY]) ?? '', now);
+    if (record !== undefined) records.set(namespace, record);
+  };
+  const collection = {
+    client: kube,
+    name: 'configmaps',
+    path: watch.kind === 'one' ? collectionPath(watch.name) : '/api/v1/configmaps',
+    selectors: { fieldSelector: `metadata.name=${RECORD_CONFIG_MAP}` },
+    decode: (json: unknown) => json,
+    // A record is one long text, and `parseRecord` has its own limits.
+    isUnbounded: true,
+    rbacRule: RECORDS_RBAC_RULE,
+    listDeadlineMs: 3 * DEADLINE_MS,
+  } as const;
+  await listEach(collection, {}, store, signal);
+  return records;
+}
+
+/**
+ * Creates or replaces a namespace's record, even if someone else has edited it.
+ * @throws KubeError if the request fails
+ * @throws the abort reason if the signal is aborted
+ */
+export async function writeRecord(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  record: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await hideFromOtherTools(kube, namespace, signal);
+  await apply(kube, { namespace }, record, {}, signal);
+}
+
+/**
+ * Stakater's Reloader restarts the workloads that mount a changed ConfigMap, and each restart changes the record again.
+ * Velero would restore an old record, whose versions may have been retired since.
+ *
+ * The guard of 1.0.0-alpha.6 lets the controllers neither add nor remove these marks. So that this can't stop the
+ * record itself, during an upgrade or after a downgrade, they have a request and a field manager of their own.
+ */
+async function hideFromOtherTools(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const annotations = { 'reloader.stakater.com/ignore': 'true' };
+  const labels = { 'velero.io/exclude-from-backup': 'true' };
+  const query = { fieldManager: `${FIELD_MANAGER}-marks` };
+  try {
+    await apply(kube, { namespace, annotations, labels }, undefined, query, signal);
+  } catch (error) {
+    if (!asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) throw error;
+  }
+}
+
+/**
+ * Checks with a dry run that the controllers may write a namespace's record.
+ * @throws KubeError if the write would be refused
+ * @throws the abort reason if the signal is aborted
+ */
+export async function dryRunRecord(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await apply(kube, { namespace }, 'dry run', DRY_RUN, signal);
+}
+
+/**
+ * Checks that the guard is in force for a namespace's record: a dry run that adds a label must be denied by it.
+ * @throws KubeError if the dry run fails for another reason
+ * @throws the abort reason if the signal is aborted
+ */
+export async function isRecordGuarded(
+  kube: Pick<KubeClient, 'json'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  // The guard accepts a label that the ConfigMap already has, so the value is new each time.
+  const labels = { 'pod.boostport.com/guard-check': randomUUID() };
+  try {
+    await apply(kube, { namespace, labels }, 'dry run', DRY_RUN, signal);
+    return false;
+  } catch (error) {
+    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
+    throw error;
+  }
+}
+
+async function apply(
+  kube: Pick<KubeClient, 'json'>,
+  place: { readonly namespace: string; readonly labels?: Fields; readonly annotations?: Fields },
+  record: string | undefined,
+  query: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<void> {
+  const metadata = { name: RECORD_CONFIG_MAP, ...place };
+  const data = record === undefined ? undefined : { [RECORD_KEY]: record };
+  const value = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
+  await kube.json({
+    name: 'apply a ConfigMap',
+    method: 'PATCH',
+    path: `${collectionPath(place.namespace)}/${RECORD_CONFIG_MAP}`,
+    query: { fieldManager: FIELD_MANAGER, force: 'true', ...query },
+    body: { contentType: 'application/apply-patch+yaml', value },
+    deadlineMs: DEADLINE_MS,
+    signal,
+  });
+}
+
+function collectionPath(namespace: string): string {
+  return `/api/v1/namespaces/${encodeURIComponent(namespace)}/configmaps`;
+}

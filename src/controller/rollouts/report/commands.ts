@@ -1,0 +1,103 @@
+/** The commands in the remedies for one workload, complete enough to paste. */
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
+import { displayPath } from '../../../shared/wire/versions.ts';
+import { currentRevision, differingVersions } from '../decide/revisions.ts';
+import { isLost } from '../kv-metadata.ts';
+import { isReady, type Owner } from '../rollout-pod.ts';
+import type { TrackedWorkload } from '../tracked-workload.ts';
+import { versionsIn } from '../versions-annotation.ts';
+import { fixSecret, restoreSecret } from './vault-commands.ts';
+
+export interface Commands {
+  readonly restart: string;
+  readonly deletePod: (name: string) => string;
+  // The others are whole clauses, because a command is not always the way.
+  readonly resume: string;
+  /** Returns to the last good revision. Undefined if there is no way back. */
+  readonly goBack: string | undefined;
+  readonly fixSecret: string;
+  readonly restoreSecret: (path: string) => string;
+}
+
+export function commandsFor(workload: TrackedWorkload): Commands {
+  const { owner, facts, status, pods } = workload;
+  // Flux would remove the annotation of a plain restart, which is another rollout.
+  const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
+  const inGit = facts?.syncedBy ? ' (if Git says paused: true, remove that instead)' : '';
+  return {
+    restart: `kubectl rollout restart ${target(owner)}${manager}`,
+    deletePod: (name) => `kubectl delete pod ${name} -n ${owner.namespace}`,
+    resume: `run kubectl rollout resume ${target(owner)}${inGit}`,
+    goBack: goBack(workload),
+    fixSecret: fixSecret(versionToRestore(workload), status.vault),
+    restoreSecret(path) {
+      const inUse = pods
+        .filter(isReady)
+        .flatMap((pod) => pod.grantedVersions)
+        .find((secret) => displayPath(secret) === path && secret.version > 0);
+      return restoreSecret(inUse, status.vault);
+    },
+  };
+}
+
+function goBack(workload: TrackedWorkload): string | undefined {
+  const lastGood = workload.status.comparison?.lastGood;
+  if (lastGood === undefined) return undefined;
+  const tool = toolThatReverts(workload, lastGood);
+  if (tool) return `revert the release in Git, because ${tool} would take back an undo`;
+  const command = undoCommand(workload, lastGood);
+  return command && `run ${command}`;
+}
+
+function toolThatReverts({ facts }: TrackedWorkload, { release }: Revision): string | undefined {
+  return release === facts?.release ? undefined : facts?.syncedBy;
+}
+
+/** Returns the command that goes back to a revision, unless that would not last, or would change nothing for the pods. */
+export function undoCommand(workload: TrackedWorkload, revision: Revision): string | undefined {
+  const { owner, revisions, facts, status } = workload;
+  if (toolThatReverts(workload, revision)) return undefined;
+  const current = currentRevision(revisions, facts);
+  if (current?.release === revision.release) {
+    const regained = differingVersions(revision.pins, current.versions);
+    const isGone = regained.some((one) => isLost(one, status.vault.get(one.path)));
+    if (isGone || regained.length === 0) return undefined;
+  }
+  return undoTo(owner, revision);
+}
+
+/**
+ * A plain `kubectl rollout undo` returns to the previous revision, which may have failed too. A revision's number changes
+ * with each return to it, and the controllers may not read it, so the command looks the number up.
+ */
+function undoTo(owner: Owner, { hash }: Revision): string {
+  // The hash in the label of a StatefulSet's pod already begins with the StatefulSet's name.
+  const name = owner.kind === 'StatefulSet' ? hash : `${nameOf(owner)}-${hash}`;
+  const [kind, field] =
+    owner.kind === 'Deployment'
+      ? ['rs', String.raw`.metadata.annotations.deployment\.kubernetes\.io/revision`]
+      : ['controllerrevision', '.revision'];
+  const number = `kubectl get ${kind} ${name} -n ${owner.namespace} -o jsonpath='{${field}}'`;
+  // If the lookup fails, an empty number makes kubectl stop.
+  return `kubectl rollout undo ${target(owner)} --to-revision=$(${number})`;
+}
+
+function target(owner: Owner): string {
+  return `${sanitize(owner.kind.toLowerCase())}/${nameOf(owner)} -n ${owner.namespace}`;
+}
+
+/** The name comes from a pod's ownerReferences, where a tenant can put text that a shell would run. */
+function nameOf({ name }: Owner): string {
+  return /^[a-z0-9][a-z0-9.-]*$/.test(name) ? name : 'NAME';
+}
+
+/** Returns the version that has worked last, if a single secret is in question. */
+function versionToRestore({ status, pods }: TrackedWorkload): RecordedVersion | undefined {
+  const { progress, comparison, changes } = status;
+  const [suspects, inUse] =
+    progress.state === 'stuck'
+      ? [comparison?.secrets ?? [], comparison?.lastGood?.pins ?? []]
+      : [versionsIn(changes), pods.flatMap((pod) => pod.grantedVersions)];
+  return suspects.length === 1 ? differingVersions(inUse, suspects)[0] : undefined;
+}

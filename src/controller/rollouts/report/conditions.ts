@@ -1,0 +1,277 @@
+/** Turns a workload's status into messages and remedies for Events, the log and the status page. */
+
+import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
+import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import type { Explanation } from '../../delivery/reporters/explain.ts';
+import {
+  HALT_AFTER_STUCK_NAMESPACES,
+  MAX_CONCURRENT_ROLLOUTS,
+  MAX_ROLLOUTS_PER_NAMESPACE,
+} from '../decide/pacing.ts';
+import type {
+  Comparison,
+  Progress,
+  RecordProblem,
+  SecretWarning,
+} from '../decide/workload-status.ts';
+import type { TrackedWorkload } from '../tracked-workload.ts';
+import { MAX_PATHS_PER_NAMESPACE } from '../version-poller.ts';
+import type { Change } from '../versions-annotation.ts';
+import { WORKLOADS_RBAC_RULE } from '../workloads-api.ts';
+import { type Commands, commandsFor } from './commands.ts';
+import { remedyForRefusal, remedyForRefusedRecord } from './refusal-remedies.ts';
+
+export interface Condition extends Explanation {
+  /**
+   * `unfollowed` is a warning: a change to one of the workload's secrets would not start a rollout, a secret has
+   * been deleted, or the revisions are not recorded. workload-status.ts describes the other states.
+   */
+  readonly state: Exclude<Progress['state'], 'current' | 'due'> | 'unfollowed';
+  readonly reason: string;
+  /** What the remedy is about, such as the suspected versions, or ''. A warning with another subject is a new warning. */
+  readonly subject: string;
+}
+
+type Reason =
+  | Extract<Progress, { reason: string }>['reason']
+  | SecretWarning['reason']
+  | RecordProblem['reason'];
+type MessageTemplate = (
+  detail: string,
+  commands: Commands,
+) => readonly [message: string, remedy: string];
+
+const USE_RESTART_REMEDY = 'use vault-on-change: restart';
+const LEAK_PAGE = 'docs/how-to/leaked-secret.md';
+const NOT_PINNED = 'a replaced pod would read the latest versions, even a wrong one';
+
+const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
+  'more-writes': () => ['the rollout waits until the writes have stopped', 'wait'],
+  turn: () => [
+    'the rollout waits for its turn',
+    `wait; one secret rolls ${MAX_CONCURRENT_ROLLOUTS} workloads at a time, and ${MAX_ROLLOUTS_PER_NAMESPACE} in a namespace, where those that are stuck count too`,
+  ],
+  'vault-away': (error) => [
+    `the rollout waits for Vault, because new pods could not start (${error})`,
+    'check Vault',
+  ],
+  release: () => ['the rollout waits until the current release has replaced the old pods', 'wait'],
+  'pod-unready': (pod) => [
+    `the new pod ${pod} keeps crashing or does not become ready`,
+    'read its log',
+  ],
+  'pod-not-running': (pod) => [
+    `the app in the new pod ${pod} is not running, which says nothing about the secret's value`,
+    "read the pod's Events; it may lack a node, an image or access to Vault",
+  ],
+  'pod-to-delete': (pod, { deletePod }) => [
+    `the StatefulSet does not replace the pod ${pod} while it is not ready`,
+    `run ${deletePod(pod)}`,
+  ],
+  'no-new-pod': () => [
+    'no pod has been replaced for 10 minutes',
+    'look for a quota, an admission policy or a pod that does not terminate',
+  ],
+  paused: (_, { resume }) => ['the Deployment is paused', `${resume}, or ${USE_RESTART_REMEDY}`],
+  recreate: () => [
+    'the strategy Recreate would stop all pods at once',
+    `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
+  ],
+  'on-delete': () => [
+    'the strategy OnDelete replaces no pod',
+    `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
+  ],
+  partition: () => [
+    "the StatefulSet's partition would leave pods out",
+    `set the partition to 0, or ${USE_RESTART_REMEDY}`,
+  ],
+  'not-asked': () => [
+    'the pod template does not have the annotation vault-on-change: rollout',
+    'set it there, or wait until the pods with the annotation are replaced',
+  ],
+  'no-workload': () => [
+    'the pod belongs to no Deployment, StatefulSet or DaemonSet',
+    `${USE_RESTART_REMEDY}, or remove the annotation`,
+  ],
+  job: () => [
+    'the pods of a Job are never replaced',
+    'remove the annotation vault-on-change; each new Job reads the latest versions anyway',
+  ],
+  refused: (error, { restart }) => [
+    `the API server refuses the controllers (${error})`,
+    `${remedyForRefusal(error, WORKLOADS_RBAC_RULE)}; until then, run ${restart} after each change`,
+  ],
+  unguarded: () => [
+    'the controllers patch nothing while no admission policy limits them to one annotation',
+    'install the guard (docs/how-to/rollouts.md), and run kubernetes-vault doctor',
+  ],
+  'held-back': (lostPath, { restart, fixSecret }) => [
+    `its rollout failed and was undone, ${lostPath ? `and Vault no longer has the earlier version of ${lostPath}` : 'so the workload keeps the earlier value'}`,
+    `${fixSecret}; to try the latest version again, run ${restart}`,
+  ],
+  'failing-release': (_, { goBack, restart }) => [
+    'the latest release is failing, and no rollout starts on top of it while an earlier one still serves',
+    `if the release needs the new version, run ${restart}. Otherwise the secret follows when you fix the release${goBack ? `. To go back, ${goBack}` : ''}. If the old value has leaked, see ${LEAK_PAGE}`,
+  ],
+  undone: (_, { fixSecret }) => [
+    'its rollout was taken back before any pod had failed, so it starts again within 10 minutes',
+    `${fixSecret}. To take back a release, see its revision in kubernetes-vault status. If a tool deploys with kubectl replace, use apply`,
+  ],
+  owned: (owner) => [
+    `the workload's owner, ${owner}, has put its own pod template back, so this version gets no second rollout`,
+    `delete the pods one at a time, and each will read the new version. For later changes, ${USE_RESTART_REMEDY}`,
+  ],
+  'too-often': (_, { restart }) => [
+    'the workload has rolled so often that it now gets only one rollout in 10 minutes',
+    `find out what keeps writing the secret; to take this version at once, run ${restart}`,
+  ],
+  halted: (_, { restart, fixSecret }) => [
+    `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so no other starts`,
+    `${fixSecret}; to take it anyway, run ${restart}`,
+  ],
+  'needs-deleted': (path, { restoreSecret }) => [
+    `new pods could not start, because ${path} is deleted`,
+    restoreSecret(path),
+  ],
+  'read-again': (_, { restart }) => [
+    'the new pods have read another version',
+    `check that pods and controllers use the same Vault, and run ${restart}`,
+  ],
+  'version-lost': (versionsAndPods) => [
+    `Vault no longer has ${versionsAndPods}, so any new pod reads the latest version`,
+    `if the latest value is wrong, write a good one before a pod is replaced. If the old one has leaked, delete those pods (${LEAK_PAGE})`,
+  ],
+  'wrong-version': (pod, { deletePod }) => [
+    `the pod ${pod} is crashing, and has read other versions than its revision keeps`,
+    `run ${deletePod(pod)}`,
+  ],
+  deleted: (path, { restoreSecret }) => [
+    `the latest version of ${path} is deleted or destroyed, and the pods keep the value that they have`,
+    `before a new pod needs it, ${restoreSecret(path)}`,
+  ],
+  lease: (paths) => [`nothing renews the lease of ${paths}`, USE_RESTART_REMEDY],
+  'static-role': (paths) => [
+    `the password of ${paths} stops working before a rollout could replace it`,
+    USE_RESTART_REMEDY,
+  ],
+  'short-lived': (paths) => [
+    `${paths} lasts less than an hour, which is too short for rollouts`,
+    `ask for a longer ttl, or ${USE_RESTART_REMEDY}`,
+  ],
+  unversioned: (paths) => [
+    `a change of ${paths} starts no rollout, because only KV version 2 has versions`,
+    `move it to KV version 2, or ${USE_RESTART_REMEDY}`,
+  ],
+  'no-report': () => [
+    'the init container has not said which versions it read',
+    'update its image; in your own init container, set REPORT_VERSIONS to "true"',
+  ],
+  'report-cut': () => [
+    "some secrets start no rollout, because their paths do not fit into the init container's termination message",
+    `put the values into fewer secrets, or ${USE_RESTART_REMEDY}`,
+  ],
+  // This message names no path. The paths come from the pod, and the controllers do not repeat such untrusted text
+  // unless the path is allowed for the pod's namespace.
+  'not-granted': () => [
+    'some secrets start no rollout, because the controllers do not follow their paths for this namespace',
+    `with a namespace role, list them under grants in access.yaml, ${setUpAgain({}, { needsFile: true })}, then upgrade the chart; with another role, add a prefix to rollouts.paths; or ${USE_RESTART_REMEDY}`,
+  ],
+  'too-many': () => [
+    `some secrets start no rollout, because the namespace has more than ${MAX_PATHS_PER_NAMESPACE} paths`,
+    `put the values into fewer secrets, or ${USE_RESTART_REMEDY}`,
+  ],
+  unreadable: (pathAndError) => [
+    `a secret starts no rollout, because the controllers cannot read ${pathAndError}`,
+    `for a namespace's folder or a grant, ${setUpAgain()}; for rollouts.paths, allow read on that path in the controllers' policy`,
+  ],
+  'not-recorded': (error) => [
+    `${NOT_PINNED}, because the controllers cannot write the ConfigMap ${RECORD_CONFIG_MAP} (${error})`,
+    remedyForRefusedRecord(error),
+  ],
+  'record-full': () => [
+    `${NOT_PINNED}, because the ConfigMap ${RECORD_CONFIG_MAP} is full`,
+    'move some workloads to another namespace, or put the values into fewer secrets',
+  ],
+};
+
+const MAX_CHANGES_IN_MESSAGE = 3;
+
+/** Returns a phrase such as `secret/shop/api has version 3`. */
+export function describeChanges(changes: readonly Pick<Change, 'description'>[]): string {
+  const shown = changes.slice(0, MAX_CHANGES_IN_MESSAGE).map(({ description }) => description);
+  return `${shown.join(', ')}${changes.length > MAX_CHANGES_IN_MESSAGE ? ', and more' : ''}`;
+}
+
+/**
+ * Returns the state of the workload's rollout first, and then the warnings about its secrets. The list is empty if
+ * the workload is up to date and a change of any of its secrets would start a rollout.
+ */
+export function conditionsOf(workload: TrackedWorkload): Condition[] {
+  const { status, blocker, recordProblem } = workload;
+  const { progress } = status;
+  if (progress.state === 'current' && !blocker && !recordProblem && status.warnings.length === 0)
+    return [];
+  const commands = commandsFor(workload);
+  const toCondition = (state: Condition['state'], { reason, detail = '' }: Cause, prefix = '') => {
+    const [message, remedy] = MESSAGES[reason](detail, commands);
+    // An Event must not go on advising a command that no longer works.
+    return { state, reason, message: prefix + message, remedy, subject: remedy };
+  };
+  const warnings = [...status.warnings, ...(recordProblem ? [recordProblem] : [])].map((warning) =>
+    toCondition('unfollowed', warning),
+  );
+  const changes = describeChanges(status.changes);
+  if (progress.state === 'stuck') {
+    const condition = toCondition('stuck', progress, 'the rollout is stuck, because ');
+    const isAboutNewPod = progress.reason === 'pod-unready';
+    return [
+      isAboutNewPod
+        ? withSuspect(condition, status.comparison, commands)
+        : { ...condition, subject: progress.detail ?? '' },
+      ...warnings,
+    ];
+  }
+  if ('reason' in progress) {
+    const condition = toCondition(progress.state, progress, `${changes}, but `);
+    // Someone who corrects a value expects it to roll out, and has to learn that it waits too.
+    const subject = progress.reason === 'failing-release' ? changes : condition.subject;
+    return [{ ...condition, subject }, ...warnings];
+  }
+  if (progress.state !== 'current') {
+    const message = `the pods are being replaced${changes && `, because ${changes}`}`;
+    const remedy = 'follow it with kubectl rollout status';
+    return [{ state: 'rolling', reason: 'rolling', message, remedy, subject: '' }, ...warnings];
+  }
+  if (blocker === undefined) return warnings;
+  return [
+    toCondition('unfollowed', blocker, 'a changed secret would start no rollout, because '),
+    ...warnings,
+  ];
+}
+
+interface Cause {
+  readonly reason: Reason;
+  readonly detail?: string;
+}
+
+/** Adds whether the secrets or the release are new in the failing revision, and the way back. */
+function withSuspect(
+  stuck: Condition,
+  comparison: Comparison | undefined,
+  { goBack, fixSecret }: Commands,
+): Condition {
+  if (comparison === undefined || comparison.secrets.length === 0) return stuck;
+  const versions = describeChanges(
+    comparison.secrets.map(({ path, version }) => ({
+      description: `${path} has version ${version}`,
+    })),
+  );
+  const suspect = comparison.isSameRelease
+    ? `The only change is that ${versions}`
+    : `The release is new, and ${versions}`;
+  const advice = comparison.isSameRelease
+    ? fixSecret
+    : 'after a return to the last good release, the secret is tried by itself, unless it is held back';
+  const remedy = `${stuck.remedy}; ${advice}${goBack ? `. To go back at once, ${goBack}` : ''}`;
+  return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, subject: suspect + remedy };
+}

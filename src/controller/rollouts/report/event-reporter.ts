@@ -1,0 +1,162 @@
+import type { Logger } from '../../../shared/base/logger.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
+import type { Revision } from '../../../shared/wire/revision-record.ts';
+import { hasFailedWith } from '../decide/evaluate.ts';
+import { differingVersions } from '../decide/revisions.ts';
+import { roundRobin } from '../decide/round-robin.ts';
+import type { TrackedWorkload } from '../tracked-workload.ts';
+import type { VaultView } from '../vault-view.ts';
+import type { Change } from '../versions-annotation.ts';
+import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
+import { fixSecret } from './vault-commands.ts';
+
+export interface EventReporterDeps {
+  readonly logger: Logger;
+  /** Hands an Event to the controller's Event recorder. */
+  readonly write: (notice: PodNotice) => void;
+}
+
+/** The Event recorder is rate-limited. This leaves it capacity for Events about waiting pods and stale secrets. */
+const MAX_WARNINGS_PER_SECOND = 3;
+/** Kubernetes deletes an Event after an hour, so a warning that still applies is written again before that. */
+const REPEAT_MS = 30 * 60_000;
+
+/**
+ * Conditions in other states get no Warning Event. `unfollowed` means that a change of one of the workload's secrets
+ * would start no rollout.
+ */
+const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], string>>> = {
+  stuck: 'VaultRolloutStuck',
+  outdated: 'VaultRolloutBlocked',
+  unfollowed: 'VaultSecretNotFollowed',
+};
+
+/** These warnings have the state `unfollowed`, although a change would still start a rollout. */
+const EVENT_REASON_BY_REASON: Readonly<Record<string, string>> = {
+  deleted: 'VaultSecretDeleted',
+  'version-lost': 'VaultVersionLost',
+  'wrong-version': 'VaultRolloutStuck',
+  'not-recorded': 'VaultVersionsNotRecorded',
+  'record-full': 'VaultVersionsNotRecorded',
+};
+
+/** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
+export class EventReporter {
+  readonly #deps: EventReporterDeps;
+  /** When each warning that still applies was last written (ms, monotonic), by `conditionKey`. */
+  readonly #writtenAt = new WeakMap<TrackedWorkload, Map<string, number>>();
+
+  constructor(deps: EventReporterDeps) {
+    this.#deps = deps;
+  }
+
+  rolloutStarted(workload: TrackedWorkload, changes: readonly Change[]): void {
+    const cause = describeCause(workload, changes);
+    this.#deps.logger.info(logFields(workload), `started a rollout, because ${cause}`);
+    const topic = changes.map(({ id }) => id).join();
+    const message = `Started a rollout, because ${cause}`;
+    this.#write(workload, 'Normal', 'VaultRolloutStarted', topic, message);
+  }
+
+  rolloutCompleted(workload: TrackedWorkload): void {
+    this.#deps.logger.info(logFields(workload), 'the rollout is complete');
+    const topic = workload.status.versionsAnnotation;
+    const message = 'The rollout is complete: all pods are replaced and ready';
+    this.#write(workload, 'Normal', 'VaultRolloutComplete', topic, message);
+  }
+
+  /** Someone who undoes a rollout expects the earlier value, and has to learn if the pods don't get it. */
+  revisionChanged(workload: TrackedWorkload, current: Revision, vault: VaultView): void {
+    const [retired] = differingVersions(current.versions, current.pins);
+    const kept = current.pins.find(({ path }) => path === retired?.path);
+    if (retired === undefined || kept === undefined || !vault.has(kept.path)) return;
+    const message = `back on an earlier revision, but not on its version of ${kept.path}, because no pod has failed with version ${kept.version}`;
+    const remedy = fixSecret(retired, vault);
+    this.#deps.logger.info({ ...logFields(workload), remedy }, message);
+    const text = `${capitalizeFirstWord(message)}: ${remedy}`;
+    this.#write(workload, 'Normal', 'VaultVersionKept', current.hash, text);
+  }
+
+  /** Call this once a second. Warnings beyond the rate limit are left for a later call. */
+  writeWarnings(workloads: readonly TrackedWorkload[], now: number): void {
+    const due = workloads.flatMap((workload) =>
+      this.#takeDueWarnings(workload, now).map((condition) => ({ workload, condition })),
+    );
+    const batch = roundRobin(
+      due,
+      ({ workload }) => workload.owner.namespace,
+      MAX_WARNINGS_PER_SECOND,
+    );
+    for (const { workload, condition } of batch) {
+      const { state, reason, message, remedy } = condition;
+      const writtenAt = this.#writtenAt.get(workload) ?? new Map<string, number>();
+      if (!writtenAt.has(conditionKey(condition))) {
+        this.#deps.logger.warn({ ...logFields(workload), state, reason, remedy }, message);
+      }
+      writtenAt.set(conditionKey(condition), now);
+      this.#writtenAt.set(workload, writtenAt);
+      const eventReason = EVENT_REASON_BY_REASON[reason] ?? EVENT_REASON_BY_STATE[state] ?? '';
+      const text = `${capitalizeFirstWord(message)}: ${remedy}`;
+      this.#write(workload, 'Warning', eventReason, reason, text);
+    }
+  }
+
+  /** Returns the warnings that are new or have to be repeated, and forgets those that no longer apply. */
+  #takeDueWarnings(workload: TrackedWorkload, now: number): Condition[] {
+    const warnings = conditionsOf(workload).filter(({ state }) => EVENT_REASON_BY_STATE[state]);
+    const writtenAt = this.#writtenAt.get(workload);
+    if (writtenAt === undefined) return warnings;
+    const keys = warnings.map(conditionKey);
+    for (const key of writtenAt.keys()) if (!keys.includes(key)) writtenAt.delete(key);
+    return warnings.filter(
+      (warning) => (writtenAt.get(conditionKey(warning)) ?? -Infinity) + REPEAT_MS <= now,
+    );
+  }
+
+  /**
+   * Writes the Event on the workload, or on one of its pods if the workload has not been fetched.
+   * @param topic a deduplication key: reports with the same object, reason and topic are counted in one Event
+   */
+  #write(
+    { owner, facts: fetchedWorkload, pods: [firstPod] }: TrackedWorkload,
+    type: PodNotice['type'],
+    reason: string,
+    topic: string,
+    message: string,
+  ): void {
+    const involvedObject = fetchedWorkload
+      ? { ...owner, uid: fetchedWorkload.uid }
+      : firstPod && { uid: firstPod.uid, namespace: owner.namespace, name: firstPod.name };
+    if (involvedObject === undefined) return;
+    // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.
+    const sharedId = `${reason} ${topic}`;
+    const notice = { pod: involvedObject, type, reason, topic, sharedId, message };
+    this.#deps.write({ ...notice, urgency: 'usual' });
+  }
+}
+
+function conditionKey({ state, reason, subject }: Condition): string {
+  return `${state} ${reason} ${subject}`;
+}
+
+/** Leaves the message unchanged if it begins with a Vault path, because paths are case-sensitive. */
+function capitalizeFirstWord(message: string): string {
+  return message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+}
+
+function logFields({ owner: { namespace, kind, name } }: TrackedWorkload) {
+  return { workload: sanitize(`${namespace}/${name}`), kind: sanitize(kind) };
+}
+
+/**
+ * A version that is held back starts no rollout, so it is named apart from the cause. It may also have been corrected
+ * since the leader's last poll, in which case the new pods read the correction.
+ */
+function describeCause({ revisions }: TrackedWorkload, changes: readonly Change[]): string {
+  const failed = changes.filter((change) => revisions.some((one) => hasFailedWith(one, [change])));
+  const causes = changes.filter((change) => !failed.includes(change));
+  const { name, secret } = failed[0] ?? {};
+  if (secret === undefined || causes.length === 0) return describeChanges(changes);
+  return `${describeChanges(causes)}. The new pods also read the latest version of ${name}, which failed with version ${secret.version}`;
+}

@@ -1,0 +1,35 @@
+/** Says what to do when the API server refuses a write of the controllers, for Events and the doctor. */
+import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
+import { RECORDS_RBAC_RULE } from '../records-api.ts';
+import { GUARD_DENIAL_PREFIX } from '../workloads-api.ts';
+
+export const GUARD_GUIDE = 'docs/explanation/rollouts.md#the-guard';
+
+/** @param error the `detail` of a KubeError, which is cut at 200 characters, so long names can push out the verb */
+export function isRbacRefusal(error: string): boolean {
+  return /is forbidden: User "|cannot \w+ resource/.test(error);
+}
+
+/** @param error the `detail` of a KubeError */
+export function remedyForRefusal(error: string, rbacRule: string): string {
+  if (isRbacRefusal(error)) {
+    return `give the controllers the rule ${rbacRule}, once its guard is installed (${GUARD_GUIDE})`;
+  }
+  if (error.includes(GUARD_DENIAL_PREFIX)) {
+    return "a mutating webhook or policy adds to the controllers' request, so exempt their service account from it";
+  }
+  if (/^4(00|03|22) |webhook/.test(error)) {
+    return "exempt the controllers' service account from the policy or webhook that refuses them";
+  }
+  return 'check the API server';
+}
+
+/** @param error the `detail` of a KubeError */
+export function remedyForRefusedRecord(error: string): string {
+  if (error.includes('exceeded quota: ')) return "raise the namespace's quota of ConfigMaps by one";
+  // Someone has made it immutable, has filled it up, or has put our key into its binaryData.
+  if (error.includes(`ConfigMap "${RECORD_CONFIG_MAP}" is invalid`)) {
+    return `someone has edited it, so delete the namespace's ConfigMap ${RECORD_CONFIG_MAP}, and the leader writes it again`;
+  }
+  return remedyForRefusal(error, RECORDS_RBAC_RULE);
+}

@@ -1,0 +1,51 @@
+import type { Term } from '../../shared/base/term.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
+import { grantedVersions } from './granted-paths.ts';
+import { Reconciler, type ReconcilerDeps } from './reconciler.ts';
+import type { decodeRolloutPod, RolloutPod } from './rollout-pod.ts';
+import type { TrackedWorkload } from './tracked-workload.ts';
+
+/**
+ * Stores the pods whose workloads should be rolled out when a secret changes. Every controller does this, so that a new
+ * leader can start at once. Only the leader runs a Reconciler (`this.work`), which polls Vault and patches workloads.
+ */
+export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
+  readonly #deps: ReconcilerDeps;
+
+  constructor(deps: ReconcilerDeps) {
+    super();
+    this.#deps = deps;
+  }
+
+  /** Returns undefined unless this controller is the leader and has listed all pods. */
+  workloads(): readonly TrackedWorkload[] | undefined {
+    return this.work?.workloads();
+  }
+
+  protected startWork(term: Term): Reconciler {
+    return new Reconciler(this.#deps, this.pods, term);
+  }
+
+  protected see(facts: PodFacts & { rollout?: ReturnType<typeof decodeRolloutPod> }): void {
+    const { uid, namespace, rollout: pod } = facts;
+    if (pod === undefined) return this.forget(uid);
+    const { settings, clock } = this.#deps;
+    const previous = this.pods.get(uid);
+    // The init container's report lists the secret versions that the pod has. After a restart of the pod's node, the
+    // init container runs again and writes a new report.
+    const isSameReport = previous !== undefined && previous.initFinishedAt === pod.initFinishedAt;
+    this.pods.set(uid, {
+      ...pod,
+      grantedVersions: pod.versionReport
+        ? grantedVersions(settings, namespace, pod.versionReport)
+        : [],
+      reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
+    });
+    this.work?.markPodsChanged();
+  }
+
+  protected forget(uid: string): void {
+    if (this.pods.delete(uid)) this.work?.markPodsChanged();
+  }
+}

@@ -1,0 +1,202 @@
+/** Decodes what a controller stores about a pod with `vault-on-change: rollout`. */
+import { bounded } from '../../shared/base/bounded.ts';
+import {
+  count,
+  elements,
+  type Fields,
+  fields,
+  listOf,
+  text,
+  time,
+} from '../../shared/base/json.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { findByName } from '../../shared/kube/init-facts.ts';
+import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import { isRevisionHash } from '../../shared/wire/revision-record.ts';
+import { type ParsedVersionReport, parseVersions } from '../../shared/wire/versions.ts';
+import type { GrantedVersion } from './granted-paths.ts';
+import { readVersionsAnnotation } from './versions-annotation.ts';
+
+/** The workload or other object that controls a pod. A pod without a controller is its own owner. */
+export interface Owner {
+  readonly namespace: string;
+  readonly kind: string;
+  readonly name: string;
+}
+
+/** Times are in milliseconds since the Unix epoch, unless noted otherwise. */
+export interface RolloutPod {
+  readonly uid: string;
+  readonly name: string;
+  readonly owner: Owner;
+  /** The pod's Vault role, sanitised for the status page. */
+  readonly role: string;
+  /** The annotation `vault-versions`, which the pod inherited from its template. It shows which rollout created the pod. */
+  readonly versionsAnnotation: string;
+  /** The hash of the pod's template, from the label that its workload has set. It is '' without that label. */
+  readonly revision: string;
+  readonly createdAt: number;
+  readonly isTerminating: boolean;
+  /** Undefined while the pod is ready. */
+  readonly unreadySince: number | undefined;
+  /**
+   * Since when the pod has been trying its secrets without becoming ready. It is undefined for a pod that is unready for
+   * another reason, such as a missing node or image, or an outage of Vault. Such a pod says nothing about a value.
+   */
+  readonly tryingSince: number | undefined;
+  /** The time from the pod's creation until it became ready. Undefined while it is not ready. */
+  readonly readyAfterMs: number | undefined;
+  /** Until this time, one of the pod's containers counts as failing repeatedly with its secrets. It is 0 if none does. */
+  readonly crashingUntil: number;
+  /** When the init container exited successfully. Undefined until then. */
+  readonly initFinishedAt: number | undefined;
+  /** The secret versions that the init container listed in its termination message. */
+  readonly versionReport: ParsedVersionReport | undefined;
+  /** The versions in `versionReport` whose Vault paths the leading controller is allowed to poll for the pod's namespace. */
+  readonly grantedVersions: readonly GrantedVersion[];
+  /** When this controller first saw `versionReport`, in milliseconds on the monotonic clock. */
+  readonly reportSeenAt: number;
+}
+
+/** A single restart is common while an app waits for a dependency, so it does not count as crashing. */
+const CRASHING_AFTER_RESTARTS = 2;
+/** The kubelet ends a container's CrashLoopBackOff when the container has run for this long. */
+const CRASH_LOOP_MS = 600_000;
+/** The longest valid name of a workload. The API server accepts any text in ownerReferences, so we cut longer ones. */
+const MAX_OWNER_NAME_LENGTH = 253;
+
+/**
+ * Decodes the fields that come from the pod itself. The RolloutController adds `grantedVersions` and `reportSeenAt`
+ * when it stores the pod. Returns undefined if the pod does not ask for rollouts, or has ended.
+ * @param json the `v1` Pod
+ */
+export function decodeRolloutPod(
+  facts: PodFacts,
+  json: Fields,
+): Omit<RolloutPod, 'grantedVersions' | 'reportSeenAt'> | undefined {
+  const metadata = fields(json['metadata']);
+  if (!asksForRollouts(metadata) || hasEnded(facts)) return undefined;
+  const createdAt = time(metadata['creationTimestamp']) ?? 0;
+
+  const status = fields(json['status']);
+  const conditions = elements(status['conditions']).map(fields);
+  const ready = conditions.find(({ type }) => type === 'Ready') ?? {};
+  const isPodReady = ready['status'] === 'True';
+  const transitionAt = time(ready['lastTransitionTime']) ?? createdAt;
+  const statuses = elements(status['initContainerStatuses']);
+
+  const initSucceeded = facts.initState.kind === 'ended' && facts.initState.exitCode === 0;
+  const stateJson = fields(findByName(facts.initContainer, statuses)?.['state']);
+  const { message, finishedAt } = initSucceeded ? fields(stateJson['terminated']) : {};
+  const initRejectsValue =
+    !initSucceeded && ['secret-unusable', 'secret-missing'].includes(facts.failure?.reason ?? '');
+  const hasReadSecrets = initSucceeded || initRejectsValue;
+  const startedAt = hasReadSecrets && !isPodReady ? firstUnreadyStart(status) : Infinity;
+
+  return {
+    uid: facts.uid,
+    name: facts.name,
+    owner: bounded(ownerOf(facts, metadata), MAX_OWNER_NAME_LENGTH),
+    role: sanitize(roleOf(facts) ?? ''),
+    versionsAnnotation: readVersionsAnnotation(metadata),
+    revision: revisionOf(fields(metadata['labels'])),
+    createdAt,
+    isTerminating: facts.deleting,
+    unreadySince: isPodReady ? undefined : transitionAt,
+    tryingSince: startedAt === Infinity ? undefined : Math.max(transitionAt, startedAt),
+    readyAfterMs: isPodReady ? Math.max(0, transitionAt - createdAt) : undefined,
+    crashingUntil: hasReadSecrets ? crashingUntil(status) : 0,
+    // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
+    // for replacement, so the pod's creation time is the lower limit.
+    initFinishedAt: initSucceeded ? Math.max(time(finishedAt) ?? 0, createdAt) : undefined,
+    versionReport: parseVersions(text(message) ?? ''),
+  };
+}
+
+/**
+ * Whether the annotation `vault-on-change` is exactly `rollout`. The admission policy that restricts which workloads
+ * the controllers may patch accepts no other spelling.
+ * @param metadata the metadata of a pod or a pod template
+ */
+export function asksForRollouts(metadata: Fields): boolean {
+  return fields(metadata['annotations'])[ANNOTATION.onChange] === 'rollout';
+}
+
+export function isReady({ unreadySince }: RolloutPod): boolean {
+  return unreadySince === undefined;
+}
+
+/** The containers of a terminating pod are meant to stop, so such a pod never counts. */
+export function isCrashing({ isTerminating, crashingUntil }: RolloutPod, now: number): boolean {
+  return !isTerminating && now < crashingUntil;
+}
+
+function revisionOf(labels: Fields): string {
+  const hash = labels['pod-template-hash'] ?? labels['controller-revision-hash'];
+  return isRevisionHash(hash) ? hash : '';
+}
+
+/**
+ * Returns when the first of the unready containers was started: 0 if it has ended since, and Infinity if none has run.
+ * When a node dies, its pods become unready, but their containers' statuses don't.
+ */
+function firstUnreadyStart(status: Fields): number {
+  return [...listOf(status, 'initContainerStatuses'), ...listOf(status, 'containerStatuses')]
+    .filter(({ ready }) => ready !== true)
+    .map((one) => ('exitCode' in lastRunOf(one) ? 0 : (runningSinceOf(one) ?? Infinity)))
+    .reduce((a, b) => Math.min(a, b), Infinity);
+}
+
+function runningSinceOf({ state }: Fields): number | undefined {
+  return time(fields(fields(state)['running'])['startedAt']);
+}
+
+function crashingUntil(status: Fields): number {
+  // An init container that exits with 0 has done its job, whereas an app should keep running.
+  const failedInit = listOf(status, 'initContainerStatuses').filter(
+    (one) => lastRunOf(one)['exitCode'] !== 0,
+  );
+  return [...failedInit, ...listOf(status, 'containerStatuses')].reduce(
+    (latest, container) => Math.max(latest, containerCrashingUntil(container)),
+    0,
+  );
+}
+
+/**
+ * A container is crashing if it has restarted before, and its last run was short. An app may be ready between its
+ * crashes, so a ready one has recovered only when it has clearly outlived its last run.
+ */
+function containerCrashingUntil(container: Fields): number {
+  const { startedAt, finishedAt, reason } = lastRunOf(container);
+  const endedAt = time(finishedAt);
+  // A container that could not be started has the Unix epoch as its start.
+  const lastedMs = (endedAt ?? 0) - (time(startedAt) || (endedAt ?? 0));
+  // These are the reasons for a container that was lost with its node.
+  const isLost = reason === 'Unknown' || reason === 'ContainerStatusUnknown';
+  const hasRestarted = (count(container['restartCount']) ?? 0) >= CRASHING_AFTER_RESTARTS;
+  if (!hasRestarted || endedAt === undefined || isLost || lastedMs >= CRASH_LOOP_MS) return 0;
+  const runningSince = runningSinceOf(container);
+  if (runningSince === undefined) return Number.MAX_SAFE_INTEGER;
+  return runningSince + (container['ready'] === true ? 2 * lastedMs + 10_000 : CRASH_LOOP_MS);
+}
+
+function lastRunOf({ state, lastState }: Fields): Fields {
+  return fields(fields(state)['terminated'] ?? fields(lastState)['terminated']);
+}
+
+/**
+ * A Deployment names its ReplicaSets NAME-HASH, and labels their pods with the hash. We derive the Deployment's name
+ * from that, so the controllers need no permission to read ReplicaSets.
+ */
+export function ownerOf({ namespace, name: podName }: PodFacts, metadata: Fields): Owner {
+  const references = elements(metadata['ownerReferences']).map(fields);
+  const owner = references.find(({ controller }) => controller === true) ?? {};
+  const [kind, name, apiVersion] = ['kind', 'name', 'apiVersion'].map((key) => text(owner[key]));
+  if (kind === undefined || name === undefined) return { namespace, kind: 'Pod', name: podName };
+  // Other API groups also have kinds named StatefulSet, which must not be mistaken for the built-in one.
+  if (apiVersion !== 'apps/v1') return { namespace, kind: `${apiVersion} ${kind}`, name };
+  const suffix = `-${text(fields(metadata['labels'])['pod-template-hash'])}`;
+  return kind === 'ReplicaSet' && name.endsWith(suffix)
+    ? { namespace, kind: 'Deployment', name: name.slice(0, -suffix.length) }
+    : { namespace, kind, name };
+}

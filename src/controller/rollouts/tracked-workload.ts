@@ -1,0 +1,205 @@
+import { isDeepStrictEqual } from 'node:util';
+import { TokenBucket } from '../../shared/base/token-bucket.ts';
+import type { Revision } from '../../shared/wire/revision-record.ts';
+import { type Backoff, hasFailedWith, type ObservedWorkload } from './decide/evaluate.ts';
+import { pinVersions } from './decide/pins.ts';
+import { currentRevision, KEEP_REVISIONS_MS, trackRevisions } from './decide/revisions.ts';
+import type { Blocker, RecordProblem, WorkloadStatus } from './decide/workload-status.ts';
+import type { GrantedVersion } from './granted-paths.ts';
+import type { Owner, RolloutPod } from './rollout-pod.ts';
+import { viewOfVault } from './vault-view.ts';
+import type { LookUp } from './version-poller.ts';
+import { type Change, versionsIn } from './versions-annotation.ts';
+import { isSupportedKind, type WorkloadFacts } from './workloads-api.ts';
+
+const INITIAL_STATUS: WorkloadStatus = {
+  progress: { state: 'current' },
+  changes: [],
+  warnings: [],
+  vault: new Map(),
+  versionsAnnotation: '',
+  isReady: true,
+  hasCompleted: false,
+  comparison: undefined,
+};
+
+/**
+ * Limits how often one workload is rolled out. Kubernetes removes old ReplicaSets only when a rollout completes, so
+ * an endless series of unfinished rollouts would fill etcd.
+ */
+const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
+
+/** The annotation that this leader has set last, and how many times in a row it has had to set that same one. */
+interface LastPatch {
+  readonly versionsAnnotation: string;
+  /** The digest of the template that the patch has made. A later release keeps the annotation, but not the digest. */
+  readonly template: string;
+  readonly changes: readonly Change[];
+  readonly count: number;
+}
+
+/** A workload, such as a Deployment, with its pods and what the leading controller knows about it. */
+export class TrackedWorkload implements ObservedWorkload {
+  readonly owner: Owner;
+  readonly rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
+  pods: readonly RolloutPod[] = [];
+  recordedSecrets: readonly GrantedVersion[] = [];
+  /** When the workload last had a pod, or was loaded from a record, in milliseconds since the Unix epoch. */
+  lastSeenAt: number;
+  /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
+  facts: WorkloadFacts | undefined;
+  templateChangedAt: number | undefined;
+  /** Oldest first. */
+  revisions: readonly Revision[] = [];
+  recordProblem: RecordProblem | undefined;
+  /** The reason why the controller cannot roll out this workload, if there is one. */
+  blocker: Blocker | undefined;
+  backoff: Backoff | undefined;
+  status = INITIAL_STATUS;
+  /** When `status.progress.state` last changed, in milliseconds since the Unix epoch. */
+  lastTransitionAt: number;
+  /** When the workload was last fetched from the API server (ms, monotonic). Undefined if it must be fetched again. */
+  fetchedAt: number | undefined;
+  /** The pods or the facts have changed since `status` was computed. */
+  isDirty = false;
+  #lastPatch: LastPatch | undefined;
+
+  constructor(owner: Owner, now: number) {
+    this.owner = owner;
+    this.lastTransitionAt = now;
+    this.lastSeenAt = now;
+    if (isSupportedKind(owner)) return;
+    this.blocker = { reason: owner.kind === 'batch/v1 Job' ? 'job' : 'no-workload' };
+  }
+
+  setPods(pods: readonly RolloutPod[], now: number): void {
+    if (pods.length + this.pods.length > 0) this.lastSeenAt = now;
+    const isUnchanged =
+      pods.length === this.pods.length && pods.every((pod, index) => pod === this.pods[index]);
+    if (isUnchanged) return;
+    // Workloads are not watched. The only sign that someone has changed the pod template is a revision that gets its
+    // first pod or loses its last, or a new pod of another revision than the current one.
+    const [before, after] = [revisionsOf(this.pods), revisionsOf(pods)];
+    const known = new Set(this.pods.map(({ uid }) => uid));
+    const expected = this.revisions.at(-1)?.hash;
+    const isUnexpected = ({ uid, revision }: RolloutPod) =>
+      expected !== undefined && revision !== expected && !known.has(uid);
+    const hasChanged = before.symmetricDifference(after).size > 0 || pods.some(isUnexpected);
+    // The workload's status may not have counted the first pod of a new revision when it was fetched.
+    const isUnidentified = this.revisions.at(-1)?.template === '';
+    if (hasChanged || isUnidentified) this.fetchedAt = undefined;
+    this.pods = pods;
+    this.isDirty = true;
+  }
+
+  setFacts(facts: WorkloadFacts, now: number): void {
+    if (this.facts !== undefined && this.facts.template !== facts.template)
+      this.templateChangedAt = now;
+    // A workload that was deleted and created again lacks the annotation, although nobody has taken a rollout back.
+    const isAnother = this.facts !== undefined && this.facts.uid !== facts.uid;
+    if (isAnother && this.backoff?.changeIds !== undefined) this.backoff = undefined;
+    this.facts = facts;
+    this.isDirty = true;
+    this.blocker = facts.blockedBy && { reason: facts.blockedBy };
+  }
+
+  setRecordProblem(problem: RecordProblem | undefined): void {
+    this.recordProblem = problem;
+    this.isDirty ||= problem !== undefined;
+  }
+
+  /** Notes that the leader has started a rollout of these changes. `facts` is the API server's response to that. */
+  setPatched(facts: WorkloadFacts, changes: readonly Change[], now: number): void {
+    const ids = (list: readonly Change[] = []) => list.map(({ id }) => id).join();
+    const earlier =
+      ids(this.#lastPatch?.changes) === ids(changes) ? (this.#lastPatch?.count ?? 0) : 0;
+    const { versionsAnnotation, template } = facts;
+    this.#lastPatch = { versionsAnnotation, template, changes, count: earlier + 1 };
+    this.setFacts(facts, now);
+  }
+
+  /** Brings the revisions up to date with the pods, and returns whether they have changed. */
+  updateRevisions(lookUp: LookUp, now: number): boolean {
+    const revisions = this.#nextRevisions(lookUp, now);
+    if (isDeepStrictEqual(revisions, this.revisions)) return false;
+    this.revisions = revisions;
+    return true;
+  }
+
+  /**
+   * A pinned revision gets a new version only through a rollout. Where the leader cannot start one, people delete a
+   * pod instead, so nothing may stay pinned there. The exception is a workload that is paused because it fails.
+   */
+  #nextRevisions(lookUp: LookUp, now: number): readonly Revision[] {
+    const { pods, recordedSecrets, facts, revisions, blocker } = this;
+    const isPausedOnFailure =
+      blocker?.reason === 'paused' &&
+      revisions.length > 1 &&
+      revisions.some(({ hasFailed }) => hasFailed);
+    if ((blocker !== undefined && !isPausedOnFailure) || this.#isPatchRefused()) return [];
+    // An old copy of the workload could name the wrong revision as the current one.
+    if (facts === undefined || this.fetchedAt === undefined) return revisions;
+    const patch = this.#lastPatch;
+    const patchedVersions = patch?.template === facts.template ? versionsIn(patch.changes) : [];
+    const seen = { pods, recordedSecrets, facts, lookUp, patchedVersions, now };
+    const tracked = trackRevisions(revisions, seen);
+    const isReverted = patch !== undefined && patch.versionsAnnotation !== facts.versionsAnnotation;
+    return pinVersions(tracked, {
+      pods,
+      facts,
+      vault: viewOfVault(this, lookUp),
+      isStopped:
+        pods.every(({ isTerminating }) => isTerminating) &&
+        (facts.isScaledToZero || this.lastSeenAt + KEEP_REVISIONS_MS <= now),
+      reverted: isReverted ? versionsIn(this.#revertedChanges(patch, tracked)) : [],
+    });
+  }
+
+  #isPatchRefused(): boolean {
+    const progress = this.backoff?.progress;
+    const isRefusal =
+      progress?.state === 'outdated' && ['refused', 'unguarded'].includes(progress.reason);
+    return isRefusal && this.status.changes.length > 0;
+  }
+
+  /**
+   * Returns the changes of a rollout that a tool keeps taking back although nothing has failed. The first time, it may
+   * be a person or a single `kubectl replace`, unless the workload belongs to an operator.
+   */
+  #revertedChanges(patch: LastPatch, revisions: readonly Revision[]): readonly Change[] {
+    const isTool = patch.count > 1 || this.facts?.controlledBy !== undefined;
+    const hasFailed = (change: Change) => revisions.some((one) => hasFailedWith(one, [change]));
+    return isTool && !patch.changes.some(hasFailed) ? patch.changes : [];
+  }
+
+  /**
+   * An idle workload is up to date and has no warnings. Only a new secret version or the passing of time can change
+   * its status, so it does not have to be evaluated every second.
+   */
+  isIdle(): boolean {
+    const { progress, warnings } = this.status;
+    const hasProblem =
+      warnings.length > 0 || this.blocker !== undefined || this.recordProblem !== undefined;
+    return !this.isDirty && progress.state === 'current' && !hasProblem;
+  }
+
+  /** A healthy workload is fetched only when its template changes. Any other is fetched once per interval. */
+  needsFetch(now: number, intervalMs: number): boolean {
+    if (!isSupportedKind(this.owner)) return false;
+    if (this.fetchedAt === undefined) return true;
+    const { pods, status, blocker, revisions, facts } = this;
+    const isDue = this.fetchedAt + intervalMs <= now;
+    // Only a fetch shows that a workload without pods has been deleted.
+    if (pods.length === 0) return isDue && revisions.length > 0;
+    const isWorking =
+      revisions.length === 0 || currentRevision(revisions, facts)?.hasFailed === false;
+    const isHealthy = status.progress.state === 'current' && blocker === undefined && isWorking;
+    return !isHealthy && isDue;
+  }
+}
+
+function revisionsOf(pods: readonly RolloutPod[]): Set<string> {
+  return new Set(
+    pods.filter(({ isTerminating }) => !isTerminating).map(({ revision }) => revision),
+  );
+}

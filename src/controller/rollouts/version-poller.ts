@@ -1,0 +1,158 @@
+import type { Clock } from '../../shared/base/clock.ts';
+import type { Logger } from '../../shared/base/logger.ts';
+import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
+import {
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../../shared/vault/client/vault-error.ts';
+import { isSameVersion } from '../../shared/wire/versions.ts';
+import { roundRobin } from './decide/round-robin.ts';
+import { type KvMetadata, readMetadata } from './kv-metadata.ts';
+
+export interface PollerDeps {
+  readonly vault: VaultClient;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The setting `rollouts.interval`. */
+  readonly intervalMs: number;
+}
+
+/** The outcome of the last poll of one secret. */
+export type PollResult =
+  | (KvMetadata & {
+      readonly kind: 'read';
+      /**
+       * When the request was sent, in milliseconds on the monotonic clock. A pod that read the secret after this time
+       * may have a newer version than this result shows.
+       */
+      readonly polledAt: number;
+      /** False while the secret was written so recently that more writes may follow. */
+      readonly isSettled: boolean;
+    })
+  | { readonly kind: 'unreadable'; readonly detail: string }
+  /** The secret is not polled, because its namespace exceeds `MAX_PATHS_PER_NAMESPACE`. */
+  | { readonly kind: 'too-many' };
+
+/** Returns what Vault last said about a secret, or undefined if Vault has not been asked yet. */
+export type LookUp = (metadataPath: string) => PollResult | undefined;
+
+interface PolledSecret {
+  readonly path: string;
+  /** The Kubernetes namespace whose share of the requests this secret uses. */
+  readonly namespace: string;
+  result: PollResult | undefined;
+  nextPollAt: number;
+  /** When the current burst of writes was first noticed. Undefined once the latest version has settled. */
+  unsettledSince?: number | undefined;
+  /** The last poll failed with a temporary error. */
+  hasFailed?: boolean;
+}
+
+/**
+ * Rollouts may send Vault 10 requests a second in total. One of those is reserved for the check of Vault's health that
+ * precedes a rollout, which leaves 9 for polling.
+ */
+const MAX_READS_PER_SECOND = 9;
+export const MAX_PATHS_PER_NAMESPACE = 1_000;
+/**
+ * Several writes in a row should cause one rollout. So a version has settled only when it has been the latest for
+ * this long, or for half of the polling interval if that is shorter.
+ */
+const SETTLE_MS = 10_000;
+/** A secret that is written continuously is treated as settled after this long, or it would never be rolled out. */
+const MAX_UNSETTLED_MS = 600_000;
+const RETRY_MS = 5_000;
+
+/** Reads each secret's metadata from Vault once per interval, however many pods use the secret. */
+export class VersionPoller {
+  readonly #deps: PollerDeps;
+  #secrets = new Map<string, PolledSecret>();
+  /** The most recent request, for whichever secret, failed with a temporary error. */
+  #isVaultFailing = false;
+
+  constructor(deps: PollerDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Returns undefined until the path has been polled. The path must have been passed to `setPaths`, so an unknown path
+   * is one that was dropped there for exceeding `MAX_PATHS_PER_NAMESPACE`, and its result is `too-many`.
+   */
+  lastResult(path: string): PollResult | undefined {
+    const secret = this.#secrets.get(path);
+    return secret === undefined ? { kind: 'too-many' } : secret.result;
+  }
+
+  /** Replaces the set of metadata paths to poll. A path that was already in the set keeps its result. */
+  setPaths(pathsByNamespace: ReadonlyMap<string, ReadonlySet<string>>): void {
+    const now = this.#deps.clock.now();
+    const previous = this.#secrets;
+    this.#secrets = new Map();
+    for (const [namespace, paths] of pathsByNamespace) {
+      for (const path of [...paths].slice(0, MAX_PATHS_PER_NAMESPACE)) {
+        const added = { path, namespace, result: undefined, nextPollAt: now };
+        this.#secrets.set(path, previous.get(path) ?? added);
+      }
+    }
+  }
+
+  /**
+   * Call this once a second. It reads the secrets that are due, up to the rate limit, and returns whether any
+   * result has changed.
+   * @throws the abort reason if the signal is aborted
+   */
+  async poll(signal: AbortSignal): Promise<boolean> {
+    const now = this.#deps.clock.now();
+    const due = [...this.#secrets.values()].filter(({ nextPollAt }) => nextPollAt <= now);
+    due.sort((a, b) => a.nextPollAt - b.nextPollAt);
+    const batch = roundRobin(due, ({ namespace }) => namespace, MAX_READS_PER_SECOND);
+    const before = batch.map(({ result }) => fingerprint(result));
+    await Promise.all(batch.map((secret) => this.#read(secret, signal)));
+    return batch.some(({ result }, index) => fingerprint(result) !== before[index]);
+  }
+
+  async #read(secret: PolledSecret, signal: AbortSignal): Promise<void> {
+    const { vault, clock, intervalMs } = this.#deps;
+    const polledAt = clock.now();
+    const request = readMetadata(vault, secret.path, clock.wallClock(), signal);
+    const latest = await request.catch(vaultFailure);
+    // Polling a second early leaves time to patch the workload, so its rollout starts within one interval of the write.
+    secret.nextPollAt = polledAt + intervalMs - 1_000;
+    if (isVaultError(latest)) return this.#handleError(secret, latest);
+    this.#isVaultFailing = false;
+    secret.hasFailed = false;
+
+    const previous = secret.result?.kind === 'read' ? secret.result : undefined;
+    const isNewVersion = previous === undefined || !isSameVersion(previous, latest);
+    const settlesInMs = isNewVersion ? Math.min(SETTLE_MS, intervalMs / 2) - latest.ageMs : 0;
+    const unsettledSince = secret.unsettledSince ?? polledAt;
+    const isSettled = settlesInMs <= 0 || unsettledSince + MAX_UNSETTLED_MS <= polledAt;
+    secret.unsettledSince = isSettled ? undefined : unsettledSince;
+    if (!isSettled) secret.nextPollAt = polledAt + settlesInMs;
+    secret.result = { kind: 'read', ...latest, polledAt, isSettled };
+  }
+
+  #handleError(secret: PolledSecret, error: VaultError): void {
+    const { clock, logger } = this.#deps;
+    // The paths come from the pods, so a tenant can name one that returns something other than KV metadata. That must
+    // not look like an outage.
+    if (!error.retryable || (error.kind === 'malformed' && secret.result?.kind !== 'read')) {
+      secret.result = { kind: 'unreadable', detail: error.detail };
+      return;
+    }
+    secret.nextPollAt = Math.min(secret.nextPollAt, clock.now() + RETRY_MS);
+    // An outage is logged once, and so is a single secret that keeps failing while the others work.
+    if (!this.#isVaultFailing && !secret.hasFailed) {
+      logger.warn({ error }, `cannot ask Vault for new versions of secrets: ${error.detail}`);
+    }
+    this.#isVaultFailing = true;
+    secret.hasFailed = true;
+  }
+}
+
+function fingerprint(result: PollResult | undefined): string | undefined {
+  return result?.kind === 'read'
+    ? `${result.version} ${result.createdAt} ${result.isDeleted} ${result.readable.length}`
+    : result?.kind;
+}

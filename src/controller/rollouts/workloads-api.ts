@@ -1,0 +1,250 @@
+/**
+ * Gets and patches Deployments, StatefulSets and DaemonSets. RBAC cannot limit a patch to one field, so a
+ * ValidatingAdmissionPolicy, called the guard, lets the controllers change only the annotation `vault-versions`.
+ */
+import { hash } from 'node:crypto';
+import { bounded } from '../../shared/base/bounded.ts';
+import { count, type Fields, fields, listOf, text, time } from '../../shared/base/json.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { ANNOTATION } from '../../shared/kube/pod-facts.ts';
+import { asksForRollouts, type Owner } from './rollout-pod.ts';
+import { readVersionsAnnotation } from './versions-annotation.ts';
+
+/**
+ * A setting that keeps Kubernetes from replacing the pods gradually after a patch. `not-asked` means that the pod
+ * template lacks `vault-on-change: rollout`, so the guard would refuse the patch.
+ */
+export type BlockingSetting = 'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked';
+
+export interface WorkloadFacts {
+  readonly uid: string;
+  readonly resourceVersion: string;
+  /** The annotation `vault-versions` in the pod template, or ''. */
+  readonly versionsAnnotation: string;
+  /** A digest of the pod template. */
+  readonly template: string;
+  /** A digest of the pod template without the annotations that only start rollouts. */
+  readonly release: string;
+  /** How many of the pods have this template, according to the workload's status. `unknown` if that counts no pod at all. */
+  readonly updatedPods: 'none' | 'some' | 'all' | 'unknown';
+  /** The object that controls the workload, such as `Kafka/main` of an operator. */
+  readonly controlledBy: string | undefined;
+  /** When one of our controllers set that annotation (ms since the Unix epoch). Undefined if none of them did. */
+  readonly patchedAt: number | undefined;
+  /** kubectl owns that annotation and we don't, as after `kubectl rollout undo`. */
+  readonly isAnnotationOfKubectl: boolean;
+  /** The tool that puts the pod template back to what Git says. */
+  readonly syncedBy: 'Flux' | 'Argo CD' | undefined;
+  readonly isScaledToZero: boolean;
+  readonly blockedBy: BlockingSetting | undefined;
+  /** Such a StatefulSet replaces no pod while any pod is not ready, not even the unready pod itself. */
+  readonly isOrderedStatefulSet: boolean;
+}
+
+type Kube = Pick<KubeClient, 'json'>;
+
+const SUPPORTED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
+export const FIELD_MANAGER = 'kubernetes-vault';
+/** Every denial by the guard begins with this text. */
+export const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
+/** The annotation that `kubectl rollout restart` sets. */
+const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+/** The field managers of the GitOps tools. */
+const SYNC_TOOLS = new Map<unknown, WorkloadFacts['syncedBy']>([
+  ['kustomize-controller', 'Flux'],
+  ['helm-controller', 'Flux'],
+  ['argocd-controller', 'Argo CD'],
+]);
+export const DRY_RUN = { dryRun: 'All' };
+const DEADLINE_MS = 10_000;
+
+export const WORKLOADS_RBAC_RULE =
+  '{apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch]}';
+
+export function isSupportedKind({ kind }: Owner): boolean {
+  return SUPPORTED_KINDS.includes(kind);
+}
+
+/**
+ * @throws KubeError if the request fails
+ * @throws the abort reason if the signal is aborted
+ */
+export async function getWorkload(
+  kube: Kube,
+  owner: Owner,
+  signal: AbortSignal,
+): Promise<WorkloadFacts> {
+  const request = { name: `get a ${owner.kind}`, path: apiPath(owner), deadlineMs: DEADLINE_MS };
+  return decodeWorkload(owner, await kube.json({ ...request, parse: parseTenantJson, signal }));
+}
+
+/**
+ * Checks that the guard is in force for this workload: a dry run that sets a different annotation must be denied by it.
+ * @throws KubeError if the dry run fails for another reason
+ * @throws the abort reason if the signal is aborted
+ */
+export async function isGuarded(kube: Kube, owner: Owner, signal: AbortSignal): Promise<boolean> {
+  const change = templateAnnotationsPatch({ 'pod.boostport.com/guard-check': 'dry run' });
+  try {
+    await patch(kube, owner, change, DRY_RUN, signal);
+    return false;
+  } catch (error) {
+    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
+    throw error;
+  }
+}
+
+/**
+ * Checks with a dry run that the controllers may set the annotation `vault-versions`.
+ * @throws KubeError if the patch would be refused
+ * @throws the abort reason if the signal is aborted
+ */
+export async function dryRunVersionsPatch(
+  kube: Kube,
+  owner: Owner,
+  signal: AbortSignal,
+): Promise<void> {
+  const change = templateAnnotationsPatch({ [ANNOTATION.versions]: 'dry run' });
+  await patch(kube, owner, change, DRY_RUN, signal);
+}
+
+/**
+ * Starts a rollout by setting the annotation `vault-versions` in the pod template.
+ * @throws KubeError, of kind `conflict` if the workload has changed since that resource version
+ * @throws the abort reason if the signal is aborted
+ */
+export async function patchVersionsAnnotation(
+  kube: Kube,
+  owner: Owner,
+  desired: Pick<WorkloadFacts, 'resourceVersion' | 'versionsAnnotation'>,
+  signal: AbortSignal,
+): Promise<WorkloadFacts> {
+  const change = {
+    metadata: { resourceVersion: desired.resourceVersion },
+    ...templateAnnotationsPatch({ [ANNOTATION.versions]: desired.versionsAnnotation }),
+  };
+  return decodeWorkload(owner, await patch(kube, owner, change, {}, signal));
+}
+
+/**
+ * Becomes a co-owner of the annotation `vault-versions`, without changing it. At each sync, Flux removes the fields that
+ * only kubectl owns, and `kubectl rollout undo` has no flag for another field manager.
+ * @throws KubeError, of kind `conflict` if the workload has changed since that resource version
+ * @throws the abort reason if the signal is aborted
+ */
+export async function reclaimVersionsAnnotation(
+  kube: Kube,
+  owner: Owner,
+  { resourceVersion, versionsAnnotation }: WorkloadFacts,
+  signal: AbortSignal,
+): Promise<WorkloadFacts> {
+  const applied = {
+    apiVersion: 'apps/v1',
+    kind: owner.kind,
+    metadata: { name: owner.name, resourceVersion },
+    ...templateAnnotationsPatch({ [ANNOTATION.versions]: versionsAnnotation }),
+  };
+  const answer = await patch(kube, owner, applied, {}, signal, 'application/apply-patch+yaml');
+  return decodeWorkload(owner, answer);
+}
+
+function templateAnnotationsPatch(annotations: Readonly<Record<string, string>>): Fields {
+  return { spec: { template: { metadata: { annotations } } } };
+}
+
+function patch(
+  kube: Kube,
+  owner: Owner,
+  value: Fields,
+  query: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+  contentType = 'application/merge-patch+json',
+): Promise<unknown> {
+  return kube.json({
+    name: `patch a ${owner.kind}`,
+    method: 'PATCH',
+    path: apiPath(owner),
+    query: { fieldManager: FIELD_MANAGER, ...query },
+    body: { contentType, value },
+    parse: parseTenantJson,
+    deadlineMs: DEADLINE_MS,
+    signal,
+  });
+}
+
+/**
+ * The name comes from a pod's ownerReferences, where it can be any text, so it is escaped. A name that consists of
+ * dots is replaced, because a URL would resolve `.` and `..` to another path.
+ */
+function apiPath({ namespace, kind, name }: Owner): string {
+  const segment = encodeURIComponent(name.toWellFormed().replace(/^\.+$/, '-'));
+  return `/apis/apps/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${segment}`;
+}
+
+function decodeWorkload({ kind }: Owner, json: unknown): WorkloadFacts {
+  const metadata = fields(fields(json)['metadata']);
+  const spec = fields(fields(json)['spec']);
+  const template = fields(fields(spec['template'])['metadata']);
+  const managers = listOf(metadata, 'managedFields');
+  const owner = listOf(metadata, 'ownerReferences').find(({ controller }) => controller === true);
+  const status = fields(fields(json)['status']);
+  const ourPatch = managers.find(
+    ({ manager, operation }) => manager === FIELD_MANAGER && operation !== 'Apply',
+  );
+  const annotationOwners = managers.filter(ownsVersionsAnnotation).map(({ manager }) => manager);
+  // A tenant controls these values, so `bounded` limits their length before they are kept in memory.
+  return bounded({
+    uid: text(metadata['uid']) ?? '',
+    resourceVersion: text(metadata['resourceVersion']) ?? '',
+    versionsAnnotation: readVersionsAnnotation(template),
+    ...digestsOf(fields(spec['template'])),
+    updatedPods: countUpdatedPods(metadata, status),
+    controlledBy: owner && sanitize(`${text(owner['kind'])}/${text(owner['name'])}`),
+    patchedAt: time(ourPatch?.['time']),
+    isAnnotationOfKubectl:
+      annotationOwners.some((manager) => text(manager)?.startsWith('kubectl')) &&
+      !annotationOwners.includes(FIELD_MANAGER),
+    syncedBy: managers.map(({ manager }) => SYNC_TOOLS.get(manager)).find(Boolean),
+    isScaledToZero: (spec['replicas'] ?? status['desiredNumberScheduled']) === 0,
+    blockedBy: findBlockingSetting(spec, template),
+    isOrderedStatefulSet: kind === 'StatefulSet' && spec['podManagementPolicy'] !== 'Parallel',
+  });
+}
+
+function ownsVersionsAnnotation({ fieldsV1 }: Fields): boolean {
+  const path = ['spec', 'template', 'metadata', 'annotations', ANNOTATION.versions];
+  return path.reduce((owned, key) => fields(owned)[`f:${key}`], fieldsV1) !== undefined;
+}
+
+/** The API server writes an object's fields in a fixed order, so equal templates have equal JSON. */
+function digestsOf({ metadata, spec }: Fields): Pick<WorkloadFacts, 'template' | 'release'> {
+  const digest = (...parts: unknown[]) => hash('sha256', JSON.stringify(parts)).slice(0, 12);
+  const { labels, annotations } = fields(metadata);
+  const {
+    [ANNOTATION.versions]: versions,
+    [RESTARTED_AT]: restartedAt,
+    ...others
+  } = fields(annotations);
+  const release = digest(labels, others, spec);
+  return { release, template: digest(release, versions, restartedAt) };
+}
+
+function countUpdatedPods(metadata: Fields, status: Fields): WorkloadFacts['updatedPods'] {
+  const updated = count(status['updatedReplicas'] ?? status['updatedNumberScheduled']);
+  const total = count(status['replicas'] ?? status['currentNumberScheduled']);
+  if (!total) return 'unknown';
+  if (!updated || status['observedGeneration'] !== metadata['generation']) return 'none';
+  return updated === total ? 'all' : 'some';
+}
+
+function findBlockingSetting(spec: Fields, template: Fields): BlockingSetting | undefined {
+  const { type, rollingUpdate } = fields(spec['strategy'] ?? spec['updateStrategy']);
+  if (!asksForRollouts(template)) return 'not-asked';
+  if (type === 'Recreate') return 'recreate';
+  if (type === 'OnDelete') return 'on-delete';
+  if (count(fields(rollingUpdate)['partition'])) return 'partition';
+  return spec['paused'] === true ? 'paused' : undefined;
+}

@@ -1,0 +1,145 @@
+/** Why pods are listed, and their groups by cause. */
+
+import type { Clock } from '../../../shared/base/clock.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import { roleOf } from '../../../shared/kube/pod-facts.ts';
+import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
+import { isNormalAtStart } from '../../delivery/eligibility.ts';
+import {
+  type DelayReason,
+  type PodRef,
+  type WaitingPod,
+  waitReasonOf,
+} from '../../delivery/reporters/delivery-report.ts';
+import {
+  type Explanation,
+  explainDelay,
+  explainIneligible,
+  explainInitFailure,
+} from '../../delivery/reporters/explain.ts';
+import { qualifiedName } from '../../delivery/role.ts';
+import {
+  type PodGroup,
+  type PodGroups,
+  type PodName,
+  SEVERITY_RANK,
+  type Severity,
+  timeText,
+} from '../status.ts';
+
+export interface Cause extends Explanation {
+  readonly reason: string;
+  readonly severity: Severity;
+  /** Separates pods with the same reason that need different remedies, such as by their role. */
+  readonly about?: string;
+  readonly lacksContainer?: boolean;
+}
+
+export interface ListedPod {
+  readonly pod: PodName;
+  readonly cause: Cause;
+  /** Milliseconds since the Unix epoch. */
+  readonly time: number;
+}
+
+const MOST_GROUPS = 12;
+const MOST_PODS_IN_GROUP = 50;
+
+/** The size of the result does not depend on the number of pods. */
+export function groupPods(listed: readonly ListedPod[]): PodGroups {
+  const byTime = listed.toSorted((a, b) => a.time - b.time);
+  const byCause = Map.groupBy(byTime, ({ cause }) => `${cause.reason} ${cause.about ?? ''}`.trim());
+  const groups = [...byCause]
+    .flatMap(([id, members]) => groupOf(id, members) ?? [])
+    .sort((a, b) => SEVERITY_RANK[a.severity] - SEVERITY_RANK[b.severity] || b.count - a.count);
+  const omittedGroups = groups.splice(MOST_GROUPS).length;
+  const problems = countPods(listed.filter(({ cause }) => cause.severity === 'problem'));
+  return { count: countPods(listed), problems, groups, omittedGroups };
+}
+
+/** A running pod can be listed for several causes. */
+function countPods(listed: readonly ListedPod[]): number {
+  return new Set(listed.map(({ pod }) => pod)).size;
+}
+
+function groupOf(id: string, members: readonly ListedPod[]): PodGroup | undefined {
+  if (members[0] === undefined) return undefined;
+  const { reason, severity, message, remedy, lacksContainer } = members[0].cause;
+  const pods = members
+    .slice(0, MOST_PODS_IN_GROUP)
+    .map(({ pod, time }) => ({ ...pod, time: timeText(time) }));
+  const group = { id, reason, severity, message, remedy, count: members.length, pods };
+  return lacksContainer ? { ...group, lacksContainer } : group;
+}
+
+/** The API server validates names, but an annotation can be any text. */
+export function podNameOf(pod: PodRef): PodName {
+  return { namespace: pod.namespace, name: pod.name, role: sanitize(roleOf(pod) ?? '') };
+}
+
+const BEING_SERVED: Cause = {
+  reason: 'in-progress',
+  severity: 'notice',
+  message: 'the credential is on its way',
+  remedy: "check Vault's response times and the controller's CPU",
+};
+
+/** After this long, what is normal while a pod starts is a problem. */
+const NORMAL_FOR_MS = 120_000;
+/** These hit pods of any role. */
+const GENERAL: readonly DelayReason['kind'][] = [
+  'vault-unavailable',
+  'mount-missing',
+  'role-not-created',
+  'not-listening',
+  'no-answer',
+];
+
+/** Explains each waiting pod in the words of its Event. */
+export function listWaiting(
+  pods: Iterable<WaitingPod>,
+  clock: Clock,
+  setup?: KnownSetup,
+): ListedPod[] {
+  const now = clock.now();
+  const wallClock = clock.wallClock();
+  return Array.from(pods, (waiting) => {
+    const pod = podNameOf(waiting.facts);
+    const waitedMs = now - waiting.sinceMs;
+    const cause = causeOf(waiting, pod.role, setup);
+    const isLate = cause.severity === 'notice' && waitedMs > NORMAL_FOR_MS;
+    return {
+      pod,
+      cause: isLate ? { ...cause, severity: 'problem', about: 'late' } : cause,
+      time: wallClock - waitedMs,
+    };
+  });
+}
+
+function causeOf(pod: WaitingPod, role: string, setup: KnownSetup | undefined): Cause {
+  const severity = 'problem';
+  const app = `${pod.facts.namespace} ${role}`;
+  if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason)) {
+    const { reason, detail, lacksContainer = false } = pod;
+    // Pods with the same cause form one group, whichever Secrets they name.
+    const unnamed = pod.secret === undefined ? pod : { ...pod, secret: '' };
+    const explanation = explainIneligible(reason, detail, { ...unnamed, setup });
+    const about = `${detail} ${explanation.remedy}`;
+    return { reason, severity, about, lacksContainer, ...explanation };
+  }
+  if (pod.kind === 'waiting' && pod.problem !== undefined) {
+    const { problem } = pod;
+    const reason = waitReasonOf(problem);
+    if (reason === 'busy' || reason === 'done') return BEING_SERVED;
+    const subject = 'role' in problem ? qualifiedName(problem.role) : app;
+    const about = GENERAL.includes(problem.kind) ? '' : subject;
+    return { reason, severity, about, ...explainDelay(problem, pod.facts, setup) };
+  }
+  if (pod.facts.failure !== undefined) {
+    const { reason, message } = pod.facts.failure;
+    const explanation = explainInitFailure(reason, message, pod.facts, setup);
+    return { reason, severity, about: app, ...explanation };
+  }
+  if (pod.kind === 'waiting') return BEING_SERVED;
+  return { reason: pod.reason, severity: 'notice', ...explainIneligible(pod.reason, pod.detail) };
+}

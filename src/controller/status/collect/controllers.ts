@@ -1,0 +1,89 @@
+import { X509Certificate } from 'node:crypto';
+import { pause } from '../../../shared/base/clock.ts';
+import { messageOf } from '../../../shared/base/errors.ts';
+import { type GetTextOptions, getText } from '../../../shared/base/get-text.ts';
+import { hostPort } from '../../../shared/base/ip.ts';
+import { parseCertificates } from '../../../shared/base/pem.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { Peer } from '../../../shared/kube/peers.ts';
+import { type ControllerStatus, type OwnCredential, timeText, unreachable } from '../status.ts';
+
+const FRESH_MS = 2_000;
+/** A controller whose machine has vanished must not hold up the page. */
+const WAIT_MS = 250;
+
+interface Asked {
+  status: ControllerStatus;
+  freshUntil: number;
+}
+
+/** Returns the health checks of other controllers, which have the same health port as this one. */
+export function peerHealth(
+  port: number,
+  asking: GetTextOptions,
+): (peers: readonly Peer[]) => Promise<ControllerStatus[]> {
+  const { clock } = asking;
+  let known = new Map<string, Asked>();
+  const refresh = async ([ip, asked]: [string, Asked]) => {
+    if (clock.now() < asked.freshUntil) return;
+    asked.freshUntil = Infinity;
+    asked.status = await readChecks(asked.status.pod, hostPort(ip, port), asking);
+    asked.freshUntil = clock.now() + FRESH_MS;
+  };
+  const entryOf = ({ ip, podName: pod = ip }: Peer): [string, Asked] => {
+    const before = known.get(ip);
+    if (before?.status.pod === pod) return [ip, before];
+    return [ip, { status: unreachable(pod, 'still waiting for its health checks'), freshUntil: 0 }];
+  };
+  return async (peers) => {
+    known = new Map(peers.map(entryOf));
+    await Promise.race([Promise.all([...known].map(refresh)), pause(clock, WAIT_MS)]);
+    return [...known.values()].map(({ status }) => status);
+  };
+}
+
+async function readChecks(
+  pod: string,
+  address: string,
+  asking: GetTextOptions,
+): Promise<ControllerStatus> {
+  try {
+    const url = `http://${address}/readyz?verbose`;
+    const { status, text } = await getText(url, { ...asking, mostBytes: 8_192 });
+    const checks = [...text.matchAll(/^\[[+-]\]([\w-]+) (?:ok|failed: (.*))$/gm)].map(
+      ([, name = '', why]) => ({ name, problem: why === undefined ? null : sanitize(why) }),
+    );
+    if (checks.length === 0) throw new Error(`HTTP ${status} without health checks`);
+    return { pod, unreachable: null, checks, credentials: [] };
+  } catch (error) {
+    return unreachable(pod, `cannot reach its health port, ${address}: ${messageOf(error)}`);
+  }
+}
+
+/** When something began and when it ends, in milliseconds since the Unix epoch. */
+export interface Validity {
+  readonly name: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+const MONTH_MS = 30 * 24 * 3_600_000;
+
+/** Whatever is renewed automatically has been renewed before the last fifth of its life. */
+export function ownCredential({ name, from, to }: Validity, now: number): OwnCredential {
+  const expiresSoon = to - now <= Math.min((to - from) / 5, MONTH_MS);
+  return { name, expires: to === Infinity ? null : timeText(to), expiresSoon };
+}
+
+/** A bundle of public CAs has over a hundred, and does not show which of them matters. */
+const MOST_CERTIFICATES = 4;
+
+export function certificatesIn(pem: string | undefined, kind: string): Validity[] {
+  if (pem === undefined || pem.split('-----BEGIN').length > MOST_CERTIFICATES + 1) return [];
+  return parseCertificates(pem).map((one) => {
+    const { subject, validFrom, validTo } = new X509Certificate(one);
+    const commonName = /^CN=(.*)$/m.exec(subject)?.[1];
+    const name = commonName === undefined ? kind : `${kind} "${sanitize(commonName)}"`;
+    return { name, from: Date.parse(validFrom), to: Date.parse(validTo) };
+  });
+}

@@ -1,0 +1,63 @@
+import type { Clock } from '../../../shared/base/clock.ts';
+import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
+import type { DeliveryReport } from '../../delivery/reporters/delivery-report.ts';
+import {
+  type DeliveredPod,
+  FAILURES_FOR_MS,
+  type Failures,
+  MOST_DELIVERIES,
+  MOST_FAILURE_ROWS,
+  type PodFilter,
+  timeText,
+} from '../status.ts';
+import { podNameOf } from './causes.ts';
+
+const MOST_WARNINGS = 1_000;
+
+/** The latest deliveries and warnings of this controller, the latest first. */
+export class History {
+  readonly #clock: Clock;
+  readonly #deliveries: DeliveredPod[] = [];
+  readonly #warnings: Omit<Failures, 'count'>[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Takes a report, and the Event that was made of it. */
+  record(report: DeliveryReport, { type, message }: PodNotice): void {
+    const now = this.#clock.wallClock();
+    if (report.kind === 'delivered') {
+      const { minted = 0, pushed = 0, answered = 0, delivered } = report.times;
+      prepend(this.#deliveries, MOST_DELIVERIES, {
+        ...podNameOf(report.pod),
+        seen: timeText(now - delivered),
+        // The next try may have minted already when an unanswered push turns out to have worked.
+        mintedMs: Math.round(Math.min(minted, pushed)),
+        pushedMs: Math.round(pushed),
+        // The pod's status can arrive before the answer to the last push.
+        exchangedMs: Math.round(answered < pushed ? delivered : answered),
+      });
+    } else if (type === 'Warning' && 'pod' in report && report.kind !== 'manifest-warning') {
+      const warning = { ...podNameOf(report.pod), time: timeText(now), message };
+      prepend(this.#warnings, MOST_WARNINGS, warning);
+    }
+  }
+
+  deliveries(filter: PodFilter): DeliveredPod[] {
+    return this.#deliveries.filter(filter);
+  }
+
+  failures(filter: PodFilter): Failures[] {
+    const since = timeText(this.#clock.wallClock() - FAILURES_FOR_MS);
+    const recent = this.#warnings.filter((warning) => warning.time > since && filter(warning));
+    const groups = Map.groupBy(recent, ({ namespace, role }) => `${namespace} ${role}`);
+    return [...groups.values()]
+      .slice(0, MOST_FAILURE_ROWS)
+      .flatMap(({ 0: latest, length: count }) => (latest ? { ...latest, count } : []));
+  }
+}
+
+function prepend<T>(list: T[], most: number, entry: T): void {
+  if (list.unshift(entry) > most) list.pop();
+}

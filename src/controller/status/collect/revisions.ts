@@ -1,0 +1,98 @@
+/** The revisions of workloads that ask for rollouts. They tell whether a secret or a release has broken a workload. */
+
+import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
+import { isSameVersion } from '../../../shared/wire/versions.ts';
+import { currentRevision, isGood, lastGoodRevision } from '../../rollouts/decide/revisions.ts';
+import { undoCommand } from '../../rollouts/report/commands.ts';
+import { isReady } from '../../rollouts/rollout-pod.ts';
+import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
+import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
+import { workloadNameOf } from './workloads.ts';
+
+const MOST_WORKLOADS = 10;
+const MOST_VERSIONS = 4;
+
+/** The size of the result does not depend on the number of workloads. */
+export function listRevisions(all: readonly TrackedWorkload[], filter: PodFilter): RevisionList {
+  const listed = all
+    // Until the workload has been fetched, its revisions come only from the record, which a tenant can edit.
+    .filter(({ facts }) => facts !== undefined)
+    .filter((workload) => workload.revisions.length > 1 || isFailing(workload))
+    .filter((workload) => filter(workloadNameOf(workload)))
+    .sort(
+      (a, b) =>
+        Number(isFailing(b)) - Number(isFailing(a)) ||
+        (b.templateChangedAt ?? 0) - (a.templateChangedAt ?? 0),
+    );
+  return {
+    count: listed.length,
+    failing: listed.filter(isFailing).length,
+    workloads: listed.slice(0, MOST_WORKLOADS).map(revisionsOf),
+  };
+}
+
+function isFailing({ revisions, facts }: TrackedWorkload): boolean {
+  return currentRevision(revisions, facts)?.hasFailed === true;
+}
+
+function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
+  const { revisions, facts } = workload;
+  const current = currentRevision(revisions, facts);
+  const lastGood = lastGoodRevision(revisions, current);
+  const earlier = current && (lastGood ?? revisions.at(-2));
+  // After a rotation, the last good revision has the current release, and so it is no way out of a faulty one.
+  const previousRelease = revisions.findLast(
+    (one) => isGood(one) && one.release !== facts?.release,
+  );
+  const releases = [...new Set(revisions.map(({ release }) => release))].filter(Boolean);
+  const allVersions = revisions.flatMap(({ versions }) => versions);
+  const byPath = Map.groupBy(allVersions, ({ path }) => path);
+  const differs = (own: RecordedVersion) =>
+    byPath.get(own.path)?.some((other) => !isSameVersion(own, other)) === true;
+  const wayBackTo = (revision: Revision | undefined) => {
+    const command = revision && undoCommand(workload, revision);
+    return command ? { hash: revision.hash, command } : null;
+  };
+  return {
+    ...workloadNameOf(workload),
+    comparison: earlier ? { hash: earlier.hash, ...compare(workload, current, earlier) } : null,
+    revisions: revisions.toReversed().map((revision) => {
+      const { hash, release, hasFailed, hasWorked } = revision;
+      const pods = workload.pods.filter((pod) => pod.revision === hash && !pod.isTerminating);
+      const versions = revision.versions
+        .map((one) => ({ path: one.path, version: one.version, differs: differs(one) }))
+        .sort((a, b) => Number(b.differs) - Number(a.differs));
+      return {
+        hash,
+        isCurrent: revision === current,
+        outcome: hasFailed ? 'failed' : hasWorked ? 'worked' : 'unproven',
+        release: release === '' ? null : letter(releases.indexOf(release)),
+        pods: pods.length,
+        readyPods: pods.filter(isReady).length,
+        versions: versions.slice(0, MOST_VERSIONS),
+        omittedVersions: versions.slice(MOST_VERSIONS).length,
+      };
+    }),
+    lastGood: wayBackTo(lastGood),
+    previousRelease: previousRelease === lastGood ? null : wayBackTo(previousRelease),
+  };
+}
+
+function compare(
+  { status }: TrackedWorkload,
+  current: Revision,
+  earlier: Revision,
+): { secrets: Difference; release: Difference } {
+  const hasNewSecrets = (status.comparison?.secrets.length ?? 0) > 0;
+  const areKnown = [current, earlier].every((one) => one.hasWorked || one.versions.length > 0);
+  const release = earlier.release === current.release ? 'same' : 'different';
+  return {
+    secrets: hasNewSecrets ? 'different' : areKnown ? 'same' : 'unknown',
+    release: earlier.release === '' ? 'unknown' : release,
+  };
+}
+
+/** A workload has fewer revisions than the alphabet has letters. */
+function letter(index: number): string {
+  return String.fromCharCode('A'.charCodeAt(0) + index);
+}

@@ -1,0 +1,31 @@
+/** The conditions of workloads that ask for rollouts, as the status shows them. */
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import { type Condition, conditionsOf } from '../../rollouts/report/conditions.ts';
+import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
+import type { PodName, Severity } from '../status.ts';
+import type { ListedPod } from './causes.ts';
+
+const SEVERITY: Readonly<Record<Condition['state'], Severity>> = {
+  stuck: 'problem',
+  outdated: 'problem',
+  unfollowed: 'warning',
+  rolling: 'notice',
+  waiting: 'notice',
+};
+
+export function listWorkloads(all: readonly TrackedWorkload[]): ListedPod[] {
+  return all.flatMap((workload) => {
+    const pod = workloadNameOf(workload);
+    return conditionsOf(workload).map(({ state, reason, message, remedy }) => {
+      // A group shows one remedy, and a remedy may have commands that name its workload.
+      const about = `${message} ${remedy}`;
+      const cause = { reason, severity: SEVERITY[state], about, message, remedy };
+      return { pod, cause, time: workload.lastTransitionAt };
+    });
+  });
+}
+
+export function workloadNameOf({ owner, pods }: TrackedWorkload): PodName {
+  const name = sanitize(`${owner.kind.toLowerCase()}/${owner.name}`);
+  return { namespace: owner.namespace, name, role: pods[0]?.role ?? '' };
+}

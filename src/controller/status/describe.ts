@@ -1,0 +1,213 @@
+/** The words that the page and the terminal share. */
+import { formatDuration } from '../../shared/base/duration.ts';
+import {
+  type ControllerStatus,
+  type DeliveredPod,
+  FAILURES_FOR_MS,
+  MOST_FAILURE_ROWS,
+  type PodGroup,
+  type PodGroups,
+  type PodName,
+  SEVERITY_RANK,
+  type Severity,
+  type Status,
+} from './status.ts';
+
+export interface Verdict {
+  readonly severity: Severity | 'ok';
+  readonly text: string;
+}
+
+export const MARKS: Readonly<Record<Verdict['severity'], string>> = {
+  ok: '✓',
+  notice: '…',
+  warning: '!',
+  problem: '✗',
+};
+
+/** The one thing to know first. */
+export function headline(status: Status, isFiltered: boolean): Verdict {
+  const { leader, source, waiting, controllers } = status;
+  const pod = isFiltered ? 'matching pod' : 'pod';
+  if (leader === null) {
+    return { severity: 'problem', text: 'There is no leader, so new pods get no credentials' };
+  }
+  const ofLeader = controllers.find((one) => one.pod === leader.pod);
+  if (ofLeader?.unreachable) {
+    const text = `Cannot reach the leader, ${leader.pod}, which alone knows whether pods are waiting`;
+    return { severity: 'warning', text };
+  }
+  if (leader.pod !== source) {
+    const text = `${source} is a standby. Only the leader, ${leader.pod}, knows which pods are waiting`;
+    return { severity: 'notice', text };
+  }
+  if (waiting.problems > 0) return waitingVerdict(waiting, pod);
+  const failing = ofLeader?.checks.find(({ problem }) => problem !== null);
+  if (failing) return { severity: 'problem', text: `The leader is not ready: ${failing.problem}` };
+  const ofRunning = runningVerdict(status, pod);
+  if (ofRunning !== undefined) return ofRunning;
+  if (status.rollouts?.problems) {
+    const workloads = counted(status.rollouts.problems, 'workload does', 'workloads do');
+    return { severity: 'problem', text: `${workloads} not get the new version of a secret` };
+  }
+  if (status.revisions?.failing) {
+    const workloads = counted(status.revisions.failing, 'workload has', 'workloads have');
+    return { severity: 'warning', text: `No ${pod} is stuck, but ${workloads} a failing revision` };
+  }
+  const unwell = controllers.filter((one) => stateOf(one, status).severity !== 'ok');
+  if (unwell.length > 0) {
+    const which = counted(unwell.length, 'controller needs', 'controllers need');
+    return { severity: 'warning', text: `No ${pod} is stuck, but ${which} attention` };
+  }
+  return { severity: 'ok', text: `No ${pod} is stuck` };
+}
+
+function waitingVerdict({ problems, groups }: PodGroups, pod: string): Verdict {
+  const lacking = groups
+    .filter(({ lacksContainer }) => lacksContainer)
+    .reduce((sum, { count }) => sum + count, 0);
+  const stuck = problems - lacking;
+  const texts = [
+    stuck > 0 && `${counted(stuck, `${pod} is`, `${pod}s are`)} stuck without a credential`,
+    lacking > 0 &&
+      `${counted(lacking, `${pod} has`, `${pod}s have`)} no init container to fetch secrets`,
+  ];
+  return { severity: 'problem', text: texts.filter(Boolean).join(', and ') };
+}
+
+/** What has happened comes before what soon will. */
+function runningVerdict({ stale, expiring }: Status, pod: string): Verdict | undefined {
+  const have = (count: number) => counted(count, `${pod} has`, `${pod}s have`);
+  if (stale?.problems) {
+    return { severity: 'problem', text: `${have(stale.problems)} a secret that no longer works` };
+  }
+  if (expiring.groups[0] !== undefined && (expiring.problems > 0 || !isAtRisk(stale))) {
+    const text = `${have(expiring.count)} a secret or token that has expired or soon will`;
+    return { severity: expiring.groups[0].severity, text };
+  }
+  if (!isAtRisk(stale)) return undefined;
+  return { severity: 'warning', text: `Some ${pod}s have a secret that is not kept current` };
+}
+
+function isAtRisk(stale: PodGroups | undefined): boolean {
+  return stale?.groups[0]?.severity === 'warning';
+}
+
+/** A group of pods, and how to describe the time of each. */
+export interface ShownGroup extends PodGroup {
+  /** What it counts, if not pods. */
+  readonly unit?: 'workload';
+  readonly when: (time: string) => string;
+}
+
+export interface ShownGroups {
+  readonly groups: readonly ShownGroup[];
+  readonly omittedGroups: number;
+}
+
+export function waitingGroups({ waiting, time }: Status): ShownGroups {
+  const groups = waiting.groups.map((group) => {
+    const state = group.lacksContainer ? 'known' : 'waiting';
+    return { ...group, when: (since: string) => `${state} for ${between(since, time)}` };
+  });
+  return { ...waiting, groups };
+}
+
+/** All that is known about the secrets of running pods, the most severe first. */
+export function runningGroups({ stale, expiring, time: now }: Status): ShownGroups {
+  const sinceOrIn = (time: string) =>
+    time > now ? `in ${between(now, time)}` : `for ${between(time, now)}`;
+  const groups = [
+    ...(stale?.groups ?? []).map((group) => ({ ...group, when: sinceOrIn })),
+    ...expiring.groups.map((group) => ({ ...group, when: (end: string) => timeLeft(end, now) })),
+  ].sort((a, b) => SEVERITY_RANK[a.severity] - SEVERITY_RANK[b.severity]);
+  return { groups, omittedGroups: expiring.omittedGroups + (stale?.omittedGroups ?? 0) };
+}
+
+export function rolloutGroups({ rollouts, time }: Status): ShownGroups {
+  const { groups = [], omittedGroups = 0 } = rollouts ?? {};
+  const when = (since: string) => `for ${between(since, time)}`;
+  return { groups: groups.map((group) => ({ ...group, when, unit: 'workload' })), omittedGroups };
+}
+
+export function stateOf(controller: ControllerStatus, { leader }: Status): Verdict {
+  const { pod, unreachable, checks, credentials } = controller;
+  const text = pod === leader?.pod ? 'leader' : 'standby';
+  if (unreachable !== null) return { severity: 'warning', text: 'no answer' };
+  if (checks.some(({ problem }) => problem !== null)) {
+    return { severity: 'problem', text: `${text}, not ready` };
+  }
+  return { severity: credentials.some((one) => one.expiresSoon) ? 'warning' : 'ok', text };
+}
+
+/** Undefined unless this controller has taken over from another. */
+export function takeover(pod: string, { leader, time }: Status): string | undefined {
+  if (leader?.pod !== pod || leader.previous === null) return undefined;
+  return `took over ${between(leader.since, time)} ago from ${leader.previous}`;
+}
+
+/** A new leader does not know the failures from before its time. */
+export function failuresTitle({ leader, time, failures }: Status): string {
+  const isNew = leader !== null && Date.parse(time) - Date.parse(leader.since) < FAILURES_FOR_MS;
+  const cut = failures.length < MOST_FAILURE_ROWS ? '' : ` (the latest ${MOST_FAILURE_ROWS} rows)`;
+  return `Failures ${isNew ? 'under this leader' : 'in the last hour'}${cut}`;
+}
+
+/** The role of a pod, and then the other words. A pod that lacks our init container may name no role. */
+export function withRole({ role }: Pick<PodName, 'role'>, ...words: string[]): string[] {
+  return role === '' ? words : [`role ${role}`, ...words];
+}
+
+export function omitted({ omittedGroups }: ShownGroups): string | undefined {
+  if (omittedGroups === 0) return undefined;
+  return `${counted(omittedGroups, 'more cause')}: use the filter to see the rest.`;
+}
+
+/** Of the times until the exchange, by nearest rank. */
+export function percentile(deliveries: readonly DeliveredPod[], percent: number): number {
+  const sorted = deliveries.map(({ exchangedMs }) => exchangedMs).sort((a, b) => a - b);
+  return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? 0;
+}
+
+export function deliveryTimes(deliveries: readonly DeliveredPod[]): string | undefined {
+  if (deliveries.length === 0) return undefined;
+  const [median, p99] = [50, 99].map((percent) => ms(percentile(deliveries, percent)));
+  return `median ${median}, p99 ${p99}, over ${counted(deliveries.length, 'delivery', 'deliveries')}`;
+}
+
+export function ms(value: number): string {
+  return `${number(value)} ms`;
+}
+
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${number(count)} ${count === 1 ? one : many}`;
+}
+
+/** With commas. `toLocaleString` would load megabytes of locale data into the controller. */
+export function number(value: number): string {
+  return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',');
+}
+
+export function sentence(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** A message keeps its case if it begins with a path, or with the files or variables that end the group's id. */
+export function titleOf({ id, reason, message }: PodGroup): string {
+  const beginsWithName =
+    /^\S+\//.test(message) || message.startsWith(`${id.slice(reason.length + 1)}:`);
+  return beginsWithName ? message : sentence(message);
+}
+
+const DAY_SECONDS = 86_400;
+
+export function between(from: string, to: string): string {
+  const seconds = Math.max(1, Math.round((Date.parse(to) - Date.parse(from)) / 1_000));
+  if (seconds < 2 * DAY_SECONDS) return formatDuration(seconds * 1_000);
+  return counted(Math.floor(seconds / DAY_SECONDS), 'day');
+}
+
+export function timeLeft(expires: string | null, now: string): string {
+  if (expires === null) return 'never expires';
+  return expires > now ? `${between(now, expires)} left` : `expired ${between(expires, now)} ago`;
+}

@@ -1,0 +1,99 @@
+import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
+import { parseBoolean } from '../../shared/base/user-text.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { listAll } from '../../shared/kube/collections.ts';
+import { createPodsApi, podScope } from '../../shared/kube/follow-pods.ts';
+import { findByName, settingIn } from '../../shared/kube/init-facts.ts';
+import { decodePod, hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import { parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';
+import { NO_TOKEN, parseToken } from '../../shared/wire/termination.ts';
+
+export const KEEP_ALIVE = 'pod.boostport.com/vault-keep-alive';
+
+/** What a pod says about its token. It can write anything there, so Vault must confirm it. */
+export interface TokenClaim
+  extends Pick<PodFacts, 'uid' | 'namespace' | 'name' | 'usesNamespaceRole'> {
+  readonly role: RoleName;
+  /** Empty for a batch token. Undefined if the init container has not reported one. */
+  readonly accessor: string | undefined;
+  readonly ttlMs: number;
+  /** The app does not have the token, and no lease ends with it. */
+  readonly isUnused?: true;
+}
+
+export interface PodWithTokenClaim extends PodFacts {
+  /** `opted-out` means that the pod has `vault-keep-alive: "false"`, so the controllers leave its token alone. */
+  readonly claim?: TokenClaim | 'opted-out' | undefined;
+}
+
+/**
+ * Like `decodePod`. A pod has a claim once an ordinary init container has delivered its token. A pod that logs in by
+ * itself has none: Vault does not record which pod such a token belongs to.
+ */
+export function decodePodWithTokenClaim(json: unknown): PodWithTokenClaim | undefined {
+  const pod = decodePod(json);
+  if (pod === undefined) return undefined;
+  const { metadata, spec, status } = fields(json);
+  const wanted = settingIn(fields(fields(metadata)['annotations'])[KEEP_ALIVE]);
+  if (parseBoolean(wanted ?? '') === false) {
+    return { ...pod, claim: 'opted-out', skipsKeepAlive: true };
+  }
+  if (leavesNoToken(pod, fields(spec)['initContainers'])) return { ...pod, skipsKeepAlive: true };
+  return { ...pod, claim: claimOf(pod, fields(status)) };
+}
+
+/** Whether a sidecar keeps the token, also one that follows the init container of a Job, or the app logs in by itself. */
+function leavesNoToken({ initContainer }: PodFacts, containers: unknown): boolean {
+  const [own, next] = [initContainer, `${initContainer}-sidecar`].map((name) =>
+    findByName(name, containers),
+  );
+  if (own === undefined) return false;
+  if ([own, next].some((one) => one?.['restartPolicy'] === 'Always')) return true;
+  const retrieves = findByName('RETRIEVE_TOKEN', elements(own['env']).toReversed());
+  return retrieves?.['value'] === 'false';
+}
+
+function claimOf(pod: PodFacts, status: Fields): TokenClaim | undefined {
+  const { uid, namespace, name, initState, usesNamespaceRole } = pod;
+  const role = parseRoleName(pod.approle ?? '');
+  if (role === undefined || initState.kind !== 'ended' || initState.exitCode !== 0) return;
+  const message = terminationMessageOf(pod, status);
+  if (message === NO_TOKEN) return;
+  const { accessor, ttlSeconds = 0, use } = parseToken(message) ?? {};
+  return {
+    uid,
+    namespace,
+    name,
+    role,
+    accessor,
+    ttlMs: ttlSeconds * 1_000,
+    ...(usesNamespaceRole && { usesNamespaceRole }),
+    ...(use === 'none' && { isUnused: true }),
+  };
+}
+
+/** Empty unless our init container has exited. */
+export function terminationMessageOf({ initContainer }: PodFacts, status: Fields): string {
+  const state = fields(findByName(initContainer, status['initContainerStatuses'])?.['state']);
+  return text(fields(state['terminated'])['message']) ?? '';
+}
+
+/** Whether the pod suffers if its token dies, and Vault can be asked about the token. */
+export function isWorthChecking(claim: TokenClaim): claim is TokenClaim & { accessor: string } {
+  return Boolean(claim.accessor) && !claim.isUnused;
+}
+
+/**
+ * Asks without `podSelector`, because the watch also reports a pod as deleted when it loses a label.
+ * The controller may list pods, but not get them.
+ * @throws KubeError
+ */
+export async function isPodAlive(
+  kube: KubeClient,
+  { uid, namespace, name }: TokenClaim,
+): Promise<boolean> {
+  const pods = createPodsApi(kube, podScope({ kind: 'one', name: namespace }), undefined);
+  const query = { fieldSelector: `metadata.name=${name}` };
+  const [pod] = await listAll({ ...pods, listDeadlineMs: 10_000 }, query);
+  return pod?.uid === uid && !hasEnded(pod);
+}

@@ -1,0 +1,276 @@
+import { backoffDelay } from '../../shared/base/backoff.ts';
+import { type Cancel, pause, type Timing } from '../../shared/base/clock.ts';
+import { messageOf } from '../../shared/base/errors.ts';
+import type { LogFields, Logger } from '../../shared/base/logger.ts';
+import type { Term } from '../../shared/base/term.ts';
+import { hasEnded, type PodEvent } from '../../shared/kube/pod-facts.ts';
+import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
+import { type Accessors, RISKS, type TokenRisk } from './accessors.ts';
+import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from './claim.ts';
+import {
+  CheckRound,
+  firstLookDelay,
+  renewalDelay,
+  retryBackoff,
+  secondLookDelay,
+  WorkerPool,
+} from './schedule.ts';
+
+interface KeepAliveDeps extends Timing {
+  readonly vault: Accessors;
+  /** Asks the API server. @throws KubeError */
+  readonly isAlive: (claim: TokenClaim) => Promise<boolean>;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+}
+
+/** `missing`: the watch no longer has the pod, which does not prove that it is gone. */
+type PodState = 'alive' | 'missing' | 'ended';
+
+/** Replaced when the claim or the pod's state changes, which cancels the work on the old one. */
+interface Token {
+  readonly claim: TokenClaim;
+  readonly pod: PodState;
+  readonly since: number;
+  failures: number;
+  /** How many answers in a row have said that Vault does not know the token. */
+  misses: number;
+  risk: TokenRisk | undefined;
+  /** By Vault's last answer, in milliseconds since the Unix epoch. */
+  endsAt?: number | undefined;
+  cancel: Cancel | undefined;
+}
+
+/** A standby cannot tell whether the leader has revoked a token, so it remembers the pod's end for this long. */
+const REMEMBER_MS = 10 * 60_000;
+/** How long the leader tries to revoke a token. */
+const REVOKE_FOR_MS = 24 * 3_600_000;
+/** Limits the rate of requests while Vault is failing. */
+const AFTER_FAILURE_MS = 200;
+/** So many answers in a row prove that a token is dead. */
+const MISSES = 3;
+/** Smaller differences in a token's end come from slow answers and from clocks. */
+const SET_BACK_MS = 60_000;
+/** Timers and the wall clock do not agree to the millisecond. */
+const TOLERANCE_MS = 100;
+
+/**
+ * Renews each pod's token while the pod lives, checks in between that it still exists, and revokes it afterwards.
+ * Every controller tracks the tokens, and only the leader sends requests.
+ */
+export class KeepAlive implements Disposable {
+  readonly #deps: KeepAliveDeps;
+  /** By the pod's UID. */
+  readonly #tokens = new Map<string, Token>();
+  /** Separate, so that a wave of one kind, or a slow API server, does not delay the other. */
+  readonly #renewals = new WorkerPool<Token>((token) => this.#visit(token));
+  readonly #revocations = new WorkerPool<Token>((token) => this.#visit(token));
+  readonly #checks = new WorkerPool<Token>((token) => this.#check(token));
+  readonly #round = new CheckRound<Token>();
+  #cancelRound: Cancel | undefined;
+  /** The pods that the current list has not reported yet. */
+  #unlisted = new Set<string>();
+  #term: Term | undefined;
+
+  constructor(deps: KeepAliveDeps) {
+    this.#deps = deps;
+    deps.metrics.onScrape(() => this.#measure());
+  }
+
+  take(event: PodEvent): void {
+    if (event.kind === 'pod') this.#see(event.facts);
+    if (event.kind === 'gone') this.#miss(event.uid);
+    if (event.kind === 'sync-started') this.#unlisted = new Set(this.#tokens.keys());
+    if (event.kind === 'sync-finished') for (const uid of this.#unlisted) this.#miss(uid);
+  }
+
+  lead(term: Term): void {
+    this.#term = term;
+    for (const token of this.#tokens.values()) this.#start(token);
+    this.#cancelRound?.();
+    this.#checkNext();
+  }
+
+  /** What the leader knows about a pod's token. */
+  outlook(uid: string): Readonly<Pick<Token, 'risk' | 'endsAt'>> | undefined {
+    return this.#tokens.get(uid);
+  }
+
+  [Symbol.dispose](): void {
+    this.#term = undefined;
+    this.#cancelRound?.();
+    for (const uid of this.#tokens.keys()) this.#forget(uid);
+  }
+
+  #see(pod: PodWithTokenClaim): void {
+    this.#unlisted.delete(pod.uid);
+    if (pod.claim === 'opted-out') return this.#forget(pod.uid);
+    const known = this.#tokens.get(pod.uid);
+    // A pod that loses its annotations or its termination message still has its token.
+    const accessor = pod.claim?.accessor ?? known?.claim.accessor;
+    const claim = known && accessor === known.claim.accessor ? known.claim : pod.claim;
+    const state = hasEnded(pod) ? 'ended' : 'alive';
+    if (claim && (claim !== known?.claim || state !== known.pod)) this.#track(claim, state);
+  }
+
+  #miss(uid: string): void {
+    this.#unlisted.delete(uid);
+    const known = this.#tokens.get(uid);
+    if (known?.pod === 'alive') this.#track(known.claim, 'missing');
+  }
+
+  #track(claim: TokenClaim, pod: PodState): void {
+    this.#forget(claim.uid);
+    const since = this.#deps.clock.now();
+    const token = { claim, pod, since, failures: 0, misses: 0, risk: undefined, cancel: undefined };
+    this.#tokens.set(claim.uid, token);
+    if (pod === 'alive' && isWorthChecking(claim)) this.#round.add(token, since);
+    this.#start(token);
+  }
+
+  #forget(uid: string): void {
+    const token = this.#tokens.get(uid);
+    if (token === undefined) return;
+    token.cancel?.();
+    this.#round.remove(token);
+    this.#tokens.delete(uid);
+  }
+
+  #start(token: Token): void {
+    this.#plan(token, token.pod === 'alive' ? firstLookDelay(token.claim) : 0);
+  }
+
+  /** Sets the token's only timer. */
+  #plan(token: Token, inMs: number): void {
+    const { clock } = this.#deps;
+    if (!this.#isCurrent(token)) return;
+    token.cancel?.();
+    if (this.#hasTerm()) {
+      const lane = token.pod === 'alive' ? this.#renewals : this.#revocations;
+      token.cancel = clock.callAt(clock.now() + inMs, () => lane.add(token));
+    } else if (token.pod !== 'alive') {
+      token.cancel = clock.callAt(clock.now() + REMEMBER_MS, () => this.#forget(token.claim.uid));
+    }
+  }
+
+  /** A slow Vault slows the round down, so that no backlog builds up. */
+  #checkNext(): void {
+    if (!this.#hasTerm()) return;
+    const { clock } = this.#deps;
+    const due = this.#checks.isBehind ? [] : this.#round.take(clock.now());
+    for (const token of due) this.#checks.add(token);
+    this.#cancelRound = clock.callAt(this.#round.nextAt(clock.now()), () => this.#checkNext());
+  }
+
+  /** A failed request says nothing about the token. A dead token stays in the round, so a wrong verdict is corrected. */
+  async #check(token: Token): Promise<void> {
+    const { claim } = token;
+    if (!this.#mayAct(token) || !isWorthChecking(claim)) return;
+    const { vault, clock } = this.#deps;
+    const leftMs = await vault.timeLeft(claim.accessor).catch(() => 'failed' as const);
+    if (leftMs === 'failed') return;
+    if (leftMs === undefined) return token.misses === 0 ? this.#noteMiss(token) : undefined;
+    // A restore of Vault undoes renewals, so the token may not last until the next one.
+    const isSetBack = clock.wallClock() + leftMs < (token.endsAt ?? 0) - SET_BACK_MS;
+    if (token.misses === 0 && !isSetBack) return;
+    token.misses = 0;
+    this.#plan(token, 0);
+  }
+
+  #noteMiss(token: Token): void {
+    token.misses += 1;
+    if (token.misses < MISSES) return this.#plan(token, secondLookDelay(token.claim));
+    if (token.claim.isUnused) return this.#note(token, undefined);
+    token.endsAt = Math.min(token.endsAt ?? Infinity, this.#deps.clock.wallClock());
+    this.#note(token, 'gone');
+  }
+
+  async #visit(token: Token): Promise<void> {
+    if (!this.#mayAct(token)) return this.#retry(token);
+    try {
+      await (token.pod === 'alive' ? this.#renew(token) : this.#revoke(token));
+    } catch (error) {
+      this.#note(token, 'failing', messageOf(error));
+      this.#retry(token);
+      await pause(this.#deps.clock, AFTER_FAILURE_MS);
+    }
+  }
+
+  async #renew(token: Token): Promise<void> {
+    const { vault, clock, metrics } = this.#deps;
+    const { claim } = token;
+    const found = await vault.lookUp(claim);
+    if (!this.#mayAct(token)) return this.#retry(token);
+    if (found.risk === 'gone') return this.#noteMiss(token);
+    token.misses = 0;
+    token.endsAt = found.isOwn ? clock.wallClock() + found.leftMs : undefined;
+    if (!found.isOwn) return this.#note(token, found.risk);
+    const ageMs = Math.max(0, found.ttlMs - found.leftMs);
+    let dueInMs = renewalDelay(claim.uid, found.ttlMs, clock.wallClock() - ageMs) - ageMs;
+    if (dueInMs < TOLERANCE_MS) {
+      const ttlMs = await vault.renew(claim);
+      token.endsAt = clock.wallClock() + ttlMs;
+      dueInMs = renewalDelay(claim.uid, ttlMs, clock.wallClock());
+      metrics.tokens.actions.inc({ action: 'renewed' });
+    }
+    token.failures = 0;
+    this.#note(token, found.risk);
+    this.#plan(token, dueInMs);
+  }
+
+  async #revoke(token: Token): Promise<void> {
+    const { vault, isAlive, clock, logger, metrics } = this.#deps;
+    const { claim } = token;
+    if (clock.now() - token.since > REVOKE_FOR_MS) return this.#forget(claim.uid);
+    const { isOwn } = await vault.lookUp(claim);
+    const isUnwatched = isOwn && token.pod === 'missing' && (await isAlive(claim));
+    if (!this.#mayAct(token)) return this.#retry(token);
+    if (isUnwatched) {
+      const message = 'the pod no longer matches kubernetes.podSelector, so its token will expire';
+      logger.warn({ ...about(claim), remedy: "restore the pod's labels" }, message);
+    } else if (isOwn) {
+      await vault.revoke(claim);
+      metrics.tokens.actions.inc({ action: 'revoked' });
+      logger.info(about(claim), 'revoked the token of a pod that has ended');
+    }
+    if (this.#isCurrent(token)) this.#forget(claim.uid);
+  }
+
+  #retry(token: Token): void {
+    token.failures += 1;
+    const backoff = retryBackoff(token.claim);
+    this.#plan(token, backoffDelay(backoff, token.failures, this.#deps.random()));
+  }
+
+  #isCurrent(token: Token): boolean {
+    return this.#tokens.get(token.claim.uid) === token;
+  }
+
+  #hasTerm(): boolean {
+    return this.#term?.signal.aborted === false;
+  }
+
+  #mayAct(token: Token): boolean {
+    return this.#isCurrent(token) && this.#term?.isValid(this.#deps.clock.now()) === true;
+  }
+
+  #note(token: Token, risk: TokenRisk | undefined, detail?: string): void {
+    if (risk !== undefined && risk !== token.risk) {
+      const [message, remedy] = RISKS[risk];
+      this.#deps.logger.warn({ ...about(token.claim), reason: risk, detail, remedy }, message);
+    }
+    token.risk = risk;
+  }
+
+  #measure(): void {
+    const { atRisk } = this.#deps.metrics.tokens;
+    atRisk.reset();
+    if (!this.#hasTerm()) return;
+    const byRisk = Map.groupBy(this.#tokens.values(), ({ risk }) => risk);
+    for (const [reason, { length }] of byRisk) if (reason) atRisk.set({ reason }, length);
+  }
+}
+
+function about({ namespace, name, uid, role }: TokenClaim): LogFields {
+  return { pod: `${namespace}/${name}`, uid, role };
+}

@@ -1,0 +1,180 @@
+import { messageOf } from '../shared/base/errors.ts';
+import { createLog } from '../shared/base/logger.ts';
+import { sanitize } from '../shared/base/sanitize.ts';
+import type { ClientToken } from '../shared/vault/token.ts';
+import {
+  encodeFailure,
+  encodeToken,
+  HANDED_OVER,
+  InitError,
+  NO_TOKEN,
+} from '../shared/wire/termination.ts';
+import { writeCredential } from './credential-files.ts';
+import { type LogIn, type Login, tokenOf } from './login/login.ts';
+import { logInByPush } from './login/push/log-in-by-push.ts';
+import { logInByServiceAccount } from './login/service-account.ts';
+import { BadSettingsError, listen, type Machine, type OwnPod, readOwnPod } from './pod.ts';
+import type { WrittenSecrets } from './pod-secrets.ts';
+import { currentProblems } from './problems.ts';
+import { revoke } from './retry.ts';
+import { serveProbes } from './server/probes.ts';
+import type { Server } from './server/server.ts';
+import { resumeOrLogIn } from './sidecar/resume.ts';
+import { startSidecar } from './sidecar/sidecar.ts';
+import { claimState } from './sidecar/state-owner.ts';
+import { EXIT } from './usage.ts';
+
+/** After a failure, the revocation of the token may delay the error report by at most this long. */
+const REVOKE_AFTER_FAILURE_MS = 2_000;
+
+/** Runs the init container and resolves with its exit code. Errors go to the log and to the termination message. */
+export function run(machine: Machine, logIn: LogIn = logInAsConfigured): Promise<number> {
+  return provideSecrets(machine, logIn).catch((error: unknown) => reportError(machine, error));
+}
+
+/**
+ * Runs every step of the init container, in order, and resolves with the exit code.
+ * @throws BadSettingsError, or InitError
+ */
+async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
+  // Read the settings, discard what another pod has saved, and open the port for pushes and probes.
+  const pod = readOwnPod(machine);
+  claimState(pod);
+  using server = await listen(pod);
+  const probes = serveProbes(pod, server);
+
+  // Get a token, or reuse the one that an earlier run saved. From then on, SIGTERM is caught instead of ending the
+  // process, because the token has to be revoked first. `stopSignal` resolves with the exit code for the signal.
+  using login = await resumeOrLogIn(pod, server, logIn);
+  const token = tokenOf(login);
+  const stopSignal = pod.catchStopSignal();
+
+  // Write the secrets, and then the token.
+  const written = await writeFiles(pod, login, stopSignal);
+  if ('exitCode' in written) return written.exitCode;
+  if (token === undefined || !pod.settings.keepRenewing) {
+    pod.writeTermination(successMessage(pod, token, written.secrets));
+    return EXIT.written;
+  }
+
+  // As a native sidecar, keep the token and the secrets fresh.
+  const sidecar = startSidecar(pod, login, token, written.secrets);
+  probes.setSidecar(sidecar);
+  pod.keepMemorySmall();
+  const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.kubeletTooOld]);
+  if (cause === 'spent') {
+    sidecar.stop('spent');
+    pod.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
+    return EXIT.spent;
+  }
+  if (cause === 'denied') {
+    sidecar.stop('kept');
+    pod.log.warn({}, 'the token has lost its rights: exiting to try a new one on restart');
+    return EXIT.spent;
+  }
+
+  // The pod is terminating, or its kubelet is too old for variables (`cause` is then an InitError). Revoking the
+  // token also revokes the leases of its secrets.
+  const shouldRevoke = pod.settings.revokeOnExit || cause instanceof InitError;
+  sidecar.stop(shouldRevoke ? 'revoked' : 'kept');
+  const revocationFailed = shouldRevoke && !(await sidecar.revoke());
+  if (cause instanceof InitError) throw cause;
+  return revocationFailed ? EXIT.failed : EXIT.written;
+}
+
+/** With VAULT_ROLE the pod logs in by itself. Otherwise it waits for the controller's push. */
+function logInAsConfigured(pod: OwnPod, server: Server): Promise<Login> {
+  const { serviceAccountLogin, pinnedVault } = pod.settings;
+  return serviceAccountLogin?.gets === 'token' && pinnedVault !== undefined
+    ? logInByServiceAccount(pod, serviceAccountLogin, pinnedVault)
+    : logInByPush(pod, server);
+}
+
+/**
+ * Writes the secrets and the credential, and reports the result to the controller if it pushed the credential. If
+ * writing fails, a new token is revoked, so that restarts don't leave leases behind, such as database users.
+ * @returns the written secrets, or the exit code if a stop signal arrived first
+ * @throws InitError
+ */
+async function writeFiles(
+  pod: OwnPod,
+  login: Login,
+  stopSignal: Promise<number>,
+): Promise<{ secrets: WrittenSecrets | undefined } | { exitCode: number }> {
+  const { vault, role, accessors } = login;
+  const token = tokenOf(login);
+  let secrets: WrittenSecrets | undefined;
+  try {
+    // Any pod can send a push, so the version counts only now that the push has led to a login.
+    const oldKubelet = pod.secrets?.kubeletProblem(login.kubeletVersion);
+    if (oldKubelet !== undefined) throw oldKubelet;
+    if (token !== undefined && pod.secrets !== undefined) {
+      const writing = pod.secrets.write({ vault, login: token, role }, pod.timeoutAt);
+      const result = await Promise.race([writing, stopSignal]);
+      if (typeof result === 'number') {
+        if (pod.settings.revokeOnExit || !login.isResumed) await revoke(pod, vault, token);
+        return { exitCode: result };
+      }
+      secrets = result;
+    }
+    writeCredential(pod.files, pod.settings, login.credential, login);
+  } catch (error) {
+    if (token && !login.isResumed) {
+      await revoke(pod, vault, token, accessors, REVOKE_AFTER_FAILURE_MS);
+    }
+    await login.reportFailure(messageOf(error));
+    throw error;
+  }
+  pod.log.info({ ...accessors, vaultAddr: sanitize(login.address) }, 'the credential is written');
+  await login.reportSuccess();
+  return { secrets };
+}
+
+/** Builds the termination message that tells the controllers which token to keep alive, and when the secrets expire. */
+function successMessage(
+  { clock, settings }: OwnPod,
+  clientToken: ClientToken | undefined,
+  secrets?: WrittenSecrets,
+): string {
+  if (clientToken === undefined) return NO_TOKEN;
+  // The token is saved for a sidecar that starts next. That sidecar renews it, so the controllers must not.
+  if (settings.statePath !== undefined) return HANDED_OVER;
+  const { token, accessor, leaseDurationSeconds: ttlSeconds } = clientToken;
+  const { shortestTtlMs = Infinity, hasLeases = false, expiring, problems = [] } = secrets ?? {};
+  const appHasToken = settings.writeToken || settings.tokenFile !== undefined;
+  const secretTtlSeconds =
+    shortestTtlMs === Infinity ? undefined : Math.max(0, Math.round(shortestTtlMs / 1_000));
+  return encodeToken(
+    {
+      accessor: sanitize(accessor, [token]),
+      ttlSeconds,
+      secretTtlSeconds,
+      expiring,
+      // If the app does not get the token, `use` tells the controllers whether any leases depend on the token.
+      use: appHasToken ? undefined : hasLeases ? 'leases' : 'none',
+      problems: currentProblems(problems, clock),
+    },
+    secrets?.versions,
+  );
+}
+
+/**
+ * Writes the error to the log and to the termination message, and returns the exit code.
+ * @throws the error itself if it is unexpected, which means a bug
+ */
+function reportError({ clock, writeLine, writeTermination }: Machine, error: unknown): number {
+  const log = createLog('warn', clock, writeLine);
+  if (error instanceof BadSettingsError) {
+    // The warnings are logged too, because a misspelled variable name often explains the error.
+    for (const warning of error.warnings) log.warn({}, warning);
+    for (const { variable, problem } of error.problems) {
+      log.error({ variable }, `${variable} ${problem}`);
+    }
+    writeTermination(encodeFailure({ reason: 'bad-settings', message: error.message }));
+    return EXIT.badSettings;
+  }
+  if (!(error instanceof InitError)) throw error;
+  log.error({}, error.message);
+  writeTermination(encodeFailure(error));
+  return EXIT.failed;
+}

@@ -1,0 +1,36 @@
+import type { Secret } from '../../../shared/base/secret.ts';
+import type { CallOptions } from '../../../shared/vault/client/vault-client.ts';
+import { FinalVaultError } from '../../../shared/vault/client/vault-error.ts';
+import { readRoleId } from '../../../shared/vault/token.ts';
+import { InitError } from '../../../shared/wire/termination.ts';
+import type { OwnPod } from '../../pod.ts';
+import type { ServiceAccountLogin } from '../login-settings.ts';
+import { requestToken } from '../service-account.ts';
+import type { Target } from './target.ts';
+
+/**
+ * Reads the role_id of a namespace's AppRole, after logging in with the pod's service account. The controllers can
+ * create a secret_id but cannot read the role_id, so a login to the AppRole needs both them and the service account.
+ * @throws RetryableVaultError, or InitError if Vault refuses
+ */
+export async function fetchRoleId(
+  pod: Pick<OwnPod, 'readFile' | 'log'>,
+  serviceAccountLogin: ServiceAccountLogin,
+  { vault, mount, role }: Target,
+  options: CallOptions,
+): Promise<Secret> {
+  const path = `auth/${mount}/role/${role}/role-id`;
+  const { token } = await requestToken(pod, vault, serviceAccountLogin, options);
+  try {
+    return await readRoleId(vault, path, token, options);
+  } catch (error) {
+    if (!(error instanceof FinalVaultError)) throw error;
+    let problem = error.detail;
+    if (error.kind === 'denied') {
+      problem = `the policy of auth/${serviceAccountLogin.mount}/role/${serviceAccountLogin.role} is missing or was changed, or ${role} is another namespace's role`;
+    } else if (error.kind === 'missing') {
+      problem = 'the role was deleted after the push';
+    }
+    throw new InitError('login-refused', `the service account cannot read ${path}: ${problem}`);
+  }
+}

@@ -1,0 +1,143 @@
+import { backoffDelay } from '../../shared/base/backoff.ts';
+import { pause } from '../../shared/base/clock.ts';
+import { formatDuration } from '../../shared/base/duration.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import type { CallOptions, VaultClient } from '../../shared/vault/client/vault-client.ts';
+import { isVaultError, RetryableVaultError } from '../../shared/vault/client/vault-error.ts';
+import { readCredential, UnreadableCredentialError } from '../../shared/vault/own-token/sources.ts';
+import { RefusedLoginError } from '../../shared/vault/refused-login.ts';
+import { type ClientToken, loginKubernetes } from '../../shared/vault/token.ts';
+import { InitError } from '../../shared/wire/termination.ts';
+import type { PinnedSettings } from '../pins.ts';
+import type { OwnPod } from '../pod.ts';
+import { connectToPinnedVault } from '../vault-connection.ts';
+import { type Login, loginWithToken } from './login.ts';
+import type { ServiceAccountLogin } from './login-settings.ts';
+
+/**
+ * A starting pod should log in soon after a Vault outage ends. A running app still has its files, so it can wait
+ * longer.
+ */
+const STARTUP_BACKOFF = { baseMs: 200, capMs: 5_000 };
+const SIDECAR_BACKOFF = { baseMs: 500, capMs: 30_000 };
+/**
+ * Each attempt gets this much more time than the previous one. If the API server hangs, Vault reports that only after
+ * its own TokenReview request has timed out, so a short attempt would never see the cause.
+ */
+const ATTEMPT_TIMEOUT_STEP_MS = 10_000;
+const MAX_ATTEMPT_TIMEOUT_MS = 60_000;
+const MIN_ATTEMPT_TIMEOUT_MS = 2_000;
+/**
+ * Vault answers a failed TokenReview with a bare "permission denied". The pod gives up only after this many such
+ * refusals, so that a brief API server failure does not fail a Job.
+ */
+const MAX_UNEXPLAINED_REFUSALS = 5;
+
+/**
+ * Makes one login request with the service account token. The token's file is read each time, because the kubelet
+ * rotates it.
+ * @throws RetryableVaultError, or InitError if the login is refused
+ */
+export async function requestToken(
+  { readFile, log }: Pick<OwnPod, 'readFile' | 'log'>,
+  vault: VaultClient,
+  { mount, role, jwtFile }: ServiceAccountLogin,
+  options: CallOptions,
+): Promise<ClientToken> {
+  try {
+    const jwt = await readCredential(jwtFile, async (path) => readFile(path));
+    return await loginKubernetes(vault, { mount, role, jwt }, options);
+  } catch (error) {
+    if (error instanceof UnreadableCredentialError) {
+      const advice = 'mount one, or correct VAULT_LOGIN_TOKEN_FILE';
+      throw new InitError(
+        'login-refused',
+        `no service account token: ${advice} (${error.message})`,
+      );
+    }
+    if (!(error instanceof RefusedLoginError)) throw error;
+    log.debug({ reason: error.message }, 'Vault has refused the service account token');
+    throw new InitError('login-refused', error.advice, { cause: error });
+  }
+}
+
+/**
+ * Logs in a pod with VAULT_ROLE, which needs no controller. While Vault is unavailable, it retries until TIMEOUT.
+ * @throws InitError
+ */
+export async function logInByServiceAccount(
+  pod: OwnPod,
+  serviceAccountLogin: ServiceAccountLogin,
+  pinnedVault: PinnedSettings,
+): Promise<Login> {
+  const { clock, log, settings, timeoutAt } = pod;
+  const { mount } = serviceAccountLogin;
+  const role = sanitize(serviceAccountLogin.role);
+  log.info({ mount, role }, 'logging in with the service account');
+  const connection = connectToPinnedVault(pod, pinnedVault);
+  try {
+    const token = await requestTokenWithRetries(pod, connection.vault, serviceAccountLogin, {
+      timeoutAt,
+    });
+    return loginWithToken(connection, token, role, clock.now());
+  } catch (error) {
+    connection.vault.close();
+    if (!isVaultError(error)) throw error;
+    const problem = `could not log in within ${formatDuration(settings.timeoutMs)} (TIMEOUT)`;
+    throw new InitError('vault-unavailable', `${problem}: ${error.detail}`);
+  }
+}
+
+/**
+ * Gets a new token for a running sidecar. It retries even after a refusal, because exiting would only make the running
+ * app unready.
+ * @throws the abort reason if the signal is aborted
+ */
+export function logInAgain(
+  pod: OwnPod,
+  vault: VaultClient,
+  serviceAccountLogin: ServiceAccountLogin,
+  signal: AbortSignal,
+): Promise<ClientToken> {
+  return requestTokenWithRetries(pod, vault, serviceAccountLogin, { timeoutAt: Infinity, signal });
+}
+
+/**
+ * Retries the login until `timeoutAt`, and logs each new reason for a failure. A starting pod gives up when Vault
+ * refuses the login, unless the refusal may be temporary. A running sidecar passes Infinity, and never gives up.
+ */
+async function requestTokenWithRetries(
+  pod: OwnPod,
+  vault: VaultClient,
+  serviceAccountLogin: ServiceAccountLogin,
+  { timeoutAt, ...options }: { readonly timeoutAt: number } & Pick<CallOptions, 'signal'>,
+): Promise<ClientToken> {
+  const { clock, random, log } = pod;
+  const isAppRunning = timeoutAt === Infinity;
+  let lastReason = '';
+  let unexplainedRefusals = 0;
+  for (let attempt = 1; ; attempt += 1) {
+    const leftMs = Math.max(MIN_ATTEMPT_TIMEOUT_MS, timeoutAt - clock.now());
+    const deadlineMs = Math.min(attempt * ATTEMPT_TIMEOUT_STEP_MS, MAX_ATTEMPT_TIMEOUT_MS, leftMs);
+    try {
+      return await requestToken(pod, vault, serviceAccountLogin, { ...options, deadlineMs });
+    } catch (error) {
+      if (!(error instanceof InitError || error instanceof RetryableVaultError)) throw error;
+      const isVague = error.cause instanceof RefusedLoginError && error.cause.isVague;
+      const shouldRetry =
+        isAppRunning ||
+        !(error instanceof InitError) ||
+        (isVague && ++unexplainedRefusals < MAX_UNEXPLAINED_REFUSALS);
+      const delay = backoffDelay(
+        isAppRunning ? SIDECAR_BACKOFF : STARTUP_BACKOFF,
+        attempt,
+        random(),
+      );
+      if (!shouldRetry || clock.now() + delay >= timeoutAt) throw error;
+      const reason = error.message;
+      if (reason !== lastReason) log.warn({ reason }, 'could not log in: retrying');
+      lastReason = reason;
+      await pause(clock, delay, options.signal);
+    }
+  }
+}

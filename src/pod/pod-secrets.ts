@@ -1,0 +1,113 @@
+/**
+ * The interface between the init container's login code and `src/pod/secrets`, which turns Vault secrets into files and
+ * environment variables.
+ */
+
+import type { IncomingMessage } from 'node:http';
+import type { Environment } from '../shared/base/user-text.ts';
+import type { VaultClient } from '../shared/vault/client/vault-client.ts';
+import type { ClientToken } from '../shared/vault/token.ts';
+import type { InitError } from '../shared/wire/termination.ts';
+import type { VersionReport } from '../shared/wire/versions.ts';
+import type { ServiceAccountLogin } from './login/login-settings.ts';
+import type { LocalProblem } from './problems.ts';
+import type { RetryDeps } from './retry.ts';
+import type { Settings } from './settings.ts';
+import type { StateFileDeps } from './sidecar/state-file.ts';
+import type { Problem } from './variables.ts';
+
+/**
+ * Parses which secrets the pod asks for, or returns the problems in that request. `src/pod/secrets` implements this
+ * function. It is passed in rather than imported, so that pods without secrets don't load that code.
+ */
+export type PlanPodSecrets = (deps: PodSecretsDeps) => PodSecrets | readonly Problem[];
+
+export interface PodSecretsDeps extends RetryDeps, StateFileDeps {
+  readonly environment: Environment;
+  readonly settings: Settings;
+}
+
+/** The files and variables that the pod asks for. */
+export interface PodSecrets {
+  /**
+   * Reads the secrets and writes their files as one set, retrying until `deadlineAt` on the monotonic clock. When it is
+   * called again with a new token, it continues from the state that `SecretRotation.save` stored.
+   * @throws InitError
+   */
+  write(access: VaultAccess, deadlineAt: number): Promise<WrittenSecrets>;
+  /** Removes the secrets that another pod has left in the volumes. It throws if that fails. */
+  discard(): void;
+  /**
+   * Answers the liveness probe of an app container with `vault-on-change: restart`. It resolves with the reason why the
+   * probe fails, or with undefined if the probe succeeds.
+   */
+  readonly answerLiveness: (
+    container: string,
+    request: IncomingMessage,
+  ) => Promise<string | undefined>;
+  /**
+   * Returns an error if the kubelet is too old to give the app its variables.
+   * @param version from the controller's push, or the User-Agent of a probe
+   */
+  kubeletProblem(version: string | undefined): InitError | undefined;
+}
+
+/** A Vault to read from, and the token to read with. */
+export interface VaultAccess {
+  readonly vault: VaultClient;
+  readonly login: ClientToken;
+  /** The name of the role that issued the token, sanitized for use in messages. */
+  readonly role: string;
+  /** The service account login, which is only used in messages. It is undefined for a pod with VAULT_ROLE_ID. */
+  readonly serviceAccountLogin?: ServiceAccountLogin | undefined;
+}
+
+export interface WrittenSecrets {
+  /** The TTL of the secret that expires first, or Infinity if no secret expires. */
+  readonly shortestTtlMs: number;
+  /** The names of the files and variables that expire. */
+  readonly expiring: readonly string[];
+  readonly hasLeases: boolean;
+  /** The problems that were already known when the files were first written. */
+  readonly problems: readonly LocalProblem[];
+  /** The versions of the secrets, which are reported only if REPORT_VERSIONS is true. */
+  readonly versions?: VersionReport | undefined;
+  /** Renews the secrets, and replaces the files when one of them changes, until the signal aborts. */
+  keepFresh(tokenState: TokenState, signal: AbortSignal): SecretRotation;
+}
+
+/** The state of the Vault token that reads the secrets. A secret's lease ends when that token expires. */
+export interface TokenState {
+  /** The time on the monotonic clock at which the token expires. */
+  readonly endsAt: number;
+  /**
+   * Call this when Vault has denied access to a secret, so that the sidecar can try to get a better token. It resolves
+   * once the sidecar has decided to keep the current token.
+   * @param hasLostEngine checks whether the token has lost all access to the secret's engine
+   */
+  onDenial(hasLostEngine: () => Promise<boolean>): Promise<void>;
+}
+
+/** The capability that a Vault policy must grant on a path for one secret. */
+export interface RequiredCapability {
+  readonly path: string;
+  readonly capability: 'read' | 'update';
+}
+
+/** The background work that keeps the secrets of one token fresh. */
+export interface SecretRotation {
+  /**
+   * Returns the problems that keep files and variables from being current, including those that begin in the future.
+   */
+  problems(): LocalProblem[];
+  requiredCapabilities(): RequiredCapability[];
+  /** Returns whether any secret would become invalid if the token expired or was revoked. */
+  dependsOnToken(): boolean;
+  /** Saves the secrets for the next token, and for the next run of the sidecar. */
+  save(tokenEndsAt: number): void;
+  /**
+   * Considers the secrets that should have been renewed or replaced by now, and returns the time left until the first of
+   * them expires. The result is negative if it has expired, and undefined if no secret is overdue.
+   */
+  overdueExpiresInMs(): number | undefined;
+}

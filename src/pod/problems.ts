@@ -1,0 +1,89 @@
+/**
+ * The sidecar reports problems with its secrets through its readiness probe. It can pass a probe with a warning, which
+ * the kubelet records as a Warning Event on the pod.
+ */
+import type { Clock } from '../shared/base/clock.ts';
+import {
+  fitProblems,
+  PROBLEM_REASONS,
+  type ProblemReason,
+  type SecretProblem,
+} from '../shared/wire/secret-problem.ts';
+
+/**
+ * A problem that keeps one file or variable from being current, as this process records it before reporting it. Its
+ * times are on the monotonic clock.
+ */
+export interface LocalProblem {
+  readonly reason: ProblemReason;
+  readonly name: string;
+  /** The problem is reported only from this time on, which can be in the future. */
+  readonly reportFrom: number;
+  /** The time to show in the problem's message. It defaults to `reportFrom`. */
+  readonly time?: number;
+  /** Whether the app cannot work because of the problem. The pod then becomes unready, and leaves its Services. */
+  readonly isFatal?: boolean;
+}
+
+/**
+ * Vault may be unavailable for this long, for example during a leader election, before the pod gets a Warning Event.
+ */
+export const OUTAGE_GRACE_MS = 30_000;
+
+/**
+ * How long probes are answered with a warning. It exceeds the default probe period, so the kubelet sees each warning.
+ */
+const WARNING_DURATION_MS = 12_000;
+/**
+ * When a warning is first repeated. This is early because the first warning can be lost: after 25 Warning Events for a
+ * pod, the kubelet records only one every five minutes.
+ */
+const FIRST_REPEAT_MS = 5 * 60_000;
+/** Warnings are repeated at this interval, because Kubernetes deletes Events after an hour. */
+const REPEAT_MS = 30 * 60_000;
+
+/** Returns the problems that have already begun, merged into one for each reason, in the format that is reported. */
+export function currentProblems(
+  localProblems: readonly LocalProblem[],
+  clock: Clock,
+): SecretProblem[] {
+  const now = clock.now();
+  const problems = PROBLEM_REASONS.flatMap((reason) => {
+    const matching = localProblems.filter(
+      (problem) => problem.reason === reason && problem.reportFrom <= now,
+    );
+    if (matching.length === 0) return [];
+    const times = matching.map(({ reportFrom, time = reportFrom }) => time);
+    // An outdated variable is reported with its latest change. Other problems are reported with their earliest time.
+    const useLatest = reason === 'variable-expired' || reason === 'variable-outdated';
+    const unixMs = clock.wallClock() - now + (useLatest ? Math.max(...times) : Math.min(...times));
+    const names = [...new Set(matching.map(({ name }) => name))];
+    return { reason, names, time: Math.round(unixMs / 1_000) * 1_000 };
+  });
+  return fitProblems(problems);
+}
+
+/**
+ * Decides how to answer a readiness probe. The answer depends on the time and not on earlier probes, since anyone can
+ * send a probe. The kubelet does not show why a probe failed, so a fatal problem is first reported as a warning.
+ * @param startedAt the time at which this run of the sidecar began to answer probes
+ */
+export function readinessOf(
+  localProblems: readonly LocalProblem[],
+  startedAt: number,
+  now: number,
+): 'ready' | 'warn' | 'unready' {
+  // A restarted sidecar also begins with the warning, because it must pass its startup probe. Otherwise the kubelet
+  // would stop the sidecar, which would revoke the leases of all other secrets.
+  const ageOf = ({ reportFrom }: LocalProblem) => now - Math.max(reportFrom, startedAt);
+  if (localProblems.some((problem) => problem.isFatal && ageOf(problem) >= WARNING_DURATION_MS)) {
+    return 'unready';
+  }
+  const isWarningDue = (problem: LocalProblem) => {
+    const ageMs = ageOf(problem);
+    const sinceWarningMs =
+      ageMs < REPEAT_MS && ageMs >= FIRST_REPEAT_MS ? ageMs - FIRST_REPEAT_MS : ageMs % REPEAT_MS;
+    return ageMs >= 0 && sinceWarningMs < WARNING_DURATION_MS;
+  };
+  return localProblems.some(isWarningDue) ? 'warn' : 'ready';
+}

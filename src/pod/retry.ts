@@ -1,0 +1,87 @@
+import { type Backoff, backoffDelay } from '../shared/base/backoff.ts';
+import { pause, type Timing } from '../shared/base/clock.ts';
+import type { LogFields, Logger } from '../shared/base/logger.ts';
+import { sanitize } from '../shared/base/sanitize.ts';
+import type { Secret } from '../shared/base/secret.ts';
+import type { CallOptions, VaultClient } from '../shared/vault/client/vault-client.ts';
+import { isVaultError, RetryableVaultError } from '../shared/vault/client/vault-error.ts';
+import { type ClientToken, revokeSelf } from '../shared/vault/token.ts';
+
+export interface RetryDeps extends Timing {
+  readonly log: Logger;
+}
+
+interface RetryOptions {
+  /** No attempt starts or continues after this time on the monotonic clock. */
+  readonly deadlineAt: number;
+  /** These secrets are removed from log lines, because Vault may echo them in its errors. */
+  readonly secrets: readonly Secret[];
+  /** This is called after a failed attempt that Vault may still have carried out. It returns whether to retry. */
+  readonly onResponseLost?: () => boolean;
+}
+
+const BACKOFF: Backoff = { baseMs: 100, capMs: 2_000 };
+/** The timeout of one attempt, which leaves time for a retry if Vault hangs in the middle of a request. */
+const ATTEMPT_TIMEOUT_MS = 6_000;
+/** The time allowed for a revocation. It is well within the pod's termination grace period, which defaults to 30 s. */
+const REVOKE_TIMEOUT_MS = 5_000;
+
+/**
+ * Retries until an attempt succeeds or fails permanently, or until the next attempt would start after the deadline.
+ * @throws the error of the last attempt
+ */
+export async function retryUntilDeadline<T>(
+  { clock, random, log }: RetryDeps,
+  { deadlineAt, secrets, onResponseLost }: RetryOptions,
+  attempt: (options: CallOptions) => Promise<T>,
+): Promise<T> {
+  for (let failures = 1; ; failures += 1) {
+    const leftMs = Math.max(0, deadlineAt - clock.now());
+    try {
+      return await attempt({ deadlineMs: Math.min(ATTEMPT_TIMEOUT_MS, leftMs) });
+    } catch (error) {
+      if (!(error instanceof RetryableVaultError)) throw error;
+      if (error.maybeDone && onResponseLost?.() === false) throw error;
+      const delay = backoffDelay(BACKOFF, failures, random());
+      if (clock.now() + delay >= deadlineAt) throw error;
+      log.debug({ reason: sanitize(error.message, secrets) }, 'Vault is unavailable: retrying');
+      await pause(clock, delay);
+    }
+  }
+}
+
+/**
+ * Revokes a token that is no longer used, and retries for up to `timeoutMs` while Vault is unavailable.
+ * @param logFields identify the token in the log
+ * @returns false if the revocation failed, in which case the reason is logged
+ */
+export async function revoke(
+  deps: RetryDeps,
+  vault: VaultClient,
+  { token, accessor }: ClientToken,
+  logFields: LogFields = {},
+  timeoutMs = REVOKE_TIMEOUT_MS,
+): Promise<boolean> {
+  const { clock, log } = deps;
+  if (accessor === '') {
+    log.info(
+      logFields,
+      'the token is a batch token, which cannot be revoked: it stays valid until its TTL ends',
+    );
+    return true;
+  }
+  const retryOptions = { deadlineAt: clock.now() + timeoutMs, secrets: [token] };
+  try {
+    await retryUntilDeadline(deps, retryOptions, (options) => revokeSelf(vault, token, options));
+    log.info(logFields, 'revoked the token');
+    return true;
+  } catch (error) {
+    if (!isVaultError(error)) throw error;
+    const reason = error.message;
+    log.warn(
+      { ...logFields, reason },
+      'could not revoke the token: it stays valid until its TTL ends',
+    );
+    return false;
+  }
+}

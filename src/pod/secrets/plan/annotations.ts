@@ -1,0 +1,87 @@
+/**
+ * Runs in the init container, and reads which secrets the pod's annotations request: our own annotations, and those of
+ * the Vault Agent Injector.
+ */
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { agentFiles, agentRootOf, templateReader } from './agent-files.ts';
+import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
+import { parseVariableLine } from './variable-line.ts';
+
+/** Reports a problem in the pod's settings. `origin` names the environment variable or annotation that has it. */
+export type ReportProblem = (origin: string, problem: string) => void;
+
+/** Maps the names of annotations, without their prefix, to their values. */
+type Annotations = ReadonlyMap<string, string>;
+
+/** The kubelet reads the app's variables from this file (`fileKeyRef`) each time a container starts. */
+export const KUBELET_ENV_FILE = '.vault-env';
+
+/** The init container writes these files itself in an annotated pod, so no secret may use their names. */
+export const RESERVED_FILES = ['vault-token', KUBELET_ENV_FILE];
+
+/**
+ * Reads the files and variables that the pod's annotations request. A variable is represented as a file whose path is
+ * the variable's name. The definitions are the lines of vault-as-secret, which define Secrets and write nothing themselves.
+ * @param folder a downward API volume that has one file for each annotation, named after the annotation
+ */
+export function readAnnotations(
+  folder: string,
+  environment: Environment,
+  report: ReportProblem,
+): Record<'files' | 'variables' | 'definitions', readonly SecretFile[]> {
+  const ownAnnotations = readAnnotationFolder(join(folder, 'pod.boostport.com'));
+  const agentAnnotations = readAnnotationFolder(join(folder, 'vault.hashicorp.com'));
+  const hasOtherSecrets = environment['TEMPLATES_PATH'] || environment['SECRET_REFERENCES'];
+  if (ownAnnotations.size + agentAnnotations.size === 0 && !hasOtherSecrets)
+    report('ANNOTATIONS_PATH', 'names a folder without annotations');
+  const parseOwnAnnotation = (name: string): readonly SecretFile[] => {
+    const { files, problems } = parseAnnotation(
+      name,
+      ownAnnotations.get(name)?.trimStart() ?? '',
+      environment,
+    );
+    for (const problem of problems) report(`the annotation ${name}`, problem);
+    return files;
+  };
+  const variables = parseOwnAnnotation('vault-env');
+  const injectorFiles = agentFiles(agentAnnotations, templateReader(agentRootOf(folder)), report);
+  const files = [...parseOwnAnnotation('vault-secrets'), ...injectorFiles];
+  return { files, variables, definitions: parseOwnAnnotation('vault-as-secret') };
+}
+
+function readAnnotationFolder(folder: string): Annotations {
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  return new Map(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+}
+
+function parseAnnotation(
+  annotation: string,
+  text: string,
+  environment: Environment,
+): ParsedSecrets {
+  const isEnv = annotation === 'vault-env';
+  // The kubelet expands `$(NAME)` in environment variables but not in downward API files, so it is expanded here.
+  // Comments are skipped. So are the variable names in vault-env, because the admission policy uses them as written.
+  const skipped = isEnv ? '^[ \\t]*#.*|^[^=\\n]+' : '^[ \\t]*#.*';
+  const references = new RegExp(String.raw`${skipped}|\$\(([A-Za-z_][\w.-]*)\)`, 'gm');
+  let unknownReference: string | undefined;
+  const expanded = text.replace(references, (match, name?: string) => {
+    const value = name === undefined ? match : environment[name];
+    if (value === undefined) unknownReference ??= match;
+    return value ?? match;
+  });
+  if (unknownReference === undefined) {
+    return isEnv
+      ? parseLines(expanded, 'variable', parseVariableLine)
+      : parseSecrets(expanded, '{{', annotation === 'vault-secrets' ? RESERVED_FILES : []);
+  }
+  const known = '$(POD_NAME), $(POD_NAMESPACE), $(POD_SERVICE_ACCOUNT), $(POD_IP) or $(HOST_IP)';
+  return {
+    files: [],
+    problems: [`has ${sanitize(unknownReference)}, which is unknown: use ${known}`],
+  };
+}

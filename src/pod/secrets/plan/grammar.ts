@@ -1,0 +1,260 @@
+/**
+ * Parses the list of secret files in the variable `VAULT_SECRETS` or the annotation `vault-secrets`. Each line has the
+ * form `FILE [OPTIONS] = SOURCE`, such as `db.json = database/creds/shop`.
+ */
+
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import { cleanText, unexpandedVariable } from '../../../shared/base/user-text.ts';
+import { isAllowedMode } from '../../variables.ts';
+import {
+  looksLikeKv,
+  type RequestedSecret,
+  requestProblem,
+  type SecretRequest,
+} from '../read/request.ts';
+
+/** One parsed line of `VAULT_SECRETS`: a file or a folder of files, and the source of its content. */
+export interface SecretFile {
+  /** The path relative to CREDENTIALS_PATH, such as `db.json`. A folder ends with a slash, such as `db/`. */
+  readonly path: string;
+  /** The permission bits, as for chmod. If undefined, CREDENTIALS_MODE applies. */
+  readonly mode: number | undefined;
+  readonly source: SecretSource | { readonly kind: 'template'; readonly text: string };
+}
+
+/** Selects fields from one Vault secret. If an optional secret does not exist, its file is not written. */
+export interface SecretSource extends RequestedSecret {
+  readonly kind: 'secret';
+  /** The name of a field, or a JSON pointer if it starts with `/`. If undefined, all fields are written. */
+  readonly field: string | undefined;
+  /** The fields listed in the option `only=`. If undefined, all fields are written. */
+  readonly only: readonly string[] | undefined;
+  readonly base64: boolean;
+}
+
+export interface ParsedSecrets {
+  readonly files: readonly SecretFile[];
+  /** Each problem starts with its line number. */
+  readonly problems: readonly string[];
+}
+
+export const MAX_LINES = 100;
+/** The init container writes these files itself, so no secret may use their names. */
+const DEFAULT_RESERVED_FILES: readonly string[] = [
+  'vault-token',
+  'vault-secret-id',
+  'vault-wrapped-secret-id',
+  'ca.crt',
+];
+/** Matches `FILE [OPTIONS] = SOURCE`. */
+const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\])?\s*=\s*(?<source>.*)$/;
+/** Matches `PATH?QUERY#FIELD`, where the query and the field are optional. */
+const TARGET = /^(?<rawPath>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
+/** Matches `NAME="a value with spaces"`, or anything up to the next space. */
+const WORD = /\w+=(?:"[^"]*"|'[^']*')(?!\S)|\S+/g;
+/** Detects lines that YAML has folded into one: `FILE = ` after a path, or `FILE = PATH` after a template. */
+const FOLDED_LINES = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\//;
+/**
+ * Detects a second line folded onto the end of a template. The first pattern finds `NAME = PATH`, and the second finds
+ * a variable or file name followed by a template that reads its own secret.
+ */
+const FOLDED_AFTER_TEMPLATE = [
+  /\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+\/[^\s#{]+#\w|= +[\w-]+\/[\w-]+\/)/,
+  /\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) /,
+];
+const QUOTED_ARGUMENT = / \w+=(?:"[^"]*"|'[^']*')(?!\S)/g;
+const STRAY_QUOTE = /^["'`“‘]|["'`”’]$/;
+const FOLDED_MESSAGE =
+  'this looks like several lines in one: give each file its own line, and in YAML write | instead of >';
+
+/**
+ * Parses the text of `VAULT_SECRETS`, and reports the problems of all lines.
+ * @param delimiter the string that opens a template action, such as `{{`
+ */
+export function parseSecrets(
+  text: string,
+  delimiter: string,
+  reserved = DEFAULT_RESERVED_FILES,
+): ParsedSecrets {
+  return parseLines(text, 'file', (line) => [parseLine(line, delimiter, reserved)]);
+}
+
+/**
+ * Parses a list of files or variables line by line, and checks it for duplicates and for its length.
+ * @param parse is called for each line that is neither empty nor a comment, and throws a LineError if it is invalid
+ */
+export function parseLines(
+  text: string,
+  noun: 'file' | 'variable',
+  parse: (line: string) => readonly SecretFile[],
+): ParsedSecrets {
+  const files: SecretFile[] = [];
+  const problems: string[] = [];
+  for (const [index, raw] of text.split(/\r?\n/).entries()) {
+    const trimmed = raw.trim();
+    if (trimmed === '' || trimmed.startsWith('#')) continue;
+    try {
+      for (const file of parse(raw.trimEnd())) {
+        const other = files.find(({ path }) => overlap(path, file.path))?.path;
+        if (other !== undefined) {
+          throw new LineError(
+            `the ${noun} ${file.path} is a duplicate: another line writes ${other}`,
+          );
+        }
+        files.push(file);
+      }
+    } catch (error) {
+      if (!(error instanceof LineError)) throw error;
+      problems.push(`line ${index + 1}: ${error.message}`);
+    }
+    if (files.length + problems.length > MAX_LINES) {
+      problems.push(`line ${index + 1}: there are more than ${MAX_LINES} ${noun}s`);
+      break;
+    }
+  }
+  return { files: files.slice(0, MAX_LINES), problems };
+}
+
+export class LineError extends Error {}
+
+/**
+ * Parses one line of the form `FILE [OPTIONS] = SOURCE`, where the source is a Vault path or a template.
+ * @param defaultField the field to use if the path is not followed by `#FIELD`
+ * @throws LineError
+ */
+export function parseLine(
+  line: string,
+  delimiter: string,
+  reserved: readonly string[],
+  defaultField?: string,
+): SecretFile {
+  const { file: name = '', options = '', source = '' } = LINE.exec(cleanText(line))?.groups ?? {};
+  const file = cleanText(name);
+  if (file === '' || source === '') {
+    throw new LineError('write FILE = PATH, such as db.json = database/creds/shop');
+  }
+  if (FOLDED_LINES.test(source.replace(QUOTED_ARGUMENT, ''))) throw new LineError(FOLDED_MESSAGE);
+  const problem = STRAY_QUOTE.test(file) ? 'has a stray quote' : fileProblem(file, reserved);
+  if (problem !== undefined) throw new LineError(`the file ${sanitize(file)} ${problem}`);
+  const { mode, ...sourceOptions } = parseOptions(options);
+  if (!source.includes(delimiter)) {
+    const variable = unexpandedVariable(line);
+    if (variable !== undefined) {
+      throw new LineError(`define the variable ${variable} before VAULT_SECRETS in the same list`);
+    }
+    return {
+      path: file,
+      mode,
+      source: parseSource(source, sourceOptions, file.endsWith('/'), defaultField),
+    };
+  }
+  if (FOLDED_AFTER_TEMPLATE.some((pattern) => pattern.test(source)))
+    throw new LineError(FOLDED_MESSAGE);
+  if (file.endsWith('/')) throw new LineError('a folder takes a path in Vault, not a template');
+  if (sourceOptions.base64 || sourceOptions.optional || sourceOptions.only !== undefined) {
+    throw new LineError('a template takes no option but a mode');
+  }
+  return { path: file, mode, source: { kind: 'template', text: source } };
+}
+
+/** Returns why a file must not be written at this path, or undefined if the path is allowed. */
+export function fileProblem(path: string, reserved = DEFAULT_RESERVED_FILES): string | undefined {
+  if (path.startsWith('/')) return 'is absolute: name it relative to CREDENTIALS_PATH';
+  const [first = '', ...others] = path.replace(/\/$/, '').split('/');
+  if (reserved.includes(first)) return 'has the name of a file that the init container writes';
+  const isValid = isFileName(first) && others.every(isFileName);
+  return isValid ? undefined : 'has a part that cannot be the name of a file';
+}
+
+/**
+ * Whether a name is valid as one path segment. Names that start with two dots, such as `..data`, are reserved for the
+ * folders and symlinks with which files are replaced atomically.
+ */
+export function isFileName(name: string): boolean {
+  const isPlain = !/[/\p{Cc}]/u.test(name) && name !== '.' && !name.startsWith('..');
+  return name !== '' && isPlain && Buffer.byteLength(name) <= 255;
+}
+
+/** Whether two paths are equal, or one is a folder that contains the other. */
+export function overlap(first: string, second: string): boolean {
+  const asFolder = (path: string) => `${path.replace(/\/$/, '')}/`;
+  return (
+    asFolder(first).startsWith(asFolder(second)) || asFolder(second).startsWith(asFolder(first))
+  );
+}
+
+type Options = Pick<SecretSource, 'only' | 'base64' | 'optional'>;
+
+function parseOptions(text: string): Options & Pick<SecretFile, 'mode'> {
+  const words: string[] = text.match(/\S+/g) ?? [];
+  let mode: number | undefined;
+  let only: string[] | undefined;
+  for (const word of words) {
+    if (word.startsWith('only=')) only = word.slice(5).split(',').filter(Boolean);
+    else if (word !== 'base64' && word !== 'optional') mode = parseMode(word);
+    if (only?.length === 0) throw new LineError('only= names no field: write only=A,B');
+  }
+  return { mode, only, base64: words.includes('base64'), optional: words.includes('optional') };
+}
+
+function parseMode(word: string): number {
+  if (!/^0?[0-7]{3}$/.test(word)) {
+    const known = 'an octal mode, base64, optional and only=A,B';
+    throw new LineError(`the option ${sanitize(word)} is unknown: the options are ${known}`);
+  }
+  const mode = Number.parseInt(word, 8);
+  if (isAllowedMode(mode)) return mode;
+  throw new LineError(`the mode ${word} is not within 0664 and readable by the file's owner`);
+}
+
+function parseSource(
+  text: string,
+  options: Options,
+  isFolder: boolean,
+  defaultField: string | undefined,
+): SecretSource {
+  const [target = '', ...words] = cleanText(text).match(WORD) ?? [];
+  const {
+    rawPath = '',
+    query = '',
+    field = defaultField,
+  } = TARGET.exec(cleanText(target))?.groups ?? {};
+  const path = cleanText(rawPath).replace(/^\/+|\/+$/g, '');
+  if (!path.includes('/')) {
+    // The error does not quote the text, because it may be an argument that contains a password.
+    throw new LineError('= must be followed by a Vault path, such as secret/data/shop');
+  }
+  const request = { path, query, args: parseArguments(path, words) };
+  const problem = requestProblem(request);
+  if (problem !== undefined) throw new LineError(problem);
+  if (words.length > 0 && query !== '')
+    throw new LineError('a path cannot have both arguments and a query');
+  if (field === undefined && options.base64) {
+    throw new LineError('base64 decodes a single field: add #FIELD to the path');
+  }
+  if (field !== undefined && (isFolder || options.only !== undefined)) {
+    throw new LineError('a folder, and only=, take all fields: leave out #FIELD');
+  }
+  return { kind: 'secret', request, field: field && cleanText(field), ...options };
+}
+
+function parseArguments(path: string, words: readonly string[]): SecretRequest['args'] {
+  if (words.length === 0) return undefined;
+  const pairs = words.map((word) => {
+    const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(word) ?? [];
+    if (name === undefined) {
+      throw new LineError(
+        'arguments after the path must have the form NAME=VALUE; for a space in the name of a field, use a template with index',
+      );
+    }
+    // Detect an argument that is really the next line, `FILE=PATH`, which YAML has folded onto this one.
+    const isFileAndPath = /[./-]/.test(name) && value.includes('/');
+    const isSameMount = value.startsWith(path.slice(0, path.indexOf('/') + 1));
+    // An ARN, a URL or a ciphertext has a colon before its first slash, and a quoted value is taken literally.
+    const mayBePath = !/^[^/]*:|^["']/.test(value);
+    if (mayBePath && (isFileAndPath || isSameMount || looksLikeKv(value)))
+      throw new LineError(FOLDED_MESSAGE);
+    return [name, cleanText(value)];
+  });
+  return Object.fromEntries(pairs);
+}

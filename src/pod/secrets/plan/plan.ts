@@ -1,0 +1,240 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { messageOf } from '../../../shared/base/errors.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import { decodeUnicode, type Environment } from '../../../shared/base/user-text.ts';
+import { hasSidecar, type Settings } from '../../settings.ts';
+import { EnvironmentReader, type Problem, parseTimeout } from '../../variables.ts';
+import { mergeRequested, type RequestedSecret } from '../read/request.ts';
+import { parseRestartableContainers, type RestartableContainer } from '../refresh/app-probe.ts';
+import type { Delimiters } from '../template/scan.ts';
+import { parseTemplate, type Template } from '../template/template.ts';
+import { agentRootOf, usesPlainFiles } from './agent-files.ts';
+import {
+  KUBELET_ENV_FILE,
+  RESERVED_FILES,
+  type ReportProblem,
+  readAnnotations,
+} from './annotations.ts';
+import {
+  fileProblem,
+  overlap,
+  parseSecrets,
+  type SecretFile,
+  type SecretSource,
+} from './grammar.ts';
+import { NO_REFERENCES, type PlannedReferences, planReferences } from './plan-references.ts';
+
+export interface PlannedFile extends Omit<SecretFile, 'source'> {
+  readonly source:
+    | SecretSource
+    | { readonly kind: 'template'; readonly template: Template }
+    | { readonly kind: 'variables'; readonly variables: readonly PlannedFile[] }
+    /** The files of a volume that replaces a Secret. They are updated together, or not at all. */
+    | { readonly kind: 'volume'; readonly name: string; readonly files: readonly PlannedFile[] };
+  /** Set if the file holds a key of a Secret that the pod names. */
+  readonly reference?: {
+    /** Begins each error, as in "the container web needs the key password of from-vault.db". */
+    readonly neededBy: string;
+    /** Whether the file is left out if the Secret lacks the key. */
+    readonly optional: boolean;
+  };
+}
+
+/** The validated secret settings of a pod: which files and variables to write, and what to do when they change. */
+export interface SecretPlan {
+  readonly files: readonly PlannedFile[];
+  /** The volumes that replace Secrets, each with the folder at which it is mounted into our container. */
+  readonly volumes: readonly (PlannedReferences['volumes'][number] & { readonly root: string })[];
+  /**
+   * Set if the files are written as Vault Agent writes them. A file with an absolute path is then written below this
+   * folder.
+   */
+  readonly agentRoot: string | undefined;
+  /** The sidecar sends a request to this URL whenever the files change. */
+  readonly notifyUrl: URL | undefined;
+  /** The containers to restart whenever a secret changes. */
+  readonly restartableContainers: readonly RestartableContainer[];
+  /** The problems in the settings. If there are any, the plan must not be used. */
+  readonly problems: readonly Problem[];
+}
+
+type OnError = (problem: string) => void;
+type PlanSettings = Pick<
+  Settings,
+  'mode' | 'keepRenewing' | 'statePath' | 'credentialsPath' | 'tokenFile'
+>;
+
+/**
+ * Builds the plan from the environment variables, annotations and templates, and reports all their problems at once.
+ */
+export function planSecrets(environment: Environment, settings: PlanSettings): SecretPlan {
+  const problems: Problem[] = [];
+  const report: ReportProblem = (variable, problem) => void problems.push({ variable, problem });
+  const reader = new EnvironmentReader(environment);
+  const annotationsPath = reader.text('ANNOTATIONS_PATH');
+  const annotated = annotationsPath
+    ? planAnnotated(annotationsPath, environment, report)
+    : undefined;
+  const files = planFiles(annotated?.files, environment, reader, report);
+  const references = annotated?.references ?? NO_REFERENCES;
+  const isEmpty = !annotationsPath && files.length + problems.length === 0;
+  if (isEmpty) report('VAULT_SECRETS', 'names no file');
+  if (settings.mode !== 'token') {
+    report('RETRIEVE_TOKEN', 'is false, but reading secrets requires a token');
+  }
+  const clash = files.find(
+    ({ path }) => join(settings.credentialsPath, path) === settings.tokenFile,
+  );
+  if (clash !== undefined) report('TOKEN_FILE', `is also the file of a secret, ${clash.path}`);
+  // SECRETS_REFRESH is parsed with the other settings, and only validated here. An invalid value is thus an error only
+  // in a pod that asks for secrets, and other pods keep starting.
+  reader.parsed('SECRETS_REFRESH', parseTimeout);
+  const writesLikeVaultAgent =
+    annotationsPath && usesPlainFiles(annotationsPath, environment, hasSidecar(settings));
+  const notifyUrl = reader.parsed('NOTIFY_URL', parseLoopbackUrl);
+  const restartableContainers = parseRestartableContainers(environment, report);
+  const reportIfSet = (variables: readonly string[], conflict: string) => {
+    for (const variable of variables)
+      if (reader.content(variable)) report(variable, `is set, but ${conflict}`);
+  };
+  // SECRETS_REFRESH is always allowed in an annotated pod, because the chart sets it with or without a sidecar.
+  if (annotationsPath !== undefined) {
+    reportIfSet(['VAULT_SECRETS'], 'the annotations name the secrets: remove it');
+  } else if (!hasSidecar(settings)) {
+    const conflict = 'secrets are read only once: KEEP_RENEWING is not true';
+    reportIfSet(['SECRETS_REFRESH', 'NOTIFY_URL'], conflict);
+  }
+  const volumesPath = join(dirname(annotationsPath ?? ''), 'volumes');
+  return {
+    files: [...files, ...references.files],
+    volumes: references.volumes.map((volume) => ({
+      ...volume,
+      root: join(volumesPath, volume.name),
+    })),
+    agentRoot: writesLikeVaultAgent ? agentRootOf(annotationsPath) : undefined,
+    notifyUrl,
+    restartableContainers,
+    problems: [...problems, ...reader.problems],
+  };
+}
+
+/**
+ * Parses NOTIFY_URL. Only loopback addresses are allowed, so that the sidecar never sends a request outside the pod.
+ */
+function parseLoopbackUrl(text: string): URL {
+  const url = URL.parse(text);
+  const isLoopback = ['localhost', '127.0.0.1', '[::1]'].includes(url?.hostname ?? '');
+  if (url?.protocol === 'http:' && isLoopback) return url;
+  if (isLoopback) throw new Error('supports only http, not https: use a plain port on localhost');
+  throw new Error('is not an address in this pod, such as http://localhost:8080/reload');
+}
+
+/** Plans the lines of the annotations or of VAULT_SECRETS, followed by the templates in TEMPLATES_PATH. */
+function planFiles(
+  annotated: PlannedFile[] | undefined,
+  environment: Environment,
+  reader: EnvironmentReader,
+  report: ReportProblem,
+): PlannedFile[] {
+  const delimiters = reader.text('TEMPLATE_DELIMITERS') ?? '{{ }}';
+  const [left = '', right = '', ...rest] = delimiters.split(/\s+/);
+  if (right === '' || rest.length > 0) {
+    report('TEMPLATE_DELIMITERS', 'is not two strings with a space between them, such as [[ ]]');
+    return [];
+  }
+  const planned =
+    annotated ?? planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, report);
+  const linesSettingName = annotated ? 'vault-secrets' : 'VAULT_SECRETS';
+  const templatesSettingName = annotated
+    ? 'TEMPLATES_PATH (the ConfigMap of vault-templates)'
+    : 'TEMPLATES_PATH';
+  const reserved = annotated ? RESERVED_FILES : undefined;
+  const reportTemplates = (problem: string) => report(templatesSettingName, problem);
+  const folder = reader.text('TEMPLATES_PATH');
+  const emptyMessage = annotated
+    ? "is missing or empty: create it in the pod's namespace, with a key for each template"
+    : 'names an empty folder';
+  if (folder === undefined) return planned;
+  for (const file of readTemplates(folder, reportTemplates, emptyMessage)) {
+    const isTaken = planned.some(({ path }) => overlap(path, file.path));
+    const problem =
+      fileProblem(file.path, reserved) ?? (isTaken && `is written by ${linesSettingName}, too`);
+    if (problem) reportTemplates(`${sanitize(file.path)} ${problem}`);
+    else planned.push(...planFile(file, reportTemplates, { left, right }));
+  }
+  return planned;
+}
+
+function planLines(text: string, delimiters: Delimiters, report: ReportProblem): PlannedFile[] {
+  const { files, problems } = parseSecrets(text, delimiters.left);
+  for (const problem of problems) report('VAULT_SECRETS', problem);
+  // Each template in VAULT_SECRETS is one line long, so its "line 1" would be mistaken for line 1 of the variable.
+  const reportLine = (message: string) =>
+    report('VAULT_SECRETS', message.replace(': line 1, ', ': '));
+  return files.flatMap((file) => planFile(file, reportLine, delimiters));
+}
+
+/**
+ * Plans the files and variables that the pod's annotations ask for. Each variable is planned as a file named after it,
+ * and all are grouped into the env file from which the kubelet sets the app's variables.
+ */
+function planAnnotated(
+  folder: string,
+  environment: Environment,
+  report: ReportProblem,
+): { files: PlannedFile[]; references: PlannedReferences } {
+  const onError = (message: string) => report('the template', `for ${message}`);
+  const annotated = readAnnotations(folder, environment, report);
+  const files = annotated.files.flatMap((file) => planFile(file, onError));
+  const variables = annotated.variables.flatMap((file) => planFile(file, onError));
+  const source = { kind: 'variables', variables } as const;
+  if (variables.length > 0) files.push({ path: KUBELET_ENV_FILE, mode: 0o400, source });
+  const definitions = annotated.definitions.flatMap((file) => planFile(file, onError));
+  return { files, references: planReferences(environment, definitions, report) };
+}
+
+/** Parses the file's template, if it has one. An invalid template is reported, and gives an empty list. */
+function planFile(file: SecretFile, onError: OnError, delimiters?: Delimiters): PlannedFile[] {
+  const { path, mode, source } = file;
+  if (source.kind === 'secret') return [{ path, mode, source }];
+  try {
+    const template = parseTemplate(source.text, delimiters);
+    return [{ path, mode, source: { kind: 'template', template } }];
+  } catch (error) {
+    onError(`${sanitize(path)}: ${messageOf(error)}`);
+    return [];
+  }
+}
+
+/**
+ * Reads the templates in a folder. It skips names that start with two dots, which the kubelet uses internally in a
+ * ConfigMap volume.
+ */
+function readTemplates(folder: string, onError: OnError, emptyMessage: string): SecretFile[] {
+  try {
+    const names = readdirSync(folder).filter((name) => !name.startsWith('..'));
+    if (names.length === 0) onError(emptyMessage);
+    return names.map((path) => {
+      const text = decodeUnicode(readFileSync(join(folder, path)));
+      return { path, mode: undefined, source: { kind: 'template', text } };
+    });
+  } catch (error) {
+    onError(`names a folder that cannot be read: ${messageOf(error)}`);
+    return [];
+  }
+}
+
+/** Lists the secrets that a file always needs. A template may request more, depending on what these contain. */
+export function secretsRequestedBy({ source, reference }: PlannedFile): RequestedSecret[] {
+  const { neededBy, optional = false } = reference ?? {};
+  if (source.kind === 'secret') return [{ ...source, neededBy }];
+  if (source.kind === 'volume') return source.files.flatMap(secretsRequestedBy);
+  if (source.kind === 'variables') return source.variables.flatMap(secretsRequestedBy);
+  return source.template.requests.map((request) => ({ request, optional, neededBy }));
+}
+
+/** Lists the secrets that the plan requests, without duplicates. */
+export function requestedSecrets({ files }: SecretPlan): RequestedSecret[] {
+  return [...mergeRequested(files.flatMap(secretsRequestedBy)).values()];
+}

@@ -1,0 +1,292 @@
+import { backoffDelay } from '../../../shared/base/backoff.ts';
+import { pause } from '../../../shared/base/clock.ts';
+import { messageOf } from '../../../shared/base/errors.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import {
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
+import { splitGrant, withGrant } from '../../../shared/wire/grant.ts';
+import { InitError } from '../../../shared/wire/termination.ts';
+import type { VaultAccess } from '../../pod-secrets.ts';
+import type { RetryDeps } from '../../retry.ts';
+import { tokenRestriction } from '../../sidecar/renewal.ts';
+import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
+import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
+import { type KeptVersions, readKeptVersion } from './kept-versions.ts';
+import { Mounts } from './mounts.ts';
+import {
+  didYouMean,
+  EngineChangedError,
+  engineMismatch,
+  explainReadError,
+  forReference,
+} from './read-errors.ts';
+import {
+  looksLikeAction,
+  type RequestedSecret,
+  requestKey,
+  type SecretRequest,
+  WOULD_OVERWRITE,
+} from './request.ts';
+import { SecretSender } from './sender.ts';
+
+const RETRY_BACKOFF = { baseMs: 100, capMs: 2_000 };
+/**
+ * A denied or missing secret is retried for this long, because a Vault standby may not know the token or secret yet.
+ */
+const STANDBY_LAG_MS = 2_000;
+
+/** Reads secrets with one token, adapts each request to its engine, and keeps the latest answers. */
+export class SecretReader {
+  /** The latest answers, keyed by `requestKey`. The value is undefined for an optional secret that does not exist. */
+  readonly answers = new Map<string, SecretAnswer | undefined>();
+  readonly access: VaultAccess;
+  readonly #deps: RetryDeps;
+  readonly #kept: KeptVersions;
+  readonly #mounts: Mounts;
+  readonly #sender: SecretSender;
+  readonly #warnings = new Set<string>();
+
+  constructor(deps: RetryDeps, access: VaultAccess, kept: KeptVersions = new Map()) {
+    this.#deps = deps;
+    this.#kept = kept;
+    this.access = access;
+    this.#mounts = new Mounts(access);
+    this.#sender = new SecretSender(deps, access);
+  }
+
+  /**
+   * Reads the secrets and stores their answers. Requests that create a lease are sent only after all others have
+   * succeeded, because each may create a database user.
+   * @param deadlineAt the time until which requests are retried while Vault is unavailable; if undefined, they are sent
+   *   once
+   * @throws InitError if a secret cannot be read
+   */
+  async readAll(secrets: readonly RequestedSecret[], deadlineAt?: number): Promise<void> {
+    const errors: InitError[] = [];
+    const readAndStore = async (requested: RequestedSecret) => {
+      try {
+        const answer = await this.#readWithRetries(requested, deadlineAt, () => errors.length > 0);
+        this.answers.set(requestKey(requested.request), answer);
+      } catch (error) {
+        if (!(error instanceof InitError)) throw error;
+        errors.push(forReference(error, requested.neededBy));
+      }
+    };
+    await Promise.all(secrets.filter((requested) => !mayCreateLease(requested)).map(readAndStore));
+    if (errors.length === 0) await Promise.all(secrets.filter(mayCreateLease).map(readAndStore));
+    const [first] = errors;
+    if (first === undefined) return;
+    // One grant at the end covers all denied paths.
+    const { text, grant } = splitGrant([...new Set(errors.map(messageOf))].join('; '));
+    throw new InitError(first.reason, withGrant(text, grant));
+  }
+
+  /**
+   * Retries a request until the deadline while Vault is unavailable, and briefly if the secret is denied or missing.
+   */
+  async #readWithRetries(
+    requested: RequestedSecret,
+    deadlineAt: number | undefined,
+    isCancelled: () => boolean,
+  ) {
+    const { clock, random, log } = this.#deps;
+    const { token, uses } = this.access.login;
+    let giveUpAt = Number.POSITIVE_INFINITY;
+    for (let failures = 1; ; failures += 1) {
+      try {
+        return await this.read(requested, deadlineAt && deadlineAt - clock.now());
+      } catch (error) {
+        if (!isVaultError(error)) throw error;
+        if (!error.retryable) {
+          // A token with limited uses is not retried: that would use it up, and the new error would hide the original
+          // one.
+          const retryForMs = error.kind === 'rejected' || uses > 0 ? 0 : STANDBY_LAG_MS;
+          giveUpAt = Math.min(giveUpAt, clock.now() + retryForMs);
+        }
+        const reason = sanitize(error.message, [token]);
+        const mustStop = isCancelled() || clock.now() >= (deadlineAt ?? 0);
+        const delay = backoffDelay(RETRY_BACKOFF, failures, random());
+        if (mustStop || clock.now() + delay >= giveUpAt) {
+          log.error({ reason }, 'could not read a secret');
+          throw this.explain(error, requested.request);
+        }
+        log.debug({ reason }, 'could not read a secret: retrying');
+        await pause(clock, delay);
+      }
+    }
+  }
+
+  /** Converts a Vault error into an error that tells the operator what to do. */
+  explain(error: VaultError, request: SecretRequest): InitError {
+    const { role, login } = this.access;
+    // `uses` is the token's limit on requests, and 0 means no limit.
+    const isUsedUp = login.uses > 0 && this.#sender.requestCount >= login.uses;
+    const restriction =
+      isUsedUp || error.detail.includes('batch token') ? tokenRestriction(login) : undefined;
+    if (restriction !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
+      const path = sanitize(request.path);
+      return new InitError('secret-denied', `cannot get ${path} as ${role}: ${restriction}`);
+    }
+    return explainReadError(error, request, this.#mounts.cached(request.path), this.access);
+  }
+
+  /**
+   * Fetches a secret with a read, or with a write if the request has arguments.
+   * @returns undefined if the secret is optional and does not exist
+   * @throws VaultError, or InitError, which can be an EngineChangedError
+   */
+  async read(requested: RequestedSecret, timeoutMs?: number): Promise<SecretAnswer | undefined> {
+    const { request, optional } = requested;
+    const previous = this.answers.get(requestKey(request));
+    const attempt =
+      request.args === undefined
+        ? this.#read(requested, previous, timeoutMs)
+        : this.#write(request, timeoutMs);
+    const result = await attempt.catch(vaultFailure);
+    if (!isVaultError(result)) return this.#markIfRotationPending(result, previous);
+    const engine = this.#mounts.cached(request.path);
+    const mismatch = engineMismatch(result);
+    const hasSeenEngine = (previous ?? engine) !== undefined;
+    if (mismatch !== undefined && hasSeenEngine) {
+      throw new EngineChangedError(request.path, mismatch.change);
+    }
+    if (!optional || result.kind !== 'missing') throw result;
+    const hint = mismatch?.problem ?? didYouMean(request.path, engine).trim();
+    if (hint !== '') this.warnOnce(request.path, `an [optional] secret has no file: ${hint}`);
+    return undefined;
+  }
+
+  /** Returns the engine that served the path when it was last read. */
+  engineOf(path: string): Engine | undefined {
+    return this.#mounts.cached(path);
+  }
+
+  /** Whether the token has no access at all to the mount of this path. */
+  isMountDenied(path: string): Promise<boolean> {
+    return this.#mounts.isDenied(path);
+  }
+
+  /** Logs a warning about a path only once, because every later read would repeat it. */
+  warnOnce(path: string, message: string): void {
+    if (this.#warnings.has(path + message)) return;
+    this.#warnings.add(path + message);
+    this.#deps.log.warn({ path: sanitize(path) }, message);
+  }
+
+  /** Reads a secret according to its cached engine, and reads it again if the engine turns out to have changed. */
+  async #read(
+    requested: RequestedSecret,
+    previous: SecretAnswer | undefined,
+    timeoutMs: number | undefined,
+  ): Promise<SecretAnswer> {
+    const { path } = requested.request;
+    const readFrom = (engine: Engine | undefined) => {
+      if (previous !== undefined) checkEngineCompatible(requested, previous, engine);
+      return this.#readWithFallback(requested, engine, timeoutMs).catch(vaultFailure);
+    };
+    const assumed = (await this.#mounts.find(path)) ?? previous?.engine;
+    let result = await readFrom(assumed);
+    if (isVaultError(result) && !isDeniedOrMissing(result)) throw result;
+    // After a mount is upgraded to KV version 2, reading an old path usually fails, and the engine is looked up again.
+    // A path that version 2 reserves, such as `MOUNT/config`, can succeed and return something other than the secret,
+    // so its engine is looked up after every read.
+    const mayHideUpgrade =
+      previous !== undefined && assumed?.kvVersion === 1 && isReservedInKvV2(path, assumed);
+    const lookup =
+      isVaultError(result) || mayHideUpgrade
+        ? this.#mounts.lookUp(path)
+        : this.#mounts.find(path, true);
+    const engine = (await lookup) ?? assumed;
+    if (engine?.kvVersion !== assumed?.kvVersion) result = await readFrom(engine);
+    if (isVaultError(result)) throw result;
+    return result;
+  }
+
+  /**
+   * Reads the request's path. In KV version 2, a path such as `MOUNT/metadata/x` can mean the metadata of `x` or a
+   * secret in a folder named `metadata`. If the first is denied or missing, this tries the second.
+   */
+  async #readWithFallback(
+    { request, optional }: RequestedSecret,
+    engine: Engine | undefined,
+    timeoutMs: number | undefined,
+  ): Promise<SecretAnswer> {
+    const [path, fallback] = pathsToRead(request.path, engine);
+    const source = {
+      kept: this.#kept,
+      engine,
+      hasLimitedUses: this.access.login.uses > 0,
+      send: (sent: SecretRequest) => this.#sender.send(sent, engine, timeoutMs),
+      warn: (secret: string, message: string) => this.warnOnce(secret, message),
+    };
+    const readAt = (target: string) =>
+      readKeptVersion(source, { request: { ...request, path: target }, optional });
+    const first = await readAt(path).catch(vaultFailure);
+    if (!isVaultError(first)) return first;
+    if (fallback === undefined || !isDeniedOrMissing(first)) throw first;
+    const second = await readAt(fallback).catch(vaultFailure);
+    if (!isVaultError(second)) return second;
+    throw second.retryable || (optional && second.kind === 'missing') ? second : first;
+  }
+
+  /**
+   * Sends a request with arguments. Such a write would overwrite a secret in a KV engine, so the engine is checked
+   * first. The check is repeated before every write, because a mount can be replaced.
+   */
+  async #write(request: SecretRequest, timeoutMs: number | undefined): Promise<SecretAnswer> {
+    const engine = await this.#mounts.require(request.path);
+    const rejection = (reason: string) =>
+      new InitError('secret-rejected', `${sanitize(request.path)}: ${reason}`);
+    if (engine === undefined) {
+      throw rejection(
+        'its engine is unknown and may be KV, so no arguments are sent: let the pod reach sys/internal/ui/mounts',
+      );
+    }
+    // The type `plugin` can be any engine, including KV.
+    if (engine.kvVersion !== undefined || engine.type === 'plugin')
+      throw rejection(WOULD_OVERWRITE);
+    return await this.#sender.send(request, engine, timeoutMs);
+  }
+
+  /** Marks a static role's password as due now if Vault has reset its `ttl` but has not rotated the password yet. */
+  #markIfRotationPending(next: SecretAnswer, previous: SecretAnswer | undefined): SecretAnswer {
+    const now = this.#deps.clock.now();
+    return previous !== undefined && isRotationPending(previous, next, now)
+      ? { ...next, endsAt: now }
+      : next;
+  }
+}
+
+function isDeniedOrMissing({ kind }: VaultError): boolean {
+  return kind === 'denied' || kind === 'missing';
+}
+
+/**
+ * Throws if a change of engine has changed what the request means. A `FILE = PATH` line in VAULT_SECRETS or an
+ * annotation keeps working after an upgrade to KV version 2. A template does not, because its `.Data.key` becomes
+ * `.Data.data.key`.
+ */
+function checkEngineCompatible(
+  { request: { path }, inTemplate }: RequestedSecret,
+  previous: SecretAnswer,
+  engine: Engine | undefined,
+): void {
+  const before = kvVersionOf(previous);
+  if (before === undefined || engine?.mount === undefined || engine.kvVersion === before) return;
+  if (engine.kvVersion !== 2) {
+    // If the engine was unknown at the last read, the earlier version was only a guess.
+    if (previous.engine === undefined) return;
+    throw new EngineChangedError(path, 'was replaced by another kind');
+  }
+  // A path that version 2 reserves no longer reaches the secret if it is sent unchanged. `MOUNT/config` is reserved
+  // but safe, because it is sent as `MOUNT/data/config`.
+  const isMisread = isReservedInKvV2(path, engine) && pathsToRead(path, engine)[0] === path;
+  if (inTemplate || isMisread) throw new EngineChangedError(path, 'was upgraded to KV version 2');
+}
+
+function mayCreateLease({ request }: RequestedSecret): boolean {
+  return request.args !== undefined || looksLikeAction(request.path);
+}

@@ -1,0 +1,55 @@
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { RetryDeps } from '../../retry.ts';
+import { hasRotationSchedule, type SecretAnswer } from '../read/answer.ts';
+import { isGenerated } from '../read/lifetime.ts';
+import type { SecretRequest } from '../read/request.ts';
+
+/** How long to wait before requesting a secret again if it had already expired when it arrived. */
+const EXPIRED_RETRY_MS = 30_000;
+/** A static role's password counts as valid for this long after its `ttl`, because Vault rotates it seconds late. */
+export const ROTATION_GRACE_MS = 30_000;
+/** Vault checks at this interval which static roles are due for rotation. */
+const ROTATION_TICK_MS = 5_000;
+
+/** Whether each request creates a new secret. Such a request is repeated only when its secret is about to expire. */
+export function createsSecret(request: SecretRequest, current: SecretAnswer | undefined): boolean {
+  return current === undefined ? request.args !== undefined : isGenerated(current);
+}
+
+/**
+ * Returns how long to wait before a secret is renewed or read again.
+ * @param intervalMs the polling interval for secrets that can change at any time
+ * @param changedAt when the current answer arrived
+ */
+export function dueInMs(
+  { clock, log }: RetryDeps,
+  request: SecretRequest,
+  current: SecretAnswer | undefined,
+  intervalMs: number,
+  changedAt: number,
+): number {
+  const creates = createsSecret(request, current);
+  const refreshMs = creates ? Number.POSITIVE_INFINITY : intervalMs;
+  if (current === undefined) return refreshMs;
+  const remainingMs = current.endsAt - clock.now();
+  if (current.lifetime.kind === 'rotated') {
+    // The longer a rotation is overdue, the less often the sidecar polls Vault.
+    const overdueMs = clock.now() - changedAt - current.lifetime.ms;
+    const backoffMs = Math.min(overdueMs / 10, ROTATION_GRACE_MS / 2);
+    // For a few seconds, a role with a `rotation_schedule` already has its new ttl but still has its old password. A pod
+    // may start just then, so a new answer is soon read again.
+    const mayHaveOldPassword =
+      hasRotationSchedule(current) && clock.now() - changedAt < 2 * ROTATION_TICK_MS;
+    return Math.min(
+      refreshMs,
+      mayHaveOldPassword ? ROTATION_TICK_MS : Infinity,
+      Math.max(500, remainingMs, backoffMs),
+    );
+  }
+  if (current.lifetime.ms > 0 && (creates || remainingMs > 0)) {
+    return Math.min(refreshMs, Math.max(1_000, remainingMs / 2));
+  }
+  const advice = 'check the clocks of this node and of Vault';
+  log.warn({ path: sanitize(request.path) }, `a secret had expired when it arrived: ${advice}`);
+  return EXPIRED_RETRY_MS;
+}

@@ -1,0 +1,147 @@
+/** Renews the leases of a pod's secrets, and finds out whether they have been revoked and how long they can last. */
+
+import { type Fields, isObject, text } from '../../../shared/base/json.ts';
+import { Secret } from '../../../shared/base/secret.ts';
+import { ask, type VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
+import { lacksDefaultPolicy, lookupSelf, renewSelf } from '../../../shared/vault/token.ts';
+import type { VaultAccess } from '../../pod-secrets.ts';
+import type { SecretAnswer } from '../read/answer.ts';
+import { policyLine } from '../read/request.ts';
+
+const MIN_TIMEOUT_MS = 10_000;
+/** Vault's own default limit for the duration of a request. */
+const MAX_TIMEOUT_MS = 90_000;
+/** A renewal for this long exceeds any realistic max TTL. */
+const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
+
+export type LeaseRenewal =
+  /** Near the max TTL, Vault grants a shorter TTL than before. */
+  | { readonly kind: 'renewed'; readonly ttlMs: number }
+  /** Vault no longer knows the lease. */
+  | { readonly kind: 'gone' }
+  /** `rule` is the Vault policy rule that would allow the renewal. */
+  | { readonly kind: 'denied'; readonly reason: string; readonly rule: string }
+  /** The secret has no lease, or its engine does not renew it. */
+  | { readonly kind: 'not-renewable' };
+
+/**
+ * Renews a lease, by default for its original TTL.
+ * Vault API: `sys/leases/renew`.
+ * @throws RetryableVaultError
+ */
+export async function renewLease(
+  { vault, login }: VaultAccess,
+  { json, lifetime, namespace }: SecretAnswer,
+  incrementMs = lifetime.ms,
+): Promise<LeaseRenewal> {
+  if (!json['renewable'] || !json['lease_id']) return { kind: 'not-renewable' };
+  const path = 'sys/leases/renew';
+  const body = { lease_id: json['lease_id'], increment: incrementMs / 1_000 };
+  const request = {
+    name: 'renew a lease',
+    method: 'POST',
+    path,
+    token: login.token,
+    body,
+  } as const;
+  const deadlineMs = Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, lifetime.ms / 4));
+  try {
+    const answer = await ask(vault, request, { deadlineMs });
+    return { kind: 'renewed', ttlMs: answer.number('lease_duration') * 1_000 };
+  } catch (error) {
+    if (!(error instanceof FinalVaultError)) throw error;
+    if (error.kind !== 'denied')
+      return { kind: isLeaseGoneError(error) ? 'gone' : 'not-renewable' };
+    // Vault checks the policy in the namespace of the lease.
+    const rule = policyLine({ path: namespace + path, query: '', args: {} });
+    return { kind: 'denied', reason: error.detail, rule };
+  }
+}
+
+/** Whether a secret has a lease, or is a token that was created for the app. */
+export function isRevocable({ lifetime, json }: SecretAnswer): boolean {
+  return lifetime.kind === 'leased' || isObject(json['auth']);
+}
+
+/**
+ * Whether a lease has been revoked. The result is false if the token is not allowed to find out.
+ * Vault API: `sys/leases/lookup`, which the default policy allows.
+ * @throws RetryableVaultError
+ */
+export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer): Promise<boolean> {
+  const { vault, login } = access;
+  if (isObject(answer.json['auth'])) return await isTokenRevoked(vault, answer.json['auth']);
+  const body = { lease_id: answer.json['lease_id'] };
+  // A token with a limited number of uses must save them for reading secrets. `uses` is 0 if there is no limit.
+  if (!body.lease_id || login.uses > 0) return false;
+  const name = 'look up a lease';
+  const path = 'sys/leases/lookup';
+  try {
+    const lookup = await ask(vault, { name, method: 'POST', path, token: login.token, body });
+    // Vault revokes leases in the background, and reports a lease as expired until that is done.
+    return lookup.object('data').number('ttl') <= 0;
+  } catch (error) {
+    if (!(error instanceof FinalVaultError)) throw error;
+    if (error.kind !== 'denied') return isLeaseGoneError(error);
+  }
+  // The token is not allowed to look up leases, but a renewal also reveals whether the lease still exists.
+  return (await renewLease(access, answer)).kind === 'gone';
+}
+
+/**
+ * Checks a token that was created for the app. It has no lease ID, so it must look itself up, which requires the
+ * default policy and unlimited uses.
+ */
+async function isTokenRevoked(vault: VaultClient, auth: Fields): Promise<boolean> {
+  const token = text(auth['client_token']);
+  if (token === undefined || auth['num_uses'] || lacksDefaultPolicy(auth)) return false;
+  const lookup = await lookupSelf(vault, new Secret(token)).catch(vaultFailure);
+  if (lookup instanceof RetryableVaultError) throw lookup;
+  return lookup instanceof FinalVaultError && lookup.kind === 'denied';
+}
+
+/** The pattern excludes "lease not found or lease is not renewable", which does not prove that the lease is gone. */
+function isLeaseGoneError({ kind, detail }: { kind: string; detail: string }): boolean {
+  return kind === 'rejected' && /invalid lease|lease not found(?! or)|lease expired/.test(detail);
+}
+
+/**
+ * Returns how long a lease can last with renewals, or undefined if Vault does not answer. Vault reveals a max TTL only
+ * by capping a renewal, so this requests ten years and then renews for the usual TTL again.
+ */
+export async function maxLeaseTtlMs(
+  access: VaultAccess,
+  answer: SecretAnswer,
+): Promise<number | undefined> {
+  const cappedRenewal = await ignoreVaultError(renewLease(access, answer, TEN_YEARS_MS));
+  if (cappedRenewal?.kind !== 'renewed') return cappedRenewal && answer.lifetime.ms;
+  await ignoreVaultError(renewLease(access, answer));
+  return cappedRenewal.ttlMs;
+}
+
+/**
+ * Returns how long the token can last with renewals, which also limits all its leases. The result is Infinity if the
+ * token has no max TTL, or if Vault does not reveal it.
+ */
+export async function maxTokenTtlMs({ vault, login }: VaultAccess): Promise<number> {
+  const { token, renewable, leaseDurationSeconds } = login;
+  // A duration of 0 means that the token never expires.
+  if (!renewable) return leaseDurationSeconds * 1_000 || Infinity;
+  const lookup = await ignoreVaultError(lookupSelf(vault, token));
+  if (lookup === undefined) return Infinity;
+  if (lookup.periodSeconds > 0) return lookup.explicitMaxTtlSeconds * 1_000 || Infinity;
+  const cappedRenewal = await ignoreVaultError(
+    renewSelf(vault, token, { incrementSeconds: TEN_YEARS_MS / 1_000 }),
+  );
+  await ignoreVaultError(renewSelf(vault, token));
+  return (cappedRenewal?.ttlSeconds ?? Infinity) * 1_000;
+}
+
+function ignoreVaultError<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((error: unknown) => void vaultFailure(error));
+}

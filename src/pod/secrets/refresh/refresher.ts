@@ -1,0 +1,240 @@
+import { backoffDelay } from '../../../shared/base/backoff.ts';
+import { pause } from '../../../shared/base/clock.ts';
+import { messageOf } from '../../../shared/base/errors.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import type { ProblemReason } from '../../../shared/wire/secret-problem.ts';
+import { type FailureReason, InitError } from '../../../shared/wire/termination.ts';
+import type { PodSecretsDeps, TokenState } from '../../pod-secrets.ts';
+import { type LocalProblem, OUTAGE_GRACE_MS } from '../../problems.ts';
+import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../../sidecar/renewal.ts';
+import { comparableValues, type SecretAnswer } from '../read/answer.ts';
+import { EngineChangedError } from '../read/read-errors.ts';
+import type { SecretReader } from '../read/reader.ts';
+import { type RequestedSecret, requestKey } from '../read/request.ts';
+import { createsSecret, dueInMs } from './due-time.ts';
+import { isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
+
+const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
+/** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
+const REJECTION_GRACE_MS = 5_000;
+
+export interface RefresherDeps extends PodSecretsDeps {
+  readonly reader: SecretReader;
+  /** The state of the Vault token that reads the secret. */
+  readonly tokenState: TokenState;
+  /** The answers whose leases were revoked before they expired. */
+  readonly revoked: WeakSet<SecretAnswer>;
+  /** The answers whose leases belong to an earlier token. They expire with that token and cannot be renewed. */
+  readonly inherited: WeakSet<SecretAnswer>;
+  /**
+   * Whether a file or variable uses this answer. An answer that could not be rendered is replaced instead of renewed,
+   * because the next one may be usable.
+   */
+  readonly isInUse: (answer: SecretAnswer) => boolean;
+  /** Called after each refresh. `hasChanged` is false if at most the expiry time has changed. */
+  readonly onAnswer: (hasChanged: boolean) => void;
+}
+
+/** A problem that is not yet attributed to a file or variable. */
+type UnnamedProblem = Omit<LocalProblem, 'name'>;
+
+/** Keeps one secret fresh by renewing its lease or reading it again, until the signal aborts. */
+export class SecretRefresher {
+  requested: RequestedSecret;
+  readonly #deps: RefresherDeps;
+  readonly #signal: AbortSignal;
+  #failure: UnnamedProblem | undefined;
+  #renewalDenied: UnnamedProblem | undefined;
+  /** Whether Vault has served this secret to this refresher. An answer restored from saved state does not count. */
+  #hasSucceeded = false;
+
+  constructor(deps: RefresherDeps, requested: RequestedSecret, signal: AbortSignal) {
+    this.#deps = deps;
+    this.requested = requested;
+    this.#signal = signal;
+  }
+
+  /** Returns this secret's problems, attributed to the file or variable `name` that uses the secret. */
+  problems(name: string): LocalProblem[] {
+    const problems = [this.#failure, this.#renewalDenied];
+    return problems.flatMap((problem) => (problem ? { ...problem, name } : []));
+  }
+
+  /**
+   * Runs the refresh loop.
+   * @param fromSavedState whether the answer was saved earlier, in which case the secret may have changed or been
+   *   revoked since, and is checked at once
+   * @throws the abort reason if the signal is aborted
+   */
+  async run(fromSavedState: boolean): Promise<never> {
+    const { clock, reader, onAnswer } = this.#deps;
+    const key = requestKey(this.requested.request);
+    let changedAt = clock.now();
+    this.#hasSucceeded = !fromSavedState && reader.answers.has(key);
+    for (let checkNow = fromSavedState; ; checkNow = false) {
+      const current = reader.answers.get(key);
+      await this.#waitUntilDue(current, changedAt, checkNow);
+      const next = await this.#retry(() => this.#refresh(current));
+      this.#signal.throwIfAborted();
+      if (next !== current) changedAt = clock.now();
+      reader.answers.set(key, next);
+      onAnswer(next !== current);
+    }
+  }
+
+  /**
+   * Waits until the secret is due for a refresh. Meanwhile, it checks that the lease has not been revoked, at the
+   * interval set by the variable SECRETS_REFRESH.
+   */
+  async #waitUntilDue(
+    current: SecretAnswer | undefined,
+    changedAt: number,
+    checkNow: boolean,
+  ): Promise<void> {
+    const { clock, reader, inherited } = this.#deps;
+    const { request } = this.requested;
+    // A restored secret is read again at once if the read creates no new credential, or if its lease belongs to an
+    // earlier token.
+    if (checkNow && (!createsSecret(request, current) || (current && inherited.has(current))))
+      return;
+    const dueAt =
+      clock.now() + dueInMs(this.#deps, request, current, refreshDelayMs(this.#deps), changedAt);
+    let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#deps));
+    while (current !== undefined && isRevocable(current) && checkAt < dueAt) {
+      await pause(clock, checkAt - clock.now(), this.#signal);
+      const time = clock.now();
+      const isRevoked = await isLeaseRevoked(reader.access, current).catch(vaultFailure);
+      if (isRevoked === true) return this.#handleMissingLease(current);
+      // An outage is reported even before a renewal is due, because the sidecar would not notice a revocation.
+      if (isRevoked !== false && isOutage(isRevoked))
+        this.#recordFailure('vault-unavailable', time);
+      else this.#failure = undefined;
+      checkAt =
+        clock.now() + Math.min(refreshDelayMs(this.#deps), this.#failure ? RECHECK_MS : Infinity);
+    }
+    await pause(clock, dueAt - clock.now(), this.#signal);
+  }
+
+  /**
+   * Renews the lease as long as Vault grants its full TTL, and otherwise reads the secret again.
+   * @returns the same `current` object if no value has changed
+   */
+  async #refresh(current: SecretAnswer | undefined): Promise<SecretAnswer | undefined> {
+    if (current !== undefined && (await this.#renewForFullTtl(current))) return current;
+    const next = await this.#deps.reader.read(this.requested);
+    if (
+      current === undefined ||
+      next === undefined ||
+      comparableValues(next) !== comparableValues(current)
+    )
+      return next;
+    current.endsAt = next.endsAt;
+    return current;
+  }
+
+  async #renewForFullTtl(current: SecretAnswer): Promise<boolean> {
+    const { clock, log, reader, revoked, inherited, isInUse } = this.#deps;
+    if (revoked.has(current) || inherited.has(current) || !isInUse(current)) return false;
+    const result = await renewLease(reader.access, current);
+    if (result.kind === 'gone') this.#handleMissingLease(current);
+    if (result.kind === 'denied') {
+      const logFields = { ...this.#logFields(), reason: result.reason, rule: result.rule };
+      const warning =
+        'the token may not renew a lease, so its secret is replaced instead: add the rule to the policy';
+      if (!this.#renewalDenied) log.warn(logFields, warning);
+      this.#renewalDenied ??= {
+        reason: 'renewal-denied',
+        reportFrom: clock.now() + REJECTION_GRACE_MS,
+      };
+    }
+    if (result.kind !== 'renewed') return false;
+    this.#renewalDenied = undefined;
+    current.endsAt = clock.now() + result.ttlMs;
+    return result.ttlMs >= current.lifetime.ms * FULL_TTL_RATIO;
+  }
+
+  /** Handles a lease that Vault no longer knows. If the lease has not expired yet, it must have been revoked. */
+  #handleMissingLease(current: SecretAnswer): void {
+    const { clock, log, revoked } = this.#deps;
+    if (current.endsAt <= clock.now()) return;
+    log.warn(this.#logFields(), 'a lease was revoked: getting a new secret');
+    current.endsAt = clock.now();
+    revoked.add(current);
+  }
+
+  /** Repeats an attempt until it succeeds, and logs each new reason for its failure. */
+  async #retry<T>(attempt: () => Promise<T>): Promise<T> {
+    const { clock, random, log, reader, tokenState } = this.#deps;
+    const time = clock.now();
+    let lastLoggedReason = '';
+    for (let failures = 1; ; failures += 1) {
+      // Record the failure in advance, because Vault may answer late or never. It counts only after the grace period.
+      this.#failure ??= { reason: 'vault-unavailable', reportFrom: time + OUTAGE_GRACE_MS, time };
+      try {
+        const result = await attempt();
+        this.#failure = undefined;
+        this.#hasSucceeded = true;
+        return result;
+      } catch (error) {
+        this.#signal.throwIfAborted();
+        if (isVaultError(error) && error.kind === 'denied') {
+          await tokenState.onDenial(() => this.#hasLostMountAccess());
+          this.#signal.throwIfAborted();
+        }
+        const explained = isVaultError(error)
+          ? reader.explain(error, this.requested.request)
+          : error;
+        const reason = sanitize(messageOf(error), [reader.access.login.token]);
+        const advice = explained === error ? {} : { advice: messageOf(explained) };
+        if (reason !== lastLoggedReason) {
+          log.warn(
+            { ...this.#logFields(), reason, ...advice },
+            'could not renew a secret: keeping its files',
+          );
+        }
+        lastLoggedReason = reason;
+        this.#recordFailure(problemReasonOf(explained), time);
+      }
+      await pause(clock, backoffDelay(RETRY_BACKOFF, failures, random()), this.#signal);
+    }
+  }
+
+  /**
+   * Whether the token has lost all access to the secret's mount, in which case a new token may help. This is false
+   * until the secret has been read once, so that a permanent denial does not restart the sidecar over and over.
+   */
+  async #hasLostMountAccess(): Promise<boolean> {
+    const { clock, reader } = this.#deps;
+    const { path } = this.requested.request;
+    if (!this.#hasSucceeded || !(await reader.isMountDenied(path))) return false;
+    await pause(clock, REJECTION_GRACE_MS);
+    return await reader.isMountDenied(path);
+  }
+
+  #recordFailure(reason: ProblemReason, time: number): void {
+    if (this.#failure?.reason === reason) return;
+    const graceMs = reason === 'vault-unavailable' ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS;
+    this.#failure = { reason, reportFrom: Math.max(time + graceMs, this.#deps.clock.now()), time };
+  }
+
+  #logFields(): { readonly path: string } {
+    return { path: sanitize(this.requested.request.path) };
+  }
+}
+
+const PROBLEM_BY_FAILURE_REASON: Readonly<Partial<Record<FailureReason, ProblemReason>>> = {
+  'secret-denied': 'denied',
+  'secret-missing': 'missing',
+  'secret-rejected': 'rejected',
+  'vault-unavailable': 'vault-unavailable',
+  'write-failed': 'write-failed',
+};
+
+/** Maps an error that would make an init container exit to the problem that a sidecar reports instead. */
+export function problemReasonOf(error: unknown): ProblemReason {
+  if (error instanceof EngineChangedError) return 'engine-changed';
+  return (
+    (error instanceof InitError ? PROBLEM_BY_FAILURE_REASON[error.reason] : undefined) ?? 'unusable'
+  );
+}

@@ -1,0 +1,100 @@
+/**
+ * Lists the secret versions that a pod has received. The leader among the controllers reads this report from the
+ * termination message, and rolls out the workload when a secret is outdated.
+ */
+
+import {
+  NO_VERSION,
+  type SecretVersion,
+  SHORTEST_LIFE_SECONDS,
+  UNFOLLOWED_REASONS,
+  type Unfollowed,
+  type VersionReport,
+} from '../../../shared/wire/versions.ts';
+import type { Settings } from '../../settings.ts';
+import { secretVersionOf } from '../read/answer.ts';
+import { kvPathOf, pathsToRead } from '../read/engine.ts';
+import { isGenerated } from '../read/lifetime.ts';
+import type { SecretReader } from '../read/reader.ts';
+import { namesVersion } from '../read/request.ts';
+import type { Output, OutputSource } from '../write/outputs.ts';
+
+type Engines = Pick<SecretReader, 'engineOf'>;
+
+/** How the leader can tell that a secret is outdated, and that the workload needs a rollout. */
+type Tracking =
+  | { readonly kind: 'by-version'; readonly version: SecretVersion }
+  | { readonly kind: 'by-expiry'; readonly lifetimeMs: number }
+  /** The leader cannot tell, for the given reason. */
+  | { readonly kind: 'unfollowed'; readonly reason: Unfollowed['reason'] }
+  /** The secret never becomes outdated. */
+  | { readonly kind: 'constant' };
+
+/**
+ * Builds the report from which the leader decides when to roll out a workload. It lists the secret versions in the
+ * pod's files and variables, and the secrets whose changes the leader cannot follow.
+ */
+export function reportVersions(
+  outputs: readonly Output[],
+  engines: Engines,
+  { pinnedVault }: Pick<Settings, 'pinnedVault'>,
+): VersionReport {
+  const versions = new Map<string, SecretVersion>();
+  const unfollowed: { reason: Unfollowed['reason']; path: string }[] = [];
+  let shortestMs = Infinity;
+  for (const source of outputs.flatMap(({ sources }) => sources)) {
+    const tracking = trackingOf(source, engines);
+    if (tracking.kind === 'by-expiry') {
+      shortestMs = Math.min(shortestMs, tracking.lifetimeMs);
+    } else if (tracking.kind === 'unfollowed') {
+      unfollowed.push({ reason: tracking.reason, path: source.request.path });
+    } else if (tracking.kind === 'by-version') {
+      const current = tracking.version;
+      const path = current.mount + current.name;
+      // Two spellings of a path are separate requests. If the secret changed between them, report the older version.
+      const other = versions.get(path) ?? current;
+      const older = other.version < current.version ? other : current;
+      versions.set(path, { ...older, isOptional: current.isOptional && other.isOptional });
+    }
+  }
+  return {
+    vaultNamespace: pinnedVault && (pinnedVault.namespace ?? ''),
+    // The pod is replaced after two thirds of the lifetime of its shortest-lived secret.
+    replaceAfterSeconds:
+      shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
+    unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
+      const paths = new Set(
+        unfollowed.filter((entry) => entry.reason === reason).map(({ path }) => path),
+      );
+      return paths.size === 0 ? [] : { reason, paths: [...paths] };
+    }),
+    versions: [...versions.values()],
+  };
+}
+
+function trackingOf({ request, answer, optional }: OutputSource, engines: Engines): Tracking {
+  const unfollowed = (reason: Unfollowed['reason']): Tracking => ({ kind: 'unfollowed', reason });
+  // A version that the pod's author has named never changes. One that the revision keeps is followed like any other:
+  // it appears only in the query that was sent, `answer.request`.
+  if (namesVersion(request)) return { kind: 'constant' };
+  if (answer === undefined) {
+    // Vault has no such secret. It is reported without a version, so that its creation starts a rollout.
+    const engine = engines.engineOf(request.path);
+    const path = engine?.kvVersion === 2 && kvPathOf(pathsToRead(request.path, engine)[0], engine);
+    if (!path) return unfollowed('unversioned');
+    return { kind: 'by-version', version: { ...path, ...NO_VERSION, isOptional: true } };
+  }
+  const { kind, ms } = answer.lifetime;
+  if (kind === 'leased') return unfollowed('lease');
+  if (kind === 'rotated') return unfollowed('static-role');
+  if (kind === 'expiring') {
+    if (ms < SHORTEST_LIFE_SECONDS * 1_000) return unfollowed('short-lived');
+    return { kind: 'by-expiry', lifetimeMs: ms };
+  }
+  // A generated secret differs on every request, so there is no newer version to follow.
+  if (isGenerated(answer)) return { kind: 'constant' };
+  const path = kvPathOf(answer.request.path, answer.engine);
+  const version = secretVersionOf(answer);
+  if (path === undefined || version === undefined) return unfollowed('unversioned');
+  return { kind: 'by-version', version: { ...path, ...version, isOptional: optional } };
+}

@@ -1,0 +1,233 @@
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { join } from 'node:path';
+import { formatDuration } from '../../../shared/base/duration.ts';
+import { messageOf } from '../../../shared/base/errors.ts';
+import type { LocalProblem } from '../../problems.ts';
+import type { RetryDeps } from '../../retry.ts';
+import {
+  type AppProbe,
+  createAppProbe,
+  type ProbeDeps,
+  type RestartableContainer,
+} from './app-probe.ts';
+
+/**
+ * Each replica restarts at a random time within an interval called the spread, so that the replicas are not all down
+ * together. The spread is normally at least this long.
+ */
+const MIN_SPREAD_MS = 60_000;
+/**
+ * With a spread of ten times the app's startup time, only 3% of secret changes take all of three replicas down at once.
+ */
+const SPREAD_STARTUP_FACTOR = 10;
+/**
+ * Caps the spread for a value that has no expiry, such as one from KV: the old value may already have stopped working.
+ */
+const MAX_SPREAD_WITHOUT_EXPIRY_MS = 10 * 60_000;
+/** The kubelet backs off by up to 5 minutes if a container restarts more often than this. */
+const MIN_RESTART_INTERVAL_MS = 10 * 60_000;
+/**
+ * A restart causes a warning if it is still not done this long after the spread ends. That is three probes at the
+ * default period.
+ */
+const GRACE_AFTER_SPREAD_MS = 30_000;
+/** For a value that has no expiry, a restart causes a warning if it is still not done this long after the change. */
+const LATE_AFTER_WITHOUT_EXPIRY_MS = 60_000;
+/**
+ * A warning starts this long before the restart is late, because the kubelet sees it only at its next readiness probe.
+ */
+const WARNING_AHEAD_MS = 10_000;
+
+interface PendingRestart {
+  /** When the liveness probes should start to fail. */
+  dueAt: number;
+  /** The restart causes a warning if it is not done this long after a change. */
+  lateAfterMs: number;
+  /** Maps the name of each changed file or variable to the time when it first changed. */
+  readonly changes: Map<string, number>;
+}
+
+interface AppContainer extends RestartableContainer {
+  readonly probeApp: AppProbe;
+  /** Set while the container runs with old secrets and its probes have not started to fail. */
+  pendingRestart?: PendingRestart | undefined;
+  /** The container's liveness probes fail until this time. */
+  failsUntil: number;
+  /** The number of probes that must still fail. It is used instead of `failsUntil` if the probe period is unknown. */
+  failuresLeft: number;
+}
+
+/**
+ * Restarts the app's containers after their secrets change. It fails their liveness probes for a while, which makes the
+ * kubelet restart them.
+ */
+export class Restarts {
+  readonly #deps: RetryDeps;
+  readonly #containers: readonly AppContainer[];
+  readonly #folder: string;
+  /** The containers whose probes are being failed now, each with the warnings about its restart. */
+  readonly #restarting = new Map<AppContainer, LocalProblem[]>();
+
+  /** @param folder holds a marker file for each pending restart, so that it survives a restart of the sidecar */
+  constructor(
+    deps: RetryDeps & ProbeDeps,
+    containers: readonly RestartableContainer[],
+    folder: string,
+  ) {
+    this.#deps = deps;
+    this.#containers = containers.map((container) => {
+      return {
+        ...container,
+        probeApp: createAppProbe(deps, container),
+        failsUntil: Number.NEGATIVE_INFINITY,
+        failuresLeft: 0,
+      };
+    });
+    this.#folder = folder;
+  }
+
+  /**
+   * Called after the first write with each token. It restarts the containers if that write changed any file, and
+   * resumes the restarts that an earlier run left pending. These restarts are already late, so they begin at once.
+   * @param changed whether the write replaced existing files
+   * @param names all files and variables, because it is unknown which of them changed
+   */
+  resume(changed: boolean, names: readonly string[]): void {
+    // After a new login in the same process, a marker may belong to a restart that is already scheduled or running.
+    const isLeftOver = (container: AppContainer) =>
+      !container.pendingRestart &&
+      !this.#restarting.has(container) &&
+      existsSync(this.#markerPath(container.name));
+    const toRestart = this.#containers.filter((container) => changed || isLeftOver(container));
+    this.schedule(Number.NEGATIVE_INFINITY, names, toRestart);
+  }
+
+  /**
+   * Schedules a restart of the containers, if possible before the old secrets expire.
+   * @param oldExpiresAt when the first of the replaced secrets stops working, on the monotonic clock
+   * @param names the files and variables that have changed
+   */
+  schedule(oldExpiresAt: number, names: readonly string[], containers = this.#containers): void {
+    const { clock, random, log } = this.#deps;
+    const now = clock.now();
+    const jitter = random();
+    for (const container of containers) {
+      // The old secret should work until the kubelet has seen enough failures, and the app has shut down.
+      const latest = Math.max(now, oldExpiresAt - failureDurationMs(container) - container.graceMs);
+      const backoffEndsAt = container.failsUntil + MIN_RESTART_INTERVAL_MS;
+      const { spreadMs, lateAfterMs } = restartSpread(container, oldExpiresAt < Infinity);
+      const earliest = Math.max(now, Math.min(backoffEndsAt, latest - spreadMs));
+      const dueAt = earliest + jitter * Math.min(spreadMs, latest - earliest);
+      container.pendingRestart ??= { dueAt, lateAfterMs, changes: new Map() };
+      const { name, pendingRestart } = container;
+      pendingRestart.dueAt = Math.max(container.failsUntil, Math.min(pendingRestart.dueAt, dueAt));
+      pendingRestart.lateAfterMs = Math.min(pendingRestart.lateAfterMs, lateAfterMs);
+      for (const changedName of names)
+        pendingRestart.changes.set(changedName, pendingRestart.changes.get(changedName) ?? now);
+      const delay = formatDuration(Math.max(0, Math.round(pendingRestart.dueAt - now)));
+      log.info(
+        { container: name, in: delay },
+        'a secret has changed: the container will be restarted',
+      );
+      this.#updateMarker(() => writeFileSync(this.#markerPath(name), ''));
+    }
+  }
+
+  /** Returns warnings about restarts that take longer than usual. */
+  problems(): LocalProblem[] {
+    return this.#containers.flatMap((container) => [
+      ...lateRestartProblems(container, this.#deps.clock.now()),
+      ...(this.#restarting.get(container) ?? []),
+    ]);
+  }
+
+  /** Answers a liveness probe with the reason why it fails, or with undefined if it succeeds. */
+  async answerProbe(name: string, request: IncomingMessage): Promise<string | undefined> {
+    const now = this.#deps.clock.now();
+    const container = this.#containers.find((candidate) => candidate.name === name);
+    if (container === undefined) return 'RESTART_CONTAINERS has no such container';
+    // The failures start with the first probe after the due time, because the kubelet sends no liveness probes while
+    // the app is starting. A request from another client can only start a restart that is due anyway.
+    if (container.pendingRestart !== undefined && now >= container.pendingRestart.dueAt)
+      this.#beginFailing(container);
+    const fails = container.hasProbeTimes ? now < container.failsUntil : container.failuresLeft > 0;
+    container.failuresLeft -= 1;
+    return fails ? 'a secret has changed' : await container.probeApp(request);
+  }
+
+  #beginFailing(container: AppContainer): void {
+    const { clock, log } = this.#deps;
+    const { name } = container;
+    log.info(
+      { container: name },
+      'the kubelet will now restart the container with its new secrets',
+    );
+    const late = lateRestartProblems(container, clock.now()).filter(
+      ({ reportFrom }) => reportFrom <= clock.now(),
+    );
+    this.#restarting.set(container, late);
+    container.pendingRestart = undefined;
+    container.failuresLeft = container.threshold;
+    container.failsUntil = clock.now() + failureDurationMs(container);
+    clock.callAt(container.failsUntil, () => {
+      this.#restarting.delete(container);
+      if (!container.pendingRestart)
+        this.#updateMarker(() => rmSync(this.#markerPath(name), { force: true }));
+    });
+  }
+
+  #markerPath(container: string): string {
+    return join(this.#folder, `.restart-${container}`);
+  }
+
+  #updateMarker(update: () => void): void {
+    try {
+      update();
+    } catch (error) {
+      const reason = messageOf(error);
+      this.#deps.log.warn({ reason }, 'could not record a restart in the volume');
+    }
+  }
+}
+
+/** Returns the length of the spread, and the time after which a restart counts as late. */
+function restartSpread(
+  container: RestartableContainer,
+  hasExpiry: boolean,
+): { spreadMs: number; lateAfterMs: number } {
+  const idealMs = Math.max(MIN_SPREAD_MS, SPREAD_STARTUP_FACTOR * container.startMs);
+  const fullMs = hasExpiry ? idealMs : Math.min(idealMs, MAX_SPREAD_WITHOUT_EXPIRY_MS);
+  const lateAfterMs = hasExpiry ? fullMs + GRACE_AFTER_SPREAD_MS : LATE_AFTER_WITHOUT_EXPIRY_MS;
+  const availableMs = lateAfterMs - failureDurationMs(container);
+  // If the app's startup or its probe is too slow for a timely restart, keep the full spread and accept the warning.
+  const isTooSlow = fullMs > lateAfterMs || availableMs <= 0;
+  return { spreadMs: isTooSlow ? fullMs : Math.min(fullMs, availableMs), lateAfterMs };
+}
+
+/**
+ * Returns how long the probes must fail. That is long enough to reach the probe's failureThreshold, whenever the first
+ * probe comes, and too short to restart the new container as well.
+ */
+function failureDurationMs({ threshold, periodMs }: RestartableContainer): number {
+  return (threshold + 0.5) * periodMs;
+}
+
+/**
+ * Returns the warnings for a late restart. They start at once if the restart is scheduled too late to finish within
+ * `lateAfterMs`. Otherwise they start when it becomes overdue, for example because the kubelet is not probing the app.
+ */
+function lateRestartProblems(
+  { pendingRestart, threshold, periodMs }: AppContainer,
+  now: number,
+): LocalProblem[] {
+  if (pendingRestart === undefined) return [];
+  const { dueAt, lateAfterMs, changes } = pendingRestart;
+  const probesMs = threshold * periodMs;
+  const time = Math.max(dueAt, now) + probesMs;
+  return [...changes].map(([name, changedAt]) => {
+    const isScheduledLate = dueAt + probesMs - changedAt > lateAfterMs;
+    const reportFrom = changedAt + (isScheduledLate ? 0 : lateAfterMs - WARNING_AHEAD_MS);
+    return { reason: 'restart-postponed', name, reportFrom, time };
+  });
+}

@@ -1,0 +1,157 @@
+import { createHash } from 'node:crypto';
+import type { Clock } from '../../../shared/base/clock.ts';
+import type { Secret } from '../../../shared/base/secret.ts';
+import type { PodSecretsDeps } from '../../pod-secrets.ts';
+import { fromUnixTime, stateFile, toUnixTime } from '../../sidecar/state-file.ts';
+import { keepDigits, type SecretAnswer } from '../read/answer.ts';
+import type { RequestedSecret } from '../read/request.ts';
+import { answersIn, type Output } from '../write/outputs.ts';
+import type { ReplacedValue } from './app-variables.ts';
+
+/** The state that a restarted sidecar needs to continue where its last run ended. */
+export interface SecretsState {
+  /** The latest answer to each request, including answers that could not be rendered into an output. */
+  readonly latest: ReadonlyMap<string, SecretAnswer | undefined>;
+  /** The files and variables that were rendered from Vault's answers. */
+  readonly outputs: readonly Output[];
+  /** The old values of variables, which the running app may still be using. */
+  readonly replacedValues: readonly ReplacedValue[];
+  /** The changed files for which the app has not yet confirmed a notification at NOTIFY_URL. */
+  readonly pendingNotifications: readonly string[];
+  /** The answers whose leases belong to an earlier token, and expire with that token. */
+  readonly inherited: WeakSet<SecretAnswer>;
+}
+
+/**
+ * The stored format of SecretsState, whose keys must not be renamed. An answer is referenced by its index in `answers`,
+ * times are Unix times, and null means Infinity.
+ */
+interface SavedState {
+  readonly tokenHash: string;
+  readonly tokenEndsAt: number | null;
+  readonly answers: readonly (SecretAnswer & { readonly isInherited: boolean })[];
+  readonly latest: readonly { readonly key: string; readonly answer: number | undefined }[];
+  readonly outputs: readonly (Pick<Output, 'name' | 'isVariable'> & {
+    readonly files: readonly { path: string; mode: number | undefined; base64: string }[];
+    readonly sources: readonly (RequestedSecret & { readonly answer: number | undefined })[];
+  })[];
+  /** This key stores `replacedValues`. */
+  readonly formerValues: readonly ReplacedValue[];
+  /** This key stores `pendingNotifications`. */
+  readonly untold: readonly string[];
+}
+
+/** Carries the secrets over from one run of the sidecar to the next, and within a run from one token to the next. */
+export interface SecretsStore {
+  /**
+   * Returns the saved state. It is empty before the app has started, and after a restart without STATE_PATH.
+   * @param token the token that will read the secrets from now on
+   */
+  restore(token: Secret): SecretsState;
+  save(state: SecretsState, token: Secret, tokenEndsAt: number): void;
+}
+
+export function secretsStore(deps: PodSecretsDeps): SecretsStore {
+  const { clock, settings } = deps;
+  const file = stateFile(deps, 'secrets.json');
+  const hashOf = (token: Secret) => createHash('sha256').update(token.reveal()).digest('hex');
+  // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
+  // `keepDigits` is a reviver for JSON.parse, which keeps the numbers in a secret exactly as Vault sent them.
+  let load = () =>
+    settings.keepRenewing ? (file.read(keepDigits) as SavedState | undefined) : undefined;
+  return {
+    restore(token) {
+      const saved = load();
+      if (saved !== undefined) return decode(clock, saved, saved.tokenHash === hashOf(token));
+      return {
+        latest: new Map(),
+        outputs: [],
+        replacedValues: [],
+        pendingNotifications: [],
+        inherited: new WeakSet(),
+      };
+    },
+    save(state, token, tokenEndsAt) {
+      const content = () => ({
+        tokenHash: hashOf(token),
+        tokenEndsAt: toUnixTime(clock, tokenEndsAt),
+        ...encode(clock, state),
+      });
+      // A later `restore` in this process uses the state in memory, so it works without STATE_PATH.
+      load = content;
+      file.write(content);
+    },
+  };
+}
+
+function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash' | 'tokenEndsAt'> {
+  const { latest, outputs, replacedValues, pendingNotifications, inherited } = state;
+  const answers = [...new Set([...latest.values(), ...answersIn(outputs)])].filter(
+    (answer) => !!answer,
+  );
+  return {
+    answers: answers.map((answer) => ({
+      ...answer,
+      endsAt: toUnixTime(clock, answer.endsAt),
+      isInherited: inherited.has(answer),
+    })),
+    latest: [...latest].map(([key, answer]) => ({
+      key,
+      answer: answer && answers.indexOf(answer),
+    })),
+    outputs: outputs.map(({ name, isVariable, files, sources }) => ({
+      name,
+      isVariable,
+      files: files.map(({ path, mode, content }) => ({
+        path,
+        mode,
+        base64: Buffer.from(content).toString('base64'),
+      })),
+      sources: sources.map((source) => ({
+        ...source,
+        answer: source.answer && answers.indexOf(source.answer),
+      })),
+    })),
+    untold: pendingNotifications,
+    formerValues: replacedValues.map((value) => ({
+      ...value,
+      replacedAt: toUnixTime(clock, value.replacedAt),
+      endsAt: toUnixTime(clock, value.endsAt),
+    })),
+  };
+}
+
+function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsState {
+  // A new token cannot renew the leases of the saved token, so they end when the saved token expires.
+  const leasesEndAt = isSameToken ? Infinity : fromUnixTime(clock, saved.tokenEndsAt);
+  const restoreExpiry = (endsAt: number, isLeased: boolean) =>
+    Math.min(fromUnixTime(clock, endsAt), isLeased ? leasesEndAt : Infinity);
+  const inherited = new WeakSet<SecretAnswer>();
+  const answers = saved.answers.map(({ isInherited, ...stored }) => {
+    const isLeased = stored.lifetime.kind === 'leased';
+    const lifetime = { ...stored.lifetime, ms: stored.lifetime.ms ?? Infinity };
+    const answer = { ...stored, lifetime, endsAt: restoreExpiry(stored.endsAt, isLeased) };
+    if (isInherited || (isLeased && !isSameToken)) inherited.add(answer);
+    return answer;
+  });
+  return {
+    latest: new Map(saved.latest.map(({ key, answer }) => [key, answers[answer ?? -1]])),
+    outputs: saved.outputs.map(({ name, isVariable, files, sources }) => ({
+      name,
+      isVariable,
+      files: files.map(({ path, mode, base64 }) => ({
+        path,
+        mode,
+        content: Buffer.from(base64, 'base64'),
+      })),
+      sources: sources.map((source) => ({ ...source, answer: answers[source.answer ?? -1] })),
+    })),
+    pendingNotifications: saved.untold,
+    replacedValues: saved.formerValues.map((value) => ({
+      ...value,
+      replacedAt: fromUnixTime(clock, value.replacedAt),
+      endsAt: restoreExpiry(value.endsAt, value.isLeased),
+    })),
+    inherited,
+  };
+}

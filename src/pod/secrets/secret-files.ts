@@ -1,0 +1,123 @@
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { oldKubeletProblem } from '../../shared/wire/old-kubelet.ts';
+import { InitError } from '../../shared/wire/termination.ts';
+import type { PodSecrets, PodSecretsDeps, VaultAccess, WrittenSecrets } from '../pod-secrets.ts';
+import { hasSidecar } from '../settings.ts';
+import type { Problem } from '../variables.ts';
+import { KUBELET_ENV_FILE } from './plan/annotations.ts';
+import { planSecrets, requestedSecrets, type SecretPlan } from './plan/plan.ts';
+import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
+import { SecretReader } from './read/reader.ts';
+import { emptyVariables } from './refresh/app-variables.ts';
+import { reportVersions } from './refresh/report-versions.ts';
+import { Restarts } from './refresh/restarts.ts';
+import { Rotation } from './refresh/rotation.ts';
+import { type SecretsStore, secretsStore } from './refresh/saved-secrets.ts';
+import { discardFiles } from './write/discard-files.ts';
+import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './write/outputs.ts';
+import { writeFiles } from './write/write-files.ts';
+
+/**
+ * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and
+ * returns either the operations on those secrets or all problems in the settings.
+ */
+export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Problem[] {
+  const plan = planSecrets(deps.environment, deps.settings);
+  if (plan.problems.length > 0) return plan.problems;
+  const restarts = new Restarts(deps, plan.restartableContainers, deps.settings.credentialsPath);
+  const envFile = plan.files.find(({ source }) => source.kind === 'variables');
+  const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
+  const kept = loadKeptVersions(deps);
+  const writeDeps = { ...deps, plan, kept, restarts, store: secretsStore(deps) };
+  return {
+    write: (access, deadlineAt) => writeSecrets(writeDeps, access, deadlineAt),
+    discard: () => discardFiles(writeDeps),
+    answerLiveness: (container, request) => restarts.answerProbe(container, request),
+    kubeletProblem: (version) => {
+      const problem = envFile && oldKubeletProblem(version, origin);
+      return problem === undefined ? undefined : new InitError('bad-settings', problem);
+    },
+  };
+}
+
+interface WriteDeps extends PodSecretsDeps {
+  readonly plan: SecretPlan;
+  readonly kept: KeptVersions;
+  readonly restarts: Restarts;
+  readonly store: SecretsStore;
+}
+
+/**
+ * Reads the secrets and writes their files, once after each login. If the sidecar has restarted or logged in again, the
+ * files already exist and the app is running. A secret that fails then keeps its last value and does not cause an
+ * error.
+ */
+async function writeSecrets(
+  deps: WriteDeps,
+  access: VaultAccess,
+  deadlineAt: number,
+): Promise<WrittenSecrets> {
+  const { clock, log, plan, restarts, store, environment, settings } = deps;
+  const { token } = access.login;
+  const { serviceAccountLogin } = settings;
+  const reader = new SecretReader(deps, { ...access, serviceAccountLogin }, deps.kept);
+  const restored = store.restore(token);
+  for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
+
+  const isFirstRun = restored.outputs.length === 0;
+  if (isFirstRun) await reader.readAll(requestedSecrets(plan), deadlineAt);
+  const rendered = await renderOutputs({ ...deps, reader }, isFirstRun ? deadlineAt : undefined);
+  const outputs = keepLastValues(rendered, restored.outputs);
+
+  const files = filesOf(plan, outputs);
+  const changed = writeFiles(deps, files);
+  log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
+  restarts.resume(
+    changed,
+    outputs.map(({ name }) => name),
+  );
+  if (!hasSidecar(settings)) warnAboutExpiry(deps, outputs);
+  else if (!settings.keepRenewing) {
+    // This is an ordinary init container that a sidecar follows, as in a Job. The sidecar continues from this state.
+    const tokenEndsAt = clock.now() + access.login.leaseDurationSeconds * 1_000;
+    store.save({ ...restored, latest: reader.answers, outputs }, token, tokenEndsAt);
+  }
+
+  const lifetimes = answersIn(outputs).map(({ lifetime }) => lifetime);
+  const reportFrom = clock.now();
+  return {
+    shortestTtlMs: Math.min(...lifetimes.map(({ ms }) => ms)),
+    expiring: outputs.filter(hasExpiringSecret).map(({ name }) => name),
+    hasLeases: lifetimes.some(({ kind }) => kind === 'leased'),
+    problems: emptyVariables(outputs, environment).map((name) => ({
+      reason: 'variable-empty',
+      name,
+      reportFrom,
+    })),
+    versions: settings.reportVersions ? reportVersions(outputs, reader, settings) : undefined,
+    keepFresh: (tokenState, signal) =>
+      new Rotation(
+        { ...deps, reader, tokenState, signal },
+        { restored, rendered, outputs, changed },
+      ),
+  };
+}
+
+function hasExpiringSecret(output: Output): boolean {
+  return answersIn([output]).some(({ lifetime }) => lifetime.kind !== 'lasting');
+}
+
+function warnAboutExpiry(deps: PodSecretsDeps, outputs: readonly Output[]): void {
+  const { log, environment, settings } = deps;
+  // `reportVersions` is set by `vault-on-change: rollout`. The leading controller then replaces the pod before its
+  // secrets expire, or reports why it cannot.
+  if (settings.reportVersions) return;
+  const expiring = outputs.flatMap(({ sources }) =>
+    sources.filter(({ answer }) => answer && answer.lifetime.kind !== 'lasting'),
+  );
+  const paths = [...new Set(expiring.map(({ request }) => sanitize(request.path)))];
+  if (paths.length === 0) return;
+  const isAnnotated = Boolean(environment['ANNOTATIONS_PATH']);
+  const setting = isAnnotated ? 'the annotation vault-renew to "true"' : 'KEEP_RENEWING=true';
+  log.warn({ paths }, `these secrets expire, and nothing renews them: set ${setting}`);
+}

@@ -1,0 +1,257 @@
+import type { Fields as Json } from '../../../shared/base/json.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { requestKey, requestProblem, type SecretRequest } from '../read/request.ts';
+import { evaluateTemplate } from './evaluate.ts';
+import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
+import { type Delimiters, scan } from './scan.ts';
+import {
+  fromByteString,
+  fromJson,
+  inCall,
+  isList,
+  isMap,
+  StrictMap,
+  TemplateProblem,
+  toByteString,
+  trim,
+  type Value,
+} from './values.ts';
+
+/**
+ * Fetches a secret, and resolves with Vault's JSON answer (`data`, `lease_id` and so on). To keep all digits of a
+ * number, pass it as a `JSON.rawJSON` value.
+ */
+export type ReadSecret = (request: SecretRequest) => Promise<Json>;
+
+export interface Template {
+  readonly source: string;
+  readonly nodes: readonly Node[];
+  /** The requests that every rendering makes. Those inside `if` or `range` are discovered only during rendering. */
+  readonly requests: readonly SecretRequest[];
+}
+
+/** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
+export class TemplateError extends Error {
+  override readonly name = 'TemplateError';
+  /** Lines and columns are numbered from 1. */
+  readonly line: number;
+  readonly column: number;
+
+  constructor(source: string, { message, offset = 0 }: TemplateProblem) {
+    const before = source.slice(0, offset).split('\n');
+    const column = Array.from(before.at(-1) ?? '').length + 1;
+    super(`line ${before.length}, column ${column}: ${message}`);
+    this.line = before.length;
+    this.column = column;
+  }
+}
+
+/** A ConfigMap cannot hold a larger template. */
+const MAX_SOURCE_LENGTH = 1024 * 1024;
+const MAX_SECRETS = 100;
+const DEFAULT_DELIMITERS: Delimiters = { left: '{{', right: '}}' };
+
+/**
+ * Parses a template in Vault Agent's language: Go's text/template with functions from consul-template.
+ * @throws TemplateError
+ */
+export function parseTemplate(
+  source: string,
+  delimiters: Delimiters = DEFAULT_DELIMITERS,
+): Template {
+  return withPosition(source, () => {
+    if (source.length > MAX_SOURCE_LENGTH)
+      throw new TemplateProblem('a template cannot exceed 1 MiB');
+    const invalidAt = source.search(/[\0\uFFFD]/);
+    if (invalidAt >= 0)
+      throw new TemplateProblem('this is not UTF-8: save the template as UTF-8', invalidAt);
+    const nodes = new Parser(scan(source, delimiters)).template();
+    return { source, nodes, requests: unconditionalRequests(nodes) };
+  });
+}
+
+/**
+ * Renders a template. The result is a Buffer because it may be binary, such as a decoded keystore.
+ * @param warn is called if the template renders, but probably not as its author intended
+ * @throws TemplateError, and whatever `read` throws
+ */
+export async function renderTemplate(
+  { source, nodes }: Template,
+  read: ReadSecret,
+  environment: Environment = {},
+  warn?: (request: SecretRequest, message: string) => void,
+): Promise<Buffer> {
+  const answers = new Map<string, StrictMap>();
+  const secrets: [SecretRequest, SecretData][] = [];
+  const callExternal = (name: string, args: readonly Value[]): Value => {
+    if (name !== 'secret' && name !== 'pkiCert') return readEnvironment(name, args, environment);
+    const request = requestOf(args);
+    const answer = answers.get(requestKey(request));
+    if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
+    if (answers.size < MAX_SECRETS) throw new SecretNeededError(request);
+    throw new TemplateProblem(`is used for more than ${MAX_SECRETS} secrets`);
+  };
+  // The evaluator is synchronous. When it needs a secret that has not been read yet, it throws SecretNeededError, and the
+  // evaluation starts over once that secret has been read.
+  for (;;) {
+    try {
+      // The evaluator's strings hold one byte per character, and the latin1 encoding keeps those bytes unchanged.
+      const content = withPosition(source, () =>
+        Buffer.from(evaluateTemplate(nodes, callExternal), 'latin1'),
+      );
+      for (const [request, data] of secrets)
+        if (data.wasReadAsKvV1()) warn?.(request, KV_V1_WARNING);
+      return content;
+    } catch (error) {
+      if (!(error instanceof SecretNeededError)) throw error;
+      const json = await read(error.request);
+      const answer = withPosition(source, () => toSecretValue(json));
+      answers.set(requestKey(error.request), answer);
+      const data = answer.get('Data');
+      if (data instanceof SecretData) secrets.push([error.request, data]);
+    }
+  }
+}
+
+const KV_V1_WARNING =
+  'a template finds no field at .Data.NAME and goes on without it: in KV version 2, write .Data.data.NAME';
+
+/** The `.Data` of an answer. It records which fields the template looks up. */
+class SecretData extends Map<string, Value> {
+  readonly #accessed = new Set<string>();
+
+  override get(name: string): Value | undefined {
+    this.#accessed.add(name);
+    return super.get(name);
+  }
+
+  /** Whether the template looked for a field of a KV version 2 secret at `.Data.NAME`, and never at `.Data.data`. */
+  wasReadAsKvV1(): boolean {
+    const inner = super.get('data') ?? null;
+    if (!isMap(inner) || !this.has('metadata') || this.#accessed.has('data')) return false;
+    return [...this.#accessed].some((name) => inner.has(name) && !this.has(name));
+  }
+}
+
+/** Runs an operation, and converts a TemplateProblem into a TemplateError with a line and a column. */
+function withPosition<T>(source: string, operation: () => T): T {
+  try {
+    return operation();
+  } catch (error) {
+    throw error instanceof TemplateProblem ? new TemplateError(source, error) : error;
+  }
+}
+
+/** Interrupts the evaluation of a template, so that `renderTemplate` can read a secret. */
+class SecretNeededError extends Error {
+  readonly request: SecretRequest;
+
+  constructor(request: SecretRequest) {
+    super();
+    this.request = request;
+  }
+}
+
+/** Implements the functions `env`, `mustEnv` and `envOrDefault`. */
+function readEnvironment(
+  functionName: string,
+  args: readonly Value[],
+  environment: Environment,
+): Value {
+  const [name, fallback = ''] = args;
+  if (typeof name !== 'string') throw new TemplateProblem('takes the name of a variable');
+  const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
+  if (functionName === 'mustEnv' && !value)
+    throw new TemplateProblem('needs this variable in the init container');
+  return value === undefined ? fallback : toByteString(value);
+}
+
+/** Converts the arguments of `secret` or `pkiCert` into a request to Vault. */
+function requestOf(values: readonly Value[]): SecretRequest {
+  const [target = '', ...pairs] = values.map((value) => {
+    if (typeof value === 'string') return fromByteString(value).trim();
+    throw new TemplateProblem('takes strings: "PATH", and "NAME=VALUE" for a write');
+  });
+  // The target may include a query, as in `secret/data/shop?version=3`.
+  const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(trim('/', target)) ?? [];
+  if (path === '') throw new TemplateProblem('needs the path of a secret');
+  const args = pairs.filter(Boolean).map((pair): [string, string] => {
+    const offset = pair.indexOf('=');
+    if (offset > 0) return [pair.slice(0, offset).trim(), pair.slice(offset + 1).trim()];
+    throw new TemplateProblem('takes "NAME=VALUE" after the path');
+  });
+  const request = { path, query, args: pairs.length === 0 ? undefined : Object.fromEntries(args) };
+  const problem = requestProblem(request);
+  if (problem !== undefined) throw new TemplateProblem(`is refused, because ${problem}`);
+  return request;
+}
+
+/**
+ * Converts Vault's JSON into the value that `secret` returns. As in Vault Agent, the fields outside `data` get Go-style
+ * names, so `lease_id` becomes `.LeaseID`.
+ */
+function toSecretValue({ data, auth, ...others }: Json): StrictMap {
+  const value = fromJson(data ?? null);
+  return new StrictMap([
+    ...goFields({ ...others, warnings: others['warnings'] ?? [] }),
+    ['Auth', auth ? new StrictMap(goFields(auth)) : null],
+    ['Data', isMap(value) ? new SecretData(value) : value],
+  ]);
+}
+
+function goFields(json: object): [string, Value][] {
+  const intOrFloat = (text: string) => (/^-?\d+$/.test(text) ? BigInt(text) : Number(text));
+  return Object.entries(json).map(([name, value]) => [
+    name.replace(/(?:^|_)(id$|ttl$|[a-z])/g, (_, start: string) => start.toUpperCase()),
+    fromJson(value, intOrFloat),
+  ]);
+}
+
+/** Builds the result of `pkiCert`, in which each part is PEM with a trailing newline. */
+function certificateOf(answer: StrictMap): Value {
+  const data = answer.get('Data') ?? null;
+  const pemsIn = (name: string) => {
+    const found = isMap(data) ? (data.get(name) ?? null) : null;
+    const pems = isList(found) ? found : [found];
+    return pems.flatMap((pem) => (typeof pem === 'string' ? `${pem.trimEnd()}\n` : []));
+  };
+  const [Cert = '', Key = '', CA = ''] = ['certificate', 'private_key', 'issuing_ca'].map(
+    (name) => pemsIn(name)[0],
+  );
+  const fields = Object.entries({ Cert, Key, CA, CAChain: pemsIn('ca_chain') });
+  return new StrictMap([...fields, ['Data', new StrictMap(fields)]]);
+}
+
+/** Lists, in order, the requests that the template makes whatever the secrets contain. */
+function unconditionalRequests(nodes: readonly Node[]): SecretRequest[] {
+  return nodes.flatMap((node) => {
+    if (!('pipe' in node)) return [];
+    const [first] = node.pipe.commands.at(-1) ?? [];
+    // Both branches are visited, so that an invalid request in either one is reported at parse time.
+    const [body = []] =
+      'body' in node ? [node.body, node.otherwise].map(unconditionalRequests) : [];
+    // A secret is never empty, so the body of `with secret` is always rendered.
+    const inside = node.kind === 'with' && isSecretFunction(first) ? body : [];
+    return [...requestsIn(node.pipe), ...inside];
+  });
+}
+
+/** Lists the requests in a pipeline that have only literal arguments and that `and` or `or` cannot skip. */
+function requestsIn(pipe: Pipe): SecretRequest[] {
+  return pipe.commands.flatMap(([first, ...operands], index) => {
+    const name = first.kind === 'function' ? first.name : '';
+    const alwaysEvaluated = name === 'and' || name === 'or' ? operands.slice(0, 1) : operands;
+    const inner = [first, ...alwaysEvaluated].flatMap((operand) =>
+      'pipe' in operand ? requestsIn(operand.pipe) : [],
+    );
+    const literals = operands.flatMap((operand) =>
+      operand.kind === 'value' ? [operand.value] : [],
+    );
+    const isKnown = isSecretFunction(first) && index === 0 && literals.length === operands.length;
+    return isKnown ? [...inner, inCall(name, first.offset, () => requestOf(literals))] : inner;
+  });
+}
+
+function isSecretFunction(operand: Operand | undefined): boolean {
+  return operand?.kind === 'function' && (operand.name === 'secret' || operand.name === 'pkiCert');
+}

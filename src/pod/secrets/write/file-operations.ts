@@ -1,0 +1,41 @@
+/** The operations on files that all layouts of a volume share. */
+import { lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { InitError } from '../../../shared/wire/termination.ts';
+import { explainWriteError } from '../../credential-files.ts';
+import { randomName } from '../../files.ts';
+
+/**
+ * Runs an operation that replaces or removes a file. If it fails on another user's file, the error names that user: a
+ * volume that outlives its pod can contain such files.
+ * @throws InitError
+ */
+export function modifyFile(path: string, operation: (path: string) => void): void {
+  try {
+    explainWriteError('CREDENTIALS_PATH', path, () => operation(path));
+  } catch (cause) {
+    const owner = lstatSync(path, { throwIfNoEntry: false })?.uid;
+    if (owner === undefined || owner === process.geteuid?.()) throw cause;
+    const advice = `delete it, set runAsUser: ${owner}, or use an emptyDir volume`;
+    throw new InitError('write-failed', `${path} belongs to user ${owner}: ${advice}`);
+  }
+}
+
+/** No file of a pod can have a name that begins with two dots. */
+export function randomHiddenName(): string {
+  return `..${randomName()}`;
+}
+
+/** Lists the regular files in a folder and below it, by their relative paths. */
+export function filesIn(folder: string): string[] {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  return names.filter((name) => lstatSync(join(folder, name)).isFile());
+}
+
+export function hasContent(path: string, content: string | Buffer): boolean {
+  try {
+    return readFileSync(path).equals(Buffer.from(content));
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,128 @@
+/** A set is all the files of one volume, in a hidden folder. Each update writes a new set, as the kubelet does. */
+import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { messageOf } from '../../../shared/base/errors.ts';
+import type { Logger } from '../../../shared/base/logger.ts';
+import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
+import { explainWriteError } from '../../credential-files.ts';
+import { createFile } from '../../files.ts';
+import {
+  blocksSymlinks,
+  DATA_LINK,
+  linkTarget,
+  makeMountPoints,
+  replaceLink,
+  updateHardLinks,
+  updateSymlinks,
+} from './file-links.ts';
+import { filesIn, hasContent, modifyFile, randomHiddenName } from './file-operations.ts';
+import type { RenderedFile } from './render.ts';
+
+interface Layout {
+  /** Set for a volume that replaces a Secret: the folders at which other volumes are mounted inside it. */
+  readonly mountPoints?: readonly string[] | undefined;
+  /** Whether the app gets hard links instead of symlinks. By default it does if it could not follow a symlink. */
+  readonly useHardLinks?: boolean;
+}
+
+/**
+ * Replaces all files atomically, by writing them to a new folder and then pointing one symlink at that folder. Nothing
+ * changes if the new set is identical to the current one or cannot be written. With hard links, each file is replaced
+ * atomically, but not all at once.
+ * @returns whether a set was replaced. That set stays in the volume until `removeLeftovers`.
+ * @throws InitError
+ */
+export function replaceFiles(
+  root: string,
+  files: readonly RenderedFile[],
+  defaultMode: number,
+  { mountPoints, useHardLinks = blocksSymlinks(root) }: Layout = {},
+): boolean {
+  const previous = currentSet(root);
+  if (previous !== undefined && isSameSet(join(root, previous), files)) return false;
+  const isTaken = mountPoints === undefined ? () => false : makeMountPoints(root, mountPoints);
+  const folder = writeSet(root, files, defaultMode);
+  try {
+    // The hard links come before `..data`, so that a run which is killed in between is repeated by the next one.
+    if (useHardLinks) updateHardLinks(root, folder, previous, isTaken);
+    // A rename can't replace a folder, or put one in the place of a symlink.
+    if (useHardLinks || previous === DATA_LINK)
+      renameIfPresent(root, DATA_LINK, randomHiddenName());
+    // A symlink that the app may not follow would make every program fail that walks through the volume.
+    if (useHardLinks) renameIfPresent(root, folder, DATA_LINK);
+    else replaceLink(root, DATA_LINK, folder);
+  } catch (error) {
+    rmSync(join(root, folder), { recursive: true, force: true });
+    throw error;
+  }
+  if (!useHardLinks) updateSymlinks(root, folder, isTaken);
+  return previous !== undefined;
+}
+
+function renameIfPresent(root: string, from: string, to: string): void {
+  if (lstatSync(join(root, from), { throwIfNoEntry: false }) === undefined) return;
+  modifyFile(join(root, from), (path) => renameSync(path, join(root, to)));
+}
+
+/**
+ * Writes the files to a new folder, and returns the folder's name. After a failure, the folder is removed.
+ * @throws InitError
+ */
+function writeSet(root: string, files: readonly RenderedFile[], defaultMode: number): string {
+  const folder = randomHiddenName();
+  // The app may run as another user, and must be able to enter the folders whatever umask this process inherited.
+  const umask = process.umask(0o022);
+  try {
+    explainWriteError('CREDENTIALS_PATH', root, () => mkdirSync(join(root, folder)));
+    for (const { path, mode, content } of files) {
+      const file = join(root, folder, path);
+      explainWriteError('CREDENTIALS_PATH', join(root, path), () => {
+        mkdirSync(dirname(file), { recursive: true });
+        createFile(file, content, mode ?? defaultMode);
+      });
+    }
+    return folder;
+  } catch (error) {
+    rmSync(join(root, folder), { recursive: true, force: true });
+    throw error;
+  } finally {
+    process.umask(umask);
+  }
+}
+
+/** Removes every set except the current one. That is the previous set, and any that a killed process has left. */
+export function removeLeftovers(root: string, log: Logger): void {
+  const inUse = [DATA_LINK, currentSet(root), COPY_FOLDER];
+  for (const name of readdirSync(root)) {
+    if (name.startsWith('..') && !inUse.includes(name)) removeSet(root, name, log);
+  }
+}
+
+/** Removes a set. A failure is only logged, because a leftover set should not keep the app from starting. */
+function removeSet(root: string, folder: string, log: Logger): void {
+  try {
+    modifyFile(join(root, folder), (path) => rmSync(path, { recursive: true, force: true }));
+  } catch (error) {
+    log.warn({ reason: messageOf(error) }, 'could not remove old secrets from the volume');
+  }
+}
+
+/**
+ * Returns the folder of the current set. The name is validated, because an app with write access to the volume could
+ * otherwise redirect the symlink and choose what gets removed.
+ */
+function currentSet(root: string): string | undefined {
+  if (lstatSync(join(root, DATA_LINK), { throwIfNoEntry: false })?.isDirectory()) return DATA_LINK;
+  const folder = linkTarget(join(root, DATA_LINK));
+  return folder !== undefined && /^\.\.[0-9a-f]{32}$/.test(folder) ? folder : undefined;
+}
+
+function isSameSet(folder: string, files: readonly RenderedFile[]): boolean {
+  try {
+    const isUnchanged = ({ path, content }: RenderedFile) =>
+      hasContent(join(folder, path), content);
+    return filesIn(folder).length === files.length && files.every(isUnchanged);
+  } catch {
+    return false;
+  }
+}

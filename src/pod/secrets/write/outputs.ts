@@ -1,0 +1,234 @@
+/**
+ * Renders the files and environment variables that a pod asks for from Vault's answers, and keeps the last value of any
+ * that fails. A pod asks for each with a template, or with a line of its settings such as `NAME = PATH#FIELD`.
+ */
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { InitError } from '../../../shared/wire/termination.ts';
+import type { SecretSource } from '../plan/grammar.ts';
+import { type PlannedFile, type SecretPlan, secretsRequestedBy } from '../plan/plan.ts';
+import { fieldsOf, type SecretAnswer } from '../read/answer.ts';
+import { didYouMean } from '../read/read-errors.ts';
+import type { SecretReader } from '../read/reader.ts';
+import { type RequestedSecret, requestKey, type SecretRequest } from '../read/request.ts';
+import { renderTemplate, TemplateError } from '../template/template.ts';
+import {
+  kubeletLine,
+  MissingFieldError,
+  type RenderedFile,
+  renderSecret,
+  UnusableSecretError,
+} from './render.ts';
+
+/** A secret from which an output was rendered. */
+export interface OutputSource extends RequestedSecret {
+  /** Undefined for an optional secret that does not exist. */
+  readonly answer: SecretAnswer | undefined;
+}
+
+/** The rendered result of one line or template: a file, a folder or a variable. Each output can fail independently. */
+export interface Output {
+  readonly name: string;
+  readonly isVariable: boolean;
+  /** A variable is represented as one file named after it. The list is empty if an optional secret does not exist. */
+  readonly files: readonly RenderedFile[];
+  readonly sources: readonly OutputSource[];
+  /** Why the output could not be rendered. If this is set, `files` is empty and `sources` may be incomplete. */
+  readonly error?: InitError;
+}
+
+export interface OutputDeps {
+  readonly plan: SecretPlan;
+  readonly reader: SecretReader;
+  readonly environment: Environment;
+}
+
+/** Flattens a plan into one list of files and variables. */
+function plannedOutputs(plan: SecretPlan): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
+  const named = (file: PlannedFile, isVariable: boolean) => ({
+    ...file,
+    name: file.source.kind === 'volume' ? `volume ${file.source.name}` : file.path,
+    isVariable,
+  });
+  return plan.files.flatMap((file) =>
+    file.source.kind === 'variables'
+      ? file.source.variables.map((variable) => named(variable, true))
+      : named(file, false),
+  );
+}
+
+/** Finds an output by its name and kind, because a file and a variable can have the same name. */
+export function findOutput(
+  outputs: readonly Output[],
+  { name, isVariable }: Pick<Output, 'name' | 'isVariable'>,
+): Output | undefined {
+  return outputs.find((output) => output.name === name && output.isVariable === isVariable);
+}
+
+/**
+ * Renders all outputs from the reader's latest answers, and reads any secret that the reader does not have yet.
+ * @param deadlineAt the time until which such a read is retried; if undefined, it is not retried
+ */
+export async function renderOutputs(deps: OutputDeps, deadlineAt?: number): Promise<Output[]> {
+  const { plan, reader } = deps;
+  // All outputs use the same answer for a secret, even if a newer one arrives during rendering.
+  const answers = new Map<string, SecretAnswer | undefined>();
+  const outputs: Output[] = [];
+  for (const planned of plannedOutputs(plan)) {
+    const { name, isVariable } = planned;
+    const sources = new Map<string, OutputSource>();
+    const read: ReadSecret = async ({ request, optional, inTemplate, neededBy }) => {
+      const key = requestKey(request);
+      // The secret may not have been read yet: a template can compute a path from another secret, and the annotations
+      // can change between two runs of the sidecar.
+      if (optional ? !reader.answers.has(key) : reader.answers.get(key) === undefined) {
+        await reader.readAll([{ request, optional, neededBy }], deadlineAt);
+      }
+      const answer = answers.get(key) ?? reader.answers.get(key);
+      answers.set(key, answer);
+      sources.set(key, {
+        request,
+        optional: optional && (sources.get(key)?.optional ?? true),
+        inTemplate: inTemplate || sources.get(key)?.inTemplate === true,
+        answer,
+      });
+      return answer;
+    };
+    try {
+      const files = await renderOutput(planned, read, deps);
+      // The result is discarded. `kubeletLine` is called only because it throws if the kubelet could not read the
+      // value.
+      if (isVariable) for (const file of files) kubeletLine(file, planned.reference !== undefined);
+      outputs.push({ name, isVariable, files, sources: [...sources.values()] });
+    } catch (cause) {
+      const error = toInitError(`cannot write ${name}`, cause);
+      outputs.push({ name, isVariable, files: [], sources: [...sources.values()], error });
+    }
+  }
+  return outputs;
+}
+
+/** Resolves with undefined for an optional secret that does not exist. */
+type ReadSecret = (requested: RequestedSecret) => Promise<SecretAnswer | undefined>;
+
+async function renderOutput(
+  file: PlannedFile,
+  read: ReadSecret,
+  deps: OutputDeps,
+): Promise<RenderedFile[]> {
+  const { source, reference } = file;
+  if (source.kind === 'volume') {
+    // As in a projected volume, the last source wins if two have a file of the same name.
+    const byPath = new Map<string, RenderedFile>();
+    for (const part of source.files) {
+      for (const rendered of await renderOutput(part, read, deps))
+        byPath.set(rendered.path, rendered);
+    }
+    return [...byPath.values()];
+  }
+  if (reference === undefined) return renderFile(file, read, deps);
+
+  const requested = secretsRequestedBy(file);
+  for (const secret of requested) if ((await read(secret)) === undefined) return [];
+  try {
+    return await renderFile(file, read, deps);
+  } catch (error) {
+    const isMissingKey = error instanceof MissingFieldError;
+    if (isMissingKey && reference.optional) return [];
+    const paths = requested.map(({ request }) => `, from ${sanitize(request.path)}`).join('');
+    const { reason, message } = toInitError(reference.neededBy + paths, error);
+    throw new InitError(
+      reason,
+      isMissingKey ? `${message}: add the field, or correct the key` : message,
+    );
+  }
+}
+
+async function renderFile(
+  { path, mode, source, reference }: PlannedFile,
+  read: ReadSecret,
+  { reader, environment }: OutputDeps,
+): Promise<RenderedFile[]> {
+  if (source.kind === 'template') {
+    const readJson = async (request: SecretRequest) =>
+      (await read({ request, optional: false, inTemplate: true, neededBy: reference?.neededBy }))
+        ?.json ?? {};
+    const warn = (request: SecretRequest, message: string) =>
+      reader.warnOnce(request.path, message);
+    const content = await renderTemplate(source.template, readJson, environment, warn);
+    return [{ path, mode, content }];
+  }
+  const answer = source.kind === 'secret' && (await read(source));
+  if (!answer) return [];
+  try {
+    return renderSecret(path, mode, source, fieldsOf(answer));
+  } catch (error) {
+    if (!(error instanceof UnusableSecretError) || reference !== undefined) throw error;
+    // A path to a secret's metadata can be read too, but lacks the secret's fields, so suggest the right path first.
+    const advice =
+      didYouMean(answer.request.path, answer.engine).trim() || fieldAdvice(path, source, error);
+    throw advice === '' ? error : new UnusableSecretError(`${error.message}: ${advice}`);
+  }
+}
+
+/** Suggests an explicit `NAME = PATH#FIELD` line, because the short form `A, B = PATH` has no field name to correct. */
+function fieldAdvice(name: string, { field, request }: SecretSource, error: Error): string {
+  if (field !== name || !(error instanceof MissingFieldError)) return '';
+  return `give it the line ${name} = ${sanitize(request.path)}#${error.suggestion ?? 'FIELD'}`;
+}
+
+/** Converts a rendering error into an InitError. Any other error is a bug, and is rethrown. */
+function toInitError(context: string, error: unknown): InitError {
+  if (error instanceof InitError) return error;
+  if (!(error instanceof UnusableSecretError || error instanceof TemplateError)) throw error;
+  return new InitError('secret-unusable', `${context}: ${error.message}`);
+}
+
+/**
+ * Replaces each failed output with its last value. If one output of a new credential fails, all outputs of that
+ * credential keep their last values: a new user with the old password, or a new certificate with the old key, would
+ * break an app that still works.
+ * @throws the InitError of the first failed output, if there are no last values
+ */
+export function keepLastValues(rendered: readonly Output[], last: readonly Output[]): Output[] {
+  const inUse = new Set(answersIn(last));
+  const isNewCredential = (answer: SecretAnswer) =>
+    !inUse.has(answer) &&
+    (answer.lifetime.kind === 'leased' || answer.lifetime.kind === 'expiring');
+  // A credential is withheld only if a failed output was made entirely from new credentials. A template that also reads
+  // other secrets may have failed because of those secrets.
+  const failed = rendered.filter(
+    (output) => output.error && answersIn([output]).every(isNewCredential),
+  );
+  const withheld = new Set(answersIn(failed));
+  return rendered.map((output) => {
+    const { error, ...withoutError } = output;
+    if (error !== undefined && last.length === 0) throw error;
+    const keepsLastValue =
+      error !== undefined || answersIn([output]).some((answer) => withheld.has(answer));
+    return (keepsLastValue ? findOutput(last, output) : undefined) ?? withoutError;
+  });
+}
+
+export function answersIn(outputs: readonly Output[]): SecretAnswer[] {
+  return outputs.flatMap(({ sources }) => sources.flatMap(({ answer }) => answer ?? []));
+}
+
+/** Returns the files to write. The variables are combined into the files from which the kubelet reads them. */
+export function filesOf(plan: SecretPlan, outputs: readonly Output[]): RenderedFile[] {
+  const envFiles = plan.files.flatMap(({ path, mode, source }) => {
+    if (source.kind !== 'variables') return [];
+    const lines = source.variables
+      .flatMap(({ path: name }) => findOutput(outputs, { name, isVariable: true })?.files ?? [])
+      .map((variable) => kubeletLine(variable));
+    return { path, mode, content: lines.join('') };
+  });
+  return [...outputs.flatMap((output) => (output.isVariable ? [] : output.files)), ...envFiles];
+}
+
+export function hasSameContent(first: Output, second: Output): boolean {
+  const isSame = ({ path, content }: RenderedFile, index: number) =>
+    second.files[index]?.path === path &&
+    Buffer.from(content).equals(Buffer.from(second.files[index].content));
+  return first.files.length === second.files.length && first.files.every(isSame);
+}

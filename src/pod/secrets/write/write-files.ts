@@ -1,0 +1,51 @@
+/** Distributes the pod's files among its volumes, and writes each volume in the layout that the pod needs. */
+import { isAbsolute, join } from 'node:path';
+import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
+import { makeFolder } from '../../files.ts';
+import type { PodSecretsDeps } from '../../pod-secrets.ts';
+import type { SecretPlan } from '../plan/plan.ts';
+import { ENV_VOLUME } from '../plan/references.ts';
+import { modifyFile } from './file-operations.ts';
+import { removeLeftovers, replaceFiles } from './file-set.ts';
+import { writePlainFiles } from './plain-files.ts';
+import type { RenderedFile } from './render.ts';
+
+/**
+ * Brings the pod's files up to date, and returns whether existing files were replaced.
+ * @throws InitError
+ */
+export function writeFiles(
+  { log, plan, settings }: PodSecretsDeps & { readonly plan: SecretPlan },
+  files: readonly RenderedFile[],
+): boolean {
+  const { credentialsPath: root, credentialsMode: mode } = settings;
+  // `agentRoot` is set if the files must be written as Vault Agent writes them, without symlinks.
+  if (plan.agentRoot !== undefined) return writePlainFiles(root, plan.agentRoot, files, mode);
+  const inVolume = (name: string) =>
+    files
+      .filter(({ path }) => path.startsWith(`/${name}/`))
+      .map((file) => ({ ...file, path: file.path.slice(`/${name}/`.length) }));
+  const volumes = [
+    {
+      name: '',
+      root,
+      files: files.filter(({ path }) => !isAbsolute(path)),
+      mountPoints: undefined,
+    },
+    ...plan.volumes.map((volume) => ({ ...volume, files: inVolume(volume.name) })),
+  ];
+  const copies = volumes
+    .filter(({ name }) => settings.subPathCopy && name !== ENV_VOLUME)
+    .map((volume) => ({ ...volume, root: join(volume.root, COPY_FOLDER) }));
+  for (const copy of copies) modifyFile(copy.root, makeFolder);
+  let hasReplaced = false;
+  for (const set of [...copies, ...volumes]) {
+    // A set that a killed process has left could take the space that the new one needs.
+    removeLeftovers(set.root, log);
+    if (!replaceFiles(set.root, set.files, mode, { mountPoints: set.mountPoints })) continue;
+    hasReplaced = true;
+    // Like the kubelet, we remove the previous set at once: an app that watches a file reloads when that file is removed.
+    removeLeftovers(set.root, log);
+  }
+  return hasReplaced;
+}

@@ -1,0 +1,135 @@
+import type { IncomingMessage } from 'node:http';
+import { pause } from '../../shared/base/clock.ts';
+import { EXPIRY_PATH, type Expiry } from '../../shared/wire/expiry.ts';
+import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
+import type { InitError } from '../../shared/wire/termination.ts';
+import { logsInItself } from '../login/login-settings.ts';
+import type { OwnPod } from '../pod.ts';
+import { currentProblems, type LocalProblem, readinessOf } from '../problems.ts';
+import {
+  type Endpoint,
+  type HttpReply,
+  methodNotAllowed,
+  pathOf,
+  type Server,
+  textReply,
+} from './server.ts';
+
+/** How long a readiness probe is held while the sidecar starts. It is less than the default probe timeout of 1 s. */
+const PROBE_WAIT_MS = 800;
+/** If no probe arrives within this time, which is twice the default probe period, a warning is logged. */
+const FIRST_PROBE_TIMEOUT_MS = 20_000;
+/**
+ * After a probe that claims to come from an old kubelet, the sidecar waits this long for a probe from a supported one.
+ * The startup probe runs every second, so the real kubelet is seen well within that time.
+ */
+const SUPPORTED_KUBELET_WAIT_MS = 10_000;
+/**
+ * A container cannot see its own restartPolicy. But native sidecars are the only init containers that can have probes,
+ * so the lack of probes suggests that the restartPolicy is missing.
+ */
+const NO_PROBE_WARNING =
+  'KEEP_RENEWING is true, but no probe has asked for /readyz: this init container needs restartPolicy: Always (Kubernetes 1.29 or later) and a startupProbe. Without restartPolicy, the pod stays in Init';
+
+type ProbedPod = Pick<OwnPod, 'clock' | 'log' | 'secrets' | 'settings'>;
+
+/** The state of the running sidecar, from which probes are answered. */
+export interface SidecarHealth {
+  problems(): LocalProblem[];
+  expiry(): Expiry;
+}
+
+export interface Probes {
+  /** After this call, the sidecar's health decides whether the pod is ready. */
+  setSidecar(health: SidecarHealth): void;
+  /** Resolves if the kubelet is too old to give the app the environment variables that hold its secrets. */
+  readonly kubeletTooOld: Promise<InitError>;
+}
+
+/**
+ * Serves `/readyz` and `/livez/CONTAINER` for the kubelet, and `/expiry` for the controller. The pod is unready until
+ * `setSidecar` is called.
+ */
+export function serveProbes(pod: ProbedPod, server: Server): Probes {
+  const { clock, secrets, settings } = pod;
+  const started = Promise.withResolvers<void>();
+  const kubelet = watchKubelet(pod);
+  let sidecar: { readonly health: SidecarHealth; readonly since: number } | undefined;
+
+  const answerReadiness = async ({ headers }: IncomingMessage): Promise<HttpReply> => {
+    const tooOld = kubelet.recordProbe(headers['user-agent']);
+    if (tooOld !== undefined) return textReply(503, tooOld.message);
+    // Hold the probe briefly instead of failing it, because the kubelet would wait a second before it probes again.
+    if (!sidecar) await Promise.race([started.promise, pause(clock, PROBE_WAIT_MS)]);
+    if (!sidecar) {
+      return textReply(503, logsInItself(settings) ? 'logging in' : 'waiting for a push');
+    }
+    const localProblems = sidecar.health.problems();
+    const readiness = readinessOf(localProblems, sidecar.since, clock.now());
+    if (readiness === 'ready') return textReply(200, 'ok');
+    const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
+    return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
+  };
+  const answerExpiry = (): HttpReply => {
+    const problems = currentProblems(sidecar?.health.problems() ?? [], clock);
+    const expiry: Expiry = {
+      ...sidecar?.health.expiry(),
+      ...(problems.length > 0 && { problems }),
+    };
+    return { status: 200, type: 'application/json', body: JSON.stringify(expiry) };
+  };
+  const answerLiveness = async (request: IncomingMessage): Promise<HttpReply> => {
+    const failure = await secrets?.answerLiveness(pathOf(request).slice('/livez/'.length), request);
+    return failure === undefined ? textReply(200, 'ok') : textReply(503, failure);
+  };
+
+  if (secrets !== undefined) server.serve('/livez/*', onlyGet(answerLiveness));
+  if (settings.keepRenewing) {
+    server.serve('/readyz', onlyGet(answerReadiness));
+    server.serve(EXPIRY_PATH, answerExpiry);
+  }
+  return {
+    setSidecar(health) {
+      sidecar = { health, since: clock.now() };
+      started.resolve();
+    },
+    kubeletTooOld: started.promise.then(() => kubelet.waitForUnsupportedVersion()),
+  };
+}
+
+function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): Endpoint {
+  return (request) =>
+    request.method === 'GET' || request.method === 'HEAD'
+      ? endpoint(request)
+      : methodNotAllowed('GET, HEAD', 'Use GET for probes');
+}
+
+/**
+ * Detects a kubelet that sends no probes, or whose User-Agent shows that it is too old. Another pod can send any
+ * User-Agent, but it cannot suppress the real kubelet's probes. So the kubelet counts as too old only if no probe from
+ * a supported version arrives.
+ */
+function watchKubelet({ clock, log, secrets, settings }: ProbedPod) {
+  const oldKubeletSeen = Promise.withResolvers<InitError>();
+  let hasSeenSupportedKubelet = false;
+  const cancelWarning = settings.keepRenewing
+    ? clock.callAt(clock.now() + FIRST_PROBE_TIMEOUT_MS, () => log.warn({}, NO_PROBE_WARNING))
+    : undefined;
+  return {
+    /** Records a probe, and returns an error if its sender is too old to start the app. */
+    recordProbe(userAgent: string | undefined): InitError | undefined {
+      cancelWarning?.();
+      const problem = secrets?.kubeletProblem(userAgent);
+      if (problem !== undefined) oldKubeletSeen.resolve(problem);
+      // The controller also asks for `/readyz`. It sends no User-Agent, and says nothing about the kubelet.
+      else if (userAgent !== undefined) hasSeenSupportedKubelet = true;
+      return problem;
+    },
+    async waitForUnsupportedVersion(): Promise<InitError> {
+      const problem = await oldKubeletSeen.promise;
+      await pause(clock, SUPPORTED_KUBELET_WAIT_MS);
+      // With a supported kubelet there is nothing to report, so the promise never resolves.
+      return hasSeenSupportedKubelet ? await new Promise<never>(() => {}) : problem;
+    },
+  };
+}

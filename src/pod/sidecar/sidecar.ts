@@ -1,0 +1,196 @@
+import { basename } from 'node:path';
+import { pause } from '../../shared/base/clock.ts';
+import type { ClientToken } from '../../shared/vault/token.ts';
+import { rewriteOrWarn, writeCredential } from '../credential-files.ts';
+import { type Login, loginWithToken } from '../login/login.ts';
+import type { ServiceAccountLogin } from '../login/login-settings.ts';
+import { logInAgain } from '../login/service-account.ts';
+import type { OwnPod } from '../pod.ts';
+import type { SecretRotation, WrittenSecrets } from '../pod-secrets.ts';
+import { revoke } from '../retry.ts';
+import type { SidecarHealth } from '../server/probes.ts';
+import { DenialHandler, rateLimitedLogins, type TryNewLogin } from './denials.ts';
+import { FormerTokens } from './former-tokens.ts';
+import { Renewal, tokenRestriction } from './renewal.ts';
+import { forgetToken, saveToken } from './resume.ts';
+
+/**
+ * What happens to a token when the sidecar stops renewing it. A `spent` token is no longer usable or expires soon, a
+ * `revoked` token is about to be revoked, and a `kept` token stays valid for the sidecar's next run.
+ */
+type TokenOutcome = 'spent' | 'revoked' | 'kept';
+
+/** The init container after it has written its files, if it keeps running as a native sidecar. */
+export interface Sidecar extends SidecarHealth {
+  /**
+   * Resolves when the sidecar needs a new token from the controller. `spent` means that the token is revoked or close
+   * to its max TTL, and `denied` means that Vault has denied a secret that a new token may be able to read. It rejects
+   * with an InitError if the files cannot be written after a new login.
+   */
+  readonly needsPush: Promise<'spent' | 'denied'>;
+  /** Stops renewing, and saves the state for the sidecar's next run. */
+  stop(outcome: TokenOutcome): void;
+  /** Revokes the current token and those that it replaced. Resolves with false if the current token stays valid. */
+  revoke(): Promise<boolean>;
+}
+
+/** The dependencies that all successive tokens of the sidecar share. */
+interface SidecarDeps extends OwnPod {
+  /** The tokens that have been replaced, and may still have to be revoked. */
+  readonly formerTokens: FormerTokens;
+  /** Logs in again after a denial. It is undefined if the controller pushes the pod's credentials. */
+  readonly tryNewLogin: TryNewLogin | undefined;
+}
+
+/** While each new token is spent right away, the delay between logins doubles up to this limit. */
+const MAX_LOGIN_DELAY_MS = 5 * 60_000;
+
+/**
+ * Renews the token and the secrets in the background, and replaces the app's files when they change. A pod with
+ * VAULT_ROLE also logs in again here instead of exiting, because the kubelet's restart backoff grows with each exit.
+ */
+export function startSidecar(
+  pod: OwnPod,
+  firstLogin: Login,
+  firstToken: ClientToken,
+  secrets: WrittenSecrets | undefined,
+): Sidecar {
+  const { clock, files, settings, log, timeoutAt } = pod;
+  const { vault, role } = firstLogin;
+  const controller = new AbortController();
+  const { signal } = controller;
+  const serviceAccountLogin =
+    settings.serviceAccountLogin?.gets === 'token' ? settings.serviceAccountLogin : undefined;
+  const formerTokens = new FormerTokens(pod);
+  const deps = {
+    ...pod,
+    formerTokens,
+    tryNewLogin: serviceAccountLogin && rateLimitedLogins(pod, vault, serviceAccountLogin),
+  };
+  let login = firstLogin;
+  let token = firstToken;
+  let current = keepTokenFresh(deps, login, token, secrets);
+
+  const logInForever = async (serviceAccount: ServiceAccountLogin): Promise<never> => {
+    const replaceSpent = loginsWithBackoff(pod, serviceAccount, signal);
+    for (;;) {
+      const cause = await Promise.race([current.spent, current.denials.betterToken]);
+      // The old token stays in use until there is a new one. Its leases expire with it, so the secrets are written
+      // again with the new token.
+      token = cause === 'spent' ? await replaceSpent(login, token) : cause;
+      login = loginWithToken(firstLogin, token, role, clock.now());
+      current.stop('spent');
+      saveToken(pod, token, role, login.loggedInAt);
+      const written = await pod.secrets?.write({ vault, login: token, role }, timeoutAt);
+      signal.throwIfAborted();
+      writeCredential(files, settings, login.credential, login);
+      current = keepTokenFresh(deps, login, token, written);
+      const reason = cause === 'spent' ? 'was spent' : 'had lost its rights';
+      log.info(login.accessors, `logged in again, because the last token ${reason}`);
+    }
+  };
+
+  const restriction = serviceAccountLogin ? undefined : tokenRestriction(token);
+  if (restriction !== undefined) {
+    log.warn({}, `the sidecar will keep restarting, because ${restriction}`);
+  }
+  const { spent, denials } = current;
+  return {
+    needsPush: serviceAccountLogin
+      ? logInForever(serviceAccountLogin)
+      : Promise.race([spent, denials.needsPush]),
+    problems: () => current.problems(),
+    expiry: () => current.expiry(),
+    stop(outcome) {
+      controller.abort();
+      current.stop(outcome);
+    },
+    async revoke() {
+      const [isRevoked] = await Promise.all([
+        revoke(pod, vault, token),
+        formerTokens.revoke(vault, 'all'),
+      ]);
+      return isRevoked;
+    },
+  };
+}
+
+/**
+ * Returns a function that replaces a spent token by logging in again. It backs off while tokens keep being spent early,
+ * so that a misconfigured role does not flood Vault with logins.
+ */
+function loginsWithBackoff(
+  pod: OwnPod,
+  serviceAccountLogin: ServiceAccountLogin,
+  signal: AbortSignal,
+) {
+  const { clock } = pod;
+  let delayMs = 1_000;
+  return async ({ vault, loggedInAt }: Login, spent: ClientToken): Promise<ClientToken> => {
+    // Half of the TTL is when the first renewal is due. A login is never delayed beyond that point.
+    const halfTtlMs = Math.max(1_000, (spent.leaseDurationSeconds * 1_000) / 2);
+    const ageMs = clock.now() - loggedInAt;
+    // A token that lasted for a normal time resets the backoff.
+    if (ageMs >= Math.min(halfTtlMs, 2 * MAX_LOGIN_DELAY_MS)) delayMs = 1_000;
+    await pause(clock, Math.min(delayMs, halfTtlMs) - ageMs, signal);
+    delayMs = Math.min(2 * delayMs, MAX_LOGIN_DELAY_MS);
+    return await logInAgain(pod, vault, serviceAccountLogin, signal);
+  };
+}
+
+/** Renews one token and the secrets that were read with it, until `stop` is called. */
+function keepTokenFresh(
+  pod: SidecarDeps,
+  login: Login,
+  token: ClientToken,
+  secrets?: WrittenSecrets,
+) {
+  const { clock, files, settings, log, formerTokens } = pod;
+  const { vault, role, loggedInAt } = login;
+  const controller = new AbortController();
+  const { signal } = controller;
+  const onRenewal = (renewed: ClientToken, hasChanged: boolean) => {
+    saveToken(pod, renewed, role, clock.now());
+    if (!hasChanged) return;
+    rewriteOrWarn(log, 'could not write the new TTL of the token to its file', () =>
+      writeCredential(files, settings, { kind: 'token', token: renewed }, login),
+    );
+  };
+  const tokenFiles = [
+    ...(settings.writeToken ? ['vault-token'] : []),
+    ...(settings.tokenFile === undefined ? [] : [basename(settings.tokenFile)]),
+  ];
+  // The app depends on the token if it has the token in a file, or has secrets that expire with the token.
+  const isInUse = () => tokenFiles.length > 0 || rotation?.dependsOnToken() === true;
+  const tokenUsage = () => ({ needs: rotation?.requiredCapabilities() ?? [], isInUse: isInUse() });
+
+  const renewal = new Renewal({ ...pod, vault, token, loggedInAt, onRenewal, signal });
+  const denials: DenialHandler = new DenialHandler({
+    ...pod,
+    vault,
+    token,
+    renewal,
+    tokenUsage,
+    signal,
+  });
+  const rotation: SecretRotation | undefined = secrets?.keepFresh(denials, signal);
+  void formerTokens.revoke(vault, 'unused');
+  return {
+    spent: renewal.spent.then(() => 'spent' as const),
+    denials,
+    problems: () => [
+      ...tokenFiles.flatMap((name) => renewal.problems(name)),
+      ...(rotation?.problems() ?? []),
+    ],
+    expiry: () => ({
+      tokenMs: renewal.overdueExpiresInMs(),
+      secretMs: rotation?.overdueExpiresInMs(),
+    }),
+    stop(outcome: TokenOutcome): void {
+      controller.abort();
+      if (outcome === 'spent') formerTokens.add(token, renewal.endsAt, isInUse());
+      if (outcome !== 'kept') forgetToken(pod);
+      rotation?.save(outcome === 'revoked' ? clock.now() : renewal.endsAt);
+    },
+  };
+}

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  checkCertificate,
+  checkClock,
+  httpProbe,
+  type SeenCertificate,
+  tlsProbe,
+} from '../../../../src/cli/doctor/probe.ts';
+import { systemClock } from '../../../../src/shared/base/clock.ts';
+import { inShort } from '../../../support/doctor/findings.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
+import { answeringServer, json } from '../../../support/servers/answering-server.ts';
+import { tcpPeer, tlsPeer } from '../../../support/servers/tls-peer.ts';
+import { until } from '../../../support/until.ts';
+import { virtualClock } from '../../../support/virtual-clock.ts';
+
+const CLOCKS: readonly [skewMs: number | undefined, says: RegExp][] = [
+  [undefined, /^skipped c: Vault sends no date/],
+  [0, /^ok c: Vault's clock agrees with this machine's/],
+  [-4_900, /^ok/],
+  [6_000, /^warning c: Vault's clock is 6s ahead of this machine's → synchronize both/],
+  [-60_000, /^warning c: Vault's clock is 1m behind/],
+  [-3_600_000, /^failed c: Vault's clock is 1h behind/],
+];
+
+for (const [skewMs, says] of CLOCKS) {
+  test(`a clock that differs by ${skewMs} ms: ${says.source}`, () => {
+    assert.match(inShort(checkClock('c', 'Vault', skewMs)), says);
+  });
+}
+
+const DAY = 24 * 3_600_000;
+const NOW = Date.parse('2026-06-01T00:00:00Z');
+
+function certificate(change: Partial<SeenCertificate> = {}): SeenCertificate {
+  const [notBefore, notAfter] = [NOW - 30 * DAY, NOW + 60 * DAY];
+  const seen = { notBefore, notAfter, untrusted: undefined, names: 'DNS:vault' };
+  return { ...seen, selfSigned: false, isFor: () => false, ...change };
+}
+
+const CERTIFICATES: readonly [what: string, Partial<SeenCertificate>, says: RegExp][] = [
+  ['one that verifies', {}, /^ok c: it is verified with the file, and is valid until 2026-07-31/],
+  ['one of long ago', { notAfter: NOW - 1 }, /^failed c: it expired on 2026-05-31 → renew it/],
+  ['one of tomorrow', { notBefore: NOW + DAY }, /^failed c: it is not valid before 2026-06-02T/],
+  ['one that ends in 6 days', { notAfter: NOW + 6 * DAY }, /^warning c: it expires in 144h/],
+  ['a short one in the middle of its life', { notBefore: NOW - DAY, notAfter: NOW + DAY }, /^ok c/],
+  [
+    'a short one near its end',
+    { notBefore: NOW - 10 * DAY, notAfter: NOW + 2 * DAY },
+    /^warning c: it expires in 48h → make sure it gets renewed/,
+  ],
+  [
+    'one for another name',
+    { untrusted: 'ERR_TLS_CERT_ALTNAME_INVALID' },
+    /^failed c: it is for other names \(DNS:vault\)/,
+  ],
+  [
+    'one of another CA',
+    { untrusted: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' },
+    /^failed c: it cannot be verified with the file \(UNABLE_TO.*\) → change the file/,
+  ],
+];
+
+for (const [what, change, says] of CERTIFICATES) {
+  test(`a certificate, ${what}: ${says.source}`, () => {
+    const trust = { by: 'the file', remedy: 'change the file' };
+    assert.match(inShort(checkCertificate('c', certificate(change), trust, NOW)), says);
+  });
+}
+
+test('S18 a certificate that does not verify is examined, too', async () => {
+  await using server = await answeringServer(() => json({}), { https: true });
+  const probe = await httpProbe(new URL(server.origin), {}, systemClock);
+  assert.ok(probe.kind === 'answered');
+  assert.equal(probe.certificate?.untrusted, 'DEPTH_ZERO_SELF_SIGNED_CERT');
+  assert.match(probe.certificate.names, /127\.0\.0\.1/);
+});
+
+test('an endless answer is read up to a limit', async () => {
+  await using server = await answeringServer(() => ({ status: 200, body: 'x'.repeat(1_000_000) }));
+  const probe = await httpProbe(new URL(server.origin), {}, systemClock);
+  assert.equal(probe.kind === 'answered' && probe.body.length, 64 * 1024);
+});
+
+test('a server that does not answer is given up after 10 s', async () => {
+  await using peer = await tcpPeer(() => {});
+  const clock = virtualClock();
+  const probing = httpProbe(new URL(`http://127.0.0.1:${peer.port}`), {}, clock);
+  await until('it is asked', () => peer.opened() === 1);
+  clock.advance(10_000);
+  const probe = await probing;
+  assert.equal(probe.kind === 'failed' && probe.problem, 'timeout');
+});
+
+const local = (port: number) => ({ ip: '127.0.0.1', port });
+
+test('our init container is recognised by its self-signed certificate for its address', async () => {
+  await using peer = await tlsPeer(() => {});
+  const probe = await tlsProbe(local(peer.port), systemClock);
+  assert.ok(probe.kind === 'connected', JSON.stringify(probe));
+  const { selfSigned, isFor } = probe.certificate;
+  assert.deepEqual([selfSigned, isFor('127.0.0.1'), isFor('127.0.0.2')], [true, true, false]);
+  await until('it has hung up', () => peer.opened() === 1 && peer.open() === 0);
+  assert.equal(peer.received.join(), '');
+});
+
+test('no listener, no answer, a reset and another protocol are distinguished', async () => {
+  const nothing = await tlsProbe(local(await freePort()), systemClock);
+  assert.partialDeepStrictEqual(nothing, { kind: 'no-connection', problem: 'refused' });
+
+  await using resetting = await tcpPeer((socket) =>
+    socket.once('data', () => socket.resetAndDestroy()),
+  );
+  const broken = await tlsProbe(local(resetting.port), systemClock);
+  assert.partialDeepStrictEqual(broken, { kind: 'no-tls', problem: 'reset' });
+
+  await using plain = await tcpPeer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
+  const foreign = await tlsProbe(local(plain.port), systemClock);
+  assert.partialDeepStrictEqual(foreign, { kind: 'no-tls', problem: 'not-tls' });
+
+  await using silent = await tcpPeer(() => {});
+  const clock = virtualClock();
+  const probing = tlsProbe(local(silent.port), clock);
+  await until('it is connected', () => silent.opened() === 1);
+  await until('it shakes hands', () => clock.nextWake() !== undefined);
+  clock.advance(3_000);
+  const late = await probing;
+  assert.equal('problem' in late && late.problem, 'timeout');
+});

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkSteps } from '../../../../../src/cli/doctor/pod/pod-steps.ts';
+import { checkPods, rolesOfWaiting } from '../../../../../src/cli/doctor/pod/waiting-pods.ts';
+import { systemClock as clock } from '../../../../../src/shared/base/clock.ts';
+import { compileGlob } from '../../../../../src/shared/base/pattern.ts';
+import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
+import { ANNOTATION, decodePod } from '../../../../../src/shared/kube/pod-facts.ts';
+import { inShort } from '../../../../support/doctor/findings.ts';
+import { aPod, type PodBuilder } from '../../../../support/kube/pods.ts';
+
+const OPTIONS = {
+  authorization: [],
+  namespaceRoles: { mount: 'pods', namespaces: [compileGlob('shop')], ownNamespace: 'vault' },
+  allowLoopback: false,
+};
+const POD = aPod({ namespace: 'shop' }).annotated('web').withIp('10.0.0.1').withInitRunning();
+
+const factsOf = (pod: PodBuilder) => decodePod(pod.build()) ?? assert.fail();
+
+function findings(pod: PodBuilder, selected = true): string {
+  const found = { pod: factsOf(pod), json: pod.build(), selected };
+  const scope = podScope({ kind: 'one', name: 'shop' });
+  return checkSteps(found, scope, OPTIONS, 0).map(inShort).join('\n');
+}
+
+test('a namespace role passes without a rule, unless it belongs to another namespace', () => {
+  const own = findings(POD.withNamespaceRole());
+  assert.match(own, /requests the namespace role shop /);
+  assert.doesNotMatch(own, /^(failed|warning)/m);
+  const foreign = findings(POD.withNamespaceRole('office'));
+  assert.match(foreign, /^failed pod.authorization: the role "office" does not belong/m);
+});
+
+for (const [managedBy, remedy] of [
+  ['script', /gets no role of its own → .* setup -f access.yaml > setup.sh/],
+  ['terraform', /gets no role of its own → .* setup -f access.yaml --output terraform/],
+] as const) {
+  test(`the remedy for a namespace that is not listed suits managedBy: ${managedBy}`, async () => {
+    const pod = factsOf(
+      aPod({ namespace: 'blog' })
+        .annotated('web')
+        .withIp('10.0.0.1')
+        .withInitRunning()
+        .withNamespaceRole(),
+    );
+    const eligibility = { ...OPTIONS, setup: { managedBy } };
+    const steps = checkSteps(
+      { pod, json: {}, selected: true },
+      podScope({ kind: 'one', name: 'blog' }),
+      eligibility,
+      0,
+    );
+    assert.match(steps.map(inShort).join('\n'), remedy);
+    const policy = { stateFor: async () => 'serves' as const };
+    const all = await checkPods({ pods: [pod], total: 1 }, { eligibility, clock, policy });
+    assert.match(all.map(inShort).join('\n'), remedy);
+  });
+}
+
+test('a namespace role is not looked for among the named AppRoles', () => {
+  const pods = [POD, POD.withNamespaceRole()].map(factsOf);
+  assert.deepEqual(rolesOfWaiting({ pods, total: 2 }, OPTIONS), ['web']);
+});
+
+test('a pod with vault-role needs neither a rule nor a controller that watches it', () => {
+  const found = findings(POD.withVaultRole('web'), false);
+  assert.match(found, /^ok pod.annotations: .* logs in by itself, with the role web$/m);
+  assert.match(found, /^warning pod.watched/m);
+  assert.doesNotMatch(found, /^failed/m);
+});
+
+test('a copy that has our init container but no annotations is pointed to --keep-annotations', () => {
+  const copy = POD.withNamespaceRole().withAnnotation(ANNOTATION.initContainer, undefined);
+  assert.match(findings(copy), /^failed pod.annotations: .* → .* --keep-annotations/m);
+  assert.doesNotMatch(findings(aPod({ namespace: 'shop' })), /--keep-annotations/);
+});
+
+test('each warning of the admission policy is a finding', () => {
+  const noted = POD.withAnnotation(ANNOTATION.warnings, 'vault_env is unknown\n\u001b[2Jsecond');
+  assert.match(
+    findings(noted),
+    /^warning pod.warnings: .* says: vault_env is unknown →.*\n.*second/m,
+  );
+  assert.ok(!findings(noted).includes('\u001b'));
+});

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { examinePodSecrets } from '../../../../../src/cli/doctor/pod/secrets.ts';
+import { decodePodWithTokenClaim } from '../../../../../src/controller/tokens/claim.ts';
+import { encodeToken } from '../../../../../src/shared/wire/termination.ts';
+import { inShort } from '../../../../support/doctor/findings.ts';
+import { aSidecarPod, saying } from '../../../../support/freshness.ts';
+import { aPod, type PodBuilder } from '../../../../support/kube/pods.ts';
+import { answeringServer } from '../../../../support/servers/answering-server.ts';
+import { virtualClock } from '../../../../support/virtual-clock.ts';
+
+async function examined(
+  builder: PodBuilder,
+  { inPod = true, keepAlive = false, minutes = 0 } = {},
+) {
+  const [json, clock] = [builder.build(), virtualClock()];
+  clock.advance(minutes * 60_000);
+  const eligibility = { authorization: undefined, allowLoopback: true };
+  const deps = { eligibility, inPod, clock, settings: { tokens: { keepAlive } } };
+  const pod = decodePodWithTokenClaim(json) ?? assert.fail();
+  return (await examinePodSecrets(deps, { pod, json })).map(inShort).join('\n');
+}
+
+for (const [status, body, inPod, says] of [
+  [200, '{}', true, /^ok pod\.secrets: the sidecar keeps them current/],
+  [
+    200,
+    saying('revoked', 'DB_USER'),
+    true,
+    /^failed pod\.secrets revoked: DB_USER: .* → check the role's access/,
+  ],
+  [
+    200,
+    saying('unusable', 'KEY'),
+    true,
+    /^warning pod\.secrets unusable: KEY: .* → correct the secret/,
+  ],
+  [404, '', true, /^warning pod\.secrets: its sidecar does not answer.* → update its init image/],
+  [404, '', false, /^skipped pod\.secrets: .* run this in a controller's pod/],
+] as const) {
+  test(`a sidecar is asked: ${says.source}`, async () => {
+    await using sidecar = await answeringServer(() => ({ status, body }), { https: true });
+    const pod = aSidecarPod(0)
+      .withIp('127.0.0.1')
+      .withInitPort(Number(new URL(sidecar.origin).port));
+    assert.match(await examined(pod, { inPod }), says);
+  });
+}
+
+test('leases without a sidecar end with their token, unless the controllers keep it alive', async () => {
+  const message = encodeToken({ accessor: 'a', ttlSeconds: 600, use: 'leases' });
+  const waiting = aPod().annotated('web').withInitRunning();
+  const pod = waiting.withInitEnded(0, message).running();
+  assert.equal(await examined(waiting), '');
+  assert.match(
+    await examined(pod),
+    /^warning pod\.secrets secret-expires: .*00:10:30Z.* → set the/,
+  );
+  assert.match(await examined(pod, { minutes: 11 }), /^failed pod\.secrets secret-not-renewed/);
+  assert.match(await examined(pod, { minutes: 11, keepAlive: true }), /^ok /);
+});

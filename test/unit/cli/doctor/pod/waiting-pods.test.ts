@@ -1,0 +1,211 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkSteps, type FoundPod } from '../../../../../src/cli/doctor/pod/pod-steps.ts';
+import {
+  checkPods,
+  examinePods,
+  rolesOfWaiting,
+} from '../../../../../src/cli/doctor/pod/waiting-pods.ts';
+import { systemClock } from '../../../../../src/shared/base/clock.ts';
+import { compileGlob } from '../../../../../src/shared/base/pattern.ts';
+import { FinalKubeError } from '../../../../../src/shared/kube/api/kube-error.ts';
+import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
+import { ANNOTATION } from '../../../../../src/shared/kube/pod-facts.ts';
+import { aPod, type PodBuilder } from '../../../../support/delivery/pods.ts';
+import { inShort } from '../../../../support/doctor/findings.ts';
+import { inMemoryKube } from '../../../../support/kube/in-memory-kube.ts';
+import { aPod as aPodObject } from '../../../../support/kube/pods.ts';
+
+const RULES = [
+  { approles: [compileGlob('web')], namespaces: [compileGlob('shop')], hostNetwork: false },
+];
+const OPTIONS = { authorization: RULES, allowLoopback: false };
+const POD = aPod();
+const STARTED = Date.parse('2026-01-01T00:01:00Z');
+const SCOPE = podScope({ kind: 'one', name: 'shop' });
+
+function depsAt(now: number) {
+  const clock = { ...systemClock, wallClock: () => now };
+  return { eligibility: OPTIONS, clock, policy: { stateFor: async () => 'serves' as const } };
+}
+
+function found(pod: PodBuilder, more: Partial<FoundPod> = {}): FoundPod {
+  return { pod: pod.facts(), json: {}, selected: true, ...more };
+}
+
+function steps(facts: FoundPod): Record<string, string> {
+  const all = checkSteps(facts, SCOPE, OPTIONS, STARTED + 4_000);
+  return Object.fromEntries(all.map((one) => [one.check, inShort(one)]));
+}
+
+test('an eligible pod passes every step', () => {
+  assert.deepEqual(Object.values(steps(found(POD))), [
+    'ok pod.watched: the controller watches shop',
+    'ok pod.annotations: it requests the AppRole web for its init container vault-init',
+    'ok pod.init-container: it has been running for 4s, and is waiting for its credential',
+    'ok pod.ip: 10.0.0.1',
+    'ok pod.authorization: a rule allows the role "web"',
+  ]);
+});
+
+const DENIED = POD.ended(1).saying('secret-denied', 'the policy needs …');
+const PULLING = {
+  name: 'vault-init',
+  state: { waiting: { reason: 'ImagePullBackOff', message: 'no' } },
+};
+
+/** By check. */
+const STEPS: Record<string, readonly [PodBuilder, says: RegExp, more?: Partial<FoundPod>][]> = {
+  'pod.watched': [
+    [POD.inNamespace('other'), /^failed .* → include it in kubernetes\.watchNamespace/],
+    [POD, /^failed .*podSelector excludes it/, { selected: false }],
+  ],
+  'pod.annotations': [
+    [
+      POD.asking(undefined).naming(undefined).withoutContainer(),
+      /^failed .* requests no credential → add the annotation/,
+    ],
+    [POD.asking(undefined), /^failed .* no AppRole/],
+    [POD.naming(undefined).withoutContainer(), /^failed .* not the init container .* → add/],
+    [POD.asking('a b').waiting(), /^failed .* is not a valid AppRole name/],
+    [POD.onPort('50001', []), /^failed .* cannot be used/],
+    [POD.mirrored(), /^failed .* mirror pod/],
+  ],
+  'pod.init-container': [
+    [POD.withoutContainer(), /^failed .* does not have/],
+    [
+      POD.waiting(),
+      /^failed .* is not running: ImagePullBackOff: no →/,
+      { json: { status: { initContainerStatuses: [PULLING] } } },
+    ],
+    [
+      POD.ended(1),
+      /^failed .* exit code 1 → check its log: kubectl logs -n shop web-1 -c vault-init --previous/,
+    ],
+    [DENIED, /^failed .* exit code 1; it said: the policy needs … →/],
+    [
+      DENIED.restarted(),
+      /^warning .* it has been running for .* after a failure; it said: the policy needs … →/,
+    ],
+    [POD.ended(0), /^ok .* the pod has its credential/],
+    [POD.asSidecar(true), /^ok .* sidecar/],
+    [POD.deleting(), /^failed .* being deleted/],
+    [
+      POD,
+      /^failed .* sets KEEP_RENEWING.* → .*restartPolicy: Always/,
+      { pod: { ...POD.facts(), sidecarNotNative: true } },
+    ],
+  ],
+  'pod.ip': [
+    [POD.at(), /^failed .* no IP yet/],
+    [POD.at('127.0.0.1'), /^failed .* loopback/],
+  ],
+  'pod.authorization': [
+    [POD.asking('office').waiting(), /^failed .* no authorization rule .* "office"/],
+    [POD.onHostNetwork(), /^failed/],
+    [POD.asking('a b'), /^skipped/],
+  ],
+};
+
+for (const [check, cases] of Object.entries(STEPS)) {
+  for (const [pod, says, more] of cases) {
+    test(`S5 S8 S9 ${check} says ${says.source}`, () => {
+      assert.match(steps(found(pod, more))[check] ?? '', says);
+    });
+  }
+}
+
+test('S9 missing rules cause a warning', () => {
+  const all = checkSteps(found(POD), SCOPE, { ...OPTIONS, authorization: undefined }, STARTED);
+  assert.match(inShort(all.at(-1) ?? assert.fail()), /^warning .* every pod can get every role/);
+});
+
+function listed(...pods: PodBuilder[]) {
+  const facts = pods.map((pod) => pod.facts());
+  return { pods: facts, total: pods.length + 7 } as const;
+}
+
+for (const [pod, afterMs, says] of [
+  [
+    POD,
+    5_000,
+    /^warning pods\.waiting shop\/web-1: it has waited 5s for a credential of role "web"/,
+  ],
+  [
+    POD,
+    90_000,
+    /^failed .* has waited 1m30s for .* → for details, run: kubernetes-vault doctor pod shop\/web-1/,
+  ],
+  [POD.waiting(), 0, /^warning .* is not running → check the init containers/],
+  [POD.withoutContainer(), 0, /^failed .* which the pod does not have/],
+  [POD.inNamespace('other'), 0, /^failed pods\.waiting other\/web-1: no authorization rule/],
+  [POD.asking('a b'), 0, /^failed .* is not a valid AppRole name/],
+] as const) {
+  test(`S5 S9 a waiting pod is listed with its reason: ${says.source}`, async () => {
+    const [summary, found] = (await checkPods(listed(pod), depsAt(STARTED + afterMs))).map(inShort);
+    assert.equal(
+      summary,
+      'ok pods: 8 in the watched namespaces, 1 asking for credentials; 1 waiting',
+    );
+    assert.match(found ?? '', says);
+  });
+}
+
+test('pods that do not wait are counted, but not listed', async () => {
+  const found = (await checkPods(listed(POD.ended(0), POD.deleting()), depsAt(STARTED))).map(
+    inShort,
+  );
+  assert.deepEqual(found, [
+    'ok pods: 9 in the watched namespaces, 2 asking for credentials; none waiting',
+  ]);
+});
+
+test('of very many pods without a credential, only some are listed, and a failure is among them', async () => {
+  const pods = Array.from({ length: 79 }, (_, index) => POD.named(`web-${index}`));
+  const unserved = { annotations: [ANNOTATION.approle], isAnnotatedLate: false };
+  const missed = {
+    ...POD.naming(undefined).withoutContainer().inPhase('Running').facts(),
+    unserved,
+  };
+  const facts = { pods: [...pods.map((pod) => pod.facts()), missed], total: 80 };
+  const found = (await checkPods(facts, depsAt(STARTED))).map(inShort);
+  assert.equal(found.length, 52);
+  assert.match(
+    found[0] ?? '',
+    /80 asking for credentials; 79 waiting; 1 without our init container$/,
+  );
+  assert.match(found[1] ?? '', /^failed pods\.waiting .* has no init container/);
+  assert.equal(found.at(-1), 'skipped pods: 30 more pods have no credential');
+});
+
+test('a failed list of pods is a failure', async () => {
+  const error = new FinalKubeError('forbidden', 'list pods', '403 no');
+  const { pods } = inMemoryKube();
+  const api = { ...pods, client: { stream: () => assert.fail(error) } };
+  const { findings, roles } = await examinePods(api, depsAt(STARTED));
+  const [found] = findings.map(inShort);
+  assert.match(found ?? '', /^failed pods: they cannot be listed: list pods: 403 no/);
+  assert.equal(roles, undefined);
+});
+
+test('each role of waiting pods is checked once, in Vault’s spelling', () => {
+  const pods = ['web', 'WEB', 'office', 'a b'].map(POD.asking);
+  pods.push(POD.asking('done').ended(0));
+  assert.deepEqual(rolesOfWaiting(listed(...pods), OPTIONS), ['office', 'web']);
+});
+
+test('S3 pods are listed in pages, and those that need no credential are not stored', async () => {
+  const { pods, putPod, requests } = inMemoryKube();
+  for (let pod = 0; pod < 1_000; pod += 1) putPod(aPodObject({ name: `plain-${pod}` }));
+  putPod(aPodObject({ name: 'web' }).annotated('web'));
+  const { findings } = await examinePods(pods, depsAt(STARTED));
+  assert.match(findings[0]?.reason ?? '', /^1001 in the watched namespaces, 1 asking/);
+  assert.equal(requests.length, 3);
+});
+
+test('a pod whose init container keeps failing is listed with its words', async () => {
+  const failure = { containerId: 'a', reason: 'bad-settings', message: 'add a role_id' } as const;
+  const pods = [{ ...POD.waiting().facts(), failure }];
+  const [, finding] = await checkPods({ pods, total: 1 }, depsAt(STARTED));
+  assert.equal(finding?.reason, 'its init container has failed: add a role_id');
+});

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { clusterStatus } from '../../../../src/cli/status/cluster.ts';
+import { renderStatus } from '../../../../src/cli/status/terminal.ts';
+import { askSidecar } from '../../../../src/controller/freshness/ask-sidecar.ts';
+import { peerHealth } from '../../../../src/controller/status/collect/controllers.ts';
+import { type Status, unreachable } from '../../../../src/controller/status/status.ts';
+import { systemClock } from '../../../../src/shared/base/clock.ts';
+import { startHealthServer } from '../../../../src/shared/telemetry/health.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
+import { tcpPeer } from '../../../support/servers/tls-peer.ts';
+import { aDelivery, aStatus } from '../../../support/status.ts';
+import { recordedLog } from '../../../support/telemetry/recorded-log.ts';
+import { until } from '../../../support/until.ts';
+import { virtualClock } from '../../../support/virtual-clock.ts';
+
+const text = (status: Status) => renderStatus(status, { isFiltered: false, colours: false });
+
+function cluster(answers: Record<string, Status | Promise<Status> | undefined>) {
+  const clock = virtualClock();
+  const sources = Object.keys(answers).map((name) => ({
+    name,
+    read: async () => answers[name] ?? assert.fail('refused'),
+  }));
+  return { answers, clock, read: clusterStatus(async () => sources, clock) };
+}
+
+test('the status follows the leader, and keeps the deliveries of one that has died', async () => {
+  const { answers, read } = cluster({
+    a: aStatus('a', 'b'),
+    b: aStatus('b', 'b', { deliveries: [aDelivery('old', 10)] }),
+  });
+  await read('');
+  assert.equal((await read('')).source, 'b');
+  answers['a'] = aStatus('a', 'a', { deliveries: [aDelivery('new', 20)] });
+  answers['b'] = undefined;
+  const { source, deliveries, controllers } = await read('');
+  assert.deepEqual([source, ...deliveries.map(({ name }) => name)], ['a', 'new', 'old']);
+  assert.deepEqual(controllers[1], unreachable('b', 'refused'));
+  assert.equal((await read('pod:old')).deliveries.length, 1);
+  answers['a'] = undefined;
+  await assert.rejects(read(''), {
+    message: 'no controller responded\n  a: refused\n  b: refused',
+  });
+});
+
+test('a controller that hangs delays the status by a second', async () => {
+  const { read, clock } = cluster({ a: aStatus('a'), b: new Promise(() => {}) });
+  const [status] = await Promise.all([read(''), clock.advanceAsync(1_000)]);
+  assert.match(text(status), /^! No pod is stuck, but 1 controller needs attention/);
+});
+
+test('a quiet cluster takes a few lines', () => {
+  const deliveries = Array.from({ length: 200 }, (_, at) => aDelivery('web', (at + 1) * 10));
+  assert.equal(
+    text(aStatus('a', 'a', { deliveries })),
+    '✓ No pod is stuck\n\nControllers\n✓ a  leader\n\nDeliveries\n  median 1,000 ms, p99 1,980 ms, over 200 deliveries\n',
+  );
+});
+
+test('without a working leader, the status does not claim that all is well', () => {
+  assert.match(
+    text(aStatus('a', 'b\x1b[2J')),
+    /^… a is a standby. Only the leader, b\?\[2J, knows/,
+  );
+  assert.match(text(aStatus('a', 'a', { leader: null })), /^✗ There is no leader/);
+  const silent = unreachable('b', 'refused');
+  assert.match(text(aStatus('a', 'b', { controllers: [silent] })), /^! Cannot reach the leader, b/);
+  const blind = { ...silent, unreachable: null, checks: [{ name: 'pods', problem: 'forbidden' }] };
+  assert.match(
+    text(aStatus('b', 'b', { controllers: [blind] })),
+    /^✗ The leader is not ready: forb/,
+  );
+});
+
+test('a controller reads the health checks of the others', async () => {
+  const endpoint = { port: await freePort(), address: '127.0.0.1', portKey: '', addressKey: '' };
+  const checks = [
+    { name: 'pods', state: () => 'ok' as const },
+    { name: 'vault-token', state: () => ({ reason: 'Vault is sealed' }) },
+  ];
+  using _ = await startHealthServer(endpoint, checks, recordedLog(systemClock).logger);
+  const controllers = await peerHealth(endpoint.port, { clock: virtualClock() })([
+    { ip: '127.0.0.1', podName: 'b' },
+    { ip: '127.0.0.2', podName: 'c' },
+  ]);
+  assert.match(
+    text(aStatus('a', 'a', { controllers })),
+    /✗ b {2}standby, not ready\n +vault-token: Vault is sealed\n! c {2}no answer\n +cannot reach its health port/,
+  );
+});
+
+test('a controller that stops hangs up on silent peers and sidecars', async () => {
+  await using silent = await tcpPeer(() => {});
+  const stop = new AbortController();
+  const asking = { clock: virtualClock(), signal: stop.signal };
+  const [ip, port] = ['127.0.0.1', silent.port];
+  const asked = [
+    peerHealth(port, asking)([{ ip, podName: 'b' }]),
+    askSidecar({ ip, port }, asking),
+  ];
+  await until('both are connected', () => silent.open() === 2);
+  stop.abort();
+  await until('both have hung up', () => silent.open() === 0);
+  await Promise.all(asked);
+});

@@ -1,0 +1,216 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  checkEligibility,
+  ineligibleWithoutContainer,
+} from '../../../../src/controller/delivery/eligibility.ts';
+import { withCause } from '../../../../src/controller/delivery/missing-container.ts';
+import { explainIneligible } from '../../../../src/controller/delivery/reporters/explain.ts';
+import { groupPods, listWaiting } from '../../../../src/controller/status/collect/causes.ts';
+import type { KubeClient, KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
+import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
+import { PolicyProbe, type PolicyState } from '../../../../src/shared/kube/policy-probe.ts';
+import { DB, keyRef, mounting } from '../../../support/inject/references.ts';
+import { virtualClock } from '../../../support/virtual-clock.ts';
+
+const OURS = 'pod.boostport.com/vault-';
+const AGENT = 'vault.hashicorp.com/agent-inject';
+const ENV = { [`${OURS}env`]: 'KEY = secret/apps/shop/api#key' };
+const OWN_LOGIN = {
+  initContainers: [{ name: 'login', env: [{ name: 'VAULT_ROLE', value: 'web' }] }],
+};
+
+/** Why a running pod is reported as one without our container. Undefined if it is not. */
+function lackOf(annotations: object, { spec = {}, metadata = {}, phase = 'Running' } = {}) {
+  const names = { uid: 'u', namespace: 'shop', name: 'web', annotations, ...metadata };
+  const facts = decodePod({ metadata: names, spec, status: { phase } });
+  assert.ok(facts);
+  const result = checkEligibility(facts, { authorization: [], allowLoopback: false });
+  return result.kind === 'ineligible' && result.lacksContainer ? result.reason : undefined;
+}
+
+test('each annotation that asks for something is enough, while the pod is pending and when it runs', () => {
+  for (const name of ['approle', 'role', 'env', 'secrets', 'templates']) {
+    for (const phase of ['Pending', 'Running', 'Unknown']) {
+      assert.equal(lackOf({ [OURS + name]: 'web' }, { phase }), 'no-init-container-annotation');
+    }
+  }
+});
+
+test('the reason is as exact as the pod allows', () => {
+  const managedFields = [{ fieldsV1: { 'f:spec': {} } }];
+  assert.equal(lackOf(ENV, { metadata: { managedFields } }), 'annotated-late');
+  assert.equal(lackOf({ ...ENV, [`${OURS}init-container`]: 'gone' }), 'init-container-absent');
+  assert.equal(lackOf({ ...ENV, 'kubernetes.io/config.mirror': 'a' }), 'mirror-pod');
+  assert.equal(lackOf({ [AGENT]: 'true' }), 'agent-not-injected');
+});
+
+test('an init container that logs in by itself serves a role, but not a list of secrets', () => {
+  assert.equal(lackOf({ [`${OURS}role`]: 'web' }, { spec: OWN_LOGIN }), undefined);
+  assert.equal(lackOf(ENV, { spec: OWN_LOGIN }), 'no-init-container-annotation');
+  const injected = { initContainers: [{ name: 'ours', env: [{ name: 'ANNOTATIONS_PATH' }] }] };
+  assert.equal(lackOf(ENV, { spec: injected }), undefined);
+});
+
+test('a pod that asks for nothing, has ended, or belongs to an injector is not reported', () => {
+  assert.equal(lackOf({ [`${OURS}env`]: ' \n', [`${OURS}renew`]: 'true' }), undefined);
+  assert.equal(lackOf(ENV, { phase: 'Succeeded' }), undefined);
+  assert.equal(lackOf(ENV, { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } }), undefined);
+  assert.equal(lackOf({ [AGENT]: 'false' }), undefined);
+  assert.equal(lackOf({ [AGENT]: 'true', [`${OURS}agent-annotations`]: 'disabled' }), undefined);
+  for (const spec of [
+    { initContainers: [{ name: 'vault-agent-init' }] },
+    { initContainers: [{ name: 'openbao-agent-init' }] },
+    { containers: [{ name: 'app' }, { name: 'vault-agent' }] },
+  ]) {
+    assert.equal(lackOf({ [AGENT]: 'true' }, { spec }), undefined);
+  }
+});
+
+test("the injector's status in a manifest does not hide a pod that has no agent", () => {
+  const spec = { containers: [{ name: 'app' }] };
+  for (const status of ['update', 'injected']) {
+    const annotations = { [AGENT]: 'true', [`${AGENT}-status`]: status };
+    assert.equal(lackOf(annotations, { spec }), 'agent-not-injected');
+  }
+});
+
+const withEnv = (...env: object[]) => ({ containers: [{ name: 'app', env }] });
+const NAMES_DB = withEnv(keyRef('A', 'a'));
+
+function podOf(spec: object, annotations = {}, metadata = {}) {
+  const facts = decodePod({
+    metadata: { uid: 'u', namespace: 'shop', name: 'web', annotations, ...metadata },
+    spec,
+  });
+  assert.ok(facts);
+  return facts;
+}
+
+async function explained(state: PolicyState, ...pod: Parameters<typeof podOf>): Promise<string> {
+  const facts = podOf(...pod);
+  assert.ok(facts.unserved);
+  const policy = { stateFor: async () => state };
+  const lack = await withCause(ineligibleWithoutContainer(facts, facts.unserved), facts, policy);
+  const { message, remedy } = explainIneligible(lack.reason, lack.detail, lack);
+  return `${message}: ${remedy}`;
+}
+
+test('a Secret from Vault is found wherever the kubelet would read it, also in a pod that runs', () => {
+  for (const spec of [
+    NAMES_DB,
+    withEnv(keyRef('A', 'a', { optional: true })),
+    { initContainers: [{ name: 'migrate', envFrom: [{ secretRef: { name: DB } }] }] },
+    mounting({ secret: { secretName: DB } }),
+    mounting({ projected: { sources: [{ configMap: {} }, { secret: { name: DB } }] } }),
+  ]) {
+    assert.equal(lackOf({}, { spec }), 'no-init-container-annotation');
+    assert.deepEqual(podOf(spec).unserved?.reference, { secret: DB, kind: 'from-vault' });
+  }
+});
+
+test('any other Secret counts only if a line of vault-as-secret defines it', () => {
+  const spec = withEnv(keyRef('A', 'a', { name: 'db' }));
+  const referenceOf = (lines: string) =>
+    podOf(spec, { [`${OURS}as-secret`]: lines }).unserved?.reference;
+  for (const lines of ['db/ = kv/db', 'mail/ = kv/mail\n  db/a = kv/db#a']) {
+    assert.deepEqual(referenceOf(lines), { secret: 'db', kind: 'defined' });
+  }
+  for (const lines of ['', '# db/ = kv/db', 'mail/ = db/mail', 'db2/ = kv/db']) {
+    assert.equal(referenceOf(lines), undefined);
+  }
+  assert.equal(
+    podOf({ volumes: [{ name: 'unmounted', secret: { secretName: DB } }] }).unserved,
+    undefined,
+  );
+});
+
+test('a pod that has our container is served, whichever reference is left in it', () => {
+  const annotations = { [`${OURS}init-container`]: 'login' };
+  assert.equal(podOf({ ...NAMES_DB, ...OWN_LOGIN }, annotations).unserved, undefined);
+});
+
+test('what is kept about the references does not grow with their number or length', () => {
+  const name = `${DB}${'a'.repeat(10_000)}`;
+  const env = Array.from({ length: 1_000 }, (_, at) => keyRef('A', 'a', { name: name + at }));
+  assert.ok(JSON.stringify(podOf(withEnv(...env)).unserved).length < 400);
+});
+
+test('the advice for a reference names the Secret, and fits the pod', async () => {
+  const managedFields = [{ fieldsV1: { 'f:spec': {} } }];
+  const many = (length: number) => withEnv(...Array.from({ length }, () => keyRef('A', 'a')));
+  const cases: [Promise<string>, RegExp][] = [
+    [explained('serves', NAMES_DB, {}, { managedFields }), /created before/],
+    [
+      explained('serves', NAMES_DB, { [`${OURS}as-secret`]: `${DB}/ = kv/db` }, { managedFields }),
+      /added its annotations/,
+    ],
+    [explained('serves', NAMES_DB, { [AGENT]: 'true' }), /replace the injector's annotations/],
+    [explained('serves', NAMES_DB, { [`${OURS}init-container`]: 'gone' }), /"gone"/],
+    [explained('serves', many(20_000)), /created before/],
+    [explained('serves', many(20_001)), /too large/],
+    [explained('serves', many(20_001), ENV), /created before/],
+    [explained('unsupported', NAMES_DB), /Before Kubernetes 1.35, mount the Secret as a volume/],
+  ];
+  for (const [text, advice] of cases) {
+    assert.match(await text, /the Secret from-vault\.db /);
+    assert.match(await text, advice);
+  }
+});
+
+test('the status has one group for a cause, however many Secrets the pods name', () => {
+  const pods = ['db', 'mail'].map((name) => {
+    const facts = podOf(withEnv(keyRef('A', 'a', { name: `from-vault.${name}` })));
+    assert.ok(facts.unserved);
+    return { ...ineligibleWithoutContainer(facts, facts.unserved), facts, sinceMs: 0 };
+  });
+  const [group] = groupPods(listWaiting(pods, virtualClock())).groups;
+  assert.equal(group?.count, 2);
+  assert.match(group.message, /^the pod asks for a Secret from Vault,/);
+});
+
+/** A cluster whose policy answers from `effectiveAt` on. */
+function probeOf({
+  isInstalled = true,
+  effectiveAt = Infinity,
+  kinds = ['mutatingadmissionpolicies'],
+}) {
+  const clock = virtualClock();
+  const dryRuns: KubeRequest[] = [];
+  const start = clock.now();
+  const json = async (request: KubeRequest) => {
+    if (request.method !== 'POST') return { resources: kinds.map((name) => ({ name })) };
+    dryRuns.push(request);
+    return clock.now() - start >= effectiveAt ? { message: 'served' } : {};
+  };
+  const probe = new PolicyProbe({
+    client: { json } as KubeClient,
+    clock,
+    variables: isInstalled ? { KUBERNETES_VAULT_INJECTION: 'true' } : {},
+    settings: { kubernetes: { serviceNamespace: 'kubernetes-vault' } },
+  });
+  const ask = async (...namespaces: string[]) => {
+    const states = namespaces.map((one) => probe.stateFor(one, [`${OURS}env`]));
+    await clock.advanceAsync(60_000);
+    return await Promise.all(states);
+  };
+  return { ask, dryRuns };
+}
+
+test('a policy that the API server is still loading is waited for, but not for ever', async () => {
+  assert.deepEqual(await probeOf({ effectiveAt: 5_000 }).ask('shop'), ['serves']);
+  assert.deepEqual(await probeOf({}).ask('shop'), ['not-in-effect']);
+});
+
+test('a cluster without the kind of policy is distinguished from one where the policy is not installed', async () => {
+  const old = probeOf({ isInstalled: false, kinds: ['validatingadmissionpolicies'] });
+  assert.deepEqual(await old.ask('shop'), ['unsupported']);
+  assert.deepEqual(await probeOf({ isInstalled: false }).ask('shop'), ['not-installed']);
+});
+
+test('the pods of a namespace share one dry run, and a later pod gets a new answer', async () => {
+  const { ask, dryRuns } = probeOf({ isInstalled: false, effectiveAt: 30_000 });
+  const states = await ask(...Array.from({ length: 500 }, () => 'shop'));
+  assert.deepEqual([...new Set(states), dryRuns.length], ['not-installed', 1]);
+  assert.deepEqual(await ask('shop'), ['serves']);
+});

@@ -1,0 +1,103 @@
+/** The way of a grant from a denied pod's message into its Event. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
+import {
+  explainDelay,
+  explainIneligible,
+} from '../../../../src/controller/delivery/reporters/explain.ts';
+import { Secret } from '../../../../src/shared/base/secret.ts';
+import { compacted } from '../../../../src/shared/kube/events/events-api.ts';
+import { sanitizeKeepingGrant, withGrant } from '../../../../src/shared/wire/grant.ts';
+import type { KnownSetup } from '../../../../src/shared/wire/setup-remedy.ts';
+import { encodeFailure, parseFailure } from '../../../../src/shared/wire/termination.ts';
+
+const lacking = (namespace: string, read: readonly string[], text = 'denied') =>
+  withGrant(text, { namespace, read, write: [], mayNeedEngine: true });
+
+/** The Event of a pod whose init container has ended with this message. */
+function eventOf(namespace: string, message: string, setup?: KnownSetup): string {
+  const { reason, message: detail } =
+    parseFailure(encodeFailure({ reason: 'secret-denied', message })) ?? assert.fail();
+  const pod = {
+    uid: 'u',
+    namespace,
+    name: 'web',
+    serviceAccount: 'web',
+    ips: [],
+    approle: namespace,
+    usesNamespaceRole: true,
+  };
+  const report = { kind: 'init-failed', pod, reason, detail, isReported: false } as const;
+  return compacted(eventForReport(report, setup) ?? assert.fail()).message;
+}
+
+const grantIn = (event: string) => parse(/- \{.*\}$/.exec(event)?.[0] ?? '');
+
+test('the grant is whole at the end of the Event, however long the rest is', () => {
+  const namespace = 'n'.repeat(63);
+  const read = ['a'.repeat(190), 'b'.repeat(145)].map((name) => `secret/${name}`);
+  const event = eventOf(namespace, lacking(namespace, read, 'long '.repeat(2_000)), {
+    managedBy: 'terraform',
+  });
+  assert.deepEqual(grantIn(event), [{ namespaces: [namespace], read }]);
+});
+
+test('of too many paths, the Event has a valid grant for the first ones', () => {
+  const read = Array.from({ length: 30 }, (_, at) => `secret/shared/number-${at + 10}`);
+  const [grant] = grantIn(eventOf('shop', lacking('shop', read)));
+  assert.deepEqual(grant.read, read.slice(0, 13));
+});
+
+test('names that YAML would not take for text are quoted', () => {
+  for (const name of ['2048', 'null', '1e3']) {
+    const event = eventOf(name, lacking(name, ['@team/a']));
+    assert.deepEqual(grantIn(event), [{ namespaces: [name], read: ['@team/a'] }]);
+  }
+});
+
+test("the Event repeats no grant for another namespace, a folder, or Vault's own paths", () => {
+  for (const message of [
+    lacking('bank', ['secret/shared/mail']),
+    lacking('shop', ['secret/*']),
+    lacking('shop', ['sys/raw']),
+    lacking('shop', ['secret/../sys']),
+  ]) {
+    assert.match(eventOf('shop', message), /says "denied": .*Add no rule to the policy that all/);
+  }
+});
+
+test('only a denial gets advice about grants and policies', () => {
+  const remedyFor = (detail: string) =>
+    explainDelay(
+      { kind: 'answered', result: 'write-failed', detail },
+      { namespace: 'shop', usesNamespaceRole: true },
+    ).remedy;
+  assert.doesNotMatch(remedyFor('the value of PASSWORD has a single quote'), /grant|policy/);
+  assert.doesNotMatch(remedyFor('Vault has no secret at secret/data/shop'), /grant|policy/);
+  assert.match(remedyFor('an administrator must allow it: path "a/b"'), /Add no rule/);
+});
+
+test('a path with the wrapping token in it is dropped', () => {
+  const message = lacking('shop', ['secret/hvs.wrapping']);
+  assert.equal(sanitizeKeepingGrant(message, [new Secret('hvs.wrapping')]), 'denied');
+});
+
+test('remedies name the way in which Vault is managed', () => {
+  for (const [managedBy, way] of [
+    [
+      'script',
+      /run kubernetes-vault setup -f access.yaml > setup.sh && sh setup.sh \(add the flags/,
+    ],
+    [
+      'terraform',
+      /setup -f access.yaml --output terraform > printed && mv printed kubernetes-vault.tf/,
+    ],
+  ] as const) {
+    const setup = { managedBy };
+    assert.match(eventOf('shop', lacking('shop', ['secret/a']), setup), way);
+    assert.match(explainIneligible('namespace-not-allowed', 'shop', { setup }).remedy, way);
+  }
+});

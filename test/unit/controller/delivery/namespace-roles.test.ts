@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { CredentialSource } from '../../../../src/controller/delivery/credential-source.ts';
+import { withRoleCreation } from '../../../../src/controller/delivery/namespace-roles.ts';
+import { compileGlob } from '../../../../src/shared/base/pattern.ts';
+import type { VaultClient } from '../../../../src/shared/vault/client/vault-client.ts';
+import { FinalVaultError } from '../../../../src/shared/vault/client/vault-error.ts';
+import { leading, replied, vaultError } from '../../../support/delivery/rig.ts';
+import { namespaceRole } from '../../../support/delivery/roles.ts';
+import { aPod, type PodBuilder } from '../../../support/kube/pods.ts';
+
+const namespaces = ['shop*', 'vault'].map(compileGlob);
+const ON = { namespaceRoles: { mount: 'pods', namespaces, ownNamespace: 'vault' } };
+
+function podIn(namespace: string, name = 'web'): PodBuilder {
+  return aPod({ namespace, name }).annotated('shop').withIp('10.0.0.1').withInitRunning();
+}
+
+for (const [pod, role] of [
+  [podIn('shop').withNamespaceRole(), 'shop'],
+  [podIn('shop').withNamespaceRole('Shop.Ledger'), 'shop.ledger'],
+  [podIn('shop-eu').withNamespaceRole().hostNetwork(), 'shop-eu'],
+] as const) {
+  test(`the namespace role ${role} needs no authorization rule`, async () => {
+    const rig = await leading([], { ...ON, authorization: [] });
+    await rig.reads(pod.build());
+    assert.deepEqual(rig.first('mint').role, namespaceRole(role));
+  });
+}
+
+for (const [options, namespace, role, event] of [
+  [{}, 'shop', undefined, /has no namespaceRoles: set namespaceRoles.enabled/],
+  [
+    ON,
+    'office',
+    undefined,
+    /"office" gets no role of its own: add it to namespaces in access.yaml, .*namespaceRoles.names/,
+  ],
+  [ON, 'vault', undefined, /"vault" gets no role .* in another namespace/],
+  [ON, 'shop', 'shop-eu', /"shop-eu" does not belong to the pod's namespace/],
+  [ON, 'shop-eu', 'shop', /"shop" does not belong/],
+  [ON, 'shop', 'office.shop', /"office.shop" does not belong/],
+  [ON, 'shop', 'shop./../office', /is not a valid AppRole name/],
+] as const) {
+  test(`a pod of ${namespace} is refused: ${event.source}`, async () => {
+    const rig = await leading([], options);
+    await rig.reads(podIn(namespace).withNamespaceRole(role).build());
+    assert.deepEqual(rig.underway(), []);
+    assert.match(rig.events().join(), event);
+  });
+}
+
+test('a named AppRole that Vault refuses does not hold up the namespace role of the same name', async () => {
+  const rig = await leading([], ON);
+  await rig.reads(podIn('shop', 'named').build());
+  await rig.ends('mint', vaultError('missing'));
+  await rig.reads(podIn('shop').withNamespaceRole().build());
+  assert.deepEqual(rig.first('mint').role, namespaceRole('shop'));
+  assert.equal(rig.events().length, 1);
+});
+
+test('a refused login gets no advice about VAULT_ROLE_ID', async () => {
+  const rig = await leading([], ON);
+  await rig.reads(podIn('shop').withNamespaceRole().build());
+  await rig.ends('mint', rig.tokenFor(rig.first('mint')));
+  rig.first('push').connect();
+  await rig.ends('push', replied('login-refused'));
+  assert.match(rig.events().join(), /"its words": if that does not say what to do, run .* doctor/);
+});
+
+test('mints that find the role deleted at the same time create it once', async () => {
+  const sent: string[] = [];
+  let exists = false;
+  const mint = async () => {
+    if (!exists) throw new FinalVaultError('missing', 'mint', 'role "shop" does not exist');
+  };
+  const send = async ({ path }: { path: string }) => {
+    sent.push(path);
+    await new Promise(setImmediate);
+    exists = true;
+  };
+  const deps = { client: { send } as unknown as VaultClient, policy: 'p', report: () => {} };
+  const source = withRoleCreation({ mint } as unknown as CredentialSource, deps);
+  const pod = { uid: 'u', namespace: 'shop', name: 'web', serviceAccount: 'web', ips: [] };
+  await Promise.all([1, 2, 3].map(() => source.mint(namespaceRole('shop'), pod)));
+  assert.deepEqual(sent, ['auth/pods/role/shop']);
+});

@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { IneligibleReason } from '../../../../../src/controller/delivery/eligibility.ts';
+import type {
+  DelayReason,
+  DeliveryReport,
+} from '../../../../../src/controller/delivery/reporters/delivery-report.ts';
+import { eventForReport } from '../../../../../src/controller/delivery/reporters/event-reporter.ts';
+import type { PodNotice } from '../../../../../src/shared/kube/events/events-api.ts';
+import type { Result } from '../../../../../src/shared/wire/push-answer.ts';
+import { aPod } from '../../../../support/delivery/pods.ts';
+import { namedRole } from '../../../../support/delivery/roles.ts';
+
+const POD = aPod().facts();
+const role = namedRole('web');
+
+function ineligible(reason: IneligibleReason, detail = ''): DeliveryReport {
+  return { kind: 'ineligible', pod: POD, reason, detail };
+}
+
+function waiting(reason: DelayReason): DeliveryReport {
+  return { kind: 'waiting', pod: POD, role, reason };
+}
+
+function answered(result: Result, detail: string): DeliveryReport {
+  return waiting({ kind: 'answered', result, detail });
+}
+
+function vaultSays(problem: 'unreachable' | 'token-invalid'): DeliveryReport {
+  return waiting({ kind: 'vault-unavailable', problem, detail: 'its words' });
+}
+
+function intercepted(
+  certainty: Extract<DeliveryReport, { kind: 'interception' }>['certainty'],
+): DeliveryReport {
+  return { kind: 'interception', certainty, pod: POD, role, accessor: 'a' };
+}
+
+const FAILED: readonly [
+  what: string,
+  DeliveryReport,
+  message: RegExp,
+  urgency?: PodNotice['urgency'],
+][] = [
+  [
+    'S14 a role that Vault does not have',
+    waiting({ kind: 'role-missing', role, detail: 'role "web" does not exist' }),
+    /^Vault has no AppRole "web" \(role "web" does not exist\): create it, or correct the annotation/,
+  ],
+  [
+    'S14 a policy that denies the role',
+    waiting({ kind: 'role-denied', role, detail: 'permission denied' }),
+    /does not let the controller mint secret_ids for "web".*: let a policy of the controller's token update auth.* replace vault\.token/,
+  ],
+  [
+    'S9 a role that no rule allows',
+    ineligible('not-authorized', 'web'),
+    /^No authorization rule lets this pod have the role "web": add a rule for its namespace/,
+  ],
+  [
+    'S5 an annotation that names no init container of the pod',
+    ineligible('init-container-absent', 'instal'),
+    /names the init container "instal", which the pod does not have: set pod\.boostport/,
+  ],
+  [
+    'an init container that cannot reach Vault',
+    answered('vault-unreachable', 'https://vault:8200: ECONNREFUSED'),
+    /the pod says "https:\/\/vault:8200: ECONNREFUSED": if Vault answered, check its log; otherwise check the connection from the pod/,
+  ],
+  [
+    'a role_id that does not fit',
+    answered('login-refused', 'invalid role or secret ID'),
+    /login-refused: the pod says .*: if that does not say why, compare VAULT_ROLE_ID/,
+  ],
+  [
+    'an init container that cannot be reached',
+    waiting({ kind: 'not-listening', address: '10.0.0.1:50000', detail: 'timed out connecting' }),
+    /^Cannot connect to 10\.0\.0\.1:50000 .*: check the init container, and the network/,
+    'patient',
+  ],
+  [
+    'a Vault that is away',
+    vaultSays('unreachable'),
+    /^Cannot get credentials from Vault/,
+    'patient',
+  ],
+  ['a dead token', vaultSays('token-invalid'), /no longer accepts the controller's/],
+  [
+    'a suspected interception',
+    intercepted('suspected'),
+    /^INTERCEPTION SUSPECTED: .*: search Vault's audit log for its accessor$/,
+    'urgent',
+  ],
+  ['a possible interception', intercepted('possible'), /^Interception possible/, 'urgent'],
+  [
+    'a push that was not confirmed',
+    intercepted('delivered-but-not-seen-to-finish'),
+    /^Delivery not confirmed/,
+    'urgent',
+  ],
+  [
+    'an init container that failed',
+    { kind: 'not-finished', pod: POD, role, exitCode: 1 },
+    /^The init container ended with exit code 1: check the init container's log$/,
+  ],
+];
+
+for (const [what, report, message, urgency = 'usual'] of FAILED) {
+  test(`${what} is a VaultSecretFailed that says what to do`, () => {
+    const notice = eventForReport(report) ?? assert.fail();
+    assert.deepEqual([notice.type, notice.reason], ['Warning', 'VaultSecretFailed']);
+    assert.match(notice.message, message);
+    assert.equal(notice.urgency, urgency);
+    assert.equal(notice.pod, POD);
+  });
+}
+
+test('different failures of a pod have different topics', () => {
+  const topics = FAILED.map(([, report]) => eventForReport(report)?.topic);
+  // There is only one problem of Vault itself at a time.
+  assert.equal(new Set(topics).size, FAILED.length - 1);
+});
+
+test('a delivery is a VaultSecretDelivered with the time that it took', () => {
+  const times = { minted: 5, pushed: 20, answered: 300, delivered: 340 };
+  const report: DeliveryReport = {
+    kind: 'delivered',
+    pod: POD,
+    role,
+    accessor: 'an-accessor',
+    containerStartedAt: undefined,
+    times,
+  };
+  const notice = eventForReport(report) ?? assert.fail();
+  assert.deepEqual([notice.type, notice.reason], ['Normal', 'VaultSecretDelivered']);
+  assert.match(notice.message, /role "web" was delivered, 340ms after the init container/);
+});
+
+const SILENT: readonly [what: string, DeliveryReport][] = [
+  ['a pod that starts', ineligible('init-container-not-running', 'install')],
+  ['a pod without an IP yet', ineligible('no-ip')],
+  ['another push under way', answered('busy', '')],
+  ['a push after success', answered('done', '')],
+  ['a mint', { kind: 'minted', pod: POD, role, accessor: undefined }],
+  ['a failed mint, whose reason is reported', { kind: 'mint-failed', pod: POD, role, detail: 'w' }],
+  ['a push', { kind: 'pushed', pod: POD, role }],
+  ['what concerns no pod', { kind: 'role-accepted', role }],
+  [
+    'a container that ends late, which waits and is told so',
+    { kind: 'not-finished', pod: POD, role, exitCode: undefined },
+  ],
+];
+
+for (const [what, report] of SILENT) {
+  test(`${what} is not an Event`, () => {
+    assert.equal(eventForReport(report), undefined);
+  });
+}
+
+test('only an Event that a NetworkPolicy can cause ends with the doctor’s command for this installation', () => {
+  const messageOf = (report: DeliveryReport) =>
+    eventForReport(report, undefined, { serviceNamespace: 'home', service: 'kv' })?.message ?? '';
+  const command = `| kubectl -n home exec -i service/kv -- kubernetes-vault doctor pod ${POD.namespace}/${POD.name} --network-policies -`;
+  const blocked = waiting({ kind: 'not-listening', address: '10.0.0.1:50000', detail: 'timeout' });
+  for (const report of [blocked, answered('vault-unreachable', 'timeout')]) {
+    assert.ok(messageOf(report).endsWith(command), messageOf(report));
+  }
+  assert.doesNotMatch(messageOf(answered('login-refused', 'no')), /kubectl/);
+});

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import type { IneligibleReason } from '../../../../../src/controller/delivery/eligibility.ts';
+import type {
+  DelayReason,
+  DeliveryReport,
+} from '../../../../../src/controller/delivery/reporters/delivery-report.ts';
+import {
+  explainDelay,
+  explainIneligible,
+  explainInterception,
+  explainNotFinished,
+} from '../../../../../src/controller/delivery/reporters/explain.ts';
+import { logDeliveryReport } from '../../../../../src/controller/delivery/reporters/log-reporter.ts';
+import { type Result, STATUS_OF } from '../../../../../src/shared/wire/push-answer.ts';
+import { anyCharacter } from '../../../../support/any-character.ts';
+import { aPod } from '../../../../support/delivery/pods.ts';
+import { answered, leading } from '../../../../support/delivery/rig.ts';
+import { namedRole } from '../../../../support/delivery/roles.ts';
+import { recordedLog } from '../../../../support/telemetry/recorded-log.ts';
+
+const WEB = namedRole('web');
+
+function logged(...reports: readonly DeliveryReport[]): Record<string, unknown>[] {
+  const { logger, written } = recordedLog();
+  for (const report of reports) logDeliveryReport(logger, report);
+  return written.map((line) => JSON.parse(line) as Record<string, unknown>);
+}
+
+test('S14 the log line of a missing role names role, pod, Vault’s words, and what to do', async () => {
+  const typo = aPod().named('web-1').inNamespace('shop').asking('wbe');
+  const rig = await leading([typo]);
+  await rig.mintFails(typo, 'missing');
+  const [waiting] = logged(...rig.reports('waiting'));
+  assert.partialDeepStrictEqual(waiting, { level: 'warn', pod: 'shop/web-1', role: 'wbe' });
+  assert.match(String(waiting?.['msg']), /"wbe".*Vault says missing/);
+  assert.match(String(waiting?.['remedy']), /vault-approle/);
+});
+
+test('S5 normal states are logged at debug, mistakes as warnings', async () => {
+  const pod = aPod();
+  const rig = await leading();
+  await rig.sees(pod.waiting(), pod.named('typo').withoutContainer());
+  const lines = logged(...rig.reports('ineligible'));
+  assert.deepEqual(
+    lines.map(({ level }) => level),
+    ['debug', 'warn'],
+  );
+});
+
+test('S11 the log line of a delivery has the accessor of the secret_id, and how long each step took', async () => {
+  const pod = aPod();
+  const rig = await leading([pod]);
+  await rig.advance(10);
+  await rig.mints(pod);
+  await rig.advance(10);
+  await rig.answers(pod, 'exchanged');
+  await rig.advance(10);
+  await rig.sees(pod.ended(0));
+  const [delivered] = logged(...rig.reports('delivered'));
+  const times = { minted: 10, pushed: 20, answered: 20, delivered: 30 };
+  assert.partialDeepStrictEqual(delivered, { accessor: 'accessor-1', ...times });
+});
+
+const REASONS: readonly DelayReason[] = [
+  { kind: 'vault-unavailable', problem: 'unavailable', detail: 'sealed' },
+  { kind: 'vault-unavailable', problem: 'token-invalid', detail: 'permission denied' },
+  { kind: 'role-missing', role: WEB, detail: 'no such role' },
+  { kind: 'role-denied', role: WEB, detail: 'permission denied' },
+  { kind: 'role-rejected', role: WEB, detail: 'bind_secret_id is not set' },
+  { kind: 'not-listening', address: '10.0.0.1:50000', detail: 'ECONNREFUSED' },
+  { kind: 'foreign-answer', status: 404, detail: 'nothing here' },
+  { kind: 'no-answer', address: '10.0.0.1:50000', detail: 'ECONNRESET' },
+  { kind: 'not-finished' },
+  { kind: 'mint-limit' },
+  { kind: 'address-shared', address: '10.0.0.1:50000' },
+  ...(Object.keys(STATUS_OF) as Result[]).map(
+    (result) => ({ kind: 'answered', result, detail: 'its words' }) as const,
+  ),
+];
+
+for (const reason of REASONS) {
+  const what = reason.kind === 'answered' ? `the answer ${reason.result}` : reason.kind;
+  test(`S14 S21 the message for ${what} says what is wrong, and what to do`, async () => {
+    const { message, remedy } = explainDelay(reason);
+    assert.ok(message.length > 10 && remedy.length > 5);
+    if ('detail' in reason) assert.ok(message.includes(reason.detail));
+    if ('role' in reason) assert.ok(message.includes(`"${reason.role.name}"`));
+    if (reason.kind === 'answered' || reason.kind === 'foreign-answer') {
+      assert.match(message, /the pod says "/, 'S18 a receiver’s words are marked as the pod’s');
+    }
+  });
+}
+
+const OBSTACLES: readonly IneligibleReason[] = [
+  'mirror-pod',
+  'no-approle-annotation',
+  'no-init-container-annotation',
+  'init-container-absent',
+  'init-container-not-running',
+  'no-ip',
+  'unfit-ip',
+  'bad-role-name',
+  'bad-port',
+  'not-authorized',
+];
+
+test('S5 each reason why a pod is not eligible is explained with its exact detail', () => {
+  fc.assert(
+    fc.property(fc.constantFrom(...OBSTACLES), fc.string(), (by, detail) => {
+      const { message, remedy } = explainIneligible(by, detail);
+      const plain = explainIneligible(by, '%').message;
+      assert.ok(message === plain.replace('%', () => detail) && remedy.length > 5);
+    }),
+  );
+});
+
+test('S23 an interception is logged as an error, with what to look up', async () => {
+  const rig = await answered('token-gone');
+  await rig.ends('isGone', true);
+  const [line] = logged(...rig.reports('interception'));
+  assert.equal(line?.['level'], 'error');
+  assert.equal(line?.['accessor'], 'accessor-1');
+  assert.match(String(line?.['msg']), /INTERCEPTION SUSPECTED/);
+  for (const certainty of ['possible', 'delivered-but-not-seen-to-finish'] as const) {
+    assert.ok(explainInterception(certainty).message.length > 20);
+  }
+});
+
+test('S28 a failed init container is logged with its exit code', () => {
+  assert.match(explainNotFinished(3).message, /exit code 3/);
+  assert.match(explainNotFinished(undefined).message, /in time/);
+});
+
+test('S16 mints use only valid role names, whatever the annotations contain', async () => {
+  const short = ['web', 'WEB', '../web', 'web/secret-id', 'a..b', '.a'];
+  const long = ['x'.repeat(513), `a${'😀'.repeat(300)}`, '😀'.repeat(300)];
+  const anyText = fc.option(
+    fc.oneof(fc.string({ unit: anyCharacter, maxLength: 600 }), fc.constantFrom(...short, ...long)),
+    { nil: undefined },
+  );
+  await fc.assert(
+    fc.asyncProperty(anyText, anyText, anyText, async (approle, initContainer, initPort) => {
+      const rig = await leading();
+      const facts = { ...aPod().facts(), approle, initContainer, initPort };
+      await rig.watchSays({ kind: 'pod', facts });
+      for (const { role } of rig.asked('mint')) {
+        assert.match(role.name, /^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/);
+        assert.ok(role.name.length <= 512 && !role.name.includes('/'));
+      }
+      for (const { msg } of logged(...rig.reported)) {
+        assert.doesNotMatch(String(msg), /[\p{Cc}\p{Cf}\p{Cs}]/u);
+      }
+    }),
+    { numRuns: 1_000 },
+  );
+});

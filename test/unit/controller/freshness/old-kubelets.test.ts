@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { OldKubeletMonitor } from '../../../../src/controller/freshness/old-kubelets.ts';
+import type { KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
+import type { PodNotice } from '../../../../src/shared/kube/events/events-api.ts';
+import { kubeletVersions } from '../../../../src/shared/kube/kubelet-versions.ts';
+import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
+import { virtualClock } from '../../../support/virtual-clock.ts';
+
+/** A pod with `vault-role`, whose init container has ended, and whose app takes a variable from this volume. */
+function podOn(nodeName: string, name: string, volumeName = 'kubernetes-vault', exitCode = 0) {
+  const annotations = {
+    'pod.boostport.com/vault-role': 'web',
+    'pod.boostport.com/vault-init-container': 'init',
+  };
+  const env = [{ name: 'KEY', valueFrom: { fileKeyRef: { volumeName } } }];
+  const facts = decodePod({
+    metadata: { uid: name, name, namespace: 'shop', annotations },
+    spec: { nodeName, initContainers: [{ name: 'init' }], containers: [{ env }] },
+    status: { initContainerStatuses: [{ name: 'init', state: { terminated: { exitCode } } }] },
+  });
+  return { kind: 'pod', facts: facts ?? assert.fail() } as const;
+}
+
+function aMonitor(versions: Record<string, string>) {
+  const clock = virtualClock();
+  const asked: string[] = [];
+  const notices: PodNotice[] = [];
+  const json = async ({ query }: KubeRequest) => {
+    const node = query?.['fieldSelector']?.replace('metadata.name=', '') ?? '';
+    asked.push(node);
+    return { items: [{ status: { nodeInfo: { kubeletVersion: versions[node] } } }] };
+  };
+  const monitor = new OldKubeletMonitor(kubeletVersions({ json }, clock), (n) => notices.push(n));
+  monitor.take({ kind: 'sync-finished' });
+  const lead = () => monitor.lead({ signal: new AbortController().signal, isValid: () => true });
+  return { clock, asked, notices, monitor, lead };
+}
+
+test('the leader warns once about each app that has started with variables on an old kubelet', async () => {
+  const { clock, asked, notices, monitor, lead } = aMonitor({ old: 'v1.33.4', new: 'v1.35.0' });
+  monitor.take(podOn('old', 'annotated'));
+  await clock.advanceAsync(1);
+  assert.equal(asked.length, 0, 'a standby asks nothing');
+  lead();
+  monitor.take(podOn('old', 'annotated'));
+  monitor.take(podOn('old', 'referring', 'kubernetes-vault-env'));
+  monitor.take(podOn('old', 'of-another-tool', 'settings'));
+  monitor.take(podOn('old', 'held-back', 'kubernetes-vault', 1));
+  monitor.take(podOn('new', 'served'));
+  await clock.advanceAsync(1);
+  const [annotated, referring, other] = notices.map(({ pod, message }) => `${pod.name} ${message}`);
+  assert.match(annotated ?? '', /^annotated .*this node has 1\.33: .*files with vault-secrets/);
+  assert.match(referring ?? '', /^referring .*this node has 1\.33: .*as a volume/);
+  assert.equal(other, undefined);
+  assert.deepEqual(asked, ['old', 'new']);
+});
+
+test("a version that is unknown at first is read again after a minute, with the pod's next change", async () => {
+  const versions: Record<string, string> = {};
+  const { clock, notices, monitor, lead } = aMonitor(versions);
+  lead();
+  monitor.take(podOn('old', 'web'));
+  await clock.advanceAsync(60_000);
+  assert.equal(notices.length, 0);
+  versions['old'] = 'v1.34.3';
+  monitor.take(podOn('old', 'web'));
+  await clock.advanceAsync(1);
+  assert.equal(notices.length, 1);
+});

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { renderStatus } from '../../../../src/cli/status/terminal.ts';
+import {
+  problemsWithSidecar,
+  type SidecarAnswer,
+} from '../../../../src/controller/freshness/problems.ts';
+import { groupPods } from '../../../../src/controller/status/collect/causes.ts';
+import { listRunning } from '../../../../src/controller/status/collect/running.ts';
+import { headline, runningGroups, titleOf } from '../../../../src/controller/status/describe.ts';
+import type { Status } from '../../../../src/controller/status/status.ts';
+import type { ProblemReason } from '../../../../src/shared/wire/secret-problem.ts';
+import { aStatus, NOW } from '../../../support/status.ts';
+
+const at = Date.parse(NOW);
+const POD = { kind: 'sidecar', uid: 'u', namespace: 'shop', name: 'web-0', role: 'web' } as const;
+const STATE = { target: undefined, isReady: true, restartCount: 0, appStartedAt: 0 };
+
+/** The status of one pod whose sidecar names these problems. */
+function statusWith(reasons: readonly ProblemReason[], more: Partial<SidecarAnswer> = {}): Status {
+  const pod = { ...POD, ...STATE };
+  const problems = reasons.map((reason) => ({
+    reason,
+    names: ['db.json'],
+    time: at + (reason === 'variable-expires' ? 60_000 : -60_000),
+  }));
+  const podsWithProblems = [{ pod, problems: problemsWithSidecar(pod, { problems, at, ...more }) }];
+  const { stale, expiring, survey } = listRunning(
+    { podsWithProblems, unchecked: 0, notYetPolled: 0, checkedAt: at },
+    true,
+  );
+  return aStatus('kv-0', 'kv-0', {
+    stale: groupPods(stale),
+    expiring: { ...groupPods(expiring), ...survey },
+  });
+}
+
+for (const [reasons, more, expected] of [
+  [['expired', 'revoked'], { secretMs: -1 }, 'problem 1 pod has a secret that no longer works'],
+  [
+    ['denied'],
+    { secretMs: 1 },
+    'problem 1 pod has a secret or token that has expired or soon will',
+  ],
+  [['denied', 'variable-outdated'], {}, 'warning Some pods have a secret that is not kept current'],
+  [['variable-outdated'], {}, 'ok No pod is stuck'],
+] as const) {
+  test(`with ${reasons.join(' and ')}, the headline is: ${expected}`, () => {
+    const { severity, text } = headline(statusWith(reasons, more), false);
+    assert.equal(`${severity} ${text}`, expected);
+  });
+}
+
+test('running pods are listed by severity, each with its remedy and its time', () => {
+  const status = statusWith(['denied', 'variable-expires'], { secretMs: 30_000 });
+  assert.match(
+    renderStatus(status, { isFiltered: false, colours: false }),
+    /Running pods\n✗ .*\n +→ .*\n.*, 30s left\n! .*\n +→ .*\n.*, for 1m\n… .*\n +→ .*\n.*, in 1m\n/,
+  );
+  const titles = runningGroups(status).groups.map((group) => titleOf(group).slice(0, 11));
+  assert.deepEqual(titles, ['The sidecar', 'db.json: Va', 'db.json: th']);
+});

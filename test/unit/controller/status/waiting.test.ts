@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { DeliveryReport } from '../../../../src/controller/delivery/reporters/delivery-report.ts';
+import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
+import { groupPods, listWaiting } from '../../../../src/controller/status/collect/causes.ts';
+import { History } from '../../../../src/controller/status/collect/history.ts';
+import { sentence } from '../../../../src/controller/status/describe.ts';
+import { parseFilter } from '../../../../src/controller/status/status.ts';
+import { withGrant } from '../../../../src/shared/wire/grant.ts';
+import { aPod, manyPods } from '../../../support/delivery/pods.ts';
+import { answered, leading, type Rig } from '../../../support/delivery/rig.ts';
+
+const WEB = aPod();
+const ALL = parseFilter('');
+const waiting = (rig: Rig) => groupPods(listWaiting(rig.controller.waitingPods(), rig.clock));
+const causes = (rig: Rig) =>
+  waiting(rig).groups.map((it) => `${it.severity} ${it.reason} ${it.count}`);
+
+function historyOf({ clock }: Rig, reports: readonly DeliveryReport[]) {
+  const history = new History(clock);
+  for (const report of reports) {
+    const notice = eventForReport(report);
+    if (notice) history.record(report, notice);
+  }
+  return history;
+}
+
+test('a missing role is shown in the words of its Event, also during the next try, until Vault mints', async () => {
+  const rig = await leading([WEB]);
+  await rig.mintFails(WEB, 'missing');
+  assert.deepEqual(
+    waiting(rig).groups.map(({ message, remedy }) => `${sentence(message)}: ${remedy}`),
+    rig.reports('waiting').map((report) => eventForReport(report)?.message),
+  );
+  await rig.until('mint');
+  assert.deepEqual(causes(rig), ['problem role-missing 1']);
+  await rig.mints(WEB);
+  assert.deepEqual(causes(rig), ['notice in-progress 1']);
+});
+
+test('a remedy names the way in which Vault is managed', async () => {
+  const rig = await leading([]);
+  const facts = { ...WEB.facts(), usesNamespaceRole: true };
+  const grant = { namespace: facts.namespace, read: ['secret/a'], write: [], mayNeedEngine: false };
+  const detail = withGrant('denied', grant);
+  const problem = { kind: 'answered', result: 'write-failed', detail } as const;
+  const failure = { containerId: 'c', reason: 'secret-denied', message: detail } as const;
+  const pods = [
+    { kind: 'ineligible', reason: 'namespace-not-allowed', detail: 'shop', facts, sinceMs: 0 },
+    { kind: 'waiting', reason: 'write-failed', problem, facts, sinceMs: 0 },
+    {
+      kind: 'ineligible',
+      reason: 'init-container-not-running',
+      detail: '',
+      facts: { ...facts, failure },
+      sinceMs: 0,
+    },
+  ] as const;
+  const remedies = listWaiting(pods, rig.clock, { managedBy: 'terraform' }).map(
+    ({ cause }) => cause.remedy,
+  );
+  assert.equal(remedies.filter((it) => it.includes('--output terraform')).length, 3);
+});
+
+test('what a pod has answered stays during the next try', async () => {
+  const rig = await answered('login-refused');
+  await rig.until('mint');
+  assert.deepEqual(causes(rig), ['problem login-refused 1']);
+});
+
+test('between two starts, a pod is shown with the last words of its init container', async () => {
+  const rig = await leading([WEB.ended(1).saying('secret-denied', 'no access to secret/db')]);
+  assert.deepEqual(causes(rig), ['problem secret-denied 1']);
+  assert.match(waiting(rig).groups[0]?.message ?? '', /no access to secret\/db/);
+});
+
+test('an init container that has not started becomes a problem after two minutes', async () => {
+  const rig = await leading([WEB.waiting()]);
+  await rig.advance(121_000);
+  await rig.sees(WEB.waiting(), WEB.named('new').waiting());
+  const reason = 'init-container-not-running';
+  assert.deepEqual(causes(rig), [`problem ${reason} 1`, `notice ${reason} 1`]);
+});
+
+test('5,000 pods with 100 different mistakes make a small answer, with the largest group first', async () => {
+  const rig = await leading([]);
+  const role = (at: number) => `bad role ${Math.min(at, 99)}`;
+  await rig.lists(...manyPods(5_000, (at) => aPod().named(`web-${at}`).asking(role(at))));
+  const all = waiting(rig);
+  assert.deepEqual([all.count, all.groups[0]?.count, all.omittedGroups], [5_000, 4_901, 88]);
+  assert.ok(JSON.stringify(all).length < 20_000);
+});
+
+test('the last 500 deliveries are kept, with the time of each step', async () => {
+  const rig = await leading([WEB]);
+  const steps = [
+    () => rig.mints(WEB),
+    () => rig.connects(WEB),
+    () => rig.answers(WEB, 'exchanged'),
+    () => rig.sees(WEB.ended()),
+  ];
+  for (const step of steps) await rig.advance(10).then(async () => void (await step()));
+  const all = historyOf(rig, Array(501).fill(rig.reported).flat()).deliveries(ALL);
+  assert.equal(all.length, 500);
+  assert.partialDeepStrictEqual(all[0], { mintedMs: 10, pushedMs: 20, exchangedMs: 30 });
+});
+
+test('failures are counted by namespace and role, for an hour', async () => {
+  const bad = WEB.asking('a\nb');
+  const rig = await leading([bad, bad.named('web-2'), bad.inNamespace('search')]);
+  const history = historyOf(rig, rig.reported);
+  const rows = (filter: string) =>
+    history.failures(parseFilter(filter)).map((it) => `${it.namespace} ${it.role} ${it.count}`);
+  assert.deepEqual(rows(''), ['search a\\x0ab 1', 'shop a\\x0ab 2']);
+  assert.deepEqual(rows('web-2'), ['shop a\\x0ab 1']);
+  await rig.advance(3_600_000);
+  assert.deepEqual(rows(''), []);
+});
+
+test('a filter takes parts of names, or whole names after a key', () => {
+  const matches = (text: string) =>
+    parseFilter(text)({ namespace: 'shop', name: 'cart-1', role: 'Web' });
+  const yes = ['', ' CART ', 'shop/cart', 'role:web', 'namespace: shop pod:cart-1'];
+  const no = ['namespace:sho', 'pod:cart', 'role:shop', 'shop search', '.*'];
+  assert.deepEqual([...yes, ...no].filter(matches), yes);
+});

@@ -1,0 +1,248 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { sameStart } from '../../../../src/shared/kube/init-facts.ts';
+import { ANNOTATION, decodePod, type PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
+import { aPod, type PodBuilder } from '../../../support/kube/pods.ts';
+
+function factsOf(pod: PodBuilder): PodFacts {
+  const facts = decodePod(pod.build());
+  assert.ok(facts);
+  return facts;
+}
+
+test('all facts of a pod with a running init container are read', () => {
+  const pod = aPod({ name: 'web-1', namespace: 'shop', uid: 'u1' })
+    .annotated('web', 'init')
+    .withInitPort(50_001)
+    .withServiceAccount('shopkeeper')
+    .withIp('10.0.0.1', 'fd00::1')
+    .withInitRunning('2026-01-01T00:00:02Z');
+  const facts = factsOf(pod);
+  assert.equal(facts.initState.kind, 'running');
+  const containerId = facts.initState.kind === 'running' && facts.initState.start.containerId;
+  assert.match(String(containerId), /^containerd:/);
+  assert.deepEqual(facts, {
+    uid: 'u1',
+    namespace: 'shop',
+    name: 'web-1',
+    serviceAccount: 'shopkeeper',
+    approle: 'web',
+    initContainer: 'init',
+    initPort: '50001',
+    phase: 'Pending',
+    ips: ['10.0.0.1', 'fd00::1'],
+    deleting: false,
+    hostNetwork: false,
+    mirror: false,
+    initState: {
+      kind: 'running',
+      start: { containerId, restartCount: 0, startedAt: '2026-01-01T00:00:02Z' },
+      startedAt: Date.parse('2026-01-01T00:00:02Z'),
+      sidecarStarted: false,
+      isStartDoubtful: false,
+      declaredPorts: [50_001],
+      previous: undefined,
+    },
+  });
+});
+
+const WITHOUT_PUSH: ReadonlyArray<[string, PodBuilder, Partial<PodFacts>]> = [
+  ['S5 no IP yet', aPod().annotated('web').withoutIp(), { ips: [] }],
+  ['S5 a pod that is being deleted', aPod().annotated('web').deleting(), { deleting: true }],
+  ['S5 no annotation', aPod(), { approle: undefined, initState: { kind: 'absent' } }],
+  [
+    'S5 an init container that does not run yet',
+    aPod().annotated('web'),
+    { initState: { kind: 'waiting', declaredPorts: [] } },
+  ],
+  [
+    'S5 a named init container that the pod does not have',
+    aPod().annotated('web').withoutInitContainer(),
+    { initContainer: 'vault-init', initState: { kind: 'absent' } },
+  ],
+  ['a mirror pod', aPod().mirror(), { mirror: true }],
+  ['a pod in its host’s network', aPod().hostNetwork(), { hostNetwork: true }],
+];
+
+for (const [title, pod, expected] of WITHOUT_PUSH) {
+  test(`${title} is seen`, () => {
+    const facts = factsOf(pod);
+    assert.deepEqual(facts, { ...facts, ...expected });
+  });
+}
+
+test('S8 a second start of the init container differs from the first, whatever the phase', () => {
+  const first = aPod().annotated('web').running().withInitRunning();
+  const second = factsOf(first.withInitEnded(0).withNewSandbox());
+  const before = factsOf(first);
+  assert.ok(before.initState.kind === 'running' && second.initState.kind === 'running');
+  assert.equal(second.phase, 'Running');
+  assert.equal(sameStart(before.initState.start, second.initState.start), false);
+  assert.deepEqual(second.initState.previous, {
+    containerId: before.initState.start.containerId,
+    exitCode: 0,
+  });
+});
+
+test('S8 a native sidecar needs a push until its startup probe has succeeded', () => {
+  const sidecar = aPod().annotated('web').nativeSidecar().withInitRunning();
+  const [waits, has] = [factsOf(sidecar), factsOf(sidecar.sidecarStarted())];
+  assert.ok(waits.initState.kind === 'running' && has.initState.kind === 'running');
+  assert.equal(waits.initState.sidecarStarted, false);
+  assert.equal(has.initState.sidecarStarted, true);
+});
+
+test('S12 a doubtful status after a restart of the kubelet is recognised', () => {
+  const sidecar = aPod().annotated('web').nativeSidecar().withInitRunning();
+  const json = sidecar.sidecarStarted().running().build();
+  const [status] = json.status['initContainerStatuses'] as Record<string, unknown>[];
+  const notReady = { ...json.status, initContainerStatuses: [{ ...status, ready: false }] };
+  for (const [what, pod, isStartDoubtful] of [
+    ['waits for its first push', sidecar.build(), false],
+    ['is started and ready', json, false],
+    ['is not started, though its app is', sidecar.running().build(), true],
+    ['is started, and not ready', { ...json, status: notReady }, true],
+  ] as const) {
+    assert.partialDeepStrictEqual(decodePod(pod)?.initState, { isStartDoubtful }, what);
+  }
+});
+
+test('the result of an init container is read, with the start that ended', () => {
+  const running = aPod().annotated('web').withInitRunning();
+  const before = factsOf(running).initState;
+  const { initState } = factsOf(running.withInitEnded(3));
+  assert.ok(before.kind === 'running' && initState.kind === 'ended');
+  assert.equal(initState.exitCode, 3);
+  assert.equal(initState.start.containerId, before.start.containerId);
+});
+
+test('the reason of a failed init container is read, also while it waits for its next start', () => {
+  const pod = aPod().annotated('web', 'init').withInitRunning().withInitEnded(1).build();
+  const said = (status: object) => {
+    pod.status['initContainerStatuses'] = [{ name: 'init', ...status }];
+    return decodePod(pod)?.failure;
+  };
+  const ended = (message: string, exitCode = 1) => ({
+    terminated: { containerID: 'c1', exitCode, message },
+  });
+  const failure = { containerId: 'c1', reason: 'secret-denied', message: 'the\\x0apolicy' };
+  assert.deepEqual(said({ state: ended('secret-denied: the\npolicy') }), failure);
+  const waiting = { state: { waiting: {} }, lastState: ended('secret-denied: the\npolicy') };
+  assert.deepEqual(said(waiting), failure);
+  assert.equal(said({ state: ended('of another program: x') }), undefined);
+  assert.equal(said({ state: ended('secret-denied: x', 0) }), undefined);
+});
+
+test('an init container that ended without a valid exit code did not succeed', () => {
+  const pod = aPod().annotated('web').withInitEnded(0).build();
+  const status = ['status', 'initContainerStatuses', 0, 'state', 'terminated', 'exitCode'];
+  for (const wrong of [undefined, null, '0', 0.5]) {
+    const initState = decodePod(withAt(pod, status, wrong))?.initState;
+    assert.ok(initState?.kind === 'ended');
+    assert.notEqual(initState.exitCode, 0);
+  }
+});
+
+test('only TCP ports of the named init container are declared ports', () => {
+  const pod = aPod().annotated('web', 'init').build();
+  pod.spec['initContainers'] = [
+    { name: 'other', ports: [{ containerPort: 1 }] },
+    {
+      name: 'init',
+      ports: [
+        { containerPort: 2 },
+        { containerPort: 3, protocol: 'UDP' },
+        { containerPort: '4' },
+        { containerPort: 5, protocol: 'TCP' },
+      ],
+    },
+  ];
+  assert.deepEqual(decodePod(pod)?.initState, { kind: 'waiting', declaredPorts: [2, 5] });
+});
+
+test('an annotation longer than any valid one is cut', () => {
+  const facts = factsOf(aPod().withAnnotation(ANNOTATION.approle, 'x'.repeat(200_000)));
+  assert.equal(facts.approle, `${'x'.repeat(1023)}…`);
+});
+
+test('an object without a UID, name or namespace is no pod', () => {
+  for (const field of ['uid', 'name', 'namespace']) {
+    const pod = aPod().build();
+    for (const wrong of [undefined, null, '', 7, {}]) {
+      assert.equal(decodePod({ ...pod, metadata: { ...pod.metadata, [field]: wrong } }), undefined);
+    }
+  }
+});
+
+test('any JSON at all is decoded or refused without an exception', () => {
+  fc.assert(
+    fc.property(fc.jsonValue({ maxDepth: 6 }), (value) => {
+      assert.equal(decodePod(value), undefined);
+    }),
+  );
+});
+
+test('a pod with any value in any of its fields is still that pod', () => {
+  const whole = aPod({ uid: 'u1' })
+    .annotated('web')
+    .withInitPort(50_001)
+    .withIp('10.0.0.1')
+    .withInitRestarted()
+    .build();
+  const places = paths(whole).filter((path) => !isIdentity(path));
+  fc.assert(
+    fc.property(fc.constantFrom(...places), fc.jsonValue({ maxDepth: 3 }), (path, junk) => {
+      const facts = decodePod(withAt(whole, path, junk));
+      assert.equal(facts?.uid, 'u1');
+      assertOfRightTypes(facts);
+    }),
+    { numRuns: 2_000 },
+  );
+});
+
+type Path = readonly (string | number)[];
+
+function isIdentity(path: Path): boolean {
+  const key = path.join('.');
+  return ['metadata', 'metadata.uid', 'metadata.name', 'metadata.namespace'].includes(key);
+}
+
+function paths(value: unknown, at: Path = []): Path[] {
+  if (typeof value !== 'object' || value === null) return at.length > 0 ? [at] : [];
+  const below = Object.entries(value).flatMap(([key, field]) => paths(field, [...at, key]));
+  return at.length > 0 ? [at, ...below] : below;
+}
+
+function withAt(value: unknown, [key, ...rest]: Path, junk: unknown): unknown {
+  if (key === undefined) return junk;
+  const copy = structuredClone(value) as Record<string | number, unknown>;
+  copy[key] = withAt(copy[key], rest, junk);
+  return copy;
+}
+
+function assertOfRightTypes(facts: PodFacts): void {
+  const texts = [facts.serviceAccount, facts.phase, ...facts.ips];
+  assert.ok(texts.every((text) => typeof text === 'string' && text !== ''));
+  for (const annotation of [facts.approle, facts.initContainer, facts.initPort]) {
+    assert.ok(annotation === undefined || typeof annotation === 'string');
+  }
+  const { initState } = facts;
+  if (initState.kind === 'absent') return;
+  assert.ok(initState.declaredPorts.every(Number.isSafeInteger));
+  if (initState.kind === 'waiting') return;
+  assert.ok(Number.isSafeInteger(initState.start.restartCount));
+  assert.equal(typeof initState.start.startedAt, 'string');
+}
+
+test('annotations with the line end of a YAML block, or with quotes, are corrected', () => {
+  const { approle, initContainer, initPort, initState } = factsOf(
+    aPod()
+      .annotated('web', 'vault-init')
+      .withAnnotation(ANNOTATION.approle, '"web"\n')
+      .withAnnotation(ANNOTATION.initContainer, ' vault-init\n')
+      .withInitRunning(),
+  );
+  assert.deepEqual([approle, initContainer, initPort], ['web', 'vault-init', undefined]);
+  assert.equal(initState.kind, 'running');
+});

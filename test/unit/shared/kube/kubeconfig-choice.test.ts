@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import { setupScript } from '../../../../src/cli/setup/script/script.ts';
+import {
+  withChoiceInCommands,
+  withChoiceInRemedies,
+} from '../../../../src/shared/kube/api/kubeconfig-choice.ts';
+
+// @ stands for the place of the flags.
+for (const expected of [
+  'check its log: kubectl@ logs -n shop web-0',
+  'kubectl@ rollout undo deployment/web --to-revision=$(kubectl@ get replicaset web-1)',
+  'for details, run: kubernetes-vault@ doctor pod shop/web-0',
+  'kubectl@ -n kv exec service/kubernetes-vault -- kubernetes-vault doctor pod shop/web-0',
+  'If a tool deploys with kubectl replace, use apply',
+  'kubectl@ rollout restart deployment/my-kubectl -n shop',
+  'kubectl@ delete pod kubectl -n shop',
+  'kubectl@ logs -n kubernetes-vault status-0',
+  "the pod's path is missing: vault kv put 'a'\\''s kubectl get b', and run kubernetes-vault@ doctor",
+  'its description is "kubernetes-vault setup: cluster 1"',
+]) {
+  test(`the context is added as in: ${expected}`, () => {
+    assert.equal(
+      withChoiceInCommands(expected.replaceAll('@', ''), { context: 'prod' }),
+      expected.replaceAll('@', ' --context prod'),
+    );
+  });
+}
+
+const ODD = { context: `Bob's "$&"`, kubeconfig: '/my files/config' };
+const QUOTED = String.raw`'Bob'\''s "$&"'`;
+
+test("only remedies and commands get the choice, and never a pod's own words", () => {
+  const message = 'it said: kubectl get pods';
+  const status = (kubectl: string) => ({
+    groups: [{ message, remedy: `run:\n${kubectl} get pods`, pods: [{ role: message }] }],
+    lastGood: { command: `${kubectl} rollout undo` },
+  });
+  assert.deepEqual(
+    withChoiceInRemedies(status('kubectl'), ODD),
+    status(`kubectl --kubeconfig '/my files/config' --context ${QUOTED}`),
+  );
+});
+
+test("setup's script passes the choice on to helm, inject and kubectl", () => {
+  const script = setupScript({
+    cluster: { name: 'prod', id: '1', issuer: '', keys: [], policyApi: undefined, choice: ODD },
+    vault: { address: 'https://vault', addressForPods: 'https://vault' },
+    kv: 'secret',
+    folder: 'apps',
+    namespace: 'kv',
+  });
+  const input = script.replace(/^main "\$@"$/m, 'print_next_steps');
+  const printed = execFileSync('sh', { input, encoding: 'utf8' });
+  const file = "--kubeconfig '/my files/config'";
+  assert.ok(printed.includes(`${file} --kube-context ${QUOTED}\n`), printed);
+  assert.ok(printed.includes(`kubernetes-vault ${file} --context ${QUOTED} inject`), printed);
+  assert.ok(printed.includes(`kubectl ${file} --context ${QUOTED} apply`), printed);
+});
