@@ -49,7 +49,7 @@ async function refusal(run: Promise<string>): Promise<string> {
 async function release(version: string, commit: string, file: string) {
   const checkout = await formerCheckout({ version, commit }, new ScratchFolder('former').path);
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(checkout, 'node_modules'));
-  const { setupScript } = await import(pathToFileURL(join(checkout, 'src/cli/setup', file)).href);
+  const { setupScript } = await import(pathToFileURL(join(checkout, 'src/setup', file)).href);
   return (administrator: Administrator, plan: SetupPlan) => {
     administrator.folder.write('former.sh', setupScript(plan));
     return administrator.types('sh former.sh');
@@ -108,10 +108,9 @@ for (const [start, setUp] of Object.entries({ alpha5, alpha6, current })) {
       await refusal(administrator.setsUp(planOf(name))),
       /setup --registry registry.example\n/,
     );
-    assert.match(
-      await administrator.setsUp(planOf(name), '--as-given --dry-run'),
-      /< +imageRegistry/,
-    );
+    // A values.yaml of alpha5 has no checksum. One that would lose a line counts as edited, and stays as it is.
+    const shown = await administrator.setsUp(planOf(name), '--as-given --dry-run');
+    assert.equal(/^Would write values.yaml\n.*< +imageRegistry/ms.test(shown), start !== 'alpha5');
 
     await administrator.setsUp(plan);
     assert.deepEqual(administrator.values(), administrator.values('values.setup.yaml'));
