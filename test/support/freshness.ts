@@ -3,6 +3,7 @@ import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
 import { registerFreshnessMetrics } from '../../src/controller/freshness/metrics.ts';
 import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
+import { eventType } from '../../src/shared/kube/events/reasons.ts';
 import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { parseExpiry } from '../../src/shared/wire/expiry.ts';
 import type { ProblemReason } from '../../src/shared/wire/secret-problem.ts';
@@ -96,7 +97,9 @@ export class FreshnessRig {
   /** The Events since the last call, as `POD TYPE REASON MESSAGE`. */
   events(): string[] {
     const all = this.notices.splice(0);
-    return all.map(({ pod, type, reason, message }) => `${pod.name} ${type} ${reason} ${message}`);
+    return all.map(
+      ({ pod, reason, message }) => `${pod.name} ${eventType(reason)} ${reason} ${message}`,
+    );
   }
 
   /** The samples of both metrics, without the prefix of their names. */

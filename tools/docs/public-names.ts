@@ -6,6 +6,7 @@ import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
 import { USAGE } from '../../src/pod/usage.ts';
 import { keyPath } from '../../src/shared/config/problem.ts';
 import { knownKeys } from '../../src/shared/config/schema/configuration.ts';
+import { EVENT_REASONS } from '../../src/shared/kube/events/reasons.ts';
 import { describedValues } from '../chart/values-file.ts';
 import { listedMetrics } from './metrics.ts';
 
@@ -27,6 +28,7 @@ export function publicNames(): Set<string> {
     flag: flags(),
     variable: found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm),
     metric: listedMetrics().map(({ name, type, labels }) => [name, type, ...labels].join(' ')),
+    event: Object.entries(EVENT_REASONS).map(([reason, { type }]) => `${reason} ${type}`),
     alert: found(read('deploy/monitoring/alerts.yaml'), /- alert: (\w+)/g),
     'log-field': logFields(source),
     'chart-value': describedValues(read('deploy/helm/kubernetes-vault/values.yaml')).map(

@@ -6,6 +6,7 @@ import { writeValuesSchema } from '../chart/write-values-schema.ts';
 import { withAdmittedPod } from '../docs/admitted-pod.ts';
 import { withCommands } from '../docs/commands.ts';
 import { withGeneratedParts } from '../docs/configuration.ts';
+import { withEventTables } from '../docs/events.ts';
 import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
 import { withSteps } from '../docs/quick-start-steps.ts';
@@ -55,6 +56,7 @@ export const GENERATORS: readonly Generator[] = [
   { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },
   { files: 'docs/reference/commands.md', rewrite: withCommands },
   { files: 'docs/reference/configuration.md', rewrite: withGeneratedParts },
+  { files: 'docs/reference/events.md', rewrite: withEventTables },
   { files: 'docs/reference/metrics.md', rewrite: withMetricsTable },
   ...QUICK_START_POLICIES,
   { files: 'docs/start/quick-start.md', rewrite: withSteps },

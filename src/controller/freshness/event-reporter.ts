@@ -1,5 +1,6 @@
 import type { Logger } from '../../shared/base/logger.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
+import type { EventReason } from '../../shared/kube/events/reasons.ts';
 import { FairQueue } from '../delivery/queue/fair-queue.ts';
 import { needsAction, type PodProblem } from './problems.ts';
 import type { PodIdentity } from './running-pod.ts';
@@ -102,7 +103,7 @@ export class EventReporter {
     // A message that begins with the name of a file or variable is not capitalized, because names are case-sensitive.
     const sentence = problem.names ? message : message.charAt(0).toUpperCase() + message.slice(1);
     const topic = `${reason} ${impact}`;
-    write(podEvent(pod, 'Warning', 'VaultSecretStale', topic, `${sentence}: ${remedy}`));
+    write(podEvent(pod, 'VaultSecretStale', topic, `${sentence}: ${remedy}`));
     this.#requeue(pod, now);
   }
 
@@ -110,7 +111,7 @@ export class EventReporter {
   #reportRecovery(pod: PodRecord): void {
     const { logger, write } = this.#deps;
     logger.info(logFields(pod), "the pod's secrets are current again");
-    write(podEvent(pod, 'Normal', 'VaultSecretCurrent', '', "The pod's secrets are current again"));
+    write(podEvent(pod, 'VaultSecretCurrent', '', "The pod's secrets are current again"));
     this.forget(pod.uid);
   }
 }
@@ -134,8 +135,7 @@ function nextToReport(pod: PodRecord, now: number): PodProblem | undefined {
 
 function podEvent(
   { uid, namespace, name }: PodIdentity,
-  type: PodNotice['type'],
-  reason: string,
+  reason: EventReason,
   // The topic tells apart Events with the same pod and reason. A repeated topic only increments its Event's count.
   topic: string,
   message: string,
@@ -143,7 +143,7 @@ function podEvent(
   const pod = { uid, namespace, name };
   // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.
   const sharedId = `${reason} ${topic}`;
-  return { pod, type, reason, topic, sharedId, message, urgency: 'usual' };
+  return { pod, reason, topic, sharedId, message, urgency: 'usual' };
 }
 
 function logFields({ namespace, name, uid, role }: PodIdentity) {

@@ -60,7 +60,6 @@ export class OldKubeletMonitor extends PodKeeper<StartedPod, Disposable> {
     const { uid, namespace, name } = pod;
     this.#write({
       pod: { uid, namespace, name },
-      type: 'Warning',
       reason: 'VaultSecretFailed',
       topic: 'old-kubelet',
       sharedId: 'old-kubelet',

@@ -5,7 +5,6 @@ import { parse } from 'yaml';
 import { RISKS } from '../../../src/controller/tokens/accessors.ts';
 import { PROBLEM_REASONS } from '../../../src/shared/wire/secret-problem.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
-import { sources } from '../../support/docs/source-text.ts';
 import { monitoringFile } from '../../support/telemetry/monitoring-files.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -19,16 +18,6 @@ function found(text: string, pattern: RegExp): string[] {
 function firstColumn(text: string): string[] {
   return found(found(text, /^\| (`.*?) \|/gm).join(), /`([^`]+)`/g);
 }
-
-test('the reference lists every Event reason in the source with its type, and no others', () => {
-  const source = [...sources('src/**/*.ts').values()].join('\n');
-  const normal = found(source, /'Normal',\s+(?:reason: )?'(Vault\w+)'/g);
-  const written = found(source, /'(Vault[A-Z]\w+)'/g).map(
-    (reason) => `\`${reason}\` | ${normal.includes(reason) ? 'Normal' : 'Warning'}`,
-  );
-  assert.ok(written.length > 10);
-  assert.deepEqual(found(events, /^\| (`Vault\w+` \| \w+) \|/gm), written.toSorted());
-});
 
 const leadersReasons = found(
   read('src/controller/freshness/problems.ts'),

@@ -7,6 +7,7 @@ import { count, elements, fields, text, time } from '../../../shared/base/json.t
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { describeReason } from '../../../shared/kube/events/reasons.ts';
 import { podScope } from '../../../shared/kube/follow-pods.ts';
 import { isStartedSidecar } from '../../../shared/kube/init-facts.ts';
 import { kubeletVersions } from '../../../shared/kube/kubelet-versions.ts';
@@ -248,8 +249,6 @@ export function checkPort({ ip, port }: PushTarget, probe: TlsProbe, inPod: bool
   return it.warning(`from here, ${reason}`, `${fromPod}: ${remedy}`);
 }
 
-const EVENT_REASONS = ['VaultSecretDelivered', 'VaultSecretFailed'];
-
 /**
  * Shows the controller's last Event about the pod. Of several within one second, the last in the list.
  * @param now the wall clock, in milliseconds since the Unix epoch
@@ -272,7 +271,7 @@ export async function examineLastEvent(
   }
   const event = elements(list['items'])
     .map(fields)
-    .filter(({ reason }) => EVENT_REASONS.includes(text(reason) ?? ''))
+    .filter(({ reason }) => describeReason(text(reason) ?? '')?.isAboutDelivery)
     .toSorted((a, b) => (time(a['lastTimestamp']) ?? 0) - (time(b['lastTimestamp']) ?? 0))
     .at(-1);
   if (event === undefined) return it.ok('the controller has not recorded an Event for it yet');
@@ -282,7 +281,7 @@ export async function examineLastEvent(
   const times = count(event['count']) ?? 1;
   const message = sanitize(text(event['message']) ?? '');
   const reason = `${message} (${age}${times === 1 ? 'once' : `${times} times`})`;
-  if (event['reason'] !== 'VaultSecretFailed') return it.ok(reason);
+  if (describeReason(text(event['reason']) ?? '')?.type === 'Normal') return it.ok(reason);
   return isWell
     ? it.ok(`the pod has recovered from this: ${reason}`)
     : it.warning(reason, 'follow this advice, unless a finding above says more');

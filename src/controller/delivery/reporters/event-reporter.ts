@@ -63,7 +63,6 @@ function noticeFor(report: DeliveryReport, setup: KnownSetup | undefined): PodNo
     case 'manifest-warning':
       return {
         pod: report.pod,
-        type: 'Warning',
         reason: 'VaultAnnotationIgnored',
         topic: '',
         sharedId: 'manifest',
@@ -85,7 +84,6 @@ function deliveredEvent(
       : "as the init container's status shows";
   return {
     pod,
-    type: 'Normal',
     reason: 'VaultSecretDelivered',
     topic: '',
     // Controllers that report the same delivery use the same `sharedId`, so they write only one Event.
@@ -111,7 +109,6 @@ function failureEvent(
   const { message, remedy } = explain(report, setup);
   return {
     pod: report.pod,
-    type: 'Warning',
     reason: 'VaultSecretFailed',
     topic,
     message: `${message.charAt(0).toUpperCase()}${message.slice(1)}: ${remedy}`,

@@ -1,5 +1,5 @@
 import { shortened } from '../../../shared/base/bounded.ts';
-import { LONGEST_MESSAGE } from '../../../shared/kube/events/events-api.ts';
+import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
 import { ANNOTATION } from '../../../shared/kube/pod-facts.ts';
 import { describeGrant, splitGrant } from '../../../shared/wire/grant.ts';
 import { blamesOldKubelet } from '../../../shared/wire/old-kubelet.ts';
@@ -290,11 +290,11 @@ function separateGrant(
   }
   const remedy = `if the namespace should have this access, have a Vault administrator ${setUpAgain(setup, { needsFile: true })}. Before that, ${describeGrant(grant)}`;
   // An Event is cut at its end, where the grant is, so the pod's text has to give way.
-  return { says: shortened(text, LONGEST_MESSAGE - LONGEST_LEAD_IN - remedy.length), remedy };
+  return { says: shortened(text, MAX_MESSAGE_LENGTH - MAX_LEAD_IN_LENGTH - remedy.length), remedy };
 }
 
 /** Room for the words around the pod's text, such as "the init container ended with …". */
-const LONGEST_LEAD_IN = 80;
+const MAX_LEAD_IN_LENGTH = 80;
 
 /** An older init container suggests a rule for the role's policy, which would give the secret to every namespace. */
 const GRANT_REMEDY =

@@ -1,6 +1,7 @@
 import type { Logger } from '../../../shared/base/logger.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
+import type { EventReason } from '../../../shared/kube/events/reasons.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { hasFailedWith } from '../decide/evaluate.ts';
 import { differingVersions } from '../decide/revisions.ts';
@@ -26,14 +27,14 @@ const REPEAT_MS = 30 * 60_000;
  * Conditions in other states get no Warning Event. `unfollowed` means that a change of one of the workload's secrets
  * would start no rollout.
  */
-const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], string>>> = {
+const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], EventReason>>> = {
   stuck: 'VaultRolloutStuck',
   outdated: 'VaultRolloutBlocked',
   unfollowed: 'VaultSecretNotFollowed',
 };
 
 /** These warnings have the state `unfollowed`, although a change would still start a rollout. */
-const EVENT_REASON_BY_REASON: Readonly<Record<string, string>> = {
+const EVENT_REASON_BY_REASON: Readonly<Record<string, EventReason>> = {
   deleted: 'VaultSecretDeleted',
   'version-lost': 'VaultVersionLost',
   'wrong-version': 'VaultRolloutStuck',
@@ -56,14 +57,14 @@ export class EventReporter {
     this.#deps.logger.info(logFields(workload), `started a rollout, because ${cause}`);
     const topic = changes.map(({ id }) => id).join();
     const message = `Started a rollout, because ${cause}`;
-    this.#write(workload, 'Normal', 'VaultRolloutStarted', topic, message);
+    this.#write(workload, 'VaultRolloutStarted', topic, message);
   }
 
   rolloutCompleted(workload: TrackedWorkload): void {
     this.#deps.logger.info(logFields(workload), 'the rollout is complete');
     const topic = workload.status.versionsAnnotation;
     const message = 'The rollout is complete: all pods are replaced and ready';
-    this.#write(workload, 'Normal', 'VaultRolloutComplete', topic, message);
+    this.#write(workload, 'VaultRolloutComplete', topic, message);
   }
 
   /** Someone who undoes a rollout expects the earlier value, and has to learn if the pods don't get it. */
@@ -75,7 +76,7 @@ export class EventReporter {
     const remedy = fixSecret(retired, vault);
     this.#deps.logger.info({ ...logFields(workload), remedy }, message);
     const text = `${capitalizeFirstWord(message)}: ${remedy}`;
-    this.#write(workload, 'Normal', 'VaultVersionKept', current.hash, text);
+    this.#write(workload, 'VaultVersionKept', current.hash, text);
   }
 
   /** Call this once a second. Warnings beyond the rate limit are left for a later call. */
@@ -96,9 +97,10 @@ export class EventReporter {
       }
       writtenAt.set(conditionKey(condition), now);
       this.#writtenAt.set(workload, writtenAt);
-      const eventReason = EVENT_REASON_BY_REASON[reason] ?? EVENT_REASON_BY_STATE[state] ?? '';
+      const eventReason = EVENT_REASON_BY_REASON[reason] ?? EVENT_REASON_BY_STATE[state];
+      if (eventReason === undefined) continue;
       const text = `${capitalizeFirstWord(message)}: ${remedy}`;
-      this.#write(workload, 'Warning', eventReason, reason, text);
+      this.#write(workload, eventReason, reason, text);
     }
   }
 
@@ -120,8 +122,7 @@ export class EventReporter {
    */
   #write(
     { owner, facts: fetchedWorkload, pods: [firstPod] }: TrackedWorkload,
-    type: PodNotice['type'],
-    reason: string,
+    reason: EventReason,
     topic: string,
     message: string,
   ): void {
@@ -131,7 +132,7 @@ export class EventReporter {
     if (involvedObject === undefined) return;
     // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.
     const sharedId = `${reason} ${topic}`;
-    const notice = { pod: involvedObject, type, reason, topic, sharedId, message };
+    const notice = { pod: involvedObject, reason, topic, sharedId, message };
     this.#deps.write({ ...notice, urgency: 'usual' });
   }
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../shared/base/clock.ts';
 import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
+import { eventType } from '../../../shared/kube/events/reasons.ts';
 import type { DeliveryReport } from '../../delivery/reporters/delivery-report.ts';
 import {
   type DeliveredPod,
@@ -25,7 +26,7 @@ export class History {
   }
 
   /** Takes a report, and the Event that was made of it. */
-  record(report: DeliveryReport, { type, message }: PodNotice): void {
+  record(report: DeliveryReport, { reason, message }: PodNotice): void {
     const now = this.#clock.wallClock();
     if (report.kind === 'delivered') {
       const { minted = 0, pushed = 0, answered = 0, delivered } = report.times;
@@ -38,7 +39,11 @@ export class History {
         // The pod's status can arrive before the answer to the last push.
         exchangedMs: Math.round(answered < pushed ? delivered : answered),
       });
-    } else if (type === 'Warning' && 'pod' in report && report.kind !== 'manifest-warning') {
+    } else if (
+      eventType(reason) === 'Warning' &&
+      'pod' in report &&
+      report.kind !== 'manifest-warning'
+    ) {
       const warning = { ...podNameOf(report.pod), time: timeText(now), message };
       prepend(this.#warnings, MOST_WARNINGS, warning);
     }

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { bounded } from '../../base/bounded.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { asKubeError } from '../api/kube-error.ts';
+import { type EventReason, type EventType, eventType } from './reasons.ts';
 
 /** Text for an Event, which users read with `kubectl describe pod`. */
 export interface PodNotice {
@@ -12,9 +13,7 @@ export interface PodNotice {
     /** For an Event on a workload of `apps/v1` instead, such as `Deployment`. */
     readonly kind?: string;
   };
-  readonly type: 'Normal' | 'Warning';
-  /** In CamelCase, such as `VaultSecretFailed`. */
-  readonly reason: string;
+  readonly reason: EventReason;
   /** Notices with the same pod, reason and topic share one Event, which counts them. */
   readonly topic: string;
   /** For what two controllers may both report: with the same pod and `sharedId`, they write one Event. */
@@ -54,22 +53,23 @@ export interface KnownEvent {
 /** For messages about missing permissions. */
 export const EVENTS_RBAC_RULE = '{apiGroups: [""], resources: [events], verbs: [create, patch]}';
 
-const LONGEST_NAME = 253;
-export const LONGEST_MESSAGE = 1_024;
+const MAX_NAME_LENGTH = 253;
+export const MAX_MESSAGE_LENGTH = 1_024;
 const DEADLINE_MS = 10_000;
 
 declare const isCompact: unique symbol;
 
 /** Only `compacted` creates one. */
-export type CompactNotice = PodNotice & { readonly [isCompact]: true };
+export type CompactNotice = PodNotice & { readonly type: EventType; readonly [isCompact]: true };
 
 /** A notice to keep. Its topic and `sharedId` can quote a tenant and are only compared, so their hashes will do. */
 export function compacted({ topic, sharedId, ...notice }: PodNotice): CompactNotice {
   const shared = sharedId !== undefined && {
     sharedId: hash('sha256', `${notice.pod.uid} ${sharedId}`),
   };
-  const hashed = { ...notice, topic: hash('sha256', topic, 'base64url'), ...shared };
-  return bounded(hashed, LONGEST_MESSAGE) as CompactNotice;
+  const type = eventType(notice.reason);
+  const hashed = { ...notice, type, topic: hash('sha256', topic, 'base64url'), ...shared };
+  return bounded(hashed, MAX_MESSAGE_LENGTH) as CompactNotice;
 }
 
 /**
@@ -87,7 +87,7 @@ export function newEvent(
     sharedId === undefined
       ? hex(at, 11) + hex(serial, 6) + hex(random * 16 ** 3, 3)
       : `f${sharedId.slice(0, 19)}`;
-  const head = pod.name.slice(0, LONGEST_NAME - suffix.length - 1).replace(/[-.]+$/, '');
+  const head = pod.name.slice(0, MAX_NAME_LENGTH - suffix.length - 1).replace(/[-.]+$/, '');
   return { name: `${head}.${suffix}`, firstAt, count: 0, exists: false };
 }
 

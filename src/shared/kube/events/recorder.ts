@@ -12,6 +12,7 @@ import {
   RecentMap,
 } from './event-queue.ts';
 import {
+  type CompactNotice,
   compacted,
   EVENTS_RBAC_RULE,
   type EventsApi,
@@ -20,6 +21,7 @@ import {
   type PodNotice,
   writeEvent,
 } from './events-api.ts';
+import type { EventType } from './reasons.ts';
 
 interface RecorderDeps extends EventsApi, Timing {
   readonly logger: Logger;
@@ -53,7 +55,7 @@ export class EventRecorder {
   readonly #queue = new EventQueue();
   readonly #rate = new TokenBucket(WRITES_PER_SECOND, WRITES_PER_SECOND);
   readonly #events = new RecentMap<KnownEvent>(MAX_REMEMBERED);
-  readonly #pods = new RecentMap<{ rate: TokenBucket; type: PodNotice['type'] }>(MAX_REMEMBERED);
+  readonly #pods = new RecentMap<{ rate: TokenBucket; type: EventType }>(MAX_REMEMBERED);
   /** The pods whose last Event may be a warning. */
   readonly #warned = new RecentMap<true>(MAX_QUEUED_PODS);
   readonly #forbiddenUntil = new RecentMap<number>(MAX_REMEMBERED);
@@ -116,7 +118,7 @@ export class EventRecorder {
   }
 
   /** Charges the notice to the rate limit of its pod. Returns false if the notice is over the limit. */
-  #tryAccept(key: string, { pod, type, urgency }: PodNotice, now: number): boolean {
+  #tryAccept(key: string, { pod, type, urgency }: CompactNotice, now: number): boolean {
     const last = this.#pods.get(pod.uid);
     const rate = last?.rate ?? new TokenBucket(EACH_POD.perSecond, EACH_POD.burst);
     this.#pods.set(pod.uid, { rate, type });
@@ -128,7 +130,7 @@ export class EventRecorder {
     return true;
   }
 
-  #rankOf({ pod, type, urgency }: PodNotice): number {
+  #rankOf({ pod, type, urgency }: CompactNotice): number {
     if (type === 'Warning') return EVENT_RANK[urgency];
     const willWarn = this.#queue.entriesOf(pod.uid).some(({ notice }) => notice.type === 'Warning');
     return willWarn || this.#warned.has(pod.uid) ? EVENT_RANK.correction : EVENT_RANK.normal;
@@ -217,7 +219,7 @@ export class EventRecorder {
     return undefined;
   }
 
-  #refused(notice: PodNotice, error: KubeError): void {
+  #refused(notice: CompactNotice, error: KubeError): void {
     const { clock, logger } = this.#deps;
     if (error.kind !== 'forbidden' || isNamespaceTerminating(error)) {
       this.#countDropped(notice);
@@ -232,11 +234,11 @@ export class EventRecorder {
     this.#forbiddenUntil.set(notice.pod.namespace, clock.now() + retryInMs);
   }
 
-  #isForbidden({ pod }: PodNotice, now: number): boolean {
+  #isForbidden({ pod }: CompactNotice, now: number): boolean {
     return (this.#forbiddenUntil.get(pod.namespace) ?? now) > now;
   }
 
-  #countDropped({ type }: PodNotice): void {
+  #countDropped({ type }: CompactNotice): void {
     const { clock, logger } = this.#deps;
     this.#dropped[type === 'Normal' ? 'normal' : 'warning'] += 1;
     this.#cancelDropReport ??= clock.callAt(clock.now() + REPORT_DROPS_AFTER_MS, () => {

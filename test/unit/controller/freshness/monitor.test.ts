@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listRunning } from '../../../../src/controller/status/collect/running.ts';
+import { eventType } from '../../../../src/shared/kube/events/reasons.ts';
 import { encodeToken } from '../../../../src/shared/wire/termination.ts';
 import {
   aSidecarPod,
@@ -132,7 +133,9 @@ test('a problem that is over before its turn gets no Event at all', async () => 
   const { rig } = await leading(sidecarPods(1_000), 100, DENIED);
   rig.answer = () => '{}';
   await rig.passes(600);
-  const { Warning = [], Normal = [] } = Object.groupBy(rig.notices, ({ type }) => type);
+  const { Warning = [], Normal = [] } = Object.groupBy(rig.notices, ({ reason }) =>
+    eventType(reason),
+  );
   assert.ok(Warning.length < 800);
   assert.deepEqual(
     Normal.map(({ pod }) => pod.name).sort(),

@@ -20,17 +20,17 @@ import { namingLog } from '../../../support/telemetry/recorded-log.ts';
 const SOURCE = { component: 'kubernetes-vault', host: 'kubernetes-vault-0' };
 const SLOW: Fault = { kind: 'delay', ms: 100 };
 
-function notice(type: PodNotice['type'], urgency: PodNotice['urgency'], topic: string) {
+function notice(reason: PodNotice['reason'], urgency: PodNotice['urgency'], topic: string) {
   return (name = 'web', namespace = 'default'): PodNotice => {
     const pod = { name, namespace, uid: `uid-${name}` };
-    return { pod, type, urgency, topic, reason: 'Reason', message: `${name} ${topic}` };
+    return { pod, urgency, topic, reason, message: `${name} ${topic}` };
   };
 }
 
-const served = notice('Normal', 'usual', 'served');
-const failed = notice('Warning', 'usual', 'failed');
-const slow = notice('Warning', 'patient', 'slow');
-const alarm = notice('Warning', 'urgent', 'alarm');
+const served = notice('VaultSecretDelivered', 'usual', 'served');
+const failed = notice('VaultSecretFailed', 'usual', 'failed');
+const slow = notice('VaultSecretFailed', 'patient', 'slow');
+const alarm = notice('VaultSecretFailed', 'urgent', 'alarm');
 const many = (length: number, make: typeof served, namespace?: string) =>
   Array.from({ length }, (_, index) => make(`pod-${index}`, namespace));
 
@@ -70,7 +70,7 @@ test('S14 a notice becomes an Event, which counts repetitions and is created aga
   assert.partialDeepStrictEqual(event, {
     involvedObject: { apiVersion: 'v1', kind: 'Pod', ...failed().pod },
     type: 'Warning',
-    reason: 'Reason',
+    reason: 'VaultSecretFailed',
     source: SOURCE,
     reportingComponent: SOURCE.component,
     reportingInstance: SOURCE.host,

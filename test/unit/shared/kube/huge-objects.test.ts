@@ -75,8 +75,7 @@ function recorderOn(kube: ReturnType<typeof inMemoryKube>): EventRecorder {
 
 const NOTICE = {
   pod: { uid: 'uid', namespace: 'default', name: 'web' },
-  type: 'Warning',
-  reason: 'Reason',
+  reason: 'VaultSecretFailed',
   topic: 'topic',
   sharedId: 'shared',
   message: 'message',
@@ -85,7 +84,7 @@ const NOTICE = {
 
 test('little stays in memory of an Event that waits to be written, whichever text is huge', async () => {
   const variants = hugePartsOf(NOTICE)
-    .filter(({ path }) => !['', '.pod', '.type', '.urgency'].includes(path))
+    .filter(({ path }) => !['', '.pod', '.reason', '.urgency'].includes(path))
     .flatMap((part) => part.variants(HUGE));
   const bytes = await bytesHeldBy(async () =>
     variants.map((json) => {

@@ -108,7 +108,7 @@ const FAILED: readonly [
 for (const [what, report, message, urgency = 'usual'] of FAILED) {
   test(`${what} is a VaultSecretFailed that says what to do`, () => {
     const notice = eventForReport(report) ?? assert.fail();
-    assert.deepEqual([notice.type, notice.reason], ['Warning', 'VaultSecretFailed']);
+    assert.equal(notice.reason, 'VaultSecretFailed');
     assert.match(notice.message, message);
     assert.equal(notice.urgency, urgency);
     assert.equal(notice.pod, POD);
@@ -132,7 +132,7 @@ test('a delivery is a VaultSecretDelivered with the time that it took', () => {
     times,
   };
   const notice = eventForReport(report) ?? assert.fail();
-  assert.deepEqual([notice.type, notice.reason], ['Normal', 'VaultSecretDelivered']);
+  assert.equal(notice.reason, 'VaultSecretDelivered');
   assert.match(notice.message, /role "web" was delivered, 340ms after the init container/);
 });
 

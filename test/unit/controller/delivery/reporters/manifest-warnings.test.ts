@@ -19,7 +19,7 @@ test("the policy's warnings become one Event, even for a pod that asks for no cr
   const rig = await leading();
   for (const text of ['one\ntwo', 'one\ntwo', 'changed']) await show(rig, noting(text));
   const [notice, ...more] = noticesOf(rig);
-  assert.partialDeepStrictEqual(notice, { type: 'Warning', reason: 'VaultAnnotationIgnored' });
+  assert.partialDeepStrictEqual(notice, { reason: 'VaultAnnotationIgnored' });
   assert.match(notice?.message ?? '', /says: one; two$/);
   assert.deepEqual(more, []);
 });

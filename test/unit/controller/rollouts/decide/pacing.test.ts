@@ -1,6 +1,8 @@
 /** The limits on rollouts for a secret that many workloads share. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { eventType } from '../../../../../src/shared/kube/events/reasons.ts';
 import type { WorkloadSpec } from '../../../../support/rollouts/model-workload.ts';
 import { API, RolloutWorld } from '../../../../support/rollouts/rollout-world.ts';
 
@@ -40,7 +42,7 @@ test('300 workloads roll five at a time, once each, through several takeovers', 
   }
   assert.deepEqual([most, world.patches.length], [5, 300]);
   assert.deepEqual(
-    world.notices.filter(({ type }) => type === 'Warning'),
+    world.notices.filter(({ reason }) => eventType(reason) === 'Warning'),
     [],
   );
 });

@@ -1,0 +1,121 @@
+/**
+ * Every reason that the controllers write a Kubernetes Event with. `make generate` carries this table into
+ * docs/reference/events.md and the promised names, and `make check` fails on a reason that nothing writes.
+ */
+
+export type EventType = 'Normal' | 'Warning';
+
+export interface EventDescription {
+  readonly type: EventType;
+  /** What the Event is written on. An Event for a workload that is missing or unreadable goes to one of its pods. */
+  readonly object: 'pod' | 'workload';
+  /** When the Event is written. This and `advice` are Markdown, with links relative to docs/reference. */
+  readonly meaning: string;
+  /** What the reader should do, if anything. */
+  readonly advice?: string;
+  /** The Event says whether the pod has got its credential. `doctor pod` shows the latest of these. */
+  readonly isAboutDelivery?: true;
+}
+
+const TABLE = {
+  VaultSecretDelivered: {
+    type: 'Normal',
+    object: 'pod',
+    meaning: 'The init container has received its credential by the push',
+    isAboutDelivery: true,
+  },
+  VaultSecretFailed: {
+    type: 'Warning',
+    object: 'pod',
+    meaning: "The pod can't get its credential or its secrets",
+    advice: 'See [A pod waits](../how-to/troubleshooting.md#a-pod-waits)',
+    isAboutDelivery: true,
+  },
+  VaultAnnotationIgnored: {
+    type: 'Warning',
+    object: 'pod',
+    meaning:
+      "Part of the pod's manifest has no effect. The pod starts anyway, unless it is a Windows pod",
+    advice: 'Correct the manifest. See the [warnings](annotations.md#warnings)',
+  },
+  VaultSecretStale: {
+    type: 'Warning',
+    object: 'pod',
+    meaning: 'A secret of a running pod is stale',
+    advice: 'See [A secret is stale](../how-to/troubleshooting.md#a-secret-is-stale)',
+  },
+  VaultSecretCurrent: {
+    type: 'Normal',
+    object: 'pod',
+    meaning: 'A pod that had `VaultSecretStale` has no stale secret any more',
+  },
+  VaultRolloutStarted: {
+    type: 'Normal',
+    object: 'workload',
+    meaning: 'A secret has a new version, or a certificate is due. The message names it',
+  },
+  VaultRolloutComplete: {
+    type: 'Normal',
+    object: 'workload',
+    meaning: 'All pods are replaced and ready. It appears once for each rollout',
+  },
+  VaultRolloutStuck: {
+    type: 'Warning',
+    object: 'workload',
+    meaning:
+      'A new pod keeps crashing, or no new pod has been created or become ready for 10 minutes',
+    advice: 'Correct the value, or [go back](../how-to/rollouts.md#go-back)',
+  },
+  VaultRolloutBlocked: {
+    type: 'Warning',
+    object: 'workload',
+    meaning:
+      'The pods have an old version, and no rollout can start or the new version is held back',
+    advice: 'Remove the cause that the message names',
+  },
+  VaultVersionKept: {
+    type: 'Normal',
+    object: 'workload',
+    meaning:
+      'The workload is back on an earlier revision, and its pods keep a newer version that has worked',
+    advice: 'If the value is wrong, correct it in Vault',
+  },
+  VaultVersionLost: {
+    type: 'Warning',
+    object: 'workload',
+    meaning: 'Pods that no rollout is replacing have a version that Vault no longer has',
+    advice: 'Make sure that the latest value is good',
+  },
+  VaultSecretDeleted: {
+    type: 'Warning',
+    object: 'workload',
+    meaning: 'The latest version of a secret is deleted or destroyed',
+    advice: 'Restore the secret, or write a new version',
+  },
+  VaultSecretNotFollowed: {
+    type: 'Warning',
+    object: 'workload',
+    meaning: "A change of one of the workload's secrets would start no rollout",
+    advice: 'Add the grant, or use `vault-on-change: restart`',
+  },
+  VaultVersionsNotRecorded: {
+    type: 'Warning',
+    object: 'workload',
+    meaning:
+      "The leader can't write the namespace's record, so every new pod reads the latest versions",
+    advice: 'Remove the obstacle that the message names',
+  },
+} satisfies Record<`Vault${string}`, EventDescription>;
+
+export type EventReason = keyof typeof TABLE;
+
+export const EVENT_REASONS: Readonly<Record<EventReason, EventDescription>> = TABLE;
+
+export function eventType(reason: EventReason): EventType {
+  return EVENT_REASONS[reason].type;
+}
+
+/** Looks up a reason that was read from the API server. Returns undefined for the Events of other programs. */
+export function describeReason(reason: string): EventDescription | undefined {
+  return Object.hasOwn(EVENT_REASONS, reason) ? EVENT_REASONS[reason as EventReason] : undefined;
+}
